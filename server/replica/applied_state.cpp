@@ -1,6 +1,7 @@
 #include "server/replica/applied_state.hpp"
 
 #include "server/replica/membership_text.hpp"
+#include "server/replica/zookeeper_session.hpp"
 #include "server/rows/corrupt_state.hpp"
 #include "server/tree/reserved.hpp"
 #include "server/zab/history.hpp"
@@ -99,9 +100,13 @@ result<write_result, misfit> applied_state::apply(
         return change_tree(*changes, context_of(next), listener);
     }
     if (const auto* open = std::get_if<open_session>(&what.what)) {
-        bytes timeout;
-        jute::writer{timeout}(open->timeout_ms);
-        rows_.put(rows::table::session, session_key(open->id), timeout);
+        bytes row;
+        if (open->has_zookeeper_password) {
+            row = zookeeper_session_row(open->id.value, open->timeout_ms);
+        } else {
+            jute::writer{row}(open->timeout_ms);
+        }
+        rows_.put(rows::table::session, session_key(open->id), row);
         return write_result{};
     }
     if (const auto* close = std::get_if<close_session>(&what.what)) {

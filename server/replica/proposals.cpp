@@ -71,7 +71,7 @@ replica::prepare_transaction(server_id asker, const forwarded_request& request, 
             !directory_.begin_opening(request.session, {asker, request.connection})) {
             return {failure{errc::session_expired, {}}, {}};
         }
-        return {open_session{request.session, timeout_ms}, {}};
+        return {open_session{request.session, timeout_ms, settings_.keeps_way_back}, {}};
     }
     if (is_order(request.type)) {
         return prepare_order(request, body);

@@ -72,6 +72,9 @@ void replica::start(instant now) {
     core.boot = settings_.boot;
     core.seed = settings_.boot;
     core.may_found = settings_.may_found;
+    if (settings_.bootstraps_at_once) {
+        core.times.bootstrap = {};
+    }
     take_over_lone_data();
     core_ = std::make_unique<zab::core>(std::move(core), std::move(*recovery_).finish());
     recovery_.reset();

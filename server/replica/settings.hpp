@@ -107,6 +107,10 @@ struct settings {
     bool read_only_enabled = false; ///< serve clients that ask for it also without a leader
     /// It has no data because it never had any: it may help to found an ensemble.
     bool may_found = true;
+    /// Every quorum has the data that the ensemble begins with, so its first election need not wait
+    /// for the other voters.
+    bool bootstraps_at_once = false;
+    bool keeps_way_back = false; ///< as the leader, it opens sessions with ZooKeeper's passwords
     tree::preparation_settings preparation;
     reaper_settings reaper;
     checkpoint_settings checkpoint;

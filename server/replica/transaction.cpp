@@ -13,6 +13,7 @@ enum class action_tag : std::uint8_t {
     failure = 4,
     close_session_unnamed = 5,
     order = 6,
+    open_zookeeper_session = 8,
 };
 
 struct action_writer {
@@ -29,7 +30,8 @@ struct action_writer {
     }
 
     void operator()(const open_session& what) const {
-        tag(action_tag::open_session);
+        tag(what.has_zookeeper_password ? action_tag::open_zookeeper_session
+                                        : action_tag::open_session);
         to(what.id, what.timeout_ms);
     }
 
@@ -84,8 +86,9 @@ tree_changes read_tree_changes(jute::reader& in) {
     return what;
 }
 
-open_session read_open_session(jute::reader& in) {
+open_session read_open_session(jute::reader& in, bool has_zookeeper_password) {
     open_session what;
+    what.has_zookeeper_password = has_zookeeper_password;
     in(what.id, what.timeout_ms);
     return what;
 }
@@ -129,7 +132,9 @@ std::optional<action> read_action(jute::reader& in) {
     case action_tag::tree_changes:
         return read_tree_changes(in);
     case action_tag::open_session:
-        return read_open_session(in);
+        return read_open_session(in, false);
+    case action_tag::open_zookeeper_session:
+        return read_open_session(in, true);
     case action_tag::close_session:
         return read_close_session(in);
     case action_tag::failure:

@@ -27,6 +27,7 @@ struct tree_changes {
 struct open_session {
     session_id id;
     std::int32_t timeout_ms{};
+    bool has_zookeeper_password = false; ///< so that it can move to ZooKeeper
 
     friend bool operator==(const open_session&, const open_session&) = default;
 };

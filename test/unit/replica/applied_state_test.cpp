@@ -1,6 +1,7 @@
 /// Entries of the history become state, on every server alike.
 #include "server/replica/applied_state.hpp"
 #include "server/replica/membership_text.hpp"
+#include "server/replica/zookeeper_session.hpp"
 #include "server/tree/reserved.hpp"
 #include "server/zab/history.hpp"
 #include "test/support/memory_tables.hpp"
@@ -76,6 +77,15 @@ TEST_CASE("applied state: the first epoch brings members and secret", "[replica]
         history.state.nodes().find(tree::config_path)->data ==
         config_text(history.state.members().stable)
     );
+}
+
+TEST_CASE("applied state: the log decides which sessions have ZooKeeper's password", "[replica]") {
+    replayed_history history;
+    history.found();
+    REQUIRE(history.append(1, open_session{session_id{7}, 4000, true}));
+    REQUIRE(history.append(2, open_session{session_id{8}, 4000, false}));
+    CHECK(history.state.imported_password(session_id{7}) == zookeeper_session_password(7));
+    CHECK(history.state.imported_password(session_id{8}).empty());
 }
 
 TEST_CASE("applied state: sessions open and close with their ephemerals", "[replica][state]") {
