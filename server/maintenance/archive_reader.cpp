@@ -52,6 +52,9 @@ bytes_view archive_reader::take(std::size_t size) {
     checksum_ = static_cast<std::uint32_t>(
         ::adler32_z(checksum_, reinterpret_cast<const unsigned char*>(taken.data()), taken.size())
     );
+    if (copy_) {
+        copy_(taken);
+    }
     return taken;
 }
 

@@ -6,6 +6,7 @@
 #include <conclave/jute.hpp>
 #include <conclave/types.hpp>
 
+#include <functional>
 #include <optional>
 #include <string>
 
@@ -41,6 +42,9 @@ public:
     /// True at the end of the file. Reads ahead.
     [[nodiscard]] bool is_at_end();
 
+    /// Passes all bytes that are taken from now on to `sink`; an empty function ends that.
+    void copy_to(std::function<void(bytes_view)> sink) { copy_ = std::move(sink); }
+
     void fail(const std::string& what);
 
     [[nodiscard]] bool ok() const { return problem_.empty(); }
@@ -60,6 +64,7 @@ private:
     [[nodiscard]] bool fill(std::size_t size);
 
     octet_source& from_;
+    std::function<void(bytes_view)> copy_;
     bytes buffer_;
     std::size_t taken_ = 0;
     std::uint64_t offset_ = 0;

@@ -36,6 +36,10 @@ void checkpoint_builder::put_session(session_id id, bytes_view row) {
     rows_.put(rows::table::session, key_of(id), row);
 }
 
+void checkpoint_builder::erase_session(session_id id) {
+    rows_.erase(rows::table::session, key_of(id));
+}
+
 std::optional<replica::history_row> checkpoint_builder::history() const {
     const auto row = rows_.get(rows::table::meta, replica::history_key);
     if (!row) {

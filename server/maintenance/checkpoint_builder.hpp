@@ -32,6 +32,7 @@ public:
     [[nodiscard]] rows::write_buffer& rows() { return rows_; }
 
     void put_session(session_id id, bytes_view row);
+    void erase_session(session_id id);
 
     /// How far it reaches, by its own words; nothing if nothing was applied to it.
     /// @throws rows::corrupt_state

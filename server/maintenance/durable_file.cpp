@@ -109,4 +109,11 @@ result<std::int64_t, std::string> write_durably(
     return file.size();
 }
 
+result<std::int64_t, std::string> write_text_durably(const fs::path& path, bytes_view content) {
+    return write_durably(path, [&](function_ref<bool(bytes_view)> write) {
+        write(content); // `write_durably` reports a failure
+        return result<void, std::string>{};
+    });
+}
+
 } // namespace conclave::maintenance

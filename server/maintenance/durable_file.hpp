@@ -19,4 +19,8 @@ namespace conclave::maintenance {
     function_ref<result<void, std::string>(function_ref<bool(bytes_view)>)> fill
 );
 
+/// The same for a content that is in memory.
+[[nodiscard]] result<std::int64_t, std::string>
+write_text_durably(const std::filesystem::path& path, bytes_view content);
+
 } // namespace conclave::maintenance

@@ -21,11 +21,8 @@ unexpected<std::string> misfit(const zab::entry& at, std::string_view reason) {
 
 } // namespace
 
-history_replay::history_replay(checkpoint_builder& checkpoint)
-    : checkpoint_(checkpoint), state_(checkpoint.rows()) {}
-
-result<void, std::string> history_replay::apply(const zab::entry& next) {
-    const zab::position& last = state_.last_applied();
+result<void, std::string> replay_entry(replica::applied_state& state, const zab::entry& next) {
+    const zab::position& last = state.last_applied();
     if (next.previous != last.at || !zab::is_successor(last.at, next.at)) {
         return misfit(next, fmt::format("it does not follow 0x{:x}", last.at.value));
     }
@@ -33,8 +30,18 @@ result<void, std::string> history_replay::apply(const zab::entry& next) {
         return misfit(next, "it belongs to another history");
     }
     no_listener nobody;
-    if (const auto applied = state_.apply(next, nobody); !applied) {
+    if (const auto applied = state.apply(next, nobody); !applied) {
         return misfit(next, applied.error().reason);
+    }
+    return {};
+}
+
+history_replay::history_replay(checkpoint_builder& checkpoint)
+    : checkpoint_(checkpoint), state_(checkpoint.rows()) {}
+
+result<void, std::string> history_replay::apply(const zab::entry& next) {
+    if (auto applied = replay_entry(state_, next); !applied) {
+        return applied;
     }
     return checkpoint_.save_if_large();
 }

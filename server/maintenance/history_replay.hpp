@@ -10,6 +10,10 @@
 
 namespace conclave::maintenance {
 
+/// Applies an entry to a state that no client watches; errors as in `history_replay::apply`.
+[[nodiscard]] result<void, std::string>
+replay_entry(replica::applied_state& state, const zab::entry& next);
+
 /// Continues the history of a checkpoint with the state machine of a running server.
 class history_replay {
 public:

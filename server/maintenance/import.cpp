@@ -3,6 +3,7 @@
 #include "server/maintenance/checkpoint_builder.hpp"
 #include "server/maintenance/founding.hpp"
 #include "server/maintenance/progress.hpp"
+#include "server/replica/zookeeper_session.hpp"
 #include "server/rows/corrupt_state.hpp"
 #include "server/tree/reserved.hpp"
 #include "server/tree/tree_filling.hpp"
@@ -21,21 +22,6 @@ namespace conclave::maintenance {
 namespace {
 
 using outcome = result<void, std::string>;
-
-tree::node_head head_of(const zookeeper_node& node, std::int32_t child_count) {
-    tree::node_head head;
-    head.czxid = node.czxid;
-    head.mzxid = node.mzxid;
-    head.pzxid = node.pzxid;
-    head.ctime_ms = node.ctime_ms;
-    head.mtime_ms = node.mtime_ms;
-    head.owner = node.owner;
-    head.version = node.version;
-    head.child_counter = node.cversion;
-    head.aversion = node.aversion;
-    head.num_children = child_count;
-    return head;
-}
 
 outcome
 write_nodes(const zookeeper_state& from, checkpoint_builder& to, tree::tree_filling& nodes) {
@@ -71,9 +57,7 @@ write_nodes(const zookeeper_state& from, checkpoint_builder& to, tree::tree_fill
 /// Keeps the passwords that ZooKeeper gave to the clients, so that they can resume their sessions.
 void write_sessions(const zookeeper_state& from, checkpoint_builder& to) {
     for (const auto& [id, timeout_ms] : from.sessions()) {
-        bytes row;
-        jute::writer{row}(timeout_ms, zookeeper_session_password(id));
-        to.put_session(session_id{id}, row);
+        to.put_session(session_id{id}, replica::zookeeper_session_row(id, timeout_ms));
     }
 }
 
@@ -109,14 +93,8 @@ bytes secret_of(const zookeeper_state& from) {
 }
 
 replica::history_row history_of(const zookeeper_import& read, const rows::digest& sum) {
-    zab::entry place;
-    place.at = read.state->last();
-    jute::writer{place.body}(sum.high, sum.low);
-    replica::history_row row;
-    row.applied.at = {place.at, zab::chain_after({}, place)};
-    row.applied.epochs = {row.applied.at};
-    row.applied.epochs_are_cut = true;
-    row.time_ms = read.state->last_time_ms();
+    replica::history_row row =
+        imported_history(read.state->last(), sum, read.state->last_time_ms());
     row.password_key = secret_of(*read.state);
     return row;
 }
@@ -144,21 +122,16 @@ outcome build(zookeeper_import& read, const std::filesystem::path& at, import_re
 
 } // namespace
 
-bytes zookeeper_session_password(std::int64_t session) {
-    // The numbers of java.util.Random, a linear congruential generator of 48 bits.
-    constexpr std::uint64_t zookeeper_constant = 0xb3415c00;
-    constexpr std::uint64_t multiplier = 0x5deece66d;
-    constexpr std::uint64_t mask = (std::uint64_t{1} << 48U) - 1;
-    std::uint64_t state =
-        ((static_cast<std::uint64_t>(session) ^ zookeeper_constant) ^ multiplier) & mask;
-    bytes password;
-    while (password.size() < session_password_size) {
-        state = (state * multiplier + 0xb) & mask;
-        for (unsigned shift = 16; shift < 48; shift += 8) {
-            password.push_back(static_cast<char>((state >> shift) & 0xffU));
-        }
-    }
-    return password;
+replica::history_row imported_history(zxid last, const rows::digest& sum, std::int64_t time_ms) {
+    zab::entry place;
+    place.at = last;
+    jute::writer{place.body}(sum.high, sum.low);
+    replica::history_row row;
+    row.applied.at = {place.at, zab::chain_after({}, place)};
+    row.applied.epochs = {row.applied.at};
+    row.applied.epochs_are_cut = true;
+    row.time_ms = time_ms;
+    return row;
 }
 
 result<import_report, std::string> import_zookeeper(

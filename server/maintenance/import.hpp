@@ -4,6 +4,8 @@
 #include "server/log/file_system.hpp"
 #include "server/maintenance/data_place.hpp"
 #include "server/maintenance/zookeeper_directory.hpp"
+#include "server/replica/history_row.hpp"
+#include "server/rows/digest.hpp"
 
 #include <conclave/result.hpp>
 #include <conclave/types.hpp>
@@ -40,7 +42,9 @@ struct import_report {
 
 [[nodiscard]] std::string to_text(const import_report& report);
 
-/// The password with which ZooKeeper lets a client resume its session.
-[[nodiscard]] bytes zookeeper_session_password(std::int64_t session);
+/// Describes a history that begins with a state of ZooKeeper's. Its chain depends on `sum`, so
+/// servers with different states do not take each other for equal. It has no secret yet.
+[[nodiscard]] replica::history_row
+imported_history(zxid last, const rows::digest& sum, std::int64_t time_ms);
 
 } // namespace conclave::maintenance

@@ -46,7 +46,7 @@ void read_behind_checkpoint(
 ) {
     zab::recovery state{about.checkpoint, about.checkpoint_time_ms};
     const auto take = [&](const zab::log_record& record, std::string_view where) {
-        const auto taken = state.on_record(record, [](const zab::entry&) {});
+        const auto taken = state.on_record(record, about.on_entry);
         if (!taken && found.contradiction.empty()) {
             found.contradiction = fmt::format("{} ({})", taken.error(), where);
         }
@@ -71,6 +71,9 @@ void read_behind_checkpoint(
         }
     }
     const zab::recovered_state end = std::move(state).finish();
+    for (const zab::shared_entry& each : end.tail) {
+        about.on_entry(*each);
+    }
     found.promised = end.promised.to;
     found.uncertain_count = static_cast<std::int64_t>(end.tail.size());
 }
@@ -84,6 +87,12 @@ log_facts examine_log(txnlog::file_system& files, const log_question& about) {
     for (const txnlog::segment_info& each : found.whole.segments) {
         found.size_bytes += static_cast<std::int64_t>(each.size);
     }
+    read_behind_checkpoint(files, about, found);
+    return found;
+}
+
+log_facts examine_needed_log(txnlog::file_system& files, const log_question& about) {
+    log_facts found;
     read_behind_checkpoint(files, about, found);
     return found;
 }

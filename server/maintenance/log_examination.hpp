@@ -4,6 +4,7 @@
 #include "server/log/recovery.hpp"
 #include "server/zab/entry.hpp"
 
+#include <functional>
 #include <optional>
 #include <string>
 
@@ -30,9 +31,15 @@ struct log_question {
     std::optional<txnlog::unique_id> storage; ///< whose log it has to be
     zab::base_state checkpoint;
     std::int64_t checkpoint_time_ms = 0;
+    /// Receives the entries after the checkpoint in order, also those not known to be committed.
+    std::function<void(const zab::entry&)> on_entry = [](const zab::entry&) {
+    };
 };
 
 [[nodiscard]] log_facts examine_log(txnlog::file_system& files, const log_question& about);
+
+/// Reads only what a start would read, and leaves the facts about the whole log empty.
+[[nodiscard]] log_facts examine_needed_log(txnlog::file_system& files, const log_question& about);
 
 /// Of the newest base record in the log behind `from`; nothing if there is none.
 [[nodiscard]] std::optional<zab::base_state>

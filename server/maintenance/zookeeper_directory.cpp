@@ -174,10 +174,7 @@ private:
             end_of_epoch_ = last;
         }
         has_log_before_ = true;
-        // Within an epoch the counter has no gaps, and each epoch begins with 1.
-        const bool follows =
-            next.at.in_epoch() == last.in_epoch() ? next.at == last.next() : next.at.counter() == 1;
-        if (!follows) {
+        if (!is_next_zxid(last, next.at)) {
             return last == zxid{} && found_.snapshot.empty()
                        ? fmt::format(
                              "there is no usable snapshot, and the log begins with zxid 0x{:x}, "

@@ -1,7 +1,7 @@
 /// The two kinds of files in which ZooKeeper 3.4 to 3.9 keep their state.
 #pragma once
 
-#include "server/maintenance/octet_source.hpp"
+#include "server/maintenance/archive_reader.hpp"
 #include "server/maintenance/zookeeper_state.hpp"
 
 #include <conclave/function_ref.hpp>
@@ -21,7 +21,10 @@ struct zookeeper_digest_point {
 /// Reads a snapshot into the empty `into`, and verifies its checksums.
 /// @return its digest, if it has one; on failure a sentence that says what is wrong and where
 [[nodiscard]] result<std::optional<zookeeper_digest_point>, std::string>
-read_zookeeper_snapshot(octet_source& from, zookeeper_state& into);
+read_zookeeper_snapshot(octet_source& from, zookeeper_database& into);
+
+/// Reads a snapshot as a leader sends it: without header and checksums. `from` reports errors.
+void read_zookeeper_snapshot_body(archive_reader& from, zookeeper_database& into);
 
 /// True if the file begins like a snapshot. Its name does not matter.
 [[nodiscard]] bool is_zookeeper_snapshot(const std::string& path);

@@ -14,7 +14,6 @@ namespace {
 constexpr std::int32_t log_magic = 0x5a4b4c47; // "ZKLG"
 constexpr std::int32_t format_version = 2;
 constexpr char end_of_record = 'B';
-constexpr std::size_t header_size = 32; // of a transaction
 
 /// How many octets of a body belong to the transaction itself; nothing if it cannot be understood.
 std::optional<std::size_t> body_size(std::int32_t type, bytes_view body) {
@@ -126,15 +125,12 @@ read_zookeeper_log(octet_source& from, zookeeper_log_visitor visit) {
         }
         const auto checksum =
             ::adler32_z(1, reinterpret_cast<const unsigned char*>(record.data()), record.size());
-        zookeeper_transaction next;
-        jute::reader fields{record};
-        fields(next);
-        if (told != static_cast<std::int64_t>(checksum) || !fields.ok()) {
+        const auto next = decode_zookeeper_transaction(record);
+        if (told != static_cast<std::int64_t>(checksum) || !next) {
             in.fail("a transaction fails its checksum");
             break;
         }
-        next.body = bytes_view{record}.substr(header_size);
-        if (!visit(next, digest_behind(next.type, next.body))) {
+        if (!visit(*next, digest_behind(next->type, next->body))) {
             end.offset = in.offset();
             return end;
         }

@@ -30,13 +30,11 @@ constexpr std::size_t last_zxid_size = 8; // behind it, a seal follows
 /// can have an ACL that the table lacks: its transaction is in the log, and tells it.
 class snapshot_decoder {
 public:
-    snapshot_decoder(octet_source& from, zookeeper_state& into) : in_(from), state_(into) {}
+    snapshot_decoder(archive_reader& from, zookeeper_database& into) : in_(from), state_(into) {}
 
     result<std::optional<zookeeper_digest_point>, std::string> decode() {
         read_header();
-        read_sessions();
-        read_acls();
-        read_nodes();
+        read_body();
         read_seal();
         std::optional<zookeeper_digest_point> digest;
         if (!in_.is_at_end() && !is_last_zxid_next()) {
@@ -49,6 +47,12 @@ public:
             return unexpected{in_.problem()};
         }
         return digest;
+    }
+
+    void read_body() {
+        read_sessions();
+        read_acls();
+        read_nodes();
     }
 
 private:
@@ -136,7 +140,7 @@ private:
         if (!is_root && !path::is_valid(path)) {
             return in_.fail(fmt::format("invalid node path \"{}\"", path));
         }
-        if (!is_root && !state_.nodes().contains(bytes{path::parent_of(path)})) {
+        if (!is_root && !state_.has_node(path::parent_of(path))) {
             return in_.fail(fmt::format("the parent of {} is missing", path));
         }
         state_.add_node(is_root ? bytes{tree::root_path} : std::move(path), std::move(node));
@@ -189,8 +193,8 @@ private:
         return point;
     }
 
-    archive_reader in_;
-    zookeeper_state& state_;
+    archive_reader& in_;
+    zookeeper_database& state_;
     std::unordered_map<std::int64_t, const bytes*> acls_;
 };
 
@@ -206,8 +210,13 @@ bool is_zookeeper_snapshot(const std::string& path) {
 }
 
 result<std::optional<zookeeper_digest_point>, std::string>
-read_zookeeper_snapshot(octet_source& from, zookeeper_state& into) {
-    return snapshot_decoder{from, into}.decode();
+read_zookeeper_snapshot(octet_source& from, zookeeper_database& into) {
+    archive_reader in{from};
+    return snapshot_decoder{in, into}.decode();
+}
+
+void read_zookeeper_snapshot_body(archive_reader& from, zookeeper_database& into) {
+    snapshot_decoder{from, into}.read_body();
 }
 
 } // namespace conclave::maintenance

@@ -1,6 +1,7 @@
 /// A transaction as it stands in ZooKeeper's log.
 #pragma once
 
+#include <conclave/jute.hpp>
 #include <conclave/types.hpp>
 
 #include <cstdint>
@@ -20,6 +21,21 @@ struct zookeeper_transaction {
         archive(record.session, record.cxid, record.at, record.time_ms, record.type);
     }
 };
+
+/// The body of the result is a view of `record`. Returns nothing if the header is incomplete.
+[[nodiscard]] inline std::optional<zookeeper_transaction>
+decode_zookeeper_transaction(bytes_view record) {
+    zookeeper_transaction found;
+    jute::reader in{record};
+    in(found);
+    found.body = in.rest();
+    return in.ok() ? std::optional{found} : std::nullopt;
+}
+
+/// Within an epoch the counter has no gaps, and each epoch begins with 1.
+[[nodiscard]] inline bool is_next_zxid(zxid last, zxid next) {
+    return next.in_epoch() == last.in_epoch() ? next == last.next() : next.counter() == 1;
+}
 
 /// The sum over the tree behind a transaction.
 struct zookeeper_digest {

@@ -1,4 +1,4 @@
-/// Fills empty tables with nodes that were elsewhere before.
+/// Fills tables with nodes that were elsewhere before.
 #pragma once
 
 #include "server/rows/write_buffer.hpp"
@@ -16,11 +16,25 @@ namespace conclave::tree {
 /// has its parent, with the right number of children.
 class tree_filling {
 public:
-    /// `hash_seed`: random, kept secret.
+    /// Continues with the rows as `finish` has left them. Empty tables get `hash_seed`, which is
+    /// random and kept secret. All members may throw `rows::corrupt_state`.
     tree_filling(rows::write_buffer& rows, std::uint64_t hash_seed);
 
     void
     put(bytes_view path, const node_head& head, bytes_view acl, std::optional<bytes_view> data);
+
+    /// Takes out a node that exists, so that its path may be put again. Its parent does not change.
+    void erase(bytes_view path);
+
+    [[nodiscard]] bool contains(bytes_view path) const;
+
+    /// The views are valid until the node is erased or the rows are saved.
+    [[nodiscard]] std::optional<node_view> find(bytes_view path) const;
+
+    /// Visits `top`, if it exists, and its descendants. The visitor must not change the rows.
+    void for_each_in_subtree(
+        bytes_view top, function_ref<void(bytes_view path, const node_view& node)> visit
+    ) const;
 
     /// Everything was put: a tree can be opened on the rows.
     void finish();
@@ -30,6 +44,10 @@ public:
     [[nodiscard]] rows::digest current_digest() const { return digest_; }
 
 private:
+    /// The row that lists an ephemeral or expiring node; nothing for other nodes.
+    [[nodiscard]] std::optional<std::pair<rows::table, bytes>>
+    index_row(bytes_view path, const node_head& head) const;
+
     rows::write_buffer& rows_;
     std::uint64_t hash_seed_;
     std::int64_t node_count_ = 0;
