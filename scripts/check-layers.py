@@ -31,7 +31,7 @@ def room(rooms: str = "", libraries: str = "") -> Room:
 # server consists of. The room "server" is main.cpp and the generated server/version.hpp.
 ALL_ROOMS = "common server/zab server/rows server/tree server/kv server/session server/replica server/log server/store " \
             "server/tls server/ownership server/addresses server/net server/admin server/etcd server/configuration " \
-            "server/archive"
+            "server/archive server/fence"
 
 ROOMS = {
     "common": room("", "fmt openssl xxhash"),
@@ -56,11 +56,15 @@ ROOMS = {
                                "server/store server/ownership server/archive",
                                "fmt json snappy zlib os"),
     "server/zookeeper": room("common server/maintenance", "fmt json zlib os"),
+    "server/fence": room("common", "fmt os threads"),
+    "server/takeover": room("common server/rows server/tree server/replica server/log server/tls server/ownership "
+                            "server/archive server/maintenance server/fence", "fmt json xxhash os threads"),
     "server/daemon": room(ALL_ROOMS + " server", "fmt boost spdlog os threads"),
-    "server/commands": room("common server server/configuration server/log server/maintenance",
+    "server/commands": room("common server server/configuration server/log server/maintenance "
+                            "server/tls server/admin server/daemon server/fence server/takeover",
                             "fmt curl json cli11 os threads"),
     "server/command_line": room("common server server/configuration", "fmt os"),
-    "server": room("common server/configuration server/daemon server/command_line", "fmt os"),
+    "server": room("common server/configuration server/daemon server/command_line server/fence", "fmt os"),
     "client": room("common", "fmt boost openssl os threads"),
     "client/recipes": room("common client", "fmt boost json"),
     "client/examples": room("common client client/recipes server/testing", "boost os"),

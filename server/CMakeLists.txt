@@ -31,6 +31,8 @@ add_subdirectory(configuration)
 add_subdirectory(archive)
 add_subdirectory(maintenance)
 add_subdirectory(zookeeper)
+add_subdirectory(fence)
+add_subdirectory(takeover)
 
 # With a time and a zone, as the Go client wants it; always the same time, so that one day's builds are alike.
 string(TIMESTAMP CONCLAVE_BUILD_DATE "%Y-%m-%d 00:00 UTC" UTC) # honours SOURCE_DATE_EPOCH
@@ -43,7 +45,7 @@ add_subdirectory(command_line)
 add_subdirectory(commands)
 
 add_executable(conclaved main.cpp)
-target_link_libraries(conclaved PRIVATE conclave-daemon conclave-command-line conclave-version conclave-warnings)
+target_link_libraries(conclaved PRIVATE conclave-daemon conclave-command-line conclave-fence conclave-version conclave-warnings)
 conclave_use_jemalloc(conclaved)
 
 if(CONCLAVE_INSTALL)

@@ -5,6 +5,7 @@
 #include "server/daemon/file_check.hpp"
 #include "server/daemon/log_output.hpp"
 #include "server/daemon/standard_streams.hpp"
+#include "server/fence/old_server_guard.hpp"
 #include "server/version.hpp"
 
 #include <fmt/format.h>
@@ -85,7 +86,12 @@ int serve(const configuration::loaded& read) {
     for (const std::string& line : configuration::describe(read.values)) {
         log(log_level::debug, "configuration {}", line);
     }
+    const fence::takeover_folder takeover{read.values.data_directory};
+    if (takeover.must_follow(read.values.takeover.has_source())) {
+        return follow_zookeeper(read.values.configuration_file);
+    }
     conclave::daemon server{read};
+    const std::jthread guard = fence::guard_old_servers(takeover);
     server.run();
     log(log_level::info, "stopped");
     return EXIT_SUCCESS;

@@ -51,9 +51,9 @@ Exit codes: 0 success, 1 the server or command failed, 2 the configuration or an
 void print_help() {
     fmt::print("{}", help_begin);
     for (const tool& each : tools) {
-        fmt::print("  {:<10}  {}\n", each.name, each.summary);
+        fmt::print("  {:<11}  {}\n", each.name, each.summary);
     }
-    fmt::print("  {:<10}  {}\n{}", "help", "print the help of a command", help_end);
+    fmt::print("  {:<11}  {}\n{}", "help", "print the help of a command", help_end);
 }
 
 int usage_error(const std::string& sentence) {

@@ -74,4 +74,9 @@ std::optional<int> run_tool(int count, char** values) {
     return become_tools({values[0], values[2], option.data()});
 }
 
+int follow_zookeeper(std::string configuration_file) {
+    std::string command = "follow";
+    return become_tools({program_invocation_name, command.data(), configuration_file.data()});
+}
+
 } // namespace conclave

@@ -4,6 +4,7 @@
 
 #include <array>
 #include <optional>
+#include <string>
 #include <string_view>
 
 namespace conclave {
@@ -20,16 +21,27 @@ inline constexpr std::array tools{
     tool{"backup", "back up a running server, or verify a backup"},
     tool{"restore", "create a data directory from a backup, or extract a subtree"},
     tool{"import", "create a data directory from the files of a ZooKeeper server"},
+    tool{"follow", "keep a copy of a running ZooKeeper, or check whether it can be taken over"},
+    tool{"switch", "move the clients from ZooKeeper to the servers that follow it"},
+    tool{"switch-back", "hand the data of a stopped server back to ZooKeeper"},
 };
 
 /// Also the names by which `conclave`, the shell, calls the commands.
-[[nodiscard]] constexpr std::array<std::string_view, 6> tool_names() {
-    return {"doctor", "backup", "restore", "import", "import-zookeeper", "help"};
+[[nodiscard]] constexpr auto tool_names() {
+    std::array<std::string_view, tools.size() + 2> names{"import-zookeeper", "help"};
+    for (std::size_t index = 0; index < tools.size(); ++index) {
+        names[index + 2] = tools[index].name;
+    }
+    return names;
 }
 
 /// Runs conclaved-tools in place of this process if the first argument names a command. The program
 /// is beside conclaved, or in ../libexec/conclave.
 /// @return  nothing if there is no such command; else the exit code for an error that was printed
 [[nodiscard]] std::optional<int> run_tool(int count, char** values);
+
+/// Runs `conclaved follow` in place of this process, which becomes the server again at the switch.
+/// @return  the exit code for an error that was printed
+[[nodiscard]] int follow_zookeeper(std::string configuration_file);
 
 } // namespace conclave

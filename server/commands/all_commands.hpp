@@ -9,5 +9,8 @@ namespace conclave {
 [[nodiscard]] int run_import(int count, char** values);
 [[nodiscard]] int run_backup(int count, char** values);
 [[nodiscard]] int run_restore(int count, char** values);
+[[nodiscard]] int run_follow(int count, char** values);
+[[nodiscard]] int run_switch(int count, char** values);
+[[nodiscard]] int run_switch_back(int count, char** values);
 
 } // namespace conclave

@@ -7,9 +7,12 @@
 
 namespace conclave {
 
+/// Catches the signals by which a user stops the command: the first one ends it in good order
+/// (`maintenance::progress`), the second one at once.
+void catch_stop_signals();
+
 /// Rewrites one line on standard error while it lives, and removes the line at its end. Without a
-/// terminal it does nothing. Also catches the signals by which a user stops the command: the first
-/// one ends it in good order (`maintenance::progress`), the second one at once.
+/// terminal it does nothing. Also calls `catch_stop_signals`.
 class progress_display {
 public:
     progress_display();

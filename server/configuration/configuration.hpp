@@ -4,6 +4,7 @@
 #pragma once
 
 #include "server/configuration/membership.hpp"
+#include "server/configuration/takeover_options.hpp"
 
 #include <conclave/log_line.hpp>
 #include <conclave/types.hpp>
@@ -196,6 +197,7 @@ struct settings {
     std::uint16_t metrics_port = 7000; ///< 0: any that is free
 
     etcd_options etcd;
+    takeover_options takeover;
 
     // The ensemble; empty for a server that runs alone.
     ensemble members;

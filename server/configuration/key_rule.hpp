@@ -232,6 +232,23 @@ constexpr key_rule words(std::string_view name) {
     return rule;
 }
 
+/// Values between commas, which `Parse` reads together and `to_string` writes one by one.
+template <auto Parse, auto... Path>
+constexpr key_rule list(std::string_view name) {
+    key_rule rule{name};
+    rule.apply = [](draft& into, std::string_view, std::string_view value) {
+        return store(Parse(value), member<Path...>(into.values));
+    };
+    rule.show = [](const settings& values) {
+        std::string shown;
+        for (const auto& each : member<Path...>(values)) {
+            shown += (shown.empty() ? "" : ",") + to_string(each);
+        }
+        return shown;
+    };
+    return rule;
+}
+
 constexpr key_rule
 custom(std::string_view name, key_rule::apply_function apply, key_rule::show_function show) {
     key_rule rule{name};

@@ -2,6 +2,8 @@
 
 #include "server/configuration/special_keys.hpp"
 
+#include <conclave/endpoint_text.hpp>
+
 #include <algorithm>
 #include <limits>
 
@@ -12,6 +14,11 @@ namespace {
 using namespace rules;
 
 constexpr std::int64_t int_max = std::numeric_limits<std::int32_t>::max();
+
+template <std::uint16_t DefaultPort>
+parsed<std::vector<endpoint>> parse_addresses(std::string_view value) {
+    return parse_endpoints(value, DefaultPort);
+}
 
 /// Keeps twenty ticks, the longest default session, within ZooKeeper's 32-bit milliseconds.
 constexpr std::int64_t tick_time_ms_max = 100'000'000;
@@ -389,6 +396,20 @@ constexpr key_rule table[] = {
     path<&settings::audit_file>("audit.logFile"),
     ignored("audit.impl.class", "the server writes the audit log itself"),
     missing("audit.*", "its audit log has no such setting"),
+    list<parse_addresses<usual_client_port>, &settings::takeover, &takeover_options::from>(
+        "takeover.from"
+    ),
+    list<parse_addresses<usual_quorum_port>, &settings::takeover, &takeover_options::quorum>(
+        "takeover.quorum"
+    ),
+    path<&settings::takeover, &takeover_options::files>("takeover.files"),
+    list<parse_server_ids, &settings::takeover, &takeover_options::dead_servers>(
+        "takeover.deadServers"
+    ),
+    path<&settings::takeover, &takeover_options::jaas_file>("takeover.jaasFile"),
+    flag<&settings::takeover, &takeover_options::uses_tls>("takeover.sslQuorum"),
+    flag<&settings::takeover, &takeover_options::verifies_digests>("takeover.verifyDigests"),
+    flag<&settings::takeover, &takeover_options::keeps_way_back>("takeover.wayBack"),
     ignored("messageTracker.*", "/v1/ensemble shows the traffic between servers"),
     ignored("jvm.*", java_virtual_machine),
 

@@ -39,6 +39,7 @@ public:
         check_security();
         check_four_letter_words();
         settle_admin();
+        settle_takeover();
     }
 
 private:
@@ -392,6 +393,22 @@ private:
                     values_.metrics_port,
                     loopback
                 )
+            );
+        }
+    }
+
+    void settle_takeover() {
+        takeover_options& options = values_.takeover;
+        if (!from_.given.has("takeover.wayBack")) {
+            options.keeps_way_back = options.has_source();
+        }
+        if (options.keeps_way_back) {
+            out_.note(
+                at("takeover.wayBack"),
+                "the way back to ZooKeeper is open: sessions get ZooKeeper's passwords, which "
+                "any client can compute from their ids. Remove the keys takeover.* when the move "
+                "is "
+                "final"
             );
         }
     }

@@ -22,6 +22,7 @@
 #include "server/daemon/storage.hpp"
 #include "server/daemon/tls_settings.hpp"
 #include "server/daemon/wall_clock.hpp"
+#include "server/fence/takeover_record.hpp"
 #include "server/net/core_loop.hpp"
 #include "server/net/ensemble_links.hpp"
 #include "server/replica/replica.hpp"
@@ -50,6 +51,12 @@ replica::settings make_settings(const configuration::settings& configured, const
     jute::reader{octets}(made.storage);
     // What was set aside may have belonged to an ensemble.
     made.may_found = made.may_found && !disk.has_lost_history();
+    // After a takeover, only servers with a finished copy vote, and clients are waiting.
+    if (configuration::is_ensemble(configured) &&
+        fence::takeover_folder{configured.data_directory}.read_record()) {
+        made.may_found = false;
+        made.bootstraps_at_once = true;
+    }
     return made;
 }
 

@@ -89,6 +89,7 @@ make_replica_settings(const configuration::settings& configured, std::int64_t wa
     made.leader_serves = configured.leader_serves;
     made.read_only_enabled = configured.read_only_mode_enabled;
     made.may_found = configured.database_autocreate || configured.initialize_file_present;
+    made.keeps_way_back = configured.takeover.keeps_way_back;
     made.preparation.access = {
         configured.skip_acl,
         configured.digest_scheme_enabled,

@@ -6,11 +6,6 @@ namespace conclave::admin {
 
 namespace {
 
-/// The page loads nothing from anywhere else, and runs no script but its own.
-constexpr bytes_view content_security_policy =
-    "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src data:; "
-    "base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
-
 void add(
     route_table& to, bytes_view path, operation needs, bytes_view content_type, bytes_view content
 ) {

@@ -5,6 +5,11 @@
 
 namespace conclave::admin {
 
+/// The page loads nothing from anywhere else, and runs no script but its own.
+inline constexpr bytes_view content_security_policy =
+    "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src data:; "
+    "base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+
 extern const bytes_view asset_console_html;
 extern const bytes_view asset_console_css;
 extern const bytes_view asset_console_js;
@@ -17,5 +22,7 @@ extern const bytes_view asset_console_live_js;
 extern const bytes_view asset_console_sessions_js;
 extern const bytes_view asset_console_why_js;
 extern const bytes_view asset_openapi_json;
+extern const bytes_view asset_takeover_html;
+extern const bytes_view asset_takeover_js;
 
 } // namespace conclave::admin

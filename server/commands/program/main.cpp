@@ -21,6 +21,9 @@ constexpr named_command commands[] = {
     {"doctor", conclave::run_doctor},
     {"backup", conclave::run_backup},
     {"restore", conclave::run_restore},
+    {"follow", conclave::run_follow},
+    {"switch", conclave::run_switch},
+    {"switch-back", conclave::run_switch_back},
     {"import", conclave::run_import},
     {"import-zookeeper", conclave::run_import},
 };

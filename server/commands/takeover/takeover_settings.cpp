@@ -1,0 +1,139 @@
+#include "server/commands/takeover/takeover_settings.hpp"
+
+#include "server/configuration/data_directory.hpp"
+#include "server/daemon/tls_settings.hpp"
+#include "server/fence/sockets.hpp"
+#include "server/maintenance/founding.hpp"
+#include "server/takeover/refusal.hpp"
+#include "server/tls/context.hpp"
+
+#include <conclave/jaas_file.hpp>
+
+#include <filesystem>
+
+namespace conclave {
+
+namespace {
+
+using takeover::refuse;
+
+bool is_file(const std::string& path) {
+    std::error_code ignored;
+    return std::filesystem::is_regular_file(path, ignored);
+}
+
+void read_quorum_login(const std::string& file, takeover::credentials& into) {
+    const auto content = configuration::read_file(file, jaas::file_size_max + 1);
+    if (!content) {
+        refuse("{} {}", file, content.error());
+    }
+    const auto modules = jaas::read_section(*content, "QuorumLearner");
+    if (!modules) {
+        throw takeover::refusal{to_string(modules.error(), file)};
+    }
+    if (modules->empty() || modules->front().option("username").empty()) {
+        refuse(
+            "{} has no section QuorumLearner with a username and a password. If ZooKeeper's "
+            "servers "
+            "use Kerberos with each other, set quorum.auth.serverRequireSasl=false for the move",
+            file
+        );
+    }
+    into.user = modules->front().option("username");
+    into.password = modules->front().option("password");
+}
+
+takeover::credentials credentials_of(const configuration::settings& configured) {
+    constexpr std::uint64_t id_range = 1'000'000'000;
+    takeover::credentials made;
+    made.observer_id =
+        static_cast<std::int64_t>(id_range + maintenance::founding::draw_number() % id_range);
+    if (configured.quorum_uses_tls && configured.takeover.uses_tls) {
+        made.keys = std::make_shared<const tls::context>(*peer_tls_settings(configured));
+        made.verifies_host_name = configured.quorum_tls.verifies_host_name;
+    }
+    if (!configured.takeover.jaas_file.empty()) {
+        read_quorum_login(configured.takeover.jaas_file, made);
+    }
+    return made;
+}
+
+takeover::source_settings source_of(const configuration::settings& configured) {
+    const configuration::takeover_options& options = configured.takeover;
+    takeover::source_settings made;
+    made.client_addresses = options.from;
+    made.quorum_addresses = options.quorum;
+    made.own = credentials_of(configured);
+    made.dead_servers = {options.dead_servers.begin(), options.dead_servers.end()};
+    made.verifies_digests = options.verifies_digests;
+    if (!options.files.empty()) {
+        made.files = zookeeper_place(options.files);
+    }
+    if (is_file(options.files) && options.from.empty()) {
+        const configuration::settings old = configuration::load(options.files).values;
+        for (const endpoint& each : old.listeners.empty() ? old.secure_listeners : old.listeners) {
+            const bool is_any = fence::is_wildcard(each.host);
+            made.client_addresses.push_back({is_any ? "127.0.0.1" : each.host, each.port});
+        }
+    }
+    return made;
+}
+
+takeover::new_server server_of(const configuration::settings& configured) {
+    takeover::new_server made;
+    made.id = configured.server;
+    made.members = configuration::is_ensemble(configured) ? configured.members : server_list{};
+    made.listeners = configured.listeners;
+    made.secure_listeners = configured.secure_listeners;
+    made.acl_schemes = {"world", "ip"};
+    if (configured.digest_scheme_enabled) {
+        made.acl_schemes.insert("digest");
+    }
+    if (configuration::shows_certificates(configured)) {
+        made.acl_schemes.insert("x509");
+    }
+    made.request_size_max = configured.jute_buffer_size_bytes_max;
+    made.has_ttl_nodes = configured.extended_types_enabled;
+    return made;
+}
+
+} // namespace
+
+std::optional<configuration::loaded> load_new_server(const std::string& given) {
+    configuration::loaded read;
+    if (!is_file(given) && !given.ends_with(".cfg")) {
+        read.values.data_directory = read.values.log_directory = given;
+        return read;
+    }
+    read = configuration::load(given);
+    if (read.usable()) {
+        return read;
+    }
+    for (const configuration::diagnostic& each : read.diagnostics) {
+        fmt::print(stderr, "{}\n", to_string(each));
+    }
+    return std::nullopt;
+}
+
+maintenance::data_place zookeeper_place(const std::string& given) {
+    if (!is_file(given) && !given.ends_with(".cfg")) {
+        return {given, {}};
+    }
+    const configuration::settings values = configuration::load(given).values;
+    if (values.configuration_file.empty() || values.data_directory.empty()) {
+        refuse("{} is not a readable zoo.cfg with a dataDir", given);
+    }
+    return {values.data_directory, values.log_directory};
+}
+
+takeover::follower_settings make_follower_settings(const configuration::settings& configured) {
+    takeover::follower_settings made;
+    made.source = source_of(configured);
+    made.folder = {configured.data_directory};
+    if (!configured.configuration_file.empty()) {
+        made.server = server_of(configured);
+    }
+    return made;
+}
+
+} // namespace conclave

@@ -1,0 +1,1 @@
+conclave_library(conclave-fence USES conclave-common Threads::Threads)

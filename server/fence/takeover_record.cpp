@@ -1,0 +1,87 @@
+#include "server/fence/takeover_record.hpp"
+
+#include <conclave/endpoint_text.hpp>
+#include <conclave/text.hpp>
+
+#include <fmt/format.h>
+
+#include <fstream>
+#include <stdexcept>
+
+namespace conclave::fence {
+
+namespace {
+
+constexpr std::string_view switched_line = "switched";
+constexpr std::string_view switched_back_line = "switched back";
+
+bool is_present(const std::filesystem::path& path) {
+    std::error_code ignored; // the start of the server reports a directory that it cannot use
+    return std::filesystem::exists(path, ignored);
+}
+
+} // namespace
+
+std::string to_text(const takeover_record& record) {
+    std::string text{record.is_switched_back ? switched_back_line : switched_line};
+    for (const endpoint& each : record.old_servers) {
+        text += '\n' + to_string(each);
+    }
+    return text + '\n';
+}
+
+bool takeover_folder::has_server_data() const {
+    return is_present(server_data());
+}
+
+bool takeover_folder::is_unfinished() const {
+    return is_present(copy()) && !has_server_data();
+}
+
+std::optional<takeover_record> takeover_folder::read_record() const {
+    if (!is_present(record_file()) || is_unfinished()) {
+        return std::nullopt;
+    }
+    std::ifstream file{record_file()};
+    std::string line;
+    std::getline(file, line);
+    takeover_record record;
+    record.is_switched_back = text::trim(line) == switched_back_line;
+    bool is_valid = record.is_switched_back || text::trim(line) == switched_line;
+    while (is_valid && file >> line) {
+        const auto address = parse_endpoint(line, 0);
+        is_valid = address.has_value();
+        record.old_servers.push_back(is_valid ? *address : endpoint{});
+    }
+    if (!is_valid) {
+        throw std::runtime_error{fmt::format(
+            "{} is damaged or not readable; copy it from another server of the ensemble",
+            record_file().string()
+        )};
+    }
+    return record;
+}
+
+bool takeover_folder::must_follow(bool is_configured) const {
+    const std::optional<takeover_record> record = read_record();
+    if (record && record->is_switched_back) {
+        throw std::runtime_error{fmt::format(
+            "the data in {0} was handed back to ZooKeeper and is out of date. To take over again, "
+            "remove {0} and {1}. If ZooKeeper has not run since, remove only {1} and the key "
+            "takeover.from to serve this data again",
+            server_data().string(),
+            path().string()
+        )};
+    }
+    if (!is_configured && is_unfinished()) {
+        throw std::runtime_error{fmt::format(
+            "{0} holds an unfinished copy of a ZooKeeper ensemble. Complete the move with "
+            "\"conclaved switch {0}\", or remove {1} to start without data",
+            data_directory.string(),
+            path().string()
+        )};
+    }
+    return is_configured && !record;
+}
+
+} // namespace conclave::fence

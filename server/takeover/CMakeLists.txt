@@ -1,0 +1,3 @@
+conclave_library(conclave-takeover
+    USES conclave-common conclave-fence conclave-maintenance conclave-tree conclave-tls Threads::Threads
+    PRIVATE_USES conclave-archive conclave-ownership nlohmann_json::nlohmann_json XXHASH)

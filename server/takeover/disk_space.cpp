@@ -1,0 +1,39 @@
+#include "server/takeover/disk_space.hpp"
+
+#include "server/takeover/refusal.hpp"
+
+namespace conclave::takeover {
+
+/// Pages of a B-tree may be half empty, and a commit keeps the pages that it replaces.
+std::int64_t copy_size_of(const census& counted) {
+    constexpr std::int64_t node_overhead = 100;
+    return 3 * (counted.data_size + counted.node_count * node_overhead);
+}
+
+std::filesystem::path nearest_existing(const std::filesystem::path& path) {
+    std::error_code failed;
+    std::filesystem::path existing = std::filesystem::absolute(path);
+    while (!std::filesystem::exists(existing, failed) && existing.has_relative_path()) {
+        existing = existing.parent_path();
+    }
+    return existing;
+}
+
+void require_space(const std::filesystem::path& path, std::int64_t size) {
+    constexpr std::int64_t mebibyte = 1 << 20;
+    constexpr std::int64_t reserve = 128 * mebibyte; // ZooKeeper extends its log by 64 MiB at once
+    std::error_code failed;
+    const std::filesystem::path existing = nearest_existing(path);
+    const auto free = static_cast<std::int64_t>(std::filesystem::space(existing, failed).available);
+    if (!failed && free < size + reserve) {
+        refuse(
+            "the disk of {} is too full: {} MiB are free, and {} MiB are needed. Free some space "
+            "and start again",
+            path.string(),
+            free / mebibyte,
+            (size + reserve) / mebibyte
+        );
+    }
+}
+
+} // namespace conclave::takeover

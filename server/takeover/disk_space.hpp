@@ -1,0 +1,21 @@
+/// Keeps a takeover from filling a disk that ZooKeeper may use too.
+#pragma once
+
+#include "server/takeover/census.hpp"
+
+#include <cstdint>
+#include <filesystem>
+
+namespace conclave::takeover {
+
+/// Estimates the size of the checkpoint for this data.
+[[nodiscard]] std::int64_t copy_size_of(const census& counted);
+
+/// Returns `path`, or the closest of its parents that exists.
+[[nodiscard]] std::filesystem::path nearest_existing(const std::filesystem::path& path);
+
+/// `path` need not exist yet.
+/// @throws refusal if less than 128 MiB would stay free on its disk after writing `size` bytes
+void require_space(const std::filesystem::path& path, std::int64_t size = 0);
+
+} // namespace conclave::takeover

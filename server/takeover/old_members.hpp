@@ -1,0 +1,48 @@
+/// Answers questions about the members of a ZooKeeper ensemble.
+#pragma once
+
+#include <conclave/function_ref.hpp>
+#include <conclave/result.hpp>
+#include <conclave/server_list.hpp>
+
+#include <string>
+#include <vector>
+
+namespace conclave::takeover {
+
+/// Reads the text of /zookeeper/config. A server may call itself 0.0.0.0 there; `sender`, the host
+/// that the text came from, replaces that address.
+[[nodiscard]] result<server_list, std::string>
+parse_members(std::string_view text, const std::string& sender);
+
+/// Writes the text that `parse_members` reads.
+[[nodiscard]] std::string members_text(const server_list& members);
+
+/// Represents a standalone server as the only member. Its client port serves as both ports.
+[[nodiscard]] server_list standalone_members(const endpoint& client_address);
+
+[[nodiscard]] inline bool is_voter(const ensemble_server& server) {
+    return server.role == server_role::participant;
+}
+
+/// Only the leader listens here.
+[[nodiscard]] endpoint quorum_address(const ensemble_server& server);
+
+/// A server listens here as long as it runs.
+[[nodiscard]] endpoint election_address(const ensemble_server& server);
+
+[[nodiscard]] std::vector<endpoint> quorum_addresses(const server_list& members);
+[[nodiscard]] std::vector<endpoint> election_addresses(const server_list& members);
+
+/// Applies ZooKeeper's rule: a majority of the voters, or, if there are groups, a majority of the
+/// weight in a majority of the groups that have any.
+[[nodiscard]] bool is_quorum(const server_list& members, function_ref<bool(server_id)> counts);
+
+/// True if both lists have a server with the same id at the same address. Resolves names.
+[[nodiscard]] bool share_a_server(const server_list& left, const server_list& right);
+
+/// True if the new servers have the ids, addresses and votes of the old ones. Then a quorum of the
+/// new servers occupies the ports that each quorum of the old ones needs. Resolves names.
+[[nodiscard]] bool is_replaced_in_place(const server_list& old, const server_list& replacement);
+
+} // namespace conclave::takeover

@@ -1,0 +1,22 @@
+/// Hands the data of a stopped Conclave server back to ZooKeeper.
+#pragma once
+
+#include "server/maintenance/data_place.hpp"
+
+#include <string>
+
+namespace conclave::takeover {
+
+/// Writes everything that the server has logged as a snapshot of ZooKeeper's, with its epochs. If a
+/// majority of the servers do so, each for another ZooKeeper server, then ZooKeeper's election
+/// picks the newest state, which has every acknowledged write.
+///
+/// ZooKeeper's earlier files are moved aside. Conclave's stay, and no server starts on them.
+/// @param drops_keys  continue although ZooKeeper cannot hold the keys of etcd clients
+/// @return sentences for the operator
+/// @throws std::runtime_error
+[[nodiscard]] std::string switch_back(
+    const maintenance::data_place& from, const maintenance::data_place& to, bool drops_keys
+);
+
+} // namespace conclave::takeover
