@@ -17,7 +17,6 @@ namespace {
 
 using answer_json = nlohmann::ordered_json;
 
-constexpr std::uint16_t usual_port = 2180;
 constexpr std::string_view encrypted_scheme = "https://";
 constexpr std::chrono::seconds identity_limit{2};
 constexpr std::chrono::seconds answer_limit{10};
@@ -144,7 +143,7 @@ outcome<admin_endpoint> parse_admin_endpoint(const std::string& text) {
     const std::size_t colon = address.rfind(':');
     const bool has_port = colon != std::string_view::npos && !address.ends_with(']');
     const auto port = has_port ? text::to_number<std::uint16_t>(address.substr(colon + 1))
-                               : std::optional{usual_port};
+                               : std::optional{usual_admin_port};
     const std::string_view host = has_port ? address.substr(0, colon) : address;
     if (!port || *port == 0 || host.empty()) {
         return misused(
@@ -176,7 +175,7 @@ outcome<admin_endpoint> find_admin_endpoint(shell& in) {
             {}}};
     }
     const std::vector<client::server_address> servers = named_servers(in);
-    return admin_endpoint{{servers.empty() ? "127.0.0.1" : servers.front().host, usual_port}};
+    return admin_endpoint{{servers.empty() ? "127.0.0.1" : servers.front().host, usual_admin_port}};
 }
 
 std::vector<admin_endpoint> find_admin_endpoints(shell& in) {

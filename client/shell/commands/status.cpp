@@ -8,6 +8,7 @@
 #include <conclave/text.hpp>
 
 #include <fmt/format.h>
+#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <iterator>
@@ -169,6 +170,56 @@ hidden_members find_hidden(
     return found;
 }
 
+/// The endpoint that the user has named, or the usual port of each host.
+std::vector<admin_endpoint> takeover_endpoints(shell& in, const std::vector<asked_server>& asked) {
+    if (!in.chosen().admin.empty()) {
+        return find_admin_endpoints(in);
+    }
+    std::vector<client::server_address> usual;
+    for (const asked_server& each : asked) {
+        const client::server_address at{each.at.host, usual_admin_port};
+        if (std::find(usual.begin(), usual.end(), at) == usual.end()) {
+            usual.push_back(at);
+        }
+    }
+    constexpr std::chrono::milliseconds limit{500}; // a firewall must not delay the command
+    const auto said = ask_servers(in.loop(), usual, "GET /livez HTTP/1.0\r\n\r\n", limit);
+    std::vector<admin_endpoint> found;
+    for (std::size_t at = 0; at < usual.size(); ++at) {
+        if (!said[at].failed) {
+            found.push_back({usual[at]});
+        }
+    }
+    return found;
+}
+
+/// Adds a row for each Conclave server that follows these servers, if they are ZooKeeper's.
+void add_takeovers(shell& in, const std::vector<asked_server>& asked, answer::table& to) {
+    const bool is_conclave = std::any_of(asked.begin(), asked.end(), [](const asked_server& each) {
+        return !versions_in(line_value(each.said.text, "Zookeeper version")).second.empty();
+    });
+    if (is_conclave) {
+        return;
+    }
+    for (const admin_endpoint& each : takeover_endpoints(in, asked)) {
+        auto said = ask_admin(in, each, "/v1/takeover", in.chosen().token_file);
+        if (!said || !said->contains("lag_ms")) {
+            continue;
+        }
+        const auto field = [&](const char* name) {
+            const auto& value = (*said)[name];
+            return text::printable(value.is_string() ? value.get<std::string>() : value.dump());
+        };
+        const std::string mode = fmt::format(
+            "takeover: {}, lag {} ms, {}",
+            field("state"),
+            field("lag_ms"),
+            field("is_ready") == "true" ? "ready" : "not ready"
+        );
+        to.rows.push_back({to_string(each), mode, field("node_count"), "", "", "", field("zxid")});
+    }
+}
+
 } // namespace
 
 outcome<> status(shell& in, const arguments&) {
@@ -205,11 +256,13 @@ outcome<> status(shell& in, const arguments&) {
     hidden_members hidden = find_hidden(in, servers, members);
     std::move(hidden.rows.begin(), hidden.rows.end(), std::back_inserter(table.rows));
     down_count += hidden.down_count;
+    const std::size_t server_count = table.rows.size();
+    add_takeovers(in, servers, table);
     in.print(table);
     if (down_count > 0) {
         return unexpected{failure{
             exit_code::not_connected,
-            fmt::format("{} of {} servers are not serving requests", down_count, table.rows.size()),
+            fmt::format("{} of {} servers are not serving requests", down_count, server_count),
             {},
             {}}};
     }
