@@ -160,7 +160,10 @@ int run_switch_back(int count, char** values) {
     if (!place) {
         return exit_bad_usage;
     }
-    fmt::print("{}", takeover::switch_back(*place, zookeeper_place(to), is_forced));
+    fmt::print(
+        "{}start first the ZooKeeper server that got the highest zxid\n",
+        takeover::switch_back(*place, zookeeper_place(to), is_forced)
+    );
     return EXIT_SUCCESS;
 }
 

@@ -20,6 +20,7 @@ from servers import LOOPBACK, free_port  # noqa: E402
 from trio import await_that, word  # noqa: E402
 
 WRITE_INTERVAL_S = 0.005
+CANNOT_TRUNCATE = 13    # an exit code of ZooKeeper on the way back (docs/migration.md)
 TLS_JARS = ":".join(f"/usr/share/java/netty-{part}.jar" for part in ("buffer", "codec", "common", "handler", "transport"))
 
 logging.getLogger("kazoo").setLevel(logging.CRITICAL)
@@ -123,11 +124,18 @@ class Move:
         return ",".join(server.connect_string for server in self.old)
 
     def start_old(self):
-        for number, server in enumerate(self.old, 1):
-            if not server.is_running():
-                server.launch()
-                Path(self.scratch, f"pid-{number}").write_text(str(server.process.pid))
-        await_that(lambda: all(map(serves, self.old)), "ZooKeeper serves")
+        def launch(needs_it):
+            for number, server in enumerate(self.old, 1):
+                if needs_it(server):
+                    server.launch()
+                    Path(self.scratch, f"pid-{number}").write_text(str(server.process.pid))
+
+        def all_serve():
+            launch(lambda server: server.process.poll() == CANNOT_TRUNCATE)
+            return all(map(serves, self.old))
+
+        launch(lambda server: not server.is_running())
+        await_that(all_serve, "ZooKeeper serves")
         return self
 
     def old_leader(self):
