@@ -8,6 +8,7 @@ option(CONCLAVE_SERVER "Build the server" ${PROJECT_IS_TOP_LEVEL})
 option(CONCLAVE_SHELL "Build the command conclave" ${PROJECT_IS_TOP_LEVEL})
 option(CONCLAVE_EXAMPLES "Build the example programs of the client library" ${PROJECT_IS_TOP_LEVEL})
 option(CONCLAVE_INSTALL "Make rules for cmake --install" ${PROJECT_IS_TOP_LEVEL})
+option(CONCLAVE_KERBEROS "Support Kerberos logins, if the headers of MIT Kerberos are found" ON)
 option(CONCLAVE_WARNINGS_AS_ERRORS "Treat compiler warnings as errors" OFF)
 cmake_dependent_option(CONCLAVE_TESTS "Build the unit, simulation and integration tests"
     ${PROJECT_IS_TOP_LEVEL} CONCLAVE_SERVER OFF)

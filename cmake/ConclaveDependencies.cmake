@@ -19,6 +19,13 @@ find_package(OpenSSL REQUIRED)
 find_package(Boost 1.81 REQUIRED)
 conclave_find_library(XXHASH xxhash.h xxhash)
 
+if(CONCLAVE_KERBEROS)
+    find_path(GSSAPI_INCLUDE_DIR gssapi/gssapi_ext.h PATH_SUFFIXES mit-krb5)
+    if(NOT GSSAPI_INCLUDE_DIR)
+        message(STATUS "Kerberos logins are left out: the headers of MIT Kerberos were not found (Debian: libkrb5-dev)")
+    endif()
+endif()
+
 if(CONCLAVE_SERVER OR CONCLAVE_SHELL OR CONCLAVE_INSTALL)
     find_package(nlohmann_json REQUIRED)
 elseif(NOT TARGET nlohmann_json::nlohmann_json)

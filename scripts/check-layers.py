@@ -31,10 +31,11 @@ def room(rooms: str = "", libraries: str = "") -> Room:
 # server consists of. The room "server" is main.cpp and the generated server/version.hpp.
 ALL_ROOMS = "common server/zab server/rows server/tree server/kv server/session server/replica server/log server/store " \
             "server/tls server/ownership server/addresses server/net server/admin server/etcd server/configuration " \
-            "server/archive"
+            "server/archive server/sasl"
 
 ROOMS = {
     "common": room("", "fmt openssl xxhash"),
+    "common/kerberos": room("common", "fmt gssapi os"),
     "server/zab": room("common", "fmt xxhash"),
     "server/rows": room("common", "fmt xxhash"),
     "server/tree": room("common server/rows", "fmt xxhash"),
@@ -50,6 +51,8 @@ ROOMS = {
     "server/admin": room("common server/replica server/tls server/addresses", "fmt boost json os threads"),
     "server/etcd": room("common server/kv server/replica server/net server/tls", "fmt boost json nghttp2 os threads"),
     "server/configuration": room("common", "fmt os"),
+    "server/sasl": room("common common/kerberos server/configuration server/ownership server/replica",
+                        "fmt openssl os threads"),
     "server/testing": room("common server/replica", "fmt boost threads"),
     "server/archive": room("common server/rows server/tree", "zlib"),
     "server/maintenance": room("common server/zab server/rows server/tree server/kv server/replica server/log "
@@ -60,8 +63,8 @@ ROOMS = {
     "server/commands": room("common server server/configuration server/log server/maintenance",
                             "fmt curl json cli11 os threads"),
     "server/command_line": room("common server server/configuration", "fmt os"),
-    "server": room("common server/configuration server/daemon server/command_line", "fmt os"),
-    "client": room("common", "fmt boost openssl os threads"),
+    "server": room("common server/configuration server/daemon server/command_line server/sasl", "fmt os"),
+    "client": room("common common/kerberos", "fmt boost openssl os threads"),
     "client/recipes": room("common client", "fmt boost json"),
     "client/examples": room("common client client/recipes server/testing", "boost os"),
     "client/shell": room("common client client/recipes", "fmt boost json cli11 libedit os"),
@@ -82,6 +85,7 @@ LIBRARY_HEADERS = [
     ("fmt", r"fmt/"),
     ("openssl", r"openssl/"),
     ("xxhash", r"xxhash\.h$"),
+    ("gssapi", r"gssapi/|krb5/"),
     ("lmdb", r"lmdb\.h$"),
     ("protozero", r"protozero/"),
     ("nghttp2", r"nghttp2/"),
@@ -111,11 +115,13 @@ LIBRARY_TARGETS = {
     "CLI11::CLI11": "cli11",
     "CURL::libcurl": "curl",
     "LIBEDIT": "libedit",
+    "${CMAKE_DL_LIBS}": "os",
     "Threads::Threads": "threads",
 }
 
 OUR_TARGETS = {
     "conclave-common": "common",
+    "conclave-kerberos": "common/kerberos",
     "conclave-client": "client",
     "Conclave::client": "client",
     "conclave-client-recipes": "client/recipes",
@@ -145,7 +151,7 @@ class Violation(NamedTuple):
 
 def room_of(path: Path) -> Optional[str]:
     """The room that a file (relative to the root) stands in. Each folder of server/ is a room, and so are those of
-    client/ that the table names; all others belong to the room around them."""
+    client/ and common/ that the table names; all others belong to the room around them."""
     folders = path.parts[:-1]
     inner = "/".join(folders[:2])
     if folders[:1] == ("server",) or inner in ROOMS:

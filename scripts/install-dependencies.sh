@@ -15,6 +15,7 @@ set -euo pipefail
 
 build_packages=(
     g++ cmake ninja-build ccache
+    libkrb5-dev
     libboost1.81-dev libcli11-dev libcurl4-openssl-dev libedit-dev libfmt-dev libjemalloc-dev liblmdb-dev libnghttp2-dev libprotozero-dev
     libsnappy-dev libspdlog-dev libssl-dev libxxhash-dev nlohmann-json3-dev zlib1g-dev
 )
@@ -29,6 +30,7 @@ test_packages=(
     default-jdk-headless doxygen etcd-client etcd-server libcurator-discovery-java libcurator-recipes-java
     curl libzookeeper-mt-dev openssl pkg-config prometheus python3 python3-etcd3 python3-etcd3gw
     python3-kazoo python3-kubernetes python3-lmdb
+    krb5-admin-server krb5-kdc krb5-user python3-gssapi python3-kerberos python3-pure-sasl
     spin
     tmux
     zktop zookeeper zookeeper-bin

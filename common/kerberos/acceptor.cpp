@@ -1,0 +1,113 @@
+/// The server's side of a login (RFC 4752, 3.2). Java's client skips the two tokens in brackets.
+///
+///     client: ticket                 [server: proof of its identity]
+///     [client: empty token]          server: offered layers
+///     client: chosen layer           server: null token
+#include "common/kerberos/gssapi.hpp"
+#include "common/kerberos/kerberos.hpp"
+
+namespace conclave::kerberos {
+
+namespace {
+
+using shared_credential = std::shared_ptr<const owned<gss_cred_id_t>>;
+
+class server_login final : public sasl::exchange {
+public:
+    explicit server_login(shared_credential keys) : keys_(std::move(keys)) {}
+
+    sasl::outcome next(bytes_view token) override { return (this->*next_step_)(token); }
+
+private:
+    sasl::outcome accept_ticket(bytes_view token) {
+        if (token.empty()) {
+            return unexpected{
+                "the client sent no Kerberos ticket; it may be set up for a password"};
+        }
+        gss_buffer_desc input = as_input(token);
+        owned<gss_buffer_desc> proof;
+        OM_uint32 flags = 0;
+        status call;
+        call.major = gss().accept_sec_context(
+            &call.minor,
+            &context_.value,
+            keys_->value,
+            &input,
+            GSS_C_NO_CHANNEL_BINDINGS,
+            &client_.value,
+            nullptr,
+            &proof.value,
+            &flags,
+            nullptr,
+            nullptr
+        );
+        if (call.major != GSS_S_COMPLETE) { // plain Kerberos needs no second round
+            return unexpected{call.text()};
+        }
+        if ((flags & GSS_C_ANON_FLAG) != 0) {
+            return unexpected{"an anonymous ticket proves no identity"};
+        }
+        if (proof.value.length == 0) {
+            return offer_layers({});
+        }
+        next_step_ = &server_login::offer_layers;
+        return sasl::step{.token = content_of(proof)};
+    }
+
+    sasl::outcome offer_layers(bytes_view token) {
+        if (!token.empty()) {
+            return unexpected{"the client must answer the server's proof with an empty token"};
+        }
+        auto offer = write_layers(context_.value);
+        if (!offer) {
+            return unexpected{offer.error()};
+        }
+        next_step_ = &server_login::accept_layer;
+        return sasl::step{.token = *std::move(offer)};
+    }
+
+    sasl::outcome accept_layer(bytes_view token) {
+        const auto chosen = read_layers(context_.value, token);
+        if (!chosen) {
+            return unexpected{chosen.error()};
+        }
+        if (*chosen != no_security_layer) {
+            return unexpected{"the client chose a SASL security layer; use TLS instead"};
+        }
+        owned<gss_buffer_desc> name;
+        status call;
+        call.major = gss().display_name(&call.minor, client_.value, &name.value, nullptr);
+        if (call.has_failed()) {
+            return unexpected{call.text()};
+        }
+        return sasl::step{.is_complete = true, .name = content_of(name)};
+    }
+
+    sasl::outcome (server_login::*next_step_)(bytes_view) = &server_login::accept_ticket;
+    shared_credential keys_;
+    owned<gss_ctx_id_t> context_;
+    owned<gss_name_t> client_;
+};
+
+} // namespace
+
+result<acceptor, std::string> make_acceptor(const server_settings& chosen) {
+    if (!load_library()) {
+        return unexpected{load_library().error()};
+    }
+    const std::string keytab = "FILE:" + chosen.keytab;
+    const std::string replay_cache = "file2:" + chosen.replay_cache;
+    gss_key_value_element_desc places[] = {
+        {"keytab", keytab.c_str()}, {"rcache", replay_cache.c_str()}};
+    auto acquired =
+        acquire_credential(chosen.principal == "*" ? "" : chosen.principal, GSS_C_ACCEPT, places);
+    if (!acquired) {
+        return unexpected{acquired.error()};
+    }
+    const shared_credential keys = std::make_shared<owned<gss_cred_id_t>>(*std::move(acquired));
+    return acceptor{[keys] {
+        return std::make_unique<server_login>(keys);
+    }};
+}
+
+} // namespace conclave::kerberos
