@@ -28,6 +28,7 @@ add_subdirectory(admin)
 set_target_properties(conclave-admin PROPERTIES UNITY_BUILD_BATCH_SIZE 8) # the largest: several processors share it
 add_subdirectory(etcd)
 add_subdirectory(configuration)
+add_subdirectory(sasl)
 add_subdirectory(archive)
 add_subdirectory(maintenance)
 add_subdirectory(zookeeper)

@@ -5,6 +5,7 @@
 #include "server/daemon/file_check.hpp"
 #include "server/daemon/log_output.hpp"
 #include "server/daemon/standard_streams.hpp"
+#include "server/sasl/mechanism.hpp"
 #include "server/version.hpp"
 
 #include <fmt/format.h>
@@ -28,7 +29,7 @@ configuration::loaded load_configuration(const arguments& given) {
         return configuration::without_file();
     }
     if (words.size() == 1) {
-        return configuration::load(given.positional.front(), {given.check_only});
+        return configuration::load(given.positional.front(), {given.check_only, given.properties});
     }
     return configuration::from_arguments(words);
 }
@@ -105,6 +106,7 @@ int main(int count, char** values) {
             return exit_code;
         }
         const configuration::loaded read = load_configuration(*given);
+        sasl::select_kerberos_file(read.values.sasl);
         return given->check_only ? check(read) : serve(read);
     } catch (const std::exception& problem) {
         print_log_lines(log_level::info);

@@ -19,7 +19,7 @@ namespace {
 
 constexpr std::size_t positional_count_max = 4;
 
-constexpr std::string_view help_begin = R"(Usage: conclaved [--check] [FILE]
+constexpr std::string_view help_begin = R"(Usage: conclaved [--check] [FILE] [-DKEY=VALUE...]
        conclaved PORT DATADIR [TICKTIME] [MAXCNXNS]
        conclaved COMMAND [ARGUMENT...]
 
@@ -32,6 +32,7 @@ data in ./conclave-data.
 Options:
   --check     check the configuration, print every problem and the resulting settings, and exit
               without starting a server
+  -DKEY=VALUE set a key that FILE does not set
   --version   print the version
   -h, --help  print this help
 
@@ -106,11 +107,17 @@ std::optional<arguments> parse_arguments(int count, char** values, int& exit_cod
         {}};
     arguments parsed;
     ::opterr = 0; // the messages are ours
-    for (int found = 0; (found = ::getopt_long(count, values, "h", known, nullptr)) != -1;) {
+    for (int found = 0; (found = ::getopt_long(count, values, ":hD:", known, nullptr)) != -1;) {
         switch (found) {
         case 'c':
             parsed.check_only = true;
             break;
+        case 'D':
+            parsed.properties.emplace_back(::optarg);
+            break;
+        case ':':
+            exit_code = usage_error("-D needs KEY=VALUE");
+            return std::nullopt;
         case 'v':
             fmt::print("conclaved {}\n", program_version);
             exit_code = EXIT_SUCCESS;
@@ -132,6 +139,10 @@ std::optional<arguments> parse_arguments(int count, char** values, int& exit_cod
     }
     if (const std::string objection = objection_to(parsed.positional); !objection.empty()) {
         exit_code = usage_error(objection);
+        return std::nullopt;
+    }
+    if (!parsed.properties.empty() && parsed.positional.size() != 1) {
+        exit_code = usage_error("-D needs a configuration file");
         return std::nullopt;
     }
     return parsed;

@@ -11,6 +11,7 @@ struct arguments {
     bool check_only = false;
     /// Nothing, a configuration file, or `port datadir [ticktime] [maxcnxns]`.
     std::vector<std::string> positional;
+    std::vector<std::string> properties; ///< the values of -D
 };
 
 /// Options can stand anywhere, also after the other arguments.

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "server/configuration/membership.hpp"
+#include "server/configuration/sasl_options.hpp"
 
 #include <conclave/log_line.hpp>
 #include <conclave/types.hpp>
@@ -152,6 +153,7 @@ struct settings {
     bool session_requires_sasl = false;
     bool enforce_auth_enabled = false;
     std::vector<std::string> enforce_auth_schemes;
+    sasl_options sasl;
 
     // TLS.
     tls_options client_tls;

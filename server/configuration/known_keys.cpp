@@ -1,5 +1,6 @@
 #include "server/configuration/known_keys.hpp"
 
+#include "server/configuration/resolve_sasl.hpp"
 #include "server/configuration/special_keys.hpp"
 
 #include <algorithm>
@@ -51,9 +52,8 @@ constexpr std::string_view no_ocsp =
     "use revocation lists in the trust store (ssl.crl, ssl.quorum.crl)";
 constexpr std::string_view no_reverse_lookup =
     "certificates are checked without reverse DNS lookups";
-constexpr std::string_view no_sasl = "it has no SASL authentication";
 constexpr std::string_view no_sasl_between_servers =
-    "this release has no SASL, so it would accept every server without authentication; remove the "
+    "SASL is for clients only, so any server could join without authentication; remove the "
     "quorum.auth lines and set sslQuorum=true: servers then authenticate each other by "
     "certificates";
 constexpr std::string_view no_stale_checks = "the server never drops requests as stale";
@@ -205,13 +205,8 @@ constexpr key_rule table[] = {
     guard<&settings::enforce_auth_enabled>("enforce.auth.enabled"),
     words<&settings::enforce_auth_schemes>("enforce.auth.schemes"),
     ignored("enableEagerACLCheck", "the ACL of every write is checked before it is proposed"),
-    missing("authProvider.*", "its schemes are world, auth, digest, ip, x509 and super"),
+    custom("authProvider.*", special::apply_provider, nullptr),
     missing("ensembleAuthName", "it has no scheme \"ensemble\""),
-    missing("superUser", no_sasl),
-    missing("superUser.*", no_sasl),
-    missing("allowSaslFailedClients", no_sasl, "false"),
-    missing("sasl.*", no_sasl),
-    missing("kerberos.*", no_sasl),
     text<&settings::x509_super_user>("X509AuthenticationProvider.superUser"),
     missing("X509AuthenticationProvider.*", "it has no such setting"),
     missing(
@@ -219,6 +214,34 @@ constexpr key_rule table[] = {
         "the scheme ip always uses the address of the connection",
         "false"
     ),
+
+    // SASL.
+    path<&settings::sasl, &sasl_options::jaas_file>("java.security.auth.login.config"),
+    path<&settings::sasl, &sasl_options::kerberos_file>("java.security.krb5.conf"),
+    text<&settings::sasl, &sasl_options::jaas_section>("sasl.serverconfig"),
+    custom(
+        "security.auth_to_local",
+        special::apply_name_rules,
+        [](const settings& values) { return values.sasl.name_rules; }
+    ),
+    java_flag<&settings::sasl, &sasl_options::removes_host>("kerberos.removeHostFromPrincipal"),
+    java_flag<&settings::sasl, &sasl_options::removes_realm>("kerberos.removeRealmFromPrincipal"),
+    java_flag<&settings::sasl, &sasl_options::allows_failed_clients>("allowSaslFailedClients"),
+    custom("superUser", special::apply_super_user, special::show_super_users),
+    custom("superUser.*", special::apply_super_user, nullptr),
+    secret_text<&settings::sasl, &sasl_options::super_password>(
+        "SASLAuthenticationProvider.superPassword"
+    ),
+    missing(
+        "requireClientAuthScheme",
+        "it has no effect in ZooKeeper either; sessionRequireClientSASLAuth=true rejects clients "
+        "without SASL"
+    ),
+    missing("letAnySaslUserDoX", "an ACL entry of the scheme sasl matches only its own name"),
+    ignored("jaasLoginRenew", "the server needs no ticket of its own"),
+    ignored("kerberos.canonicalizeHostNames", between_servers, "false"),
+    missing("sasl.*", "its server has no such setting"),
+    missing("kerberos.*", "its server has no such setting"),
 
     // TLS of clients.
     custom("secureClientPort", special::apply_secure_client_port, special::show_secure_client_port),
@@ -318,11 +341,12 @@ constexpr key_rule table[] = {
     refused("quorum.auth.serverRequireSasl", no_sasl_between_servers, "false"),
     missing(
         "quorum.auth.enableSasl",
-        "it has no SASL, so servers accept each other without authentication; set sslQuorum=true "
+        "SASL is for clients only, so servers accept each other without authentication; set "
+        "sslQuorum=true "
         "to authenticate them by certificates",
         "false"
     ),
-    ignored("quorum.auth.*", "it configures SASL, which this release does not have"),
+    ignored("quorum.auth.*", "servers authenticate each other with sslQuorum=true, not with SASL"),
 
     // Operations.
     words<&settings::four_letter_words>("4lw.commands.whitelist"),

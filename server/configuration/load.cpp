@@ -25,6 +25,11 @@ void read_entries(
     bytes_view text, const std::string& file, draft& into, report& out, load_options options
 ) {
     entry_reader reader(into, out, options.strict);
+    for (std::uint32_t number = 0; const std::string_view each : options.properties) {
+        const std::size_t sign = each.find('=');
+        const std::string_view value = sign == std::string_view::npos ? "" : each.substr(sign + 1);
+        reader.read(each.substr(0, sign), value, {"options -D", ++number});
+    }
     for (const property& entry : read_properties(text, file, out)) {
         reader.read(entry.key, entry.value, {file, entry.line});
     }

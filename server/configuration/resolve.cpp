@@ -1,6 +1,7 @@
 #include "server/configuration/digest_entry.hpp"
 #include "server/configuration/draft.hpp"
 #include "server/configuration/resolve_etcd.hpp"
+#include "server/configuration/resolve_sasl.hpp"
 #include "server/configuration/resolve_tls.hpp"
 #include "server/configuration/values.hpp"
 
@@ -262,13 +263,7 @@ private:
 
     void check_security() {
         check_enforced_schemes();
-        if (values_.session_requires_sasl) {
-            out_.warn(
-                at("sessionRequireClientSASLAuth"),
-                "sessionRequireClientSASLAuth=true: this release has no SASL, so every client will "
-                "be rejected"
-            );
-        }
+        settle_sasl(from_, out_);
         if (values_.skip_acl) {
             out_.warn(at("skipACL"), "skipACL=yes: every client may read and change every node");
         }
@@ -318,13 +313,15 @@ private:
         for (const std::string& scheme : values_.enforce_auth_schemes) {
             const bool is_available = scheme == "ip" ||
                                       (scheme == "digest" && values_.digest_scheme_enabled) ||
+                                      (scheme == "sasl" && !values_.sasl.jaas_file.empty()) ||
                                       (scheme == "x509" && shows_certificates(values_));
             if (!is_available) {
                 out_.error(
                     at("enforce.auth.schemes"),
                     fmt::format(
                         "enforce.auth.schemes: the scheme \"{}\" is not available; use ip, digest "
-                        "(unless it is disabled) or x509 (if clients present certificates)",
+                        "(unless it is disabled), sasl (with a JAAS file) or x509 (if clients "
+                        "present certificates)",
                         printable(scheme)
                     )
                 );

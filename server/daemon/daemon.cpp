@@ -26,6 +26,7 @@
 #include "server/net/ensemble_links.hpp"
 #include "server/replica/replica.hpp"
 #include "server/rows/corrupt_state.hpp"
+#include "server/sasl/login_service.hpp"
 #include "server/version.hpp"
 
 #include <boost/asio/post.hpp>
@@ -43,13 +44,16 @@ namespace conclave {
 
 namespace {
 
-replica::settings make_settings(const configuration::settings& configured, const storage& disk) {
+replica::settings
+make_settings(const configuration::settings& configured, const storage& disk, bool has_sasl) {
     replica::settings made = make_replica_settings(configured, wall_clock_ms());
     const txnlog::unique_id& storage = disk.identity().storage;
     bytes_view octets{reinterpret_cast<const char*>(storage.data()), storage.size()};
     jute::reader{octets}(made.storage);
     // What was set aside may have belonged to an ensemble.
     made.may_found = made.may_found && !disk.has_lost_history();
+    made.authentication.has_sasl = has_sasl;
+    made.preparation.access.sasl_enabled |= has_sasl;
     return made;
 }
 
@@ -76,8 +80,9 @@ public:
     explicit parts(const configuration::loaded& read) : parts(read, read.values) {}
 
     parts(const configuration::loaded& read, const configuration::settings& configured)
-        : storage_(configured)
-        , settings_(make_settings(configured, storage_))
+        : mechanism_(sasl::load_mechanism(configured))
+        , storage_(configured)
+        , settings_(make_settings(configured, storage_, mechanism_.has_value()))
         , replica_(settings_, storage_.tables())
         , view_(replica_, make_view_settings(configured))
         , words_(
@@ -103,6 +108,12 @@ public:
         );
         if (configuration::is_ensemble(configured)) {
             join_ensemble(configured);
+        }
+        if (mechanism_) {
+            logins_.emplace(
+                *mechanism_, configured.sasl, std::bind_front(&net::core_loop::on_login, &loop_)
+            );
+            loop_.set_login_port(*logins_);
         }
         if (configured.audit_enabled) {
             audit_ = std::make_unique<audit_log>(configured.audit_file);
@@ -426,6 +437,7 @@ private:
         disk_reported_sum_ = sum;
     }
 
+    std::optional<sasl::mechanism> mechanism_;
     storage storage_;
     replica::settings settings_;
     replica::replica replica_;
@@ -436,6 +448,7 @@ private:
     disk_stopper disk_stopper_; ///< what comes behind uses the threads, and goes before them
     std::unique_ptr<net::ensemble_links> links_;
     std::unique_ptr<history_service> history_;
+    std::optional<sasl::login_service> logins_;
     membership_file membership_file_;
     std::unique_ptr<snapshot_service> snapshots_;
     boost::asio::signal_set signals_;

@@ -2,6 +2,7 @@
 
 #include "server/daemon/endpoint_settings.hpp"
 #include "server/daemon/tls_settings.hpp"
+#include "server/sasl/mechanism.hpp"
 #include "server/tls/context.hpp"
 
 #include <algorithm>
@@ -30,6 +31,7 @@ std::vector<std::string> problems_in_files(const configuration::loaded& read) {
         }
     });
     attempt([&] { static_cast<void>(make_endpoint_settings(read)); });
+    attempt([&] { static_cast<void>(sasl::load_mechanism(read.values)); });
     // Servers and endpoint share their keys, and so what is wrong with them.
     const auto end = std::unique(problems.begin(), problems.end());
     problems.erase(end, problems.end());

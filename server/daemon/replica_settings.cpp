@@ -1,5 +1,7 @@
 #include "server/daemon/replica_settings.hpp"
 
+#include "server/configuration/resolve_sasl.hpp"
+
 #include <algorithm>
 #include <limits>
 #include <random>
@@ -92,7 +94,8 @@ make_replica_settings(const configuration::settings& configured, std::int64_t wa
     made.preparation.access = {
         configured.skip_acl,
         configured.digest_scheme_enabled,
-        configuration::shows_certificates(configured)};
+        configuration::shows_certificates(configured),
+        configuration::has_sasl_provider(configured.sasl)};
     made.preparation.extended_types = configured.extended_types_enabled;
     made.preparation.enforce_quota = configured.enforce_quota;
     made.reaper = {
@@ -107,6 +110,10 @@ make_replica_settings(const configuration::settings& configured, std::int64_t wa
     }
     made.authentication.digest_algorithm = configured.digest_algorithm;
     made.authentication.x509_super_user = configured.x509_super_user;
+    made.authentication.allows_failed_logins = configured.sasl.allows_failed_clients;
+    for (const auto& [key, name] : configured.sasl.super_users) {
+        made.authentication.sasl_super_users.push_back(name);
+    }
     made.authentication.enforced_schemes = enforced_schemes(configured);
     made.keys = key_settings_of(configured.etcd);
     made.keys.watches.reading.hash_seed = random_number();

@@ -3,6 +3,8 @@
 #include "server/net/core_loop.hpp"
 #include "server/net/frames.hpp"
 
+#include <boost/asio/post.hpp>
+
 #include <utility>
 
 namespace conclave::net {
@@ -94,6 +96,27 @@ void core_loop::on_disconnect(const connection_pointer& gone) {
     notes.is_closing = true;
     replica_.on_disconnect(notes.id);
     clients_.erase(notes.id);
+    if (logins_ != nullptr) {
+        logins_->forget(notes.id);
+    }
+}
+
+void core_loop::hand_to_logins() {
+    for (replica::login_token& each : outputs_.logins) {
+        if (clients_.contains(each.from)) { // the port would keep the login of a closed connection
+            logins_->check(std::move(each));
+        }
+    }
+    outputs_.logins.clear();
+}
+
+void core_loop::on_login(replica::connection_id of, sasl::outcome checked) {
+    asio::post(context(), [this, of, checked = std::move(checked)] {
+        if (stopping_ == stop_phase::running) {
+            open_batch();
+            replica_.on_login(of, checked, now_);
+        }
+    });
 }
 
 void core_loop::deliver_outputs() {

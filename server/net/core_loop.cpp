@@ -84,6 +84,7 @@ void core_loop::close_batch() {
         audit_(std::exchange(outputs_.audit, {}));
     }
     deliver_outputs();
+    hand_to_logins();
     give_turns();
     arm_timer();
     is_batch_open_ = false;

@@ -86,6 +86,9 @@ public:
         calls_ = std::move(to);
     }
 
+    /// Required if the replica has SASL. Before `run`; the port must outlive the last batch.
+    void set_login_port(replica::login_port& logins) { logins_ = &logins; }
+
     /// For inputs that come by other ways: opens a batch and gives its time. Core thread.
     [[nodiscard]] replica::instant begin_input();
 
@@ -99,6 +102,7 @@ public:
     void on_snapshot_failed(server_id peer, zab::attachment number);
     void on_snapshot_stored(zab::attachment number, std::uint64_t offset);
     void on_snapshot_refused(zab::attachment number);
+    void on_login(replica::connection_id of, sasl::outcome checked);
 
     /// Begins an orderly stop: accepts nobody, closes all connections, asks for a last checkpoint
     /// and waits for it. A second call changes nothing.
@@ -153,6 +157,7 @@ private:
     ) const override;
     [[nodiscard]] bytes_view feed(client_connection& from, bytes_view frames);
     [[nodiscard]] bool has_room_for_replies();
+    void hand_to_logins();
     void deliver_outputs();
     void give_turns();
     void deliver_to_local(replica::client_output output);
@@ -182,6 +187,7 @@ private:
     word_port words_;
     ensemble_links* links_ = nullptr;
     replica::history_port* history_ = nullptr;
+    replica::login_port* logins_ = nullptr;
     std::function<void(const bytes&)> on_members_;
     std::function<void(std::vector<replica::audit_event>)> audit_;
     std::function<void(std::vector<kv::call_output>)> calls_;

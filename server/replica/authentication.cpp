@@ -1,4 +1,4 @@
-/// auth and sasl requests, and enforced authentication (zookeeper-protocol 9). Carried out on
+/// auth requests, and enforced authentication (zookeeper-protocol 9). Carried out on
 /// arrival, so that they hold for every later request; answered in turn, because clients match
 /// replies by order.
 #include "server/replica/replica.hpp"
@@ -72,21 +72,6 @@ void replica::authenticate(
     connection& from, const request_header& header, bytes_view body, turn at
 ) {
     jute::reader in{body};
-    if (header.type == opcode::sasl) {
-        // No SASL provider is configured: success with a null token; a null token is not answered
-        // at all.
-        std::optional<bytes_view> token;
-        in(token);
-        if (!token) {
-            return clients_.close_after_output(from);
-        }
-        bytes reply;
-        {
-            const jute::frame_scope frame{reply};
-            jute::writer{reply}(reply_header{header.id, zxid{}, errc::ok}, std::int32_t{-1});
-        }
-        return answer_in_turn(from, header, at, std::move(reply));
-    }
     auth_request request;
     in(request);
     if (in.ok() && add_identity(from, request)) {

@@ -43,7 +43,7 @@ enum class connection_phase {
 struct waiting_request {
     enum class state {
         in_flight, ///< a write that was proposed
-        barrier,   ///< a sync that waits for its barrier
+        barrier,   ///< a sync that waits for its barrier, or a SASL token that is being checked
         deferred,  ///< not looked at yet: an earlier request must take effect first
         answered,  ///< the reply is ready and waits for its turn
     };
@@ -135,6 +135,8 @@ struct connection {
     bool close_when_answered = false; ///< after the replies that are still owed
     bool close_after_output = false; ///< after what stands in the outbox; nothing is added any more
     bool has_output_pending = false; ///< is on the list of connections to flush
+    bool has_login_ended = false;    ///< its SASL login was accepted or rejected
+    std::uint16_t token_count = 0;   ///< of its sasl requests
     peer_address peer;
     session_id session;
     zxid owned_since; ///< what other servers did for the session stands before this place

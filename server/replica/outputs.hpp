@@ -6,6 +6,7 @@
 #include "server/kv/call.hpp"
 #include "server/replica/audit.hpp"
 #include "server/replica/connection.hpp"
+#include "server/replica/login_port.hpp"
 #include "server/rows/write_buffer.hpp"
 #include "server/zab/core.hpp"
 
@@ -34,6 +35,7 @@ struct outputs {
     std::vector<client_output> clients;
     std::vector<kv::call_output> calls; ///< messages to etcd clients
     std::vector<peer_output> peers;
+    std::vector<login_token> logins;           ///< check each, then report `on_login`
     std::vector<zab::history_request> history; ///< read the log, then report `on_history_...`
     /// Open the newest checkpoint as a snapshot, then report `on_snapshot_opened` or `_failed`.
     std::vector<zab::snapshot_request> snapshots;

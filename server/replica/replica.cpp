@@ -287,6 +287,7 @@ void replica::take_outputs(outputs& into, instant now) {
     std::move(pending_.peers.begin(), pending_.peers.end(), std::back_inserter(into.peers));
     pending_.peers.clear();
     into.history = std::move(wanted.history);
+    into.logins = std::exchange(pending_.logins, {});
     std::move(pending_.audit.begin(), pending_.audit.end(), std::back_inserter(into.audit));
     pending_.audit.clear();
     calls_.take_output(into.calls);

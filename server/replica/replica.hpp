@@ -107,6 +107,9 @@ public:
     /// Gives a connection an identity that its owner vouches for. No effect once it is gone.
     void grant(connection_id to, identity proved);
 
+    /// Answers a token of `outputs::logins`, once. No effect if its connection is gone.
+    void on_login(connection_id of, const sasl::outcome& checked, instant now);
+
     /// The client has shown a certificate, which was verified, of the holder with that name.
     void on_certificate(connection_id from, bytes subject);
 
@@ -405,6 +408,12 @@ private:
     void authenticate(connection& from, const request_header& header, bytes_view body, turn at);
     [[nodiscard]] bool add_identity(connection& to, const auth_request& request);
     [[nodiscard]] bool satisfies_enforced_authentication(const connection& from) const;
+
+    // sasl_logins.cpp
+    void submit_token(connection& from, const request_header& header, bytes_view body, turn at);
+    void accept_login(connection& of, const bytes& name);
+    void
+    reject_login(connection& of, const request_header& header, turn at, std::string_view reason);
 
     // requests.cpp
     void on_request(connection& from, bytes_view frame);

@@ -24,10 +24,10 @@ void replica::on_request(connection& from, bytes_view frame) {
     in(header);
     const bool has_session = from.phase == connection_phase::established;
     const turn at{frame_arrived_, between(frame_arrived_, now_.monotonic), false};
-    if (is_authentication(header.type) && has_session) { // no sign of life (9.2)
+    if (header.type == opcode::auth && has_session) {
         return authenticate(from, header, in.rest(), at);
     }
-    if (has_session) {
+    if (has_session && !is_authentication(header.type)) { // a login is no sign of life (9.2)
         note_activity(from);
     }
     // A write that will be refused waits for its turn too: its reply must not show an earlier state
@@ -48,8 +48,10 @@ void replica::on_request(connection& from, bytes_view frame) {
 void replica::perform(connection& from, const request_header& header, bytes_view body, turn at) {
     const request_access access = info_of(header.type).access;
     observations_.note_request(header.type, body, access == request_access::write);
-    if (is_authentication(header.type)) {
+    if (header.type == opcode::auth) {
         authenticate(from, header, body, at);
+    } else if (header.type == opcode::sasl) {
+        submit_token(from, header, body, at);
     } else if (!satisfies_enforced_authentication(from)) {
         answer(from, header, at, {header.id, zxid{}, errc::session_closed_require_auth});
         clients_.close_after_output(from);

@@ -33,6 +33,9 @@ struct authentication_settings {
     bytes digest_algorithm = "SHA1";
     bytes x509_super_user; ///< the holder of a certificate that is a super user; empty: none
     std::vector<bytes> enforced_schemes; ///< empty: nothing is enforced
+    bool has_sasl = false;               ///< the owner checks `outputs::logins`
+    bool allows_failed_logins = false;   ///< such a connection continues without the identity
+    std::vector<bytes> sasl_super_users;
 };
 
 /// Bounds of everything that clients can make grow.
@@ -59,6 +62,11 @@ struct limit_settings {
     /// Of what one connection has proved to be.
     std::size_t identity_count_max = 100;
     std::size_t identity_size_max = std::size_t{64} << 10U; ///< octets, all of them together
+    /// SASL tokens of one connection. A login needs three at most, but kazoo repeats its token
+    /// without end if the server has no SASL.
+    std::uint8_t token_count_max = 16;
+    /// Bytes of one token. Tickets of Active Directory reach half of this.
+    std::size_t token_size_max = std::size_t{128} << 10U;
     /// Octets of a multiRead's reply from which on no more is added: it is refused.
     std::size_t multi_read_size_max = std::size_t{16} << 20U;
     /// Octets of replies for one connection from which on requests that waited wait longer, until

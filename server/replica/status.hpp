@@ -40,6 +40,8 @@ struct counters {
     std::int64_t sessions_revalidated = 0;
     std::int64_t handshakes_timed_out = 0;
     std::int64_t authentications_failed = 0;
+    std::int64_t logins_accepted = 0; ///< with SASL
+    std::int64_t logins_rejected = 0;
     std::int64_t response_size_last = -1;
     std::int64_t response_size_min = -1;
     std::int64_t response_size_max = -1;

@@ -52,7 +52,8 @@ bool matches(
         return false;
     }
     return std::any_of(who.begin(), who.end(), [&](const identity& one) {
-        return one.scheme == scheme && one.id == id;
+        // As in ZooKeeper, the SASL user "super" matches every entry of its scheme.
+        return one.scheme == scheme && (one.id == id || (scheme == "sasl" && one.id == "super"));
     });
 }
 

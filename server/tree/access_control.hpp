@@ -12,6 +12,7 @@ struct access_settings {
     bool skip_acl = false;      ///< key skipACL
     bool digest_enabled = true; ///< key DigestAuthenticationProvider.enabled
     bool x509_enabled = false;  ///< clients can show certificates
+    bool sasl_enabled = false;  ///< new ACLs may use the scheme sasl
 };
 
 /// The encoded list that grants everything to everybody; kept as the empty string.

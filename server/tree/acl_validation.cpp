@@ -24,6 +24,13 @@ bool is_digest_id(bytes_view id) {
     return std::count(parts.begin(), parts.end(), ':') == 1;
 }
 
+/// True for any name without a realm, and for "user@REALM" and "user/host@REALM".
+bool is_sasl_id(bytes_view id) {
+    const std::size_t sign = id.find('@');
+    return sign == bytes_view::npos ||
+           (id.find_first_of("/@", sign + 1) == bytes_view::npos && id.find('/') == id.rfind('/'));
+}
+
 /// True for the identities that "auth" stands for: those that were proved.
 bool is_authenticated(const identity& who, const access_settings& settings) {
     return (who.scheme == "digest" && settings.digest_enabled) || who.scheme == "sasl" ||
@@ -47,6 +54,7 @@ public:
         }
         const bool is_known = *entry.scheme == "world" || *entry.scheme == "ip" ||
                               (*entry.scheme == "digest" && settings_.digest_enabled) ||
+                              (*entry.scheme == "sasl" && settings_.sasl_enabled) ||
                               (*entry.scheme == "x509" && settings_.x509_enabled);
         if (!is_known) {
             return unexpected{errc::invalid_acl};
@@ -86,6 +94,9 @@ private:
     static bool is_valid_id(bytes_view scheme, bytes_view id) {
         if (scheme == "world") {
             return id == "anyone";
+        }
+        if (scheme == "sasl") {
+            return is_sasl_id(id);
         }
         if (scheme == "x509") {
             return is_distinguished_name(id);

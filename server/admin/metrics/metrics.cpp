@@ -76,6 +76,8 @@ void add_counters(list& out, const metric_sources& from) {
             {"unsuccessful_handshake", number(from.measured.network.handshakes_failed)},
             {"tls_handshake_exceeded", number(from.measured.network.handshakes_refused)},
             {"connection_revalidate_count", counted.sessions_revalidated},
+            {"sasl_logins_accepted", counted.logins_accepted},
+            {"sasl_logins_rejected", counted.logins_rejected},
             {"stale_sessions_expired", counted.sessions_expired},
             {"sessionless_connections_expired", counted.handshakes_timed_out},
             {"connection_request_count", counted.connections_opened},

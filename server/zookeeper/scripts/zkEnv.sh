@@ -1,7 +1,7 @@
 # Finds the configuration and the programs for the other scripts, which source this file.
 # shellcheck shell=bash disable=SC2034 # they use the variables
 #
-# The environment may set ZOOCFGDIR, ZOOCFG and ZOO_LOG_DIR, as for ZooKeeper's scripts, and so may the file
+# The environment may set ZOOCFGDIR, ZOOCFG and ZOO_LOG_DIR, as for ZooKeeper's scripts, and so may the files java.env and
 # zookeeper-env.sh in the configuration directory. `--config DIR` as the first argument is the same as ZOOCFGDIR.
 
 if [ "${1:-}" = --config ] && [ $# -gt 1 ]; then
@@ -24,10 +24,12 @@ if [ -z "${ZOOCFGDIR:-}" ]; then
         ZOOCFG=${ZOOCFG:-$(basename "$service_configuration")}
     fi
 fi
-if [ -f "$ZOOCFGDIR/zookeeper-env.sh" ]; then
-    # shellcheck source=/dev/null
-    . "$ZOOCFGDIR/zookeeper-env.sh"
-fi
+for environment_file in zookeeper-env.sh java.env; do
+    if [ -f "$ZOOCFGDIR/$environment_file" ]; then
+        # shellcheck source=/dev/null
+        . "$ZOOCFGDIR/$environment_file"
+    fi
+done
 ZOOCFG=$ZOOCFGDIR/${ZOOCFG:-zoo.cfg}
 ZOO_LOG_DIR=${ZOO_LOG_DIR:-/var/log/conclave}
 
@@ -46,12 +48,14 @@ setting() {
         sed 's/[[:space:]]*$//'
 }
 
-# The settings for TLS that programs written in Java take as flags, in the format of a properties file.
+# The settings for TLS and SASL that programs written in Java take as flags, in the format of a properties file.
 client_properties() {
     local flag
     for flag in ${CLIENT_JVMFLAGS:-} ${JVMFLAGS:-}; do
         case $flag in
         -Dzookeeper.client.secure=* | -Dzookeeper.ssl.*) echo "${flag#-D}" ;;
+        -Djava.security.auth.login.config=* | -Djava.security.krb5.conf=*) echo "${flag#-D}" ;;
+        -Dzookeeper.sasl.client* | -Dzookeeper.server.principal=*) echo "${flag#-D}" ;;
         esac
     done
 }

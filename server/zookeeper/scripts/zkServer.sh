@@ -26,9 +26,6 @@ data_directory=$(setting dataDir)
 pid_file=${ZOOPIDFILE:-$data_directory/zookeeper_server.pid}
 output=$ZOO_LOG_DIR/zookeeper-${USER:-$(id -un)}-server-${HOSTNAME:-$(uname -n)}.out
 
-if [ -n "${SERVER_JVMFLAGS:-}${JVMFLAGS:-}" ]; then
-    echo "SERVER_JVMFLAGS and JVMFLAGS have no effect on Conclave: write such settings into $ZOOCFG" >&2
-fi
 if [ -n "${ZOO_DATADIR_AUTOCREATE_DISABLE:-}" ] && [ ! -d "$data_directory" ]; then
     echo "ZooKeeper data directory is missing at $data_directory fix the path or run initialize"
     exit 1
@@ -37,6 +34,24 @@ fi
 is_service() {
     [ "$ZOOCFG" = "$service_configuration" ] && [ -d /run/systemd/system ]
 }
+
+# The server gets the flags about SASL, because ZooKeeper's guides put them here and not into zoo.cfg.
+sasl_flags=()
+has_other_flags=false
+for flag in ${SERVER_JVMFLAGS:-} ${JVMFLAGS:-}; do
+    case $flag in
+    -Djava.security.auth.login.config=* | -Djava.security.krb5.conf=* | -Dzookeeper.sasl.serverconfig=* | \
+        -Dzookeeper.authProvider.* | -Dzookeeper.kerberos.* | -Dzookeeper.security.auth_to_local=* | \
+        -Dzookeeper.superUser* | -Dzookeeper.SASLAuthenticationProvider.* | -Dzookeeper.allowSaslFailedClients=* | \
+        -Dzookeeper.sessionRequireClientSASLAuth=* | -Dzookeeper.enforce.auth.*) sasl_flags+=("$flag") ;;
+    *) has_other_flags=true ;;
+    esac
+done
+if is_service && [ ${#sasl_flags[@]} -gt 0 ]; then
+    echo "SERVER_JVMFLAGS and JVMFLAGS do not reach the service conclave: write the settings for SASL into $ZOOCFG" >&2
+elif [ "$has_other_flags" = true ]; then
+    echo "Apart from SASL, SERVER_JVMFLAGS and JVMFLAGS have no effect on Conclave: write such settings into $ZOOCFG" >&2
+fi
 
 # Prints the id of the server's process, if it runs.
 running() {
@@ -56,7 +71,7 @@ launch() {
         return
     fi
     mkdir -p "$data_directory" "$(dirname "$pid_file")" "$ZOO_LOG_DIR" && : >>"$output" || return
-    nohup "$server" "$ZOOCFG" >>"$output" 2>&1 </dev/null &
+    nohup "$server" "$ZOOCFG" "${sasl_flags[@]}" >>"$output" 2>&1 </dev/null &
     printf '%s' $! >"$pid_file" || return
     sleep 1
     if ! running >/dev/null; then
@@ -130,7 +145,8 @@ find_client_port() {
 # The line `Mode: ...` of the server at $address and $port.
 mode() {
     if [ "$is_secure" = true ]; then
-        "$shell" --client-configuration <(client_properties) --server "$address:$port" --output json status 2>/dev/null |
+        "$shell" --client-configuration <(client_properties && echo zookeeper.sasl.client=false) \
+            --server "$address:$port" --output json status 2>/dev/null |
             sed -n 's/.*"mode": *"\([a-z-]*\)".*/Mode: \1/p' | head -n 1
     else
         # shellcheck disable=SC2016 # the inner shell expands it
@@ -157,8 +173,8 @@ status() {
 
 case ${1:-} in
 start) start ;;
-start-foreground) exec "$server" "$ZOOCFG" ;;
-print-cmd) echo "\"$server\" \"$ZOOCFG\" >> \"$output\" 2>&1 < /dev/null" ;;
+start-foreground) exec "$server" "$ZOOCFG" "${sasl_flags[@]}" ;;
+print-cmd) echo "\"$server\" \"$ZOOCFG\"${sasl_flags[*]:+ ${sasl_flags[*]@Q}} >> \"$output\" 2>&1 < /dev/null" ;;
 stop) stop ;;
 version) "$server" --version ;;
 restart)

@@ -323,11 +323,27 @@ TEST_CASE("load: local sessions are a note", "[load]") {
 
 TEST_CASE("load: a missing feature is a warning", "[load]") {
     CHECK(says(
-        parse_more("authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider\n"),
+        parse_more("authProvider.1=com.example.OwnProvider\n"),
         "zoo.cfg:4: warning: authProvider.1 is not supported by this release: its schemes are "
-        "world, auth, digest, ip, x509 and super"
+        "world, auth, digest, ip, sasl, x509 and super"
     ));
     CHECK(count_of(parse_more("ssl.context.supplier.class=a.B\n"), severity::warning) == 1);
+}
+
+TEST_CASE("load: a SASL key without a JAAS file is a warning", "[load]") {
+    CHECK(says(
+        parse_more("superUser.a=bob\n"),
+        "zoo.cfg:4: warning: superUser.a: no client can log in with SASL; set "
+        "java.security.auth.login.config to the JAAS file"
+    ));
+    CHECK(parse_more("superUser.a=bob\njava.security.auth.login.config=f\n").diagnostics.empty());
+}
+
+TEST_CASE("load: a line of the file replaces a property of the command line", "[load]") {
+    const std::string properties[] = {"zookeeper.sasl.serverconfig=A=B", "dataDir=/option"};
+    const settings values = parse("dataDir=/file\n", "zoo.cfg", {.properties = properties}).values;
+    CHECK(values.sasl.jaas_section == "A=B");
+    CHECK(values.data_directory == "/file");
 }
 
 TEST_CASE("load: the audit log is switched on and may have a file", "[load]") {
@@ -346,7 +362,8 @@ TEST_CASE("load: enforced authentication needs schemes that exist", "[load]") {
     CHECK(says(
         parse_more("enforce.auth.enabled=true\nenforce.auth.schemes=digest,sasl\n"),
         "zoo.cfg:5: error: enforce.auth.schemes: the scheme \"sasl\" is not available; use ip, "
-        "digest (unless it is disabled) or x509 (if clients present certificates)"
+        "digest (unless it is disabled), sasl (with a JAAS file) or x509 (if clients present "
+        "certificates)"
     ));
     CHECK_FALSE(parse_more("enforce.auth.enabled=true\nenforce.auth.schemes=digest\n"
                            "DigestAuthenticationProvider.enabled=false\n")

@@ -27,7 +27,7 @@ TEST_CASE("protection: a demand for proof between servers is refused", "[protect
         CHECK(
             only_text(line) ==
             "zoo.cfg:4: error: quorum.auth." + key +
-                ": this release has no SASL, so it would accept every server without "
+                ": SASL is for clients only, so any server could join without "
                 "authentication; remove the quorum.auth lines and set sslQuorum=true: servers then "
                 "authenticate each other by certificates"
         );
