@@ -75,7 +75,11 @@ void session_machine::on_opened(time_point now) {
     phase_ = phase::greeting;
     reader_ = frame_reader{settings_.reply_size_max};
     has_proved_itself_ = false;
-    greet(now);
+    if (std::holds_alternative<std::monostate>(settings_.sasl)) {
+        greet(now);
+    } else {
+        begin_login();
+    }
 }
 
 void session_machine::on_unreachable(std::error_code why, time_point now) {
@@ -130,6 +134,10 @@ void session_machine::after_disconnect(std::error_code why, time_point now) {
     set_watches_in_flight_ = 0;
     ping_sent_at_.reset();
     probe_at_.reset();
+    if (login_ && login_->is_read_only) {
+        key_ = {}; // only that server knew it
+    }
+    login_.reset();
     if (was_established) {
         judge_connection(now);
         end_operations(pipeline_.on_disconnected());
@@ -145,7 +153,7 @@ void session_machine::after_disconnect(std::error_code why, time_point now) {
         enter_state(session_state::suspended, why);
     }
     if (can_have_expired(now)) {
-        return become_lost(make_error_code(errc::session_expired));
+        return become_lost(expiry_reason());
     }
     dial_next(now);
 }
@@ -296,6 +304,9 @@ void session_machine::on_timer(time_point now) {
     case phase::dialing:
     case phase::greeting:
         if (now >= give_up_at_) {
+            if (login_ && login_->awaits == login_stage::first_step) {
+                login_failure_ = "no Kerberos ticket arrived in time; check the KDC and DNS";
+            }
             drop_connection(make_error_code(error::server_silent), now);
         }
         return;
@@ -306,7 +317,7 @@ void session_machine::on_timer(time_point now) {
 
 void session_machine::expire_if_due(time_point now) {
     if (can_have_expired(now)) {
-        become_lost(make_error_code(errc::session_expired));
+        become_lost(expiry_reason());
     }
 }
 

@@ -11,6 +11,7 @@
 #include <conclave/client/settings.hpp>
 #include <conclave/client/watch_event.hpp>
 #include <conclave/frame_reader.hpp>
+#include <conclave/sasl.hpp>
 
 #include <variant>
 
@@ -34,6 +35,14 @@ struct probe {
     std::size_t server{};
 
     friend bool operator==(const probe&, const probe&) = default;
+};
+
+/// Compute the next step of the SASL login; say `on_login_step`, unless a new login begins before.
+struct login_step {
+    bool is_first = false;
+    bytes received{}; ///< the token of the server
+
+    friend bool operator==(const login_step&, const login_step&) = default;
 };
 
 /// An operation is over. Each that was submitted ends exactly once.
@@ -68,8 +77,8 @@ struct state_change {
     friend bool operator==(const state_change&, const state_change&) = default;
 };
 
-using output =
-    std::variant<dial, hang_up, probe, completion, watch_notice, watch_ended, state_change>;
+using output = std::
+    variant<dial, hang_up, probe, login_step, completion, watch_notice, watch_ended, state_change>;
 
 /// The one place where a session is decided about: which server to dial, when it counts as silent,
 /// when the session can have expired, which reply belongs to which request, what becomes of
@@ -96,6 +105,7 @@ public:
     void on_bytes(bytes_view data, time_point now);
     void on_closed(std::error_code why, time_point now);
     void on_probed(bool has_quorum, time_point now);
+    void on_login_step(const sasl::outcome& made, time_point now);
     void on_timer(time_point now);
     /// Ends the session if a server can have ended it.
     void expire_if_due(time_point now);
@@ -133,6 +143,9 @@ public:
     /// Why the last attempt or connection failed.
     [[nodiscard]] std::error_code last_failure() const { return last_failure_; }
 
+    /// Why the last login failed; empty if it succeeded.
+    [[nodiscard]] const std::string& login_failure() const { return login_failure_; }
+
     [[nodiscard]] const session_key& key() const { return key_; }
 
     [[nodiscard]] duration timeout() const { return timeout_; }
@@ -151,6 +164,21 @@ private:
         credentials proof;
         operation_id waiting; ///< 0: nobody waits
     };
+
+    enum class login_stage : std::uint8_t { first_step, handshake, reply, next_step };
+
+    struct running_login {
+        login_stage awaits;
+        bytes token;       ///< the newest of this client
+        bool is_read_only; ///< as the handshake has said
+    };
+
+    // session_login.cpp
+    void begin_login();
+    void send_token();
+    void on_login_reply(bytes_view payload, time_point now);
+    void fail_login(std::string reason, time_point now);
+    [[nodiscard]] std::error_code expiry_reason() const;
 
     void enter_state(session_state next, std::error_code reason = {});
     void dial_next(time_point now);
@@ -233,6 +261,9 @@ private:
     std::vector<kept_credentials> credentials_;
     std::deque<std::size_t> auth_in_flight_;
     std::size_t set_watches_in_flight_ = 0;
+    std::optional<running_login> login_;  ///< while greeting
+    std::size_t login_failure_count_ = 0; ///< since the last success
+    std::string login_failure_;
 };
 
 } // namespace conclave::client

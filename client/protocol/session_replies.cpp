@@ -48,7 +48,9 @@ void session_machine::on_bytes(bytes_view data, time_point now) {
         if (found == frame_reader::status::bad_length) {
             return drop_senseless(now);
         }
-        if (phase_ == phase::greeting) {
+        if (login_ && login_->awaits != login_stage::handshake) {
+            on_login_reply(payload, now);
+        } else if (phase_ == phase::greeting) {
             on_greeting(payload, now);
         } else {
             on_frame(payload, now);
@@ -83,6 +85,10 @@ void session_machine::on_greeting(bytes_view payload, time_point now) {
     shortest_timeout_ = std::min(shortest_timeout_, timeout_);
     confirmed_at_ = greeted_at_;
     asked_for_since_.reset();
+    if (login_) {
+        login_->is_read_only = is_read_only;
+        return send_token();
+    }
     on_established(is_read_only, now);
 }
 

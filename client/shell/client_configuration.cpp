@@ -78,6 +78,28 @@ outcome<> apply_tls(const properties& from, invocation& to) {
     return {};
 }
 
+/// Options of the command line take precedence.
+void apply_sasl(const properties& from, login_options& to) {
+    const auto is_off = [&](std::string_view key) {
+        return text::lower_case(value_of(from, key)) == "false";
+    };
+    if (to.jaas_file.empty() && !is_off("zookeeper.sasl.client")) {
+        to.jaas_file = value_of(from, "java.security.auth.login.config");
+        to.is_section_optional = true;
+    }
+    if (to.jaas_section.empty()) {
+        to.jaas_section = value_of(from, "zookeeper.sasl.clientconfig");
+    }
+    if (to.kerberos.server_principal.empty()) {
+        to.kerberos.server_principal = value_of(from, "zookeeper.server.principal");
+    }
+    if (std::string service = value_of(from, "zookeeper.sasl.client.username"); !service.empty()) {
+        to.kerberos.service = std::move(service);
+    }
+    to.kerberos.canonicalizes_host = !is_off("zookeeper.sasl.client.canonicalize.hostname");
+    to.kerberos_file = value_of(from, "java.security.krb5.conf");
+}
+
 } // namespace
 
 properties parse_properties(std::string_view text) {
@@ -105,6 +127,7 @@ properties parse_properties(std::string_view text) {
 }
 
 outcome<> apply_client_configuration(const properties& from, invocation& to) {
+    apply_sasl(from, to.login);
     if (text::lower_case(value_of(from, "zookeeper.client.secure")) == "true") {
         if (auto applied = apply_tls(from, to); !applied) {
             return applied;

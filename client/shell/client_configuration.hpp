@@ -15,7 +15,7 @@ using properties = std::map<std::string, std::string, std::less<>>;
 /// ends with \ goes on. Other escapes are not known: passwords and paths mean what they say.
 [[nodiscard]] properties parse_properties(std::string_view text);
 
-/// Lays what the file says over `chosen`: zookeeper.client.secure and zookeeper.ssl.*.
+/// Lays what the file says over `chosen`: zookeeper.client.secure, zookeeper.ssl.* and SASL.
 /// Key and trust stores must be PEM files; the failure of others says
 /// how to convert them.
 [[nodiscard]] outcome<> apply_client_configuration(const properties& from, invocation& to);

@@ -4,6 +4,7 @@
 #include "client/shell/ensemble_file.hpp"
 #include "client/shell/failure.hpp"
 #include "client/shell/format.hpp"
+#include "client/shell/login_options.hpp"
 
 #include <conclave/client/settings.hpp>
 #include <conclave/client/tls.hpp>
@@ -35,6 +36,7 @@ struct invocation {
     look output = look::text;
     colour_choice colour = colour_choice::automatic;
     std::vector<std::string> identities; ///< "scheme:credentials"
+    login_options login;
     bool uses_tls = false;
     bool verifies_host_name = true;
     client::tls_files tls;

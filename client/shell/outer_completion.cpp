@@ -127,6 +127,7 @@ void print_options(const command& of, const std::string& typed) {
 void print_paths(invocation called, const std::string& typed) {
     constexpr std::chrono::milliseconds limit{1000};
     called.connect_timeout = limit;
+    called.login.may_prompt = false;
     program_session program{called};
     if (!prepare(called, program) || !program.commands->connect(called.servers) ||
         !program.commands->await_connected(limit)) {

@@ -71,7 +71,7 @@ void add_connection_options(CLI::App& app, raw_options& to) {
     app.add_option(
            "--client-configuration",
            to.chosen.configuration_file,
-           "Properties file of a ZooKeeper client: zookeeper.ssl.*, with PEM files"
+           "Properties file of a ZooKeeper client: TLS with PEM files, and SASL"
     )
         ->type_name("FILE");
     app.add_option(
@@ -96,6 +96,31 @@ void add_connection_options(CLI::App& app, raw_options& to) {
            "A file with the token for the admin endpoint in its first line"
     )
         ->type_name("FILE");
+}
+
+void add_login_options(CLI::App& app, login_options& to) {
+    app.add_option(
+           "--login",
+           to.name,
+           "Log in with SASL: kerberos for the ticket of kinit, or a user with a password"
+    )
+        ->type_name("NAME");
+    app.add_option(
+           "--password-file",
+           to.password_file,
+           "A file with the password for --login. Default: $CONCLAVE_PASSWORD, or a prompt"
+    )
+        ->type_name("FILE");
+    app.add_option("--jaas", to.jaas_file, "Log in with SASL as this JAAS file says")
+        ->type_name("FILE");
+    app.add_option("--jaas-section", to.jaas_section, "The section of that file. Default: Client")
+        ->type_name("NAME");
+    app.add_option(
+           "--server-principal",
+           to.kerberos.server_principal,
+           "The Kerberos principal of the servers. Default: zookeeper/HOST"
+    )
+        ->type_name("NAME");
 }
 
 void add_tls_options(CLI::App& app, raw_options& to) {
@@ -174,6 +199,7 @@ void add_output_options(CLI::App& app, raw_options& to) {
 
 void add_options(CLI::App& app, raw_options& to) {
     add_connection_options(app, to);
+    add_login_options(app, to.chosen.login);
     add_tls_options(app, to);
     add_output_options(app, to);
     for (CLI::Option* const each : app.get_options()) {

@@ -56,6 +56,11 @@ outcome<client::settings> session_settings(const invocation& called) {
             return misused(wrong.what());
         }
     }
+    auto login = prepare_login(called.login);
+    if (!login) {
+        return unexpected{login.error()};
+    }
+    settings.sasl = *std::move(login);
     return settings;
 }
 

@@ -65,6 +65,14 @@ outcome<> shell::await_connected(std::chrono::milliseconds limit) {
         was_open_ = true;
         return {};
     }
+    const std::string reason = connection_->session().last_login_error();
+    if (!reason.empty() && failed != std::errc::interrupted) {
+        return unexpected{failure{
+            exit_code::not_permitted,
+            "login failed: " + reason,
+            make_error_code(errc::auth_failed),
+            {}}};
+    }
     if (is_zkcli() || failed == std::errc::interrupted) {
         return failed_with(failed, {});
     }
@@ -148,6 +156,9 @@ void shell::on_state(client::session_state state) {
     switch (state) {
     case client::session_state::connected:
         tell_state_as_zkcli("SyncConnected");
+        if (!std::holds_alternative<std::monostate>(chosen_.session.sasl)) {
+            tell_state_as_zkcli("SaslAuthenticated");
+        }
         if (is_told && was_open_) {
             output_.interject_text("connected again\n");
         }

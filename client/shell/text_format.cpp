@@ -233,7 +233,7 @@ std::string_view sentence_for(errc code) {
     case errc::auth_failed:
         return "authentication failed: the server rejected these credentials";
     case errc::session_closed_require_auth:
-        return "the server requires authentication; use --auth";
+        return "the server requires authentication; use --auth or --login";
     case errc::no_children_for_ephemerals:
         return "ephemeral nodes cannot have children";
     case errc::invalid_acl:

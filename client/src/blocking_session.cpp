@@ -109,7 +109,15 @@ blocking_session::blocking_session(const settings& chosen)
             zk->async_connect(std::move(handler));
         });
     } catch (...) {
-        run_on(*loop_, [this] { session_.reset(); });
+        std::string login_error; // the caller has no session to ask for it
+        run_on(*loop_, [&] {
+            login_error = session_->last_login_error();
+            session_.reset();
+        });
+        if (!login_error.empty()) {
+            throw boost::system::system_error{
+                boost::system::error_code{make_error_code(errc::auth_failed)}, login_error};
+        }
         throw;
     }
 }

@@ -115,6 +115,10 @@ boost::system::error_code session::last_connection_error() const {
     return to_asio(core_->machine().last_failure());
 }
 
+std::string session::last_login_error() const {
+    return core_->machine().login_failure();
+}
+
 session_key session::key() const {
     return core_->machine().key();
 }

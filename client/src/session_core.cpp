@@ -292,6 +292,7 @@ void session_core::on_dialled(error_code failed, std::unique_ptr<stream> opened)
 }
 
 void session_core::carry_out(hang_up&) {
+    login_.reset();
     if (dialer_) {
         std::exchange(dialer_, nullptr)->cancel();
     }
@@ -308,6 +309,19 @@ void session_core::carry_out(probe& asked) {
             self->pump();
         }
     });
+}
+
+void session_core::carry_out(login_step& asked) {
+    if (asked.is_first) {
+        const auto on_step = [weak = weak_from_this()](const sasl::outcome& made) {
+            if (const auto self = weak.lock()) {
+                self->machine_.on_login_step(made, now());
+                self->pump();
+            }
+        };
+        login_.emplace(home_.io, settings_.sasl, servers_[dialled_server_].host, on_step);
+    }
+    login_->step(std::move(asked.received));
 }
 
 void session_core::carry_out(completion& done) {

@@ -6,6 +6,7 @@
 #include "client/protocol/session_machine.hpp"
 #include "client/src/connection.hpp"
 #include "client/src/dialer.hpp"
+#include "client/src/login_attempt.hpp"
 #include "client/src/pending_operation.hpp"
 #include "client/src/prober.hpp"
 
@@ -70,6 +71,7 @@ private:
     void carry_out(dial& asked);
     void carry_out(hang_up& asked);
     void carry_out(probe& asked);
+    void carry_out(login_step& asked);
     void carry_out(completion& done);
     void carry_out(watch_notice& notice);
     void carry_out(watch_ended& ended);
@@ -100,6 +102,7 @@ private:
     std::shared_ptr<dialer> dialer_;
     std::shared_ptr<prober> prober_;
     std::shared_ptr<connection> connection_;
+    std::optional<login_attempt> login_;
     asio::basic_waitable_timer<session_clock> timer_;
     std::optional<time_point> timer_set_to_;
 

@@ -18,6 +18,10 @@ struct in_words {
 
     std::string operator()(const probe& it) const { return fmt::format("probe {}", it.server); }
 
+    std::string operator()(const login_step& it) const {
+        return it.is_first ? "begin login" : "answer " + it.received;
+    }
+
     std::string operator()(const completion& it) const {
         const std::string body = it.body.empty() ? "" : " " + bytes{it.body};
         return fmt::format("done {} {}{}", it.id.value, text(it.error), body);

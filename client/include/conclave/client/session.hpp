@@ -358,6 +358,9 @@ public:
     /// Returns the error of the last failed connection or connection attempt, for use in a message.
     [[nodiscard]] boost::system::error_code last_connection_error() const;
 
+    /// Returns why the last SASL login failed, such as "Ticket expired". Empty after a success.
+    [[nodiscard]] std::string last_login_error() const;
+
     /// Returns the key with which another process can continue this session (`settings::resume`).
     /// Its id is 0 before the first connection.
     [[nodiscard]] session_key key() const;

@@ -1,6 +1,7 @@
 /// The settings of a session.
 #pragma once
 
+#include <conclave/client/login.hpp>
 #include <conclave/result.hpp>
 #include <conclave/types.hpp>
 
@@ -105,6 +106,10 @@ struct settings {
     /// The number of events that may wait in one watch. After that, the watch drops the newest ones
     /// and reports `error::events_lost`.
     std::size_t events_max = 65536;
+    /// The SASL login. The client logs in on each connection before the session counts as
+    /// connected. If that fails, the session is lost with `errc::auth_failed`, and
+    /// `session::last_login_error` has the reason.
+    sasl_login sasl{};
 };
 
 } // namespace conclave::client
