@@ -79,6 +79,14 @@ void session_machine::fail_login(std::string reason, time_point now) {
     drop_connection(why, now);
 }
 
+std::string session_machine::login_failure() const {
+    const bool awaits_kdc = login_ && login_->awaits == login_stage::first_step &&
+                            std::holds_alternative<kerberos_login>(settings_.sasl);
+    return awaits_kdc && login_failure_.empty()
+               ? "no Kerberos ticket has arrived; check the KDC and DNS"
+               : login_failure_;
+}
+
 std::error_code session_machine::expiry_reason() const {
     return make_error_code(login_failure_.empty() ? errc::session_expired : errc::auth_failed);
 }

@@ -304,9 +304,7 @@ void session_machine::on_timer(time_point now) {
     case phase::dialing:
     case phase::greeting:
         if (now >= give_up_at_) {
-            if (login_ && login_->awaits == login_stage::first_step) {
-                login_failure_ = "no Kerberos ticket arrived in time; check the KDC and DNS";
-            }
+            login_failure_ = login_failure(); // the KDC may be the silent one
             drop_connection(make_error_code(error::server_silent), now);
         }
         return;

@@ -143,8 +143,8 @@ public:
     /// Why the last attempt or connection failed.
     [[nodiscard]] std::error_code last_failure() const { return last_failure_; }
 
-    /// Why the last login failed; empty if it succeeded.
-    [[nodiscard]] const std::string& login_failure() const { return login_failure_; }
+    /// Why the last login failed, or that it still waits for a ticket; empty if it succeeded.
+    [[nodiscard]] std::string login_failure() const;
 
     [[nodiscard]] const session_key& key() const { return key_; }
 

@@ -90,7 +90,9 @@ outcome<> shell::must_be_connected() {
             failure{exit_code::not_connected, "not connected; use connect HOST:PORT", {}, {}}};
     }
     const bool is_lost = connection_->state() == client::session_state::lost;
-    if (was_open_ && is_lost && !is_zkcli()) {
+    // A failed login is tried again: the user may have run kinit since then.
+    const bool has_login_failed = !connection_->session().last_login_error().empty();
+    if ((was_open_ || has_login_failed) && is_lost && !is_zkcli()) {
         output_.remark(
             "the session has ended, and its ephemeral nodes and watches with it; opening a new one"
         );
@@ -179,7 +181,8 @@ void shell::on_state(client::session_state state) {
         break;
     case client::session_state::lost: {
         const bool is_closed = connection_->lost_reason() == client::error::session_closed;
-        tell_state_as_zkcli(is_closed ? "Closed" : "Expired");
+        const bool has_login_failed = !connection_->session().last_login_error().empty();
+        tell_state_as_zkcli(is_closed ? "Closed" : has_login_failed ? "AuthFailed" : "Expired");
         if (is_told && !is_closed) {
             output_.interject_text("the session has ended; the next command opens a new one\n");
         }

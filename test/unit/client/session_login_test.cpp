@@ -107,6 +107,7 @@ TEST_CASE("login: a session waits for a new ticket as long as it lives", "[sasl]
 TEST_CASE("login: a silent KDC is named and its late ticket is ignored", "[sasl]") {
     login_driver zk;
     zk.open_next();
+    CHECK_THAT(zk.machine.login_failure(), Catch::Contains("KDC"));
     zk.pass(9s);
     zk.machine.on_login_step(sasl::step{"ticket"}, zk.now);
     CHECK_FALSE(zk.greeting());
