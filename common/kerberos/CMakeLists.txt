@@ -7,3 +7,4 @@ else()
     add_library(conclave-kerberos OBJECT absent.cpp)
 endif()
 target_link_libraries(conclave-kerberos PRIVATE conclave-common conclave-warnings)
+set_target_properties(conclave-kerberos PROPERTIES UNITY_BUILD OFF) # an archive would get two members of one name

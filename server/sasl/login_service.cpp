@@ -64,10 +64,6 @@ void login_service::forget(replica::connection_id gone) {
 }
 
 void login_service::run() {
-    // A batch thread does not preempt the core thread when it wakes up. Logins also work if the
-    // system denies these two requests.
-    const sched_param no_priority{};
-    ::pthread_setschedparam(::pthread_self(), SCHED_BATCH, &no_priority);
     ::pthread_setname_np(::pthread_self(), "logins");
     while (std::optional<job> next = await_job()) {
         outcome checked = perform(*next);
