@@ -30,6 +30,7 @@ client::client(
 void client::connect(nanoseconds now) {
     connection_ = host_.connect(number_, server_);
     log_ = {};
+    login_ = {};
     is_handshake_done_ = false;
     is_closing_ = false;
     heard_at_ = now;
@@ -161,7 +162,7 @@ void client::send(asked_request request, bytes frame, nanoseconds now) {
 
 bool client::is_settled() const {
     return connection_ && is_handshake_done_ && session_ != session_id{} && !is_local_ &&
-           waiting_.empty() && !is_closing_;
+           waiting_.empty() && !is_closing_ && !expects_rejection();
 }
 
 nanoseconds client::act(nanoseconds now) {

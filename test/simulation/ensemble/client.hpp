@@ -102,6 +102,9 @@ public:
     /// It asked to close its session on this connection.
     [[nodiscard]] bool is_closing() const { return is_closing_; }
 
+    /// It has sent a SASL token for which the server must close the connection.
+    [[nodiscard]] bool expects_rejection() const { return login_.will_fail; }
+
     [[nodiscard]] std::size_t waiting_count() const { return waiting_.size(); }
 
     /// What the search for linearisations needs; only if the plan is plain.
@@ -112,6 +115,21 @@ public:
     [[nodiscard]] std::string describe() const;
 
 private:
+    /// The SASL login of the current connection.
+    struct login_progress {
+        int token_count = 0;
+        bool is_sent = false; ///< its last token
+        bool will_fail = false;
+        bool is_accepted = false;
+        bool is_rejected = false;
+    };
+
+    // client_logins.cpp
+    [[nodiscard]] bytes login_name() const;
+    void ask_to_log_in(nanoseconds now);
+    /// Returns true if the reply belongs to the login and needs no other check.
+    bool check_login(const test::received_frame& frame, const asked_request& request);
+
     // client.cpp
     void connect(nanoseconds now);
     void leave(nanoseconds now);
@@ -177,6 +195,7 @@ private:
     std::uint32_t last_server_ = 0; ///< where its session was last
     std::optional<connection_number> connection_;
     test::frame_log log_;
+    login_progress login_;
     bool is_handshake_done_ = false;
     bool is_closing_ = false;
     bool has_left_requests_ = false;

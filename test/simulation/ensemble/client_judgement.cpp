@@ -64,6 +64,9 @@ void client::judge(const test::received_frame& frame, nanoseconds now) {
             "I24: {} got the reply to {} instead of {}", name(), frame.header.id.value, request.id
         );
     }
+    if (check_login(frame, request)) {
+        return;
+    }
     const zxid at = frame.header.at;
     if (at < last_seen_) {
         violated(

@@ -34,6 +34,9 @@ bytes client::tagged_data(std::uint64_t& tag) {
 }
 
 void client::ask_something(nanoseconds now) {
+    if (plan_.logins > 0 && !login_.is_sent && random_.chance(plan_.logins)) {
+        ask_to_log_in(now);
+    }
     if (random_.chance(plan_.reads)) {
         ask_read(now);
     } else if (!plan_.is_plain && random_.chance(0.15)) {

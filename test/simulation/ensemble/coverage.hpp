@@ -65,6 +65,10 @@ struct coverage {
     std::uint64_t read_only_sessions{};
     std::uint64_t read_only_replies{};
     std::uint64_t read_only_refusals{};
+    std::uint64_t logins_accepted{};
+    std::uint64_t logins_rejected{};
+    std::uint64_t logins_abandoned{};
+    std::uint64_t logins_over_leader_change{};
     std::uint64_t containers_reaped{};
     std::uint64_t expired_nodes_reaped{};
     std::uint64_t wall_clocks_set{};
@@ -152,6 +156,10 @@ struct coverage {
         visit("read-only sessions", of.read_only_sessions);
         visit("read-only replies", of.read_only_replies);
         visit("writes refused in read-only mode", of.read_only_refusals);
+        visit("SASL logins accepted", of.logins_accepted);
+        visit("SASL logins rejected", of.logins_rejected);
+        visit("SASL tokens checked after a disconnect", of.logins_abandoned);
+        visit("SASL tokens checked over a change of leaders", of.logins_over_leader_change);
         visit("containers removed", of.containers_reaped);
         visit("nodes removed at the end of their time", of.expired_nodes_reaped);
         visit("wall clocks set", of.wall_clocks_set);

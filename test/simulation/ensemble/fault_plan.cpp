@@ -59,6 +59,7 @@ fault_plan draw_plan(random_source random) {
     }
     plan.session_timeout = random.between(seconds{2}, seconds{6});
     plan.is_tight = random.chance(0.3);
+    plan.logins = up_to(0.3, 0.3);
     return plan;
 }
 

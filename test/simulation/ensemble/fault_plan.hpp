@@ -46,6 +46,7 @@ struct fault_plan {
     double close = 0;        ///< per burst: it closes its session
     double hasty = 0;        ///< per session: the client goes elsewhere as soon as it has it
     double reconfigure = 0;  ///< per write: it is a change of the membership
+    double logins = 0;       ///< per request, until the connection has sent its last SASL token
     bool is_reaping = false; ///< containers and nodes with a time to live come and go
     bool is_read_only_allowed = false; ///< servers without a leader serve clients that want it
     double reads = 0.5;                ///< share of the requests

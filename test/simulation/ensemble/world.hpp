@@ -143,6 +143,9 @@ private:
     void note_sessions(server& at, server_id from, bytes_view frame);
     [[nodiscard]] bool can_reach(server_id from, server_id to) const;
 
+    // world_logins.cpp
+    void check_token(server& at, const replica::login_token& token);
+
     // world_clients.cpp
     connection_number connect(std::uint32_t client, std::uint32_t server) override;
     void send(connection_number on, bytes frame) override;

@@ -144,7 +144,9 @@ void world::feed(server& at, connection_number which) {
     while (!via.inbox.empty() && at.running->wants_input(via.at_server)) {
         const bytes frame = std::move(via.inbox.front());
         via.inbox.pop_front();
-        if (via.was_established && at.running->is_leading()) {
+        request_header header;
+        jute::reader{frame}(header);
+        if (via.was_established && at.running->is_leading() && header.type != opcode::sasl) {
             at.touched[via.session] = clock_of(at).monotonic;
         }
         journal_.note('s', at.id.value, "takes a frame of {} octets on #{}", frame.size(), which);
@@ -249,7 +251,7 @@ void world::check_closing(const server& by, const connection& closed) const {
     const bool is_current = closed.client_is_there && of.connection() &&
                             connections_.at(*of.connection()).at_server == closed.at_server &&
                             connections_.at(*of.connection()).server == closed.server;
-    if (!is_current || !closed.was_established || of.is_closing() ||
+    if (!is_current || !closed.was_established || of.is_closing() || of.expects_rejection() ||
         closed.session != of.session() || !of.has_session()) {
         return;
     }

@@ -39,6 +39,7 @@ replica::settings world::settings_of(const server& of) {
     made.session_timeout_ms_min = 1000;
     made.session_timeout_ms_max = 20'000;
     made.checkpoint.interval = seconds{20};
+    made.authentication.has_sasl = plan_.logins > 0;
     made.read_only_enabled = plan_.is_read_only_allowed;
     made.reconfig_enabled = plan_.reconfigure > 0;
     made.preparation.access.skip_acl = plan_.reconfigure > 0;
@@ -232,6 +233,9 @@ void world::flush(server& of) {
         read_history(of, each);
     }
     move_snapshots(of, out);
+    for (const replica::login_token& each : out.logins) {
+        check_token(of, each);
+    }
     for (replica::client_output& each : out.clients) {
         if (each.has_more) {
             events_.after(microseconds{10}, [this, &of, to = each.to, boot = of.boot] {
