@@ -21,3 +21,4 @@ if(CONCLAVE_TESTS)
 endif()
 
 add_subdirectory(client)
+add_subdirectory(logins)

@@ -36,6 +36,7 @@ endfunction()
 
 conclave_fuzz_target(configuration USES conclave-configuration)
 conclave_fuzz_target(frame USES conclave-common)
+conclave_fuzz_target(sasl USES conclave-sasl)
 conclave_fuzz_target(transaction USES conclave-replica)
 
 # test/support is not built here: it brings more than the driver, and Catch2.

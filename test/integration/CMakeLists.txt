@@ -47,6 +47,8 @@ if(TARGET conclaved AND CONCLAVE_PYTHON3)
         ENVIRONMENT "CONCLAVE_SCREENSHOTS=${PROJECT_BINARY_DIR}/screenshots")
 
     if(TARGET conclave)
+        conclave_integration_test(sasl 600)
+        set_tests_properties(integration-sasl PROPERTIES SKIP_RETURN_CODE 77)
         conclave_integration_test(shell 300)
         conclave_integration_test(shell-guidance 300)
         conclave_integration_test(shell-subtree 300)

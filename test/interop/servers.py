@@ -33,6 +33,8 @@ log4j.appender.console.layout.ConversionPattern=%d{ISO8601} %p %c{1} %m%n
 
 # ZooKeeper honours these only as Java properties of exactly this name.
 PLAIN_PROPERTIES = (
+    "java.security.auth.login.config",
+    "java.security.krb5.conf",
     "jute.maxbuffer",
     "readonlymode.enabled",
     "znode.container.checkIntervalMs",

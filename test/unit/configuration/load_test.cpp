@@ -383,7 +383,8 @@ TEST_CASE(
     CHECK(says(
         parse_more(enforced),
         "zoo.cfg:5: error: enforce.auth.schemes: the scheme \"x509\" is not available; use ip, "
-        "digest (unless it is disabled) or x509 (if clients present certificates)"
+        "digest (unless it is disabled), sasl (with a JAAS file) or x509 (if clients present "
+        "certificates)"
     ));
     CHECK(parse_more(enforced + secure).usable());
     CHECK_FALSE(parse_more(enforced + secure + "ssl.clientAuth=none\n").usable());
