@@ -15,7 +15,7 @@ set -euo pipefail
 
 build_packages=(
     g++ cmake ninja-build ccache
-    libboost1.81-dev libcli11-dev libcurl4-openssl-dev libedit-dev libfmt-dev libjemalloc-dev liblmdb-dev libnghttp2-dev libprotozero-dev
+    libboost1.81-dev libcli11-dev libcrypt-dev libcurl4-openssl-dev libedit-dev libfmt-dev libjemalloc-dev liblmdb-dev libnghttp2-dev libprotozero-dev
     libsnappy-dev libspdlog-dev libssl-dev libxxhash-dev nlohmann-json3-dev zlib1g-dev
 )
 package_packages=(debhelper python3)

@@ -8,6 +8,7 @@
 #include <memory>
 
 #include "conclave/jute.hpp"
+#include "conclave/signature.hpp"
 
 namespace conclave {
 
@@ -17,10 +18,10 @@ const unsigned char* octets(bytes_view text) {
     return reinterpret_cast<const unsigned char*>(text.data());
 }
 
-using keyed_hash = std::array<unsigned char, EVP_MAX_MD_SIZE>;
+} // namespace
 
-keyed_hash hash_with(const secret& key, bytes_view message) {
-    keyed_hash hash{};
+signature sign(const secret& key, bytes_view message) {
+    signature hash{};
     unsigned int size = 0;
     HMAC(
         EVP_sha256(),
@@ -33,8 +34,6 @@ keyed_hash hash_with(const secret& key, bytes_view message) {
     );
     return hash;
 }
-
-} // namespace
 
 bytes base64(bytes_view data) {
     bytes encoded;
@@ -106,14 +105,14 @@ bytes digest_id(bytes_view credentials, const char* algorithm) {
 bytes session_password(const secret& key, session_id id) {
     bytes message;
     jute::writer{message}(id);
-    const keyed_hash hash = hash_with(key, message);
+    const signature hash = sign(key, message);
     constexpr std::size_t password_size = 16;
     return {reinterpret_cast<const char*>(hash.data()), password_size};
 }
 
 cluster_id cluster_id_of(const secret& key) {
     // Longer than a session id, so that it can be nobody's password.
-    const keyed_hash hash = hash_with(key, "conclave cluster");
+    const signature hash = sign(key, "conclave cluster");
     cluster_id id{};
     std::copy_n(hash.begin(), id.size(), id.begin());
     return id;

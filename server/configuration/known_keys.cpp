@@ -374,6 +374,9 @@ constexpr key_rule table[] = {
         special::show_compaction_retention
     ),
     custom("etcd.watchProgressNotifyInterval", apply_etcd_number<&etcd_options::progress_interval, 1, int_max>, show_etcd_number<&etcd_options::progress_interval>),
+    custom("etcd.authTokenTtl", apply_etcd_number<&etcd_options::token_time_to_live, 1, int_max>, show_etcd_number<&etcd_options::token_time_to_live>),
+    custom("etcd.bcryptCost", apply_etcd_number<&etcd_options::bcrypt_cost, 4, 16>, show_etcd_number<&etcd_options::bcrypt_cost>),
+    flag<&settings::etcd, &etcd_options::lists_members_without_login>("etcd.anonymousMemberList"),
     custom("etcd.maxConnections", apply_etcd_number<&etcd_options::connection_count_max, 0, int_max>, show_etcd_number<&etcd_options::connection_count_max>),
     missing("etcd.*", "its port for etcd clients has no such setting"),
 

@@ -22,6 +22,7 @@
 #include "server/daemon/storage.hpp"
 #include "server/daemon/tls_settings.hpp"
 #include "server/daemon/wall_clock.hpp"
+#include "server/etcd/password_workers.hpp"
 #include "server/net/core_loop.hpp"
 #include "server/net/ensemble_links.hpp"
 #include "server/replica/replica.hpp"
@@ -277,7 +278,11 @@ private:
             );
             return;
         }
+        passwords_.emplace(loop_.context(), options.bcrypt_cost, [this](const auto& done) {
+            replica_.on_password_result(done, loop_.begin_input());
+        });
         loop_.set_call_receiver([this](std::vector<kv::call_output> answers) {
+            passwords_->run(replica_.take_password_tasks());
             etcd_->deliver(std::move(answers));
         });
     }
@@ -451,6 +456,7 @@ private:
         [this] {
             return make_etcd_metrics();
         }};
+    std::optional<etcd::password_workers> passwords_;
     std::unique_ptr<etcd::endpoint> etcd_;      ///< null without a port for etcd clients
     std::unique_ptr<admin::endpoint> endpoint_; ///< first to go, but after the loop has ended
 };

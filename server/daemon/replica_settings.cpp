@@ -60,6 +60,8 @@ replica::key_settings key_settings_of(const configuration::etcd_options& configu
     made.compaction_period = configured.compaction_period;
     made.compaction_revision_count = configured.compaction_revision_count;
     made.watches.progress_interval = configured.progress_interval;
+    made.token_time_to_live = configured.token_time_to_live;
+    made.lists_members_without_login = configured.lists_members_without_login;
     return made;
 }
 

@@ -1,6 +1,7 @@
 #include "server/etcd/call_dispatcher.hpp"
 
 #include "server/etcd/connection.hpp"
+#include "server/kv/caller.hpp"
 
 #include <utility>
 
@@ -29,7 +30,16 @@ void call_dispatcher::begin(const connection_pointer& with, session_requests& wh
     if (!what.calls.empty()) {
         calls_.clear();
         for (const started_call& each : what.calls) {
-            calls_.push_back({{number, each.stream}, each.what, each.request, each.needs_leader});
+            const bytes_view user =
+                each.is_health_check ? kv::server_caller : with->certified_user();
+            calls_.push_back(
+                {{number, each.stream},
+                 each.what,
+                 each.request,
+                 each.needs_leader,
+                 user,
+                 each.token}
+            );
         }
         replica_.begin(calls_);
         with->on_begun(what.calls);

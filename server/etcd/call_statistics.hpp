@@ -42,7 +42,7 @@ private:
         std::array<counter, grpc_code_count> ended{};
     };
 
-    static constexpr std::size_t method_count = 80;
+    static constexpr std::size_t method_count = kv::method_numbers;
 
     static void add(counter& to) { to.fetch_add(1, std::memory_order_relaxed); }
 

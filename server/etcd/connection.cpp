@@ -1,6 +1,7 @@
 #include "server/etcd/connection.hpp"
 
 #include "server/etcd/http1_session.hpp"
+#include "server/kv/caller.hpp"
 #include "server/net/resolve.hpp"
 
 #include <boost/asio/error.hpp>
@@ -22,12 +23,21 @@ constexpr std::chrono::seconds request_timeout{30};
 /// HTTP/2 begins with "PRI * HTTP/2.0", and no method of HTTP/1.1 begins with these letters.
 constexpr bytes_view h2_mark = "PRI";
 
+bytes certified_user_of(const net::stream_socket& socket) {
+    const bytes name = socket.tls() != nullptr ? socket.tls()->peer_common_name() : bytes{};
+    return kv::encode(kv::caller{name});
+}
+
 } // namespace
 
 connection::connection(
     net::stream_socket socket, const net::tcp::endpoint& peer, std::uint32_t number, io_lane& lane
 )
-    : socket_(std::move(socket)), peer_(peer), number_(number), lane_(lane) {}
+    : socket_(std::move(socket))
+    , peer_(peer)
+    , number_(number)
+    , certified_user_(certified_user_of(socket_))
+    , lane_(lane) {}
 
 void connection::start() {
     lane_.shard.run_on_core([self = shared_from_this()] { self->lane_.calls.on_open(self); });

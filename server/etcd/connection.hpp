@@ -68,6 +68,9 @@ public:
 
     [[nodiscard]] std::uint32_t number() const { return number_; }
 
+    /// The encoded `kv::caller` that the client certificate names; empty if there is none.
+    [[nodiscard]] bytes_view certified_user() const { return certified_user_; }
+
     void on_begun(std::span<const started_call> calls);
     void deliver(std::vector<kv::call_output> answers);
     void deliver_metrics(std::uint32_t stream, std::shared_ptr<const bytes> page);
@@ -117,6 +120,7 @@ private:
     net::stream_socket socket_;
     const net::tcp::endpoint peer_;
     const std::uint32_t number_;
+    const bytes certified_user_;
     io_lane& lane_;
     std::unique_ptr<session> session_; ///< null until the protocol is known
     bytes first_;                      ///< the input until then

@@ -23,7 +23,9 @@ public:
         const gateway_method& method
     )
         : gateway_exchange(stream, request, settings, method) {
-        limit_time(call_timeout, false);
+        if (!kv::is_open_ended(method.what)) {
+            limit_time(call_timeout, false);
+        }
     }
 
     void receive(bytes_view body, session_requests& into) override {
@@ -53,7 +55,7 @@ public:
         }
         on_call_ended(what.to.stream);
         if (*what.end != kv::error::none) {
-            return fail(grpc_status_of(*what.end));
+            return fail(grpc_status_of(*what.end, method().what));
         }
         count_end(kv::grpc_code::ok);
         bytes json;
@@ -92,7 +94,7 @@ std::unique_ptr<web_exchange> begin_gateway_exchange(
     if (request.method != "POST") {
         return std::make_unique<web_refusal>(stream, settings, 405, "Method Not Allowed");
     }
-    if (kv::is_stream(method->what)) {
+    if (kv::is_stream(method->what) || kv::is_answer_stream(method->what)) {
         return std::make_unique<gateway_stream>(stream, request, settings, *method);
     }
     return std::make_unique<unary_exchange>(stream, request, settings, *method);

@@ -16,6 +16,11 @@ std::size_t json_size_max(const web_settings& settings) {
     return settings.message_size_max / 3 * 4 + (std::size_t{64} << 10U);
 }
 
+bytes_view token_of(const web_request& request) {
+    const bytes_view metadata = request.field("grpc-metadata-token");
+    return token_in(metadata.empty() ? request.field("authorization") : metadata);
+}
+
 } // namespace
 
 gateway_exchange::gateway_exchange(
@@ -27,6 +32,7 @@ gateway_exchange::gateway_exchange(
     : web_exchange(stream, settings)
     , method_(method)
     , needs_leader_(request.field("grpc-metadata-hasleader") == "true")
+    , token_(token_of(request))
     , counted_(*settings.calls, method.what) {
     const bytes_view asked = request.field("grpc-timeout");
     if (asked.empty()) {
@@ -66,7 +72,13 @@ grpc_status gateway_exchange::too_large(std::size_t size) const {
 }
 
 void gateway_exchange::begin(bytes request, session_requests& into) {
-    begin_call({stream(), method_.what, std::move(request), needs_leader_}, into);
+    begin_call({stream(), method_.what, std::move(request), needs_leader_, token_}, into);
+}
+
+void gateway_exchange::stop(session_requests& into) {
+    if (kv::is_open_ended(method_.what)) {
+        end_calls(kv::error::stopped, into);
+    }
 }
 
 void gateway_exchange::fail(const grpc_status& why) {

@@ -16,6 +16,8 @@ class gateway_exchange : public web_exchange {
 public:
     [[nodiscard]] std::size_t held_size() const override { return documents_.size(); }
 
+    void stop(session_requests& into) override;
+
 protected:
     gateway_exchange(
         std::uint32_t stream,
@@ -44,6 +46,7 @@ private:
 
     const gateway_method& method_;
     const bool needs_leader_;
+    const bytes token_;
     json_splitter documents_;
     counted_call counted_;
 };

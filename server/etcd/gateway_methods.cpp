@@ -2,9 +2,11 @@
 
 #include "server/etcd/json_reader.hpp"
 #include "server/etcd/json_writer.hpp"
+#include "server/kv/auth_messages.hpp"
 #include "server/kv/cluster_messages.hpp"
 #include "server/kv/kv_messages.hpp"
 #include "server/kv/lease_messages.hpp"
+#include "server/kv/lock_messages.hpp"
 #include "server/kv/watch_messages.hpp"
 
 #include <conclave/assert.hpp>
@@ -54,6 +56,34 @@ constexpr std::array methods{
     ),
     row<kv::empty_request, kv::lease_leases_response>("/lease/leases", method::lease_leases),
     row<kv::empty_request, kv::lease_leases_response>("/kv/lease/leases", method::lease_leases),
+    row<kv::lock_request, kv::lock_response>("/lock/lock", method::lock),
+    row<kv::unlock_request, kv::header_response>("/lock/unlock", method::unlock),
+    row<kv::campaign_request, kv::campaign_response>("/election/campaign", method::campaign),
+    row<kv::proclaim_request, kv::header_response>("/election/proclaim", method::proclaim),
+    row<kv::proclaim_request, kv::header_response>("/election/resign", method::resign),
+    row<kv::leader_request, kv::leader_response>("/election/leader", method::leader),
+    row<kv::leader_request, kv::leader_response>("/election/observe", method::observe),
+    row<kv::authenticate_request, kv::authenticate_response>(
+        "/auth/authenticate", method::authenticate
+    ),
+    row<kv::empty_request, kv::header_response>("/auth/enable", method::auth_enable),
+    row<kv::empty_request, kv::header_response>("/auth/disable", method::auth_disable),
+    row<kv::empty_request, kv::auth_status_response>("/auth/status", method::auth_status),
+    row<kv::user_add_request, kv::header_response>("/auth/user/add", method::user_add),
+    row<kv::name_request, kv::roles_response>("/auth/user/get", method::user_get),
+    row<kv::empty_request, kv::users_response>("/auth/user/list", method::user_list),
+    row<kv::name_request, kv::header_response>("/auth/user/delete", method::user_delete),
+    row<kv::password_change_request, kv::header_response>(
+        "/auth/user/changepw", method::user_change_password
+    ),
+    row<kv::user_grant_request, kv::header_response>("/auth/user/grant", method::user_grant),
+    row<kv::user_revoke_request, kv::header_response>("/auth/user/revoke", method::user_revoke),
+    row<kv::name_request, kv::header_response>("/auth/role/add", method::role_add),
+    row<kv::role_request, kv::role_get_response>("/auth/role/get", method::role_get),
+    row<kv::empty_request, kv::roles_response>("/auth/role/list", method::role_list),
+    row<kv::role_request, kv::header_response>("/auth/role/delete", method::role_delete),
+    row<kv::role_grant_request, kv::header_response>("/auth/role/grant", method::role_grant),
+    row<kv::role_revoke_request, kv::header_response>("/auth/role/revoke", method::role_revoke),
     row<kv::member_list_request, kv::member_list_response>(
         "/cluster/member/list", method::member_list
     ),

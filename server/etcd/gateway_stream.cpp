@@ -33,6 +33,10 @@ void gateway_stream::send_messages(session_requests& into) {
         if (!*request) {
             return reject(request->error(), into);
         }
+        if (kv::is_answer_stream(method().what)) {
+            has_input_ended_ = true;
+            return begin(**std::move(request), into);
+        }
         begin_once(into);
         ++unanswered_count_;
         into.messages.push_back({stream(), **std::move(request)});
@@ -56,14 +60,14 @@ void gateway_stream::begin_once(session_requests& into) {
 
 void gateway_stream::end_input(session_requests& into) {
     has_input_ended_ = true;
-    if (is_watch()) {
+    if (!is_keep_alive()) {
         begin_once(into);
     }
     end_if_answered(into);
 }
 
 void gateway_stream::end_if_answered(session_requests& into) {
-    if (!is_watch() && has_input_ended_ && unanswered_count_ == 0) {
+    if (is_keep_alive() && has_input_ended_ && unanswered_count_ == 0) {
         abandon(into);
         end_response();
     }
@@ -92,7 +96,7 @@ void gateway_stream::append_message(kv::call_output what) {
     bytes line = "{\"result\":";
     method().append_answer(line, what.message);
     line += "}\n";
-    append_body(line, is_watch() ? what.message.size() : 0);
+    append_body(line, kv::is_paced(method().what) ? what.message.size() : 0);
     unanswered_count_ -= unanswered_count_ == 0 ? 0 : 1;
 }
 
@@ -109,7 +113,7 @@ void gateway_stream::end_response() {
 }
 
 void gateway_stream::end_with(kv::error why) {
-    const kv::status status = kv::status_of(why);
+    const kv::status status = kv::status_of(why, method().what);
     const unsigned web_status = web_status_of(status.code);
     count_end(status.code);
     begin_response_once(status.code);

@@ -1,4 +1,4 @@
-/// Watches and keep-alives through the JSON gateway.
+/// Streams through the JSON gateway.
 #pragma once
 
 #include "server/etcd/gateway_exchange.hpp"
@@ -8,7 +8,7 @@ namespace conclave::etcd {
 /// Any number of requests and answers: one JSON document after another in both directions.
 ///
 /// The calls differ in what the end of the requests means: keep-alives are over with the last
-/// answer, a watch lasts until its client leaves.
+/// answer, a watch lasts until its client leaves. The other streams take one request only.
 class gateway_stream final : public gateway_exchange {
 public:
     gateway_stream(
@@ -23,10 +23,10 @@ public:
     void end_request(session_requests& into) override;
     void deliver(kv::call_output what, session_requests& into) override;
 
-    void stop(session_requests& into) override { end_calls(kv::error::stopped, into); }
-
 private:
-    [[nodiscard]] bool is_watch() const { return method().what == kv::method::watch; }
+    [[nodiscard]] bool is_keep_alive() const {
+        return method().what == kv::method::lease_keep_alive;
+    }
 
     [[nodiscard]] bool takes_input() const { return !is_complete() && !has_input_ended_; }
 

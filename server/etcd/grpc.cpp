@@ -11,37 +11,13 @@ namespace conclave::etcd {
 
 namespace {
 
-struct known_path {
-    bytes_view path;
-    kv::method what;
-};
-
-/// The most frequent ones first.
-constexpr known_path known_paths[] = {
-    {"/etcdserverpb.KV/Put", kv::method::put},
-    {"/etcdserverpb.KV/Range", kv::method::range},
-    {"/etcdserverpb.KV/Txn", kv::method::txn},
-    {"/etcdserverpb.KV/DeleteRange", kv::method::delete_range},
-    {"/etcdserverpb.KV/Compact", kv::method::compact},
-    {"/etcdserverpb.Watch/Watch", kv::method::watch},
-    {"/etcdserverpb.Lease/LeaseKeepAlive", kv::method::lease_keep_alive},
-    {"/etcdserverpb.Lease/LeaseGrant", kv::method::lease_grant},
-    {"/etcdserverpb.Lease/LeaseRevoke", kv::method::lease_revoke},
-    {"/etcdserverpb.Lease/LeaseTimeToLive", kv::method::lease_time_to_live},
-    {"/etcdserverpb.Lease/LeaseLeases", kv::method::lease_leases},
-    {"/etcdserverpb.Cluster/MemberList", kv::method::member_list},
-    {"/etcdserverpb.Maintenance/Status", kv::method::status},
-    {"/etcdserverpb.Maintenance/Alarm", kv::method::alarm},
-    {"/etcdserverpb.Maintenance/HashKV", kv::method::hash_kv},
-};
-
 /// Whether there is a call whose path begins so: "/etcdserverpb.KV/".
 bool is_service(bytes_view prefix) {
-    const auto has_prefix = [prefix](const known_path& each) {
+    const auto has_prefix = [prefix](const kv::method_description& each) {
         return each.path.starts_with(prefix);
     };
     return health_check_path.starts_with(prefix) ||
-           std::any_of(std::begin(known_paths), std::end(known_paths), has_prefix);
+           std::ranges::any_of(kv::public_methods(), has_prefix);
 }
 
 } // namespace
@@ -51,8 +27,22 @@ grpc_status grpc_status_of(kv::error which) {
     return {status.code, bytes{status.text}};
 }
 
+grpc_status grpc_status_of(kv::error which, kv::method in) {
+    const kv::status status = kv::status_of(which, in);
+    return {status.code, bytes{status.text}};
+}
+
+bytes_view token_in(bytes_view field) {
+    constexpr bytes_view bearer = "Bearer ";
+    constexpr std::size_t size_max = 128; // valid ones are shorter
+    if (field.starts_with("Basic ")) {
+        return {}; // meant for a proxy
+    }
+    return field.substr(field.starts_with(bearer) ? bearer.size() : 0, size_max);
+}
+
 std::optional<kv::method> find_method(bytes_view path) {
-    for (const known_path& each : known_paths) {
+    for (const kv::method_description& each : kv::public_methods()) {
         if (each.path == path) {
             return each.what;
         }

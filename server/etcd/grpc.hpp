@@ -25,6 +25,10 @@ struct grpc_status {
 };
 
 [[nodiscard]] grpc_status grpc_status_of(kv::error which);
+[[nodiscard]] grpc_status grpc_status_of(kv::error which, kv::method in);
+
+/// The login token in the value of a header field `token` or `authorization`.
+[[nodiscard]] bytes_view token_in(bytes_view field);
 
 /// The call with that path, such as "/etcdserverpb.KV/Range".
 [[nodiscard]] std::optional<kv::method> find_method(bytes_view path);

@@ -41,7 +41,7 @@ void h2_session::deliver(kv::call_output what, session_requests& into) {
         push(*of, std::move(what));
         if (how) {
             of->is_open = false;
-            end(*of, grpc_status_of(*how));
+            end(*of, grpc_status_of(*how, *of->what));
         } else if (of->has_ended && of->what == kv::method::lease_keep_alive && of->unanswered == 0) {
             end(*of, {});
         } else {
@@ -81,7 +81,7 @@ void h2_session::push(h2_stream& of, kv::call_output what) {
     of.unanswered -= of.unanswered == 0 ? 0 : 1;
     const std::size_t before = of.output.size();
     of.output.push(std::move(what.message), std::move(what.shared));
-    if (of.what != kv::method::watch) {
+    if (!of.is_paced()) {
         output_size_ += of.output.size() - before;
     }
 }
@@ -181,7 +181,7 @@ void h2_session::on_sent(h2_stream& of, std::size_t size) {
     } else {
         completed = of.output.move(size, *out_);
     }
-    if (of.exchange == nullptr && of.what != kv::method::watch) {
+    if (of.exchange == nullptr && !of.is_paced()) {
         output_size_ -= size;
     } else if (completed > 0) {
         sent_.emplace_back(of.id, completed);

@@ -41,7 +41,7 @@ void h2_session::close_stream(h2_stream& gone) {
     release(gone);
     open_window(gone);
     set_deadline(gone, time_point::max());
-    if (gone.what != kv::method::watch) {
+    if (!gone.is_paced()) {
         output_size_ -= gone.output.size();
     }
     input_size_ -= stream_size;
@@ -60,6 +60,8 @@ void h2_session::on_field(h2_stream& of, bytes_view name, bytes_view value) {
         }
     } else if (name == ":method") {
         of.verb = value;
+    } else if (name == "token" || (name == "authorization" && of.token.empty())) {
+        of.token = token_in(value);
     } else if (name == "hasleader") {
         of.needs_leader = value == "true";
     } else if (name == "grpc-encoding") {
@@ -204,7 +206,9 @@ void h2_session::on_message(h2_stream& of, bytes message) {
 /// The one message of a call is there.
 void h2_session::on_request(h2_stream& of, bytes message) {
     of.is = role::ignored;
-    set_deadline(of, std::min(of.deadline, now_ + call_timeout));
+    // The client itself ends a call that may last for any time.
+    const bool is_limited = !kv::is_open_ended(*of.what);
+    set_deadline(of, is_limited ? std::min(of.deadline, now_ + call_timeout) : time_point::max());
     if (waiting_.empty() && output_size_ <= settings_.output_size_max) {
         begin(of, std::move(message));
     } else {
@@ -241,7 +245,9 @@ void h2_session::on_request_end(h2_stream& of) {
 
 void h2_session::begin(h2_stream& of, bytes request) {
     of.is_open = true;
-    requests_.calls.push_back({of.id, *of.what, std::move(request), of.needs_leader});
+    requests_.calls.push_back(
+        {of.id, *of.what, std::move(request), of.needs_leader, std::move(of.token)}
+    );
 }
 
 void h2_session::begin_waiting() {

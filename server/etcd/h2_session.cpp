@@ -157,7 +157,7 @@ void h2_session::stop() {
         0
     );
     for (h2_stream& each : streams_) {
-        if (each.is == role::streaming) {
+        if (each.what && kv::is_open_ended(*each.what)) {
             end(each, grpc_status_of(kv::error::stopped));
         } else if (each.exchange != nullptr) {
             each.exchange->stop(requests_);

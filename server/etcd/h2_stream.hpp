@@ -34,6 +34,7 @@ struct h2_stream {
     role is = role::undecided;
     std::optional<kv::method> what;
     bool needs_leader = false;
+    bytes token;
     bool has_ended = false; ///< nothing more of it will come
     bytes encoding;         ///< of the messages; empty: they are not compressed
     time_point deadline = time_point::max();
@@ -55,6 +56,8 @@ struct h2_stream {
     bytes verb;
     std::unique_ptr<web_request> head;
     std::unique_ptr<web_exchange> exchange;
+
+    [[nodiscard]] bool is_paced() const { return what && kv::is_paced(*what); }
 
     /// Bytes of the answer's body that can be sent now.
     [[nodiscard]] std::size_t sendable_size() const {

@@ -138,8 +138,8 @@ health_check::health_check(
     read.limit = 1;
     read.serializable = is_local;
     read.keys_only = true;
-    begin_call({alarm_stream(), kv::method::alarm, {}, false}, into);
-    begin_call({stream, kv::method::range, kv::encode(read), !is_local}, into);
+    begin_call({alarm_stream(), kv::method::alarm, {}, false, {}, true}, into);
+    begin_call({stream, kv::method::range, kv::encode(read), !is_local, {}, true}, into);
 }
 
 void health_check::deliver(kv::call_output what, session_requests& /*into*/) {

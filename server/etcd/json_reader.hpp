@@ -98,6 +98,11 @@ private:
         value.value = json_value::to_text(from, name);
     }
 
+    template <class Message>
+    static void read(nlohmann::json& from, const char* name, std::optional<Message>& value) {
+        read(from, name, value.emplace());
+    }
+
     template <class Element>
     static void read(nlohmann::json& from, const char* name, std::vector<Element>& values) {
         json_value::for_each_element(from, name, [&](nlohmann::json& each) {

@@ -124,29 +124,12 @@ constexpr simple_metric<double> times[] = {
      &shown::start_time_seconds},
 };
 
-struct method_name {
-    kv::method what;
-    bytes_view service;
-    bytes_view name;
-};
-
-constexpr std::array method_names{
-    method_name{kv::method::range, "etcdserverpb.KV", "Range"},
-    method_name{kv::method::put, "etcdserverpb.KV", "Put"},
-    method_name{kv::method::delete_range, "etcdserverpb.KV", "DeleteRange"},
-    method_name{kv::method::txn, "etcdserverpb.KV", "Txn"},
-    method_name{kv::method::compact, "etcdserverpb.KV", "Compact"},
-    method_name{kv::method::watch, "etcdserverpb.Watch", "Watch"},
-    method_name{kv::method::lease_grant, "etcdserverpb.Lease", "LeaseGrant"},
-    method_name{kv::method::lease_revoke, "etcdserverpb.Lease", "LeaseRevoke"},
-    method_name{kv::method::lease_keep_alive, "etcdserverpb.Lease", "LeaseKeepAlive"},
-    method_name{kv::method::lease_time_to_live, "etcdserverpb.Lease", "LeaseTimeToLive"},
-    method_name{kv::method::lease_leases, "etcdserverpb.Lease", "LeaseLeases"},
-    method_name{kv::method::member_list, "etcdserverpb.Cluster", "MemberList"},
-    method_name{kv::method::status, "etcdserverpb.Maintenance", "Status"},
-    method_name{kv::method::alarm, "etcdserverpb.Maintenance", "Alarm"},
-    method_name{kv::method::hash_kv, "etcdserverpb.Maintenance", "HashKV"},
-};
+bytes_view grpc_type_of(kv::method what) {
+    if (kv::is_stream(what)) {
+        return "bidi_stream";
+    }
+    return kv::is_answer_stream(what) ? "server_stream" : "unary";
+}
 
 constexpr std::array<bytes_view, grpc_code_count> code_names{
     "OK",
@@ -237,19 +220,17 @@ public:
 
 private:
     void add_call(bytes_view name, bytes_view label, kv::method what, std::int64_t count) {
-        const auto* const method = std::ranges::find(method_names, what, &method_name::what);
-        if (method != method_names.end()) {
-            fmt::format_to(
-                out_,
-                "{}{{{}grpc_method=\"{}\",grpc_service=\"{}\",grpc_type=\"{}\"}} {}\n",
-                name,
-                label,
-                method->name,
-                method->service,
-                kv::is_stream(what) ? "bidi_stream" : "unary",
-                count
-            );
-        }
+        const kv::method_description called = kv::describe(what);
+        fmt::format_to(
+            out_,
+            "{}{{{}grpc_method=\"{}\",grpc_service=\"{}\",grpc_type=\"{}\"}} {}\n",
+            name,
+            label,
+            called.name(),
+            called.service(),
+            grpc_type_of(what),
+            count
+        );
     }
 
     bytes text_;

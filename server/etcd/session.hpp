@@ -21,6 +21,8 @@ struct started_call {
     kv::method what{};
     bytes request; ///< in protobuf; the messages of a stream come by `call_message`
     bool needs_leader = false;
+    bytes token{};
+    bool is_health_check = false; ///< the server itself asks, so it needs no login
 };
 
 struct call_message {
@@ -71,7 +73,7 @@ public:
     virtual void take_output(bytes& out, std::size_t size_max) = 0;
 
     /// Bytes of messages that left by `take_output` since the last call, by stream; only those of
-    /// calls of `kv::method::watch`.
+    /// calls for which `kv::is_paced` holds.
     virtual void take_sent(std::vector<std::pair<std::uint32_t, std::size_t>>& into) = 0;
 
     /// Ends each call whose time is over: its client gets an error, and `into.gone` its number. To

@@ -34,6 +34,10 @@ struct call {
     bytes_view request;
     /// Fail at once if no leader is known, and end a stream as soon as that is so.
     bool needs_leader = false;
+    /// An encoded `caller`, as far as the network knows it: by a client certificate. The replica
+    /// replaces it with the owner of `token`. Both are valid as long as `request`.
+    bytes_view user{};
+    bytes_view token{}; ///< a secret; empty: none
 };
 
 struct call_output {

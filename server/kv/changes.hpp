@@ -64,6 +64,12 @@ public:
     /// Accounts for a row of a member that was written in place of another one.
     void replace_member(bytes_view before, bytes_view now);
 
+    /// Accounts for a changed share in the digest, of rows that another class writes.
+    void replace_share(const rows::digest& before, const rows::digest& now) {
+        next_.contents -= before;
+        next_.contents += now;
+    }
+
     /// Ends the current order.
     void finish();
 

@@ -66,8 +66,102 @@ status status_of(error which) {
         return {code::data_loss, "etcdserver: corrupt cluster"};
     case error::unimplemented:
         return {code::unimplemented, "not implemented"};
+    case error::empty_user:
+        return {code::invalid_argument, "etcdserver: user name is empty"};
+    case error::empty_role:
+        return {code::invalid_argument, "etcdserver: role name is empty"};
+    case error::no_root_user:
+        return {code::failed_precondition, "etcdserver: root user does not exist"};
+    case error::no_root_role:
+        return {code::failed_precondition, "etcdserver: root user does not have root role"};
+    case error::user_exists:
+        return {code::failed_precondition, "etcdserver: user name already exists"};
+    case error::user_not_found:
+        return {code::failed_precondition, "etcdserver: user name not found"};
+    case error::role_exists:
+        return {code::failed_precondition, "etcdserver: role name already exists"};
+    case error::role_not_found:
+        return {code::failed_precondition, "etcdserver: role name not found"};
+    case error::role_not_granted:
+        return {code::failed_precondition, "etcdserver: role is not granted to the user"};
+    case error::permission_not_granted:
+        return {code::failed_precondition, "etcdserver: permission is not granted to the role"};
+    case error::permission_not_given:
+        return {code::invalid_argument, "etcdserver: permission not given"};
+    case error::auth_not_enabled:
+        return {code::failed_precondition, "etcdserver: authentication is not enabled"};
+    case error::auth_was_enabled:
+        return {code::unavailable, "etcdserver: authentication was enabled, open the stream again"};
+    case error::permission_denied:
+        return {code::permission_denied, "etcdserver: permission denied"};
+    case error::auth_failed:
+        return {
+            code::invalid_argument,
+            "etcdserver: authentication failed, invalid user ID or password"};
+    case error::no_password_user:
+        return {
+            code::unknown, "auth: authentication failed, password was given for no password user"};
+    case error::invalid_password:
+        return {
+            code::invalid_argument,
+            "etcdserver: password contains a zero byte, or hashedPassword is not base64"};
+    case error::invalid_token:
+        return {code::unauthenticated, "etcdserver: invalid auth token"};
+    case error::invalid_auth_management:
+        return {code::invalid_argument, "etcdserver: invalid auth management"};
+    case error::session_expired:
+        return {code::unknown, "mutex: session is expired"};
+    case error::election_not_leader:
+        return {code::unknown, "election: not leader"};
+    case error::election_no_leader:
+        return {code::unknown, "election: no leader"};
+    case error::missing_leader_key:
+        return {code::unknown, "\"leader\" field must be provided"};
+    case error::not_leader:
+        return {code::failed_precondition, "etcdserver: not leader"};
+    case error::bad_transferee:
+        return {code::failed_precondition, "etcdserver: bad leader transferee"};
+    case error::unhealthy:
+        return {code::unavailable, "etcdserver: unhealthy cluster"};
+    case error::member_not_found:
+        return {code::not_found, "etcdserver: member not found"};
+    case error::member_exists:
+        return {code::failed_precondition, "etcdserver: member ID already exist"};
+    case error::peer_urls_exist:
+        return {code::failed_precondition, "etcdserver: Peer URLs already exists"};
+    case error::not_enough_started:
+        return {
+            code::failed_precondition,
+            "etcdserver: re-configuration failed due to not enough started members"};
+    case error::not_learner:
+        return {code::failed_precondition, "etcdserver: can only promote a learner member"};
+    case error::learner_not_ready:
+        return {
+            code::failed_precondition,
+            "etcdserver: can only promote a learner member which is in sync with leader"};
+    case error::too_many_learners:
+        return {code::failed_precondition, "etcdserver: too many learner members in cluster"};
+    case error::bad_member_urls:
+        return {code::invalid_argument, "etcdserver: given member URLs are invalid"};
+    case error::not_for_learner:
+        return {code::failed_precondition, "etcdserver: rpc not supported for learner"};
+    case error::bad_downgrade_version:
+        return {code::invalid_argument, "etcdserver: wrong downgrade target version format"};
+    case error::bad_downgrade_target:
+        return {code::invalid_argument, "etcdserver: invalid downgrade target version"};
+    case error::no_downgrade:
+        return {code::failed_precondition, "etcdserver: no inflight downgrade job"};
     }
     return {code::unknown, "unknown error"};
+}
+
+status status_of(error which, method in) {
+    using code = grpc_code;
+    const status usual = status_of(which);
+    const bool keeps_code = !is_lock_call(in) || usual.code == code::ok ||
+                            usual.code == code::unavailable ||
+                            usual.code == code::deadline_exceeded || usual.code == code::internal;
+    return {keeps_code ? usual.code : code::unknown, usual.text};
 }
 
 } // namespace conclave::kv

@@ -1,6 +1,8 @@
 /// The errors of etcd's API. Clients recognise them by their texts.
 #pragma once
 
+#include "server/kv/method.hpp"
+
 #include <conclave/types.hpp>
 
 #include <cstdint>
@@ -59,6 +61,50 @@ enum class error : std::uint8_t {
     not_capable, ///< a member of the ensemble runs a version without this API, or is not connected
     corrupt,
     unimplemented,
+
+    // Auth
+    empty_user,
+    empty_role,
+    no_root_user,
+    no_root_role,
+    user_exists,
+    user_not_found,
+    role_exists,
+    role_not_found,
+    role_not_granted,
+    permission_not_granted,
+    permission_not_given,
+    auth_not_enabled,
+    auth_was_enabled,
+    permission_denied,
+    auth_failed,
+    no_password_user,
+    invalid_password,
+    invalid_token,
+    invalid_auth_management,
+
+    // Lock and Election
+    session_expired,
+    election_not_leader,
+    election_no_leader,
+    missing_leader_key,
+
+    // Cluster and Maintenance
+    not_leader,
+    bad_transferee,
+    unhealthy,
+    member_not_found,
+    member_exists,
+    peer_urls_exist,
+    not_enough_started,
+    not_learner,
+    learner_not_ready,
+    too_many_learners,
+    bad_member_urls,
+    not_for_learner,
+    bad_downgrade_version,
+    bad_downgrade_target,
+    no_downgrade,
 };
 
 struct status {
@@ -67,5 +113,9 @@ struct status {
 };
 
 [[nodiscard]] status status_of(error which);
+
+/// The same for a call of that method: Lock and Election report errors with the code "unknown", as
+/// in etcd. Timeouts and errors after which a client should try again keep their code.
+[[nodiscard]] status status_of(error which, method in);
 
 } // namespace conclave::kv

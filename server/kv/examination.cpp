@@ -1,5 +1,6 @@
 #include "server/kv/examination.hpp"
 
+#include "server/kv/auth_messages.hpp"
 #include "server/kv/duplicate_keys.hpp"
 #include "server/kv/lease_messages.hpp"
 #include "server/kv/txn_parts.hpp"
@@ -50,6 +51,13 @@ error check(const lease_grant_request& grant) {
 
 error check(const lease_request& /*revocation*/) {
     return error::none;
+}
+
+error check(const role_grant_request& grant) {
+    if (!grant.perm) {
+        return error::permission_not_given;
+    }
+    return is_known(grant.perm->type) ? error::none : error::invalid_auth_management;
 }
 
 /// Checks a Txn with all that are in it, and counts what they would do.
@@ -172,19 +180,11 @@ examined_request examine_content(method what, bytes_view request) {
         return examine_message<lease_grant_request>(request, {.needs_space = true});
     case method::lease_revoke:
         return examine_message<lease_request>(request, {});
-    case method::begin:
-    case method::publish:
-    case method::watch:
-    case method::lease_keep_alive:
-    case method::lease_time_to_live:
-    case method::lease_leases:
-    case method::status:
-    case method::member_list:
-    case method::alarm:
-    case method::hash_kv:
-        break;
+    case method::role_grant:
+        return examine_message<role_grant_request>(request, {});
+    default:
+        return {};
     }
-    return {};
 }
 
 } // namespace

@@ -31,8 +31,8 @@ struct examined_request {
     friend bool operator==(const examined_request&, const examined_request&) = default;
 };
 
-/// Checks a request of the service KV, a LeaseGrant or a LeaseRevoke, as the server does that was
-/// asked, before anything else happens. Other methods pass unseen.
+/// Checks a request of the service KV, a LeaseGrant, a LeaseRevoke or a RoleGrantPermission, as the
+/// server does that was asked, before anything else happens. Of other methods it checks the size.
 ///
 /// A request without objection can be decoded. Memory and time are bounded by its size.
 [[nodiscard]] examined_request

@@ -19,6 +19,7 @@ struct outcome {
     bytes answer; ///< the response without its header, if it was asked for
     std::optional<granted_lease> granted;
     std::optional<lease_id> revoked;
+    std::optional<lease_id> spared; ///< the caller had no right to revoke it
 };
 
 } // namespace conclave::kv

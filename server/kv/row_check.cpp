@@ -1,5 +1,6 @@
 #include "server/kv/row_check.hpp"
 
+#include "server/kv/access_table.hpp"
 #include "server/rows/corrupt_state.hpp"
 
 #include <algorithm>
@@ -24,6 +25,7 @@ row_check::row_check(
     : versions_(rows), leases_(rows), members_(rows), expected_(expected), after_row_(after_row) {
     found_.revision = expected.revision;
     found_.compacted = expected.compacted;
+    found_.contents = access_table{rows}.digest();
 }
 
 row_facts row_check::run() {

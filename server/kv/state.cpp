@@ -1,5 +1,6 @@
 #include "server/kv/state.hpp"
 
+#include "server/kv/rights.hpp"
 #include "server/kv/state_content.hpp"
 
 #include <conclave/assert.hpp>
@@ -89,6 +90,16 @@ void state::for_each_member(function_ref<void(const member& each)> visit) const 
             visit(*each);
         }
     });
+}
+
+// ---- users and roles ----
+
+const access_table& state::access() const {
+    return content_->access();
+}
+
+error state::check_rights(method what, bytes_view user, bytes_view request) const {
+    return kv::check_rights(content_->access(), content_->leases(), what, user, request);
 }
 
 // ---- history ----

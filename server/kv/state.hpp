@@ -1,6 +1,7 @@
 /// The keys of etcd clients with their history, and the leases that they are attached to.
 #pragma once
 
+#include "server/kv/access_table.hpp"
 #include "server/kv/change.hpp"
 #include "server/kv/cluster_messages.hpp"
 #include "server/kv/error.hpp"
@@ -107,6 +108,13 @@ public:
 
     /// Visits all members that have published something, in ascending order of their ids.
     void for_each_member(function_ref<void(const member& each)> visit) const;
+
+    // ---- users and roles ----
+
+    [[nodiscard]] const access_table& access() const;
+
+    /// See `kv::check_rights`. `apply` does this for orders.
+    [[nodiscard]] error check_rights(method what, bytes_view user, bytes_view request) const;
 
     // ---- history ----
 

@@ -1,6 +1,8 @@
 #include "server/kv/state_content.hpp"
 
+#include "server/kv/access_changes.hpp"
 #include "server/kv/lease_messages.hpp"
+#include "server/kv/rights.hpp"
 #include "server/rows/checked_row.hpp"
 
 #include <utility>
@@ -15,7 +17,7 @@ constexpr bytes_view state_name = "state";
 constexpr bytes_view progress_name = "progress";
 
 /// The newest rules by which orders are carried out.
-constexpr std::uint8_t known_rules = 1;
+constexpr std::uint8_t known_rules = rules_of_access;
 
 template <class Record>
 std::optional<Record> read_row(const rows::write_buffer& rows, bytes_view name) {
@@ -27,6 +29,15 @@ std::optional<Record> read_row(const rows::write_buffer& rows, bytes_view name) 
 outcome ended_with(error reason) {
     outcome result;
     result.failed = reason;
+    return result;
+}
+
+outcome denial_of(const order& what, error reason) {
+    outcome result = ended_with(reason);
+    if (what.what == method::lease_revoke) {
+        result.spared =
+            lease_id{kv::decode<lease_request>(what.request).value_or(lease_request{}).id};
+    }
     return result;
 }
 
@@ -44,6 +55,7 @@ state::content::content(
     , versions_(rows)
     , leases_(rows)
     , members_(rows)
+    , access_(rows)
     , changes_(rows, saved ? saved->finished : totals{})
     , compaction_(rows, saved ? saved->swept : compaction::position{})
     , unfinished_(rows) {
@@ -74,6 +86,9 @@ void state::content::save() {
 
 std::optional<outcome>
 state::content::apply(zxid at, const order& what, bool wants_answer, std::size_t& steps) {
+    if (is_active_ && what.rules >= rules_of_access) {
+        access_.begin(); // now, because a checkpoint may contain the order before its turn
+    }
     if (!unfinished_.empty() || steps == 0) {
         unfinished_.push(at, what, wants_answer);
         return std::nullopt;
@@ -126,11 +141,15 @@ outcome state::content::finish_running() {
 }
 
 std::optional<outcome> state::content::carry_out(const order& what, bool wants_answer) {
-    if (what.rules > known_rules) {
+    if (what.rules > known_rules || (what.rules < rules_of_access && what.what > method::publish)) {
         return ended_with(error::corrupt);
     }
     if (!is_active_ && what.what != method::begin) {
         return ended_with(error::not_capable);
+    }
+    const error denied = kv::check_rights(access_, leases_, what.what, what.user, what.request);
+    if (denied != error::none) {
+        return denial_of(what, denied);
     }
     switch (what.what) {
     case method::begin:
@@ -148,18 +167,17 @@ std::optional<outcome> state::content::carry_out(const order& what, bool wants_a
     case method::txn:
     case method::lease_revoke:
         return std::nullopt;
-    case method::range:
-    case method::watch:
-    case method::lease_keep_alive:
-    case method::lease_time_to_live:
-    case method::lease_leases:
-    case method::status:
-    case method::member_list:
-    case method::alarm:
-    case method::hash_kv:
-        break;
+    default:
+        return changes_access(what.what) ? change_users(what) : ended_with(error::corrupt);
     }
-    return ended_with(error::corrupt);
+}
+
+outcome state::content::change_users(const order& what) {
+    const rows::digest before = access_.digest();
+    const error refused = change_access(access_, what.what, what.request);
+    changes_.replace_share(before, access_.digest());
+    changes_.finish();
+    return ended_with(refused);
 }
 
 outcome state::content::put(bytes_view request, bool wants_answer) {

@@ -57,6 +57,8 @@ public:
 
     [[nodiscard]] const member_table& members() const { return members_; }
 
+    [[nodiscard]] const access_table& access() const { return access_; }
+
     [[nodiscard]] const order_queue& unfinished() const { return unfinished_; }
 
     [[nodiscard]] compaction& history_removal() { return compaction_; }
@@ -74,6 +76,7 @@ private:
     [[nodiscard]] outcome compact(bytes_view request);
     [[nodiscard]] outcome grant(bytes_view request, bool wants_answer);
     [[nodiscard]] outcome publish(bytes_view request);
+    [[nodiscard]] outcome change_users(const order& what);
     /// Ends the execution, whose changes can be read from now on.
     [[nodiscard]] outcome finish_running();
     /// Removes the first unfinished order, which is finished.
@@ -85,6 +88,7 @@ private:
     versions versions_;
     lease_table leases_;
     member_table members_;
+    access_table access_;
     changes changes_;
     compaction compaction_;
     order_queue unfinished_;

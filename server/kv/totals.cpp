@@ -12,7 +12,7 @@ namespace {
 constexpr std::uint64_t digest_seed = 0x636f6e636c617665;
 
 /// Makes equal numbers of different kinds contribute differently.
-enum class kind : std::uint64_t { key = 1, lease, member, state };
+enum class kind : std::uint64_t { key = 1, lease, member, state, access };
 
 XXH128_hash_t hash(bytes_view text) {
     return XXH3_128bits_withSeed(text.data(), text.size(), digest_seed);
@@ -60,6 +60,12 @@ rows::digest digest_of(const granted_lease& lease) {
 rows::digest digest_of_member(bytes_view encoded) {
     const XXH128_hash_t hashed = hash(encoded);
     return hash_numbers(kind::member, hashed.low64, hashed.high64);
+}
+
+rows::digest digest_of_access(bytes_view key, bytes_view row) {
+    const XXH128_hash_t name = hash(key);
+    const XXH128_hash_t content = hash(row);
+    return hash_numbers(kind::access, name.low64, name.high64, content.low64, content.high64);
 }
 
 } // namespace conclave::kv

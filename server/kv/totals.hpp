@@ -16,7 +16,7 @@ struct totals {
     std::int64_t compacted = -1; ///< older revisions cannot be read; -1: there was no compaction
     std::int64_t key_count{};
     std::int64_t live_size{}; ///< bytes of all keys and their values
-    rows::digest contents;    ///< the sum over all keys, leases and members
+    rows::digest contents;    ///< the sum over all keys, leases, members, users and roles
 
     static void fields(auto& archive, auto& record) {
         archive(
@@ -53,5 +53,8 @@ private:
 
 /// @param encoded  its message, in protobuf
 [[nodiscard]] rows::digest digest_of_member(bytes_view encoded);
+
+/// The share of a row of table `kv_access`.
+[[nodiscard]] rows::digest digest_of_access(bytes_view key, bytes_view row);
 
 } // namespace conclave::kv

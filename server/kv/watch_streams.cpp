@@ -13,6 +13,13 @@ constexpr bytes_view duplicate_id = "mvcc: duplicate watch ID provided on the Wa
 constexpr bytes_view empty_range = "mvcc: watcher range is empty";
 constexpr bytes_view compacted_start = "etcdserver: mvcc: required revision has been compacted";
 
+/// Clients compare these texts, and log in again after the first.
+bytes_view denial_text(error denied) {
+    return denied == error::invalid_token
+               ? "rpc error: code = Unauthenticated desc = etcdserver: invalid auth token"
+               : "rpc error: code = PermissionDenied desc = etcdserver: permission denied";
+}
+
 bool is_empty(const watched_range& range) {
     return !range.keys().is_one_key() && range.range_end != bytes_view{"\0", 1} &&
            range.range_end <= range.key;
@@ -83,7 +90,7 @@ void watch_streams::close(call_id stream) {
 
 // ---- requests ----
 
-bool watch_streams::receive(call_id stream, bytes_view message, time_point now) {
+bool watch_streams::receive(call_id stream, bytes_view message, time_point now, error denied) {
     watch_stream* const from = find(stream);
     if (from == nullptr) {
         return true;
@@ -93,7 +100,7 @@ bool watch_streams::receive(call_id stream, bytes_view message, time_point now) 
         return false;
     }
     if (const auto* created = std::get_if<watch_create_request>(&read->request)) {
-        create(*from, *created, now);
+        denied == error::none ? create(*from, *created, now) : refuse(*from, denial_text(denied));
     } else if (const auto* canceled = std::get_if<watch_cancel_request>(&read->request)) {
         cancel(*from, canceled->watch_id);
     } else if (std::holds_alternative<watch_progress_request>(read->request)) {
@@ -105,13 +112,8 @@ bool watch_streams::receive(call_id stream, bytes_view message, time_point now) 
 void watch_streams::create(watch_stream& in, const watch_create_request& request, time_point now) {
     watched_range range = range_of(request);
     const std::size_t cost = cost_of(range);
-    watch_response answer;
-    answer.created = true;
-    answer.cancel_reason.value = objection_to(in, request, range);
-    if (!answer.cancel_reason.value.empty()) {
-        answer.canceled = true;
-        answer.watch_id = no_watch;
-        return outbox_.add(in, keys_.revision(), std::move(answer));
+    if (const bytes_view reason = objection_to(in, request, range); !reason.empty()) {
+        return refuse(in, reason);
     }
     auto made = std::make_unique<watch>();
     made->id = request.watch_id != 0 ? request.watch_id : in.draw_id();
@@ -120,6 +122,8 @@ void watch_streams::create(watch_stream& in, const watch_create_request& request
     made->notifies_progress = request.progress_notify;
     made->next.revision =
         request.start_revision != 0 ? request.start_revision : keys_.revision() + 1;
+    watch_response answer;
+    answer.created = true;
     answer.watch_id = made->id;
     outbox_.add(in, keys_.revision(), std::move(answer));
 
@@ -131,6 +135,16 @@ void watch_streams::create(watch_stream& in, const watch_create_request& request
     }
     place(in.add(std::move(made)));
     place_displaced();
+}
+
+/// `reason` must be a constant.
+void watch_streams::refuse(watch_stream& in, bytes_view reason) {
+    watch_response answer;
+    answer.watch_id = no_watch;
+    answer.created = true;
+    answer.canceled = true;
+    answer.cancel_reason.value = reason;
+    outbox_.add(in, keys_.revision(), std::move(answer));
 }
 
 /// The reason why there cannot be such a watch; empty if there can.

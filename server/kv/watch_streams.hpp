@@ -64,7 +64,9 @@ public:
     /// A message of the client: creates or cancels a watch, or asks for progress.
     /// @return false if the stream must end: the bytes are no such message, or the client sends
     /// requests without reading the answers
-    [[nodiscard]] bool receive(call_id stream, bytes_view message, time_point now);
+    /// @param denied  the reason why the client may not create the watch that it asks for
+    [[nodiscard]] bool
+    receive(call_id stream, bytes_view message, time_point now, error denied = error::none);
 
     /// The state has finished an order. To be called after each one, before the next begins.
     void on_finished_order(time_point now);
@@ -99,6 +101,7 @@ private:
     [[nodiscard]] bytes_view objection_to(
         const watch_stream& in, const watch_create_request& request, const watched_range& range
     ) const;
+    void refuse(watch_stream& in, bytes_view reason);
     void cancel(watch_stream& in, std::int64_t watch_id);
 
     void place(watch& which);

@@ -34,12 +34,15 @@ std::optional<peer_refusal> peer_links::objection_to(const peer_hello& from) con
         return why;
     }
     if (from.version_max < version_min_) {
+        constexpr std::uint16_t version_with_etcd_api = 3;
         return peer_refusal{
             refusal_code::no_common_version,
             fmt::format(
-                "server {} runs a version without the etcd API, which this ensemble uses: upgrade "
+                "server {} runs a version without {}, which this ensemble uses: upgrade "
                 "that server",
-                from.server.value
+                from.server.value,
+                from.version_max < version_with_etcd_api ? "the etcd API"
+                                                         : "etcd's users and alarms"
             )};
     }
     for (const auto& [id, link] : links_) {

@@ -32,6 +32,16 @@ void replica::on_call_gone(kv::call_id gone, instant now) {
     writes_.abandon(gone);
 }
 
+std::vector<kv::password_task> replica::take_password_tasks() {
+    return calls_.take_password_tasks();
+}
+
+void replica::on_password_result(const kv::password_result& done, instant now) {
+    now_ = now;
+    calls_.on_password_result(done);
+    pump();
+}
+
 bool replica::wants_calls() const {
     constexpr std::size_t unfinished_size_max = std::size_t{16} << 20U;
     return !has_too_much_in_flight() && state_.keys().unfinished_size() < unfinished_size_max &&
@@ -47,7 +57,7 @@ ensemble_place replica::place() const {
         is_alone(),
         core_->leader(),
         core_->current_epoch(),
-        !lacks_keys(core_->leader()),
+        !lacks_version(core_->leader(), peer_version_of_keys),
         orders_finished_up_to()};
 }
 
@@ -58,17 +68,33 @@ std::uint64_t replica::request_barrier(barrier_use what_for) {
     return token;
 }
 
-/// The member has a link of a version that knows the keys of etcd clients.
-bool replica::has_keys(server_id member) const {
+std::optional<secret> replica::ensemble_secret() const {
+    return state_.password_key();
+}
+
+std::int64_t replica::wall_ms() const {
+    return now_.wall_ms;
+}
+
+// ---- versions of the protocol between servers ----
+
+std::uint16_t replica::peer_version_needed() const {
+    if (state_.keys().access().has_begun()) {
+        return peer_version_of_access;
+    }
+    return state_.keys().is_active() ? peer_version_of_keys : peer_version_min;
+}
+
+/// The member has a link of that version, or of a later one.
+bool replica::has_version(server_id member, std::uint16_t version) const {
     const auto link = link_versions_.find(member);
-    return member == settings_.self ||
-           (link != link_versions_.end() && link->second >= peer_version_of_keys);
+    return member == settings_.self || (link != link_versions_.end() && link->second >= version);
 }
 
 /// The member runs an earlier version. Not so if it is not connected: writes and questions of
 /// clients wait for it then, or for the next leader.
-bool replica::lacks_keys(server_id member) const {
-    return link_versions_.contains(member) && !has_keys(member);
+bool replica::lacks_version(server_id member, std::uint16_t version) const {
+    return link_versions_.contains(member) && !has_version(member, version);
 }
 
 // ---- work in parts ----

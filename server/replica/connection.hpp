@@ -22,7 +22,7 @@ using session::time_point;
 /// Both clocks, read by the caller once per batch of inputs.
 struct instant {
     time_point monotonic{}; ///< for everything that waits
-    std::int64_t wall_ms{}; ///< for the times of znodes only
+    std::int64_t wall_ms{}; ///< for the times of znodes and of login tokens
 };
 
 struct peer_address {

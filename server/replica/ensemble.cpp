@@ -22,9 +22,7 @@ void replica::on_link_up(server_id peer, instant now, std::uint16_t version) {
     core_->advance(now.monotonic, now.wall_ms);
     core_->link_up(peer);
     if (is_following() && core_->leader() == peer) {
-        if (lacks_keys(peer)) {
-            refuse_orders();
-        }
+        refuse_orders();
         // Messages may have been lost with the link. The leader recognises what it has received.
         writes_.send_again();
         send_unsent();
@@ -196,9 +194,7 @@ void replica::begin_serving() {
         divergence_.restart();
         keys_begun_in_ = {};
         calls_.begin_epoch(served_epoch_, *cluster(), now_.monotonic);
-        if (lacks_keys(core_->leader())) {
-            refuse_orders();
-        }
+        refuse_orders();
     }
     // Also in the same epoch: messages may have been lost since this server followed last.
     calls_.ask_again();

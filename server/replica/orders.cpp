@@ -1,4 +1,5 @@
 /// Writes of etcd clients: from the call to the answer.
+#include "server/kv/caller.hpp"
 #include "server/kv/examination.hpp"
 #include "server/kv/kv_messages.hpp"
 #include "server/kv/lease_messages.hpp"
@@ -44,11 +45,11 @@ bool is_physical(const kv::order& what) {
 
 // ---- to the leader ----
 
-void replica::submit_order(kv::call_id from, method what, bytes_view request) {
+void replica::submit_order(kv::call_id from, method what, bytes_view user, bytes_view request) {
     if (writes_refused_) {
         return calls_.end(from, kv::error::no_space);
     }
-    if (is_following() && lacks_keys(core_->leader())) {
+    if (is_following() && lacks_version(core_->leader(), peer_version_of(what))) {
         return calls_.end(from, kv::error::not_capable);
     }
     const bool had_unsent = writes_.has_unsent();
@@ -59,13 +60,22 @@ void replica::submit_order(kv::call_id from, method what, bytes_view request) {
     added.submitted = now_.monotonic;
     added.request.sequence = added.sequence;
     added.request.type = type_of(what);
+    if (!user.empty()) {
+        added.request.who.emplace_back().id = user;
+    }
     pass_on(added, request, had_unsent);
 }
 
-/// The new leader runs a version that does not know them.
+void replica::abandon_order(kv::call_id of) {
+    writes_.abandon(of);
+}
+
+/// Ends the writes that the version of the new leader does not know.
 void replica::refuse_orders() {
     writes_.forget_if([&](const own_write& each) {
-        const bool goes = is_order(each.request.type);
+        const bool goes =
+            is_order(each.request.type) &&
+            lacks_version(core_->leader(), peer_version_of(method_of(each.request.type)));
         if (goes) {
             calls_.end(each.call, kv::error::not_capable);
         }
@@ -78,7 +88,10 @@ void replica::refuse_orders() {
 /// Nothing but the order goes into the log, unless it cannot be carried out at this time.
 prepared_write replica::prepare_order(const forwarded_request& request, bytes_view body) {
     const method what = method_of(request.type);
-    if (!state_.keys().is_active() && !begin_keys()) {
+    const bool begins_access =
+        kv::rules_of(what) >= kv::rules_of_access && !state_.keys().access().has_begun();
+    if ((begins_access && !do_all_members_know(what)) ||
+        (!state_.keys().is_active() && !begin_keys())) {
         return {failure{errc::unimplemented, {}}, {}};
     }
     if (calls_.exceeds_quota() && kv::examine(what, body).needs_space) {
@@ -88,7 +101,23 @@ prepared_write replica::prepare_order(const forwarded_request& request, bytes_vi
         const auto asked = kv::decode<kv::lease_request>(body);
         calls_.mark_closing(kv::lease_id{asked ? asked->id : 0});
     }
-    return {kv::order{1, what, {}, body}, {}};
+    return {kv::order{kv::rules_of(what), what, caller_in(request), body}, {}};
+}
+
+bool replica::do_all_members_know(method what) {
+    for (const server_id each : core_->members().servers()) {
+        if (!has_version(each, peer_version_of(what))) {
+            complain(
+                "write of an etcd client refused member={} reason=\"the first {} needs all members "
+                "to be connected and to run a version with {}\"",
+                each.value,
+                what == method::begin ? "write" : "change of users, roles or alarms",
+                what == method::begin ? "the etcd API" : "these"
+            );
+            return false;
+        }
+    }
+    return true;
 }
 
 /// The first write of an etcd client is a step that versions without this API cannot follow. So the
@@ -97,16 +126,8 @@ bool replica::begin_keys() {
     if (keys_begun_in_ == core_->current_epoch()) {
         return true;
     }
-    for (const server_id each : core_->members().servers()) {
-        if (each != settings_.self && !has_keys(each)) {
-            complain(
-                "write of an etcd client refused member={} reason=\"the first write needs all "
-                "members "
-                "to be connected and to run a version with the etcd API\"",
-                each.value
-            );
-            return false;
-        }
+    if (!do_all_members_know(method::begin)) {
+        return false;
     }
     keys_begun_in_ = core_->current_epoch();
     log(log_level::info, "etcd API in use: earlier versions cannot join this ensemble any more");
@@ -116,7 +137,8 @@ bool replica::begin_keys() {
 
 /// An order of the server itself. No call waits for it, so it needs no place among the own writes.
 void replica::propose_order(method what, bytes_view request) {
-    bytes body = encode(transaction{{}, kv::order{1, what, {}, request}});
+    const kv::order own{kv::rules_of(what), what, kv::server_caller, request};
+    bytes body = encode(transaction{{}, own});
     forwarded_.on_proposed(body.size());
     note_proposal(body.size());
     static_cast<void>(
@@ -132,6 +154,12 @@ void replica::apply_order(const zab::entry& committed, const kv::order& what, kv
         core_ == nullptr ? std::numeric_limits<std::size_t>::max() : settings_.limits.steps_at_once;
     const bool wants_answer = from != kv::call_id{};
     unfinished_order order{committed.at, from, what.what, is_physical(what)};
+    if (core_ != nullptr && what.rules >= kv::rules_of_access &&
+        !state_.keys().access().has_begun()) {
+        log(log_level::info,
+            "etcd users or alarms in use: versions without them cannot join any more");
+        checkpoints_.request(); // so that an earlier version refuses the data with a clear message
+    }
     if (auto result = state_.apply(committed, what, wants_answer, steps)) {
         finish_order(order, *std::move(result));
     } else {

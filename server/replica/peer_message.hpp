@@ -220,12 +220,15 @@ struct report_message {
 
 /// Of the protocol between servers, which a handshake agrees on for each link. Version 2 has added
 /// `configured_members_message`; version 3 the writes of etcd clients, the messages about leases
-/// and `report_message`.
+/// and `report_message`; version 4 the orders of `kv::rules_of_access`, and the caller of an order.
 inline constexpr std::uint16_t peer_version_min = 1;
-inline constexpr std::uint16_t peer_version_max = 3;
+inline constexpr std::uint16_t peer_version_max = 4;
 
 /// The first version with the keys of etcd clients.
 inline constexpr std::uint16_t peer_version_of_keys = 3;
+
+/// The first version with their users and roles.
+inline constexpr std::uint16_t peer_version_of_access = 4;
 
 /// The order is part of the type's number on the wire: new ones go to the end.
 using peer_message = std::variant<

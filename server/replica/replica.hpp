@@ -124,6 +124,13 @@ public:
     /// The client has given up, or its time is over. To be called for calls that have not ended.
     void on_call_gone(kv::call_id gone, instant now);
 
+    /// The name that the token or certificate of a call proves, for operators; empty: none.
+    [[nodiscard]] bytes user_of(const kv::call& what) const { return calls_.user_of(what); }
+
+    /// Passwords for another thread. To be called after each batch; each needs a result.
+    [[nodiscard]] std::vector<kv::password_task> take_password_tasks();
+    void on_password_result(const kv::password_result& done, instant now);
+
     /// False while no more calls should be begun, because too much is in flight. Ask again after
     /// each `take_outputs`.
     [[nodiscard]] bool wants_calls() const;
@@ -325,9 +332,7 @@ public:
     }
 
     /// The lowest version of the protocol between servers that can carry this history.
-    [[nodiscard]] std::uint16_t peer_version_needed() const {
-        return state_.keys().is_active() ? peer_version_of_keys : peer_version_min;
-    }
+    [[nodiscard]] std::uint16_t peer_version_needed() const;
 
     /// The replica has stopped and the server must restart: with the snapshot that is installed and
     /// durable, or, if there is a `quarantine`, without its present state.
@@ -427,13 +432,18 @@ private:
     // calls.cpp
     [[nodiscard]] ensemble_place place() const override;
     std::uint64_t request_barrier(barrier_use what_for) override;
-    [[nodiscard]] bool has_keys(server_id member) const;
-    [[nodiscard]] bool lacks_keys(server_id member) const;
+    [[nodiscard]] std::optional<secret> ensemble_secret() const override;
+    [[nodiscard]] std::int64_t wall_ms() const override;
+    [[nodiscard]] bool has_version(server_id member, std::uint16_t version) const;
+    [[nodiscard]] bool lacks_version(server_id member, std::uint16_t version) const;
 
     // orders.cpp
-    void submit_order(kv::call_id from, kv::method what, bytes_view request) override;
+    void
+    submit_order(kv::call_id from, kv::method what, bytes_view user, bytes_view request) override;
+    void abandon_order(kv::call_id of) override;
     void refuse_orders();
     [[nodiscard]] prepared_write prepare_order(const forwarded_request& request, bytes_view body);
+    [[nodiscard]] bool do_all_members_know(kv::method what);
     [[nodiscard]] bool begin_keys();
     void propose_order(kv::method what, bytes_view request) override;
     void apply_order(const zab::entry& committed, const kv::order& what, kv::call_id from);

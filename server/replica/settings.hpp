@@ -84,6 +84,10 @@ struct key_settings {
     std::chrono::milliseconds compaction_period{0};
     std::int64_t compaction_revision_count = 0; ///< or when there are more than this; 0: never
     kv::watch_settings watches;
+    std::chrono::milliseconds token_time_to_live{300'000};
+    bool lists_members_without_login = false;
+    /// Bytes of memory for calls of Lock and Election from which on no more may wait.
+    std::size_t lock_size_max = std::size_t{128} << 20U;
 };
 
 struct settings {

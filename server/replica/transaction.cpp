@@ -13,7 +13,14 @@ enum class action_tag : std::uint8_t {
     failure = 4,
     close_session_unnamed = 5,
     order = 6,
+    /// The same with rules from 2 on. Versions that know only rules 1 would skip such an order and
+    /// diverge. An unknown tag stops them instead.
+    later_order = 7,
 };
+
+action_tag tag_of(const kv::order& what) {
+    return what.rules > 1 ? action_tag::later_order : action_tag::order;
+}
 
 struct action_writer {
     jute::writer& to;
@@ -53,7 +60,7 @@ struct action_writer {
     }
 
     void operator()(const kv::order& what) const {
-        tag(action_tag::order);
+        tag(tag_of(what));
         to(what.rules, static_cast<std::uint8_t>(what.what), what.user, what.request);
     }
 };
@@ -137,7 +144,12 @@ std::optional<action> read_action(jute::reader& in) {
     case action_tag::close_session_unnamed:
         return read_close_session_unnamed(in);
     case action_tag::order:
-        return read_order(in);
+    case action_tag::later_order: {
+        const kv::order read = read_order(in);
+        const bool fits =
+            tag_of(read) == static_cast<action_tag>(tag) && read.rules <= kv::rules_of_access;
+        return fits ? std::optional<action>{read} : std::nullopt;
+    }
     }
     return std::nullopt;
 }

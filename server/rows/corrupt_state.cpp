@@ -26,6 +26,8 @@ bytes_view name(table which) {
         return "kv_attached";
     case table::kv_meta:
         return "kv_meta";
+    case table::kv_access:
+        return "kv_access";
     }
     return "unknown";
 }

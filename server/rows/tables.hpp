@@ -25,9 +25,10 @@ enum class table : std::uint8_t {
     kv_lease,    ///< lease id -> time to live
     kv_attached, ///< lease id + key -> nothing
     kv_meta,     ///< name -> value: revision, counters, digest, members
+    kv_access,   ///< kind + name -> user or role
 };
 
-inline constexpr std::size_t table_count = 10;
+inline constexpr std::size_t table_count = 11;
 
 /// LMDB's limit as Debian builds it.
 inline constexpr std::size_t table_key_size_max = 511;

@@ -78,6 +78,11 @@ progress session::shake_hands() {
     return is;
 }
 
+bytes session::peer_common_name() const {
+    const X509* const certificate = SSL_get0_peer_certificate(native_.get());
+    return peer_subject_ ? common_name(X509_get_subject_name(certificate)) : bytes{};
+}
+
 transfer session::read_some(std::span<char> into) {
     if (!failure_.empty()) {
         return {progress::failed, 0};

@@ -59,6 +59,9 @@ public:
     /// certificate, and before the handshake is done. Any thread from then on.
     [[nodiscard]] const std::optional<bytes>& peer_subject() const { return peer_subject_; }
 
+    /// The common name in the certificate of the other side, in UTF-8; empty if there is none.
+    [[nodiscard]] bytes peer_common_name() const;
+
     /// Whether the certificate of the other side is for that host, which is a name or an address.
     [[nodiscard]] bool is_peer_named(const std::string& host) const;
 

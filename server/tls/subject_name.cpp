@@ -128,4 +128,18 @@ bytes subject_text(const X509_NAME* name) {
     return text;
 }
 
+bytes common_name(const X509_NAME* name) {
+    for (int index = X509_NAME_entry_count(name) - 1; index >= 0; --index) {
+        const X509_NAME_ENTRY* const entry = X509_NAME_get_entry(name, index);
+        if (OBJ_obj2nid(X509_NAME_ENTRY_get_object(entry)) == NID_commonName) {
+            unsigned char* converted = nullptr;
+            const int size = ASN1_STRING_to_UTF8(&converted, X509_NAME_ENTRY_get_data(entry));
+            bytes text = size > 0 ? bytes(converted, converted + size) : bytes{};
+            OPENSSL_free(converted);
+            return text;
+        }
+    }
+    return {};
+}
+
 } // namespace conclave::tls

@@ -13,4 +13,7 @@ namespace conclave::tls {
 /// hexadecimal digits.
 [[nodiscard]] bytes subject_text(const X509_NAME* name);
 
+/// Returns the last common name, which is the one that etcd uses; empty if there is none.
+[[nodiscard]] bytes common_name(const X509_NAME* name);
+
 } // namespace conclave::tls

@@ -126,6 +126,10 @@ public:
         settle();
     }
 
+    /// The credentials of the next calls: a token, and the encoded caller of a certificate.
+    bytes token;
+    bytes certified_user;
+
     call_log& log_of(kv::call_id of) { return calls_[of]; }
 
     // ---- disk and time ----

@@ -34,9 +34,19 @@ public:
 
     [[nodiscard]] virtual const zab::membership& members_in_force() const = 0;
 
+    /// Nothing before the first epoch.
+    [[nodiscard]] virtual std::optional<secret> ensemble_secret() const = 0;
+
+    /// The wall clock at the current input.
+    [[nodiscard]] virtual std::int64_t wall_ms() const = 0;
+
     /// Passes a write on to the leader. Its outcome comes by `key_calls::on_finished_order`.
-    /// `from`: all zero if no call waits for it.
-    virtual void submit_order(kv::call_id from, kv::method what, bytes_view request) = 0;
+    /// `from`: all zero if no call waits for it. `user`: an encoded `kv::caller`.
+    virtual void
+    submit_order(kv::call_id from, kv::method what, bytes_view user, bytes_view request) = 0;
+
+    /// Withdraws the write of that call, unless a leader may have it already.
+    virtual void abandon_order(kv::call_id of) = 0;
 
     /// Proposes a write that no client asked for. Precondition: this server leads and may propose.
     virtual void propose_order(kv::method what, bytes_view request) = 0;

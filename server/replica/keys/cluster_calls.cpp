@@ -1,4 +1,5 @@
 /// The ensemble as etcd clients see it: members, status, alarms.
+#include "server/kv/caller.hpp"
 #include "server/kv/cluster_messages.hpp"
 #include "server/replica/keys/key_calls.hpp"
 #include "server/replica/keys/member_numbers.hpp"
@@ -50,7 +51,7 @@ void key_calls::publish_client_urls() {
     const bool is_published =
         known ? known->client_urls == own.client_urls : own.client_urls.empty();
     if (!is_published) {
-        host_.submit_order({}, method::publish, kv::encode(own));
+        host_.submit_order({}, method::publish, kv::server_caller, kv::encode(own));
     }
 }
 

@@ -26,7 +26,10 @@ key_calls::key_calls(const kv::state& keys, const settings& configured, call_hos
     , host_(host)
     , watches_(keys, configured.keys.watches)
     , questions_(configured.boot)
-    , compaction_(configured.keys) {
+    , compaction_(configured.keys)
+    , tokens_(keys.access(), configured.keys.token_time_to_live)
+    , is_auth_enabled_(keys.access().is_enabled())
+    , locks_(keys, make_lock_host(), configured.keys.lock_size_max) {
     keys_.for_each_lease([&](const kv::granted_lease& each) { leases_.open(each, {}); });
 }
 
@@ -36,8 +39,19 @@ void key_calls::begin(const kv::call& what, time_point now) {
     if (what.needs_leader && !host_.place().is_serving()) {
         return end(what.id, kv::error::no_leader);
     }
-    if (kv::is_stream(what.what)) {
+    admit(what, false, now);
+}
+
+/// The call is admitted, and has its final `user`.
+void key_calls::dispatch(const kv::call& what, time_point now) {
+    if (kv::is_stream(what.what) || what.what == method::observe) {
         return open_stream(what, now);
+    }
+    if (kv::is_lock_call(what.what)) {
+        return locks_.begin(what);
+    }
+    if (kv::changes_access(what.what) || kv::reads_access(what.what)) {
+        return begin_auth_call(what);
     }
     switch (what.what) {
     case method::range:
@@ -71,8 +85,9 @@ void key_calls::begin_key_call(const kv::call& what) {
     }
     if (!found.is_read) {
         const bool is_grant = what.what == method::lease_grant;
-        return is_grant ? host_.submit_order(what.id, what.what, with_lease_id(what.request))
-                        : host_.submit_order(what.id, what.what, what.request);
+        return is_grant
+                   ? host_.submit_order(what.id, what.what, what.user, with_lease_id(what.request))
+                   : host_.submit_order(what.id, what.what, what.user, what.request);
     }
     // A standalone server has applied every write that it has acknowledged.
     const ensemble_place place = host_.place();
@@ -87,23 +102,42 @@ void key_calls::open_stream(const kv::call& what, time_point now) {
     if (what.needs_leader) {
         leader_bound_.insert(what.id);
     }
+    streams_.emplace(what.id, stream_call{what.what, bytes{what.user}});
     if (what.what == method::watch) {
-        watch_calls_.insert(what.id);
         watches_.open(what.id, now);
+    } else if (what.what == method::observe) {
+        locks_.begin(what);
     }
 }
 
 void key_calls::receive(kv::call_id from, bytes_view message, time_point now) {
-    if (!watch_calls_.contains(from)) {
-        renew_lease(from, message);
-    } else if (!watches_.receive(from, message, now)) {
-        end(from, kv::error::malformed_request);
-        close_stream(from);
+    const auto found = streams_.find(from);
+    if (held_.add_message(from, message) || found == streams_.end()) {
+        return;
     }
+    const stream_call& stream = found->second;
+    kv::error failed = keys_.check_rights(stream.what, stream.user, message);
+    if (stream.what == method::watch) {
+        const bool is_readable = watches_.receive(from, message, now, failed);
+        failed = is_readable ? kv::error::none : kv::error::malformed_request;
+    } else if (failed == kv::error::none) {
+        failed = renew_lease(from, message);
+    }
+    if (failed != kv::error::none) {
+        end(from, failed);
+        forget(from);
+    }
+}
+
+void key_calls::on_sent(kv::call_id of, std::size_t size) {
+    watches_.on_sent(of, size);
+    locks_.on_sent(of, size);
 }
 
 void key_calls::forget(kv::call_id gone) {
     close_stream(gone);
+    held_.forget(gone);
+    passwords_.forget(gone);
     reads_.forget(gone);
     questions_.forget(gone);
     std::erase_if(awaiting_sweep_, [gone](const kv::call_output& each) { return each.to == gone; });
@@ -111,9 +145,9 @@ void key_calls::forget(kv::call_id gone) {
 
 void key_calls::close_stream(kv::call_id which) {
     leader_bound_.erase(which);
-    if (watch_calls_.erase(which) != 0) {
-        watches_.close(which);
-    }
+    streams_.erase(which);
+    watches_.close(which);
+    locks_.forget(which);
 }
 
 // ---- answers ----
@@ -145,11 +179,13 @@ void key_calls::take_output(std::vector<kv::call_output>& into) {
     watches_.take_output(into, header());
     std::move(output_.begin(), output_.end(), std::back_inserter(into));
     output_.clear();
+    deliver_inner_output(into);
 }
 
 // ---- what happens in the ensemble ----
 
 void key_calls::on_replayed_order(const kv::outcome& result, time_point now) {
+    is_auth_enabled_ = keys_.access().is_enabled();
     if (result.granted) {
         leases_.open(*result.granted, now);
     }
@@ -164,6 +200,12 @@ void key_calls::on_finished_order(finished_order what, time_point now) {
     }
     if (what.result.revoked) {
         send_answers(leases_.close(*what.result.revoked));
+    }
+    if (what.result.spared) {
+        leases_.spare(*what.result.spared, now);
+    }
+    if (!std::exchange(is_auth_enabled_, keys_.access().is_enabled()) && is_auth_enabled_) {
+        end_unchecked_streams();
     }
     if (what.what == method::begin) {
         publish_client_urls();
@@ -197,6 +239,7 @@ void key_calls::on_applied(time_point now) {
         } else {
             std::size_t steps = settings_.limits.steps_at_once;
             reads_.on_barrier(next.token);
+            held_.on_barrier(next.token);
             reads_.work(keys_, header(), steps);
         }
     }
@@ -211,27 +254,41 @@ void key_calls::begin_epoch(epoch begun, const cluster_id& cluster, time_point n
     compaction_.restart(now);
 }
 
+/// These calls may write, so they cannot begin while an entry of the log is being applied.
+/// @return false if there are none
+bool key_calls::begin_deferred_calls(time_point now) {
+    const bool has_any = held_.has_ready() || locks_.has_inner_calls();
+    admit_held(now);
+    begin_inner_calls(now);
+    return has_any;
+}
+
 /// All reads of a batch of inputs share one barrier, and so do the questions about leases.
 bool key_calls::request_barriers(time_point now) {
+    const bool has_begun_calls = begin_deferred_calls(now);
     ask_about_leases(now);
-    const bool has_reads = reads_.wants_barrier();
+    const bool has_reads = reads_.wants_barrier() || held_.wants_barrier();
     if (has_reads) {
-        reads_.assign_barrier(host_.request_barrier(barrier_use::key_reads));
+        const std::uint64_t token = host_.request_barrier(barrier_use::key_reads);
+        reads_.assign_barrier(token);
+        held_.assign_barrier(token);
     }
     const bool has_questions = leases_.wants_barrier();
     if (has_questions) {
         leases_.assign_barrier(host_.request_barrier(barrier_use::lease_questions));
     }
-    return has_reads || has_questions;
+    return has_begun_calls || has_reads || has_questions;
 }
 
 // ---- work in parts ----
 
 bool key_calls::has_work() const {
-    return reads_.has_work() || watches_.has_work();
+    return reads_.has_work() || watches_.has_work() || held_.has_ready() ||
+           locks_.has_inner_calls();
 }
 
 void key_calls::work(time_point now) {
+    begin_deferred_calls(now);
     std::size_t steps = settings_.limits.steps_at_once;
     reads_.work(keys_, header(), steps);
     steps = settings_.limits.steps_at_once;

@@ -5,16 +5,20 @@
 #include "server/kv/watch_streams.hpp"
 #include "server/replica/keys/auto_compaction.hpp"
 #include "server/replica/keys/call_host.hpp"
+#include "server/replica/keys/held_calls.hpp"
 #include "server/replica/keys/key_reads.hpp"
 #include "server/replica/keys/lease_questions.hpp"
 #include "server/replica/keys/lease_registry.hpp"
+#include "server/replica/keys/lock_service.hpp"
+#include "server/replica/keys/login_tokens.hpp"
+#include "server/replica/keys/password_queue.hpp"
 #include "server/replica/settings.hpp"
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <optional>
 #include <set>
-#include <unordered_set>
 #include <vector>
 
 #include "conclave/identity.hpp"
@@ -45,12 +49,17 @@ public:
     void begin(const kv::call& what, time_point now);
     void receive(kv::call_id from, bytes_view message, time_point now);
 
-    void on_sent(kv::call_id of, std::size_t size) { watches_.on_sent(of, size); }
-
+    void on_sent(kv::call_id of, std::size_t size);
     void forget(kv::call_id gone);
 
     /// Bytes of requests that wait.
-    [[nodiscard]] std::size_t waiting_size() const { return reads_.waiting_size(); }
+    [[nodiscard]] std::size_t waiting_size() const { return reads_.waiting_size() + held_.size(); }
+
+    [[nodiscard]] std::vector<kv::password_task> take_password_tasks() {
+        return passwords_.take_tasks();
+    }
+
+    void on_password_result(const kv::password_result& done);
 
     /// An order was refused by the leader.
     void end(kv::call_id which, kv::error why);
@@ -126,6 +135,9 @@ public:
 
     // ---- queries ----
 
+    /// The name that the token or certificate of a call proves, for operators; empty: none.
+    [[nodiscard]] bytes user_of(const kv::call& what) const;
+
     [[nodiscard]] const kv::watch_streams& watches() const { return watches_; }
 
     [[nodiscard]] std::size_t lease_count() const { return leases_.count(); }
@@ -133,7 +145,36 @@ public:
     [[nodiscard]] std::int64_t expired_lease_count() const { return expired_lease_count_; }
 
 private:
+    /// A Watch, a LeaseKeepAlive or an Observe.
+    struct stream_call {
+        kv::method what{};
+        bytes user;
+    };
+
+    // admission.cpp
+    void admit(const kv::call& what, bool is_current, time_point now);
+    void admit_held(time_point now);
+    [[nodiscard]] bytes_view caller_of(const kv::call& what);
+    [[nodiscard]] kv::error objection_to(const kv::call& what) const;
+    void end_unchecked_streams();
+
+    // auth_calls.cpp
+    void begin_auth_call(const kv::call& what);
+    void
+    await_password(const kv::call& what, bytes_view password, std::optional<bytes> expected_hash);
+    void begin_login(const kv::call& what);
+    void finish_login(const kv::call& what, bytes_view verified_hash);
+    void begin_password_change(const kv::call& what);
+    void finish_password_change(const kv::call& what, bytes_view hash);
+
+    // inner_calls.cpp
+    [[nodiscard]] lock_service::host make_lock_host();
+    void begin_inner_calls(time_point now);
+    void deliver_inner_output(std::vector<kv::call_output>& all);
+
     // key_calls.cpp
+    void dispatch(const kv::call& what, time_point now);
+    bool begin_deferred_calls(time_point now);
     void begin_key_call(const kv::call& what);
     void open_stream(const kv::call& what, time_point now);
     void close_stream(kv::call_id which);
@@ -143,7 +184,8 @@ private:
 
     // lease_calls.cpp
     [[nodiscard]] bytes with_lease_id(bytes_view request);
-    void renew_lease(kv::call_id from, bytes_view message);
+    [[nodiscard]] std::int64_t draw_lease_id();
+    [[nodiscard]] kv::error renew_lease(kv::call_id from, bytes_view message);
     void ask_time_to_live(const kv::call& what);
     void list_leases(kv::call_id for_whom);
     void ask_about_leases(time_point now);
@@ -164,7 +206,7 @@ private:
     std::uint64_t cluster_ = 0;
     key_reads reads_;
     kv::watch_streams watches_;
-    std::unordered_set<kv::call_id> watch_calls_;
+    std::map<kv::call_id, stream_call> streams_;
     std::set<kv::call_id> leader_bound_;   ///< streams that end while there is no leader
     std::deque<reached_barrier> barriers_; ///< orders before them are unfinished
     lease_registry leases_;
@@ -173,6 +215,11 @@ private:
     std::int64_t expired_lease_count_ = 0;
     std::uint64_t drawn_lease_count_ = 0;
     auto_compaction compaction_;
+    login_tokens tokens_;
+    held_calls held_;
+    password_queue passwords_;
+    bool is_auth_enabled_; ///< as of the last finished order
+    lock_service locks_;
     std::vector<kv::call_output> awaiting_sweep_; ///< answers to compactions
     std::vector<kv::call_output> output_;
 };

@@ -8,7 +8,7 @@ namespace conclave::replica {
 
 void key_reads::await_barrier(const kv::call& what) {
     waiting_size_ += what.request.size();
-    unasked_.push_back({what.id, what.what, bytes{what.request}});
+    unasked_.push_back({what.id, what.what, bytes{what.request}, bytes{what.user}});
 }
 
 void key_reads::assign_barrier(std::uint64_t token) {
@@ -28,13 +28,17 @@ void key_reads::on_barrier(std::uint64_t token) {
 void key_reads::begin(
     const kv::state& keys, const kv::call& what, const kv::response_header& as, std::size_t& steps
 ) {
+    const kv::error denied = keys.check_rights(what.what, what.user, what.request);
+    if (denied != kv::error::none) {
+        return answers_.push_back({what.id, {}, nullptr, denied});
+    }
     kv::reading begun{keys, what.what, what.request, as};
     if (begun.work(steps)) {
         return answer(what.id, begun);
     }
     if (running_.size() == running_max) { // its turn comes later, from the beginning
         waiting_size_ += what.request.size();
-        ready_.push_back({what.id, what.what, bytes{what.request}});
+        ready_.push_back({what.id, what.what, bytes{what.request}, bytes{what.user}});
         return;
     }
     begun.own_request();
@@ -46,7 +50,7 @@ void key_reads::work(const kv::state& keys, const kv::response_header& as, std::
         const waiting_read next = std::move(ready_.front());
         ready_.pop_front();
         waiting_size_ -= next.request.size();
-        begin(keys, {next.from, next.what, next.request, false}, as, steps);
+        begin(keys, {next.from, next.what, next.request, false, next.user}, as, steps);
     }
     while (steps > 0 && !running_.empty()) {
         running_read next = std::move(running_.front());

@@ -63,6 +63,7 @@ private:
         kv::call_id from;
         kv::method what{};
         bytes request;
+        bytes user;
     };
 
     struct running_read {

@@ -16,12 +16,13 @@ using kv::method;
 
 // ---- clients of this server ----
 
-void key_calls::renew_lease(kv::call_id from, bytes_view message) {
+kv::error key_calls::renew_lease(kv::call_id from, bytes_view message) {
     const auto asked = kv::decode<kv::lease_request>(message);
     if (!asked) {
-        return end(from, kv::error::malformed_request);
+        return kv::error::malformed_request;
     }
     questions_.add({from, kv::lease_id{asked->id}, lease_questions::purpose::renewal});
+    return kv::error::none;
 }
 
 void key_calls::ask_time_to_live(const kv::call& what) {
@@ -33,7 +34,8 @@ void key_calls::ask_time_to_live(const kv::call& what) {
     questions_.add(
         {what.id,
          kv::lease_id{asked->id},
-         asked->keys ? purpose::time_to_live_and_keys : purpose::time_to_live}
+         asked->keys ? purpose::time_to_live_and_keys : purpose::time_to_live,
+         bytes{what.user}}
     );
 }
 
@@ -105,6 +107,13 @@ void key_calls::answer_about(const lease_questions::question& asked, const lease
         told.ttl = answered.ttl == 0 ? -1 : answered.remaining;
         told.granted_ttl = granted;
         if (asked.what == purpose::time_to_live_and_keys) {
+            // Keys may have been attached since the call was admitted.
+            const bytes request = kv::encode(kv::lease_time_to_live_request{told.id, true});
+            const kv::error denied =
+                keys_.check_rights(method::lease_time_to_live, asked.user, request);
+            if (denied != kv::error::none) {
+                return end(asked.from, denied);
+            }
             keys_.for_each_key_of(asked.lease, [&](bytes_view key) { keys.emplace_back(key); });
             told.keys.assign(keys.begin(), keys.end());
         }
@@ -163,12 +172,18 @@ bytes key_calls::with_lease_id(bytes_view request) {
     kv::lease_grant_request asked = kv::decode<kv::lease_grant_request>(request).value();
     constexpr std::int64_t ttl_min = 2; // seconds, as with the default settings of etcd
     asked.ttl = std::max(asked.ttl, ttl_min);
-    while (asked.id == 0) {
+    asked.id = asked.id != 0 ? asked.id : draw_lease_id();
+    return kv::encode(asked);
+}
+
+std::int64_t key_calls::draw_lease_id() {
+    std::int64_t id = 0;
+    while (id == 0) {
         const std::uint64_t start = member_number(settings_.boot, {});
         const std::uint64_t drawn = member_number(start + ++drawn_lease_count_, settings_.self);
-        asked.id = static_cast<std::int64_t>(drawn & std::numeric_limits<std::int64_t>::max());
+        id = static_cast<std::int64_t>(drawn & std::numeric_limits<std::int64_t>::max());
     }
-    return kv::encode(asked);
+    return id;
 }
 
 } // namespace conclave::replica

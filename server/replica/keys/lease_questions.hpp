@@ -26,6 +26,7 @@ public:
         kv::call_id from;
         kv::lease_id lease; ///< none for `list`
         purpose what{};
+        bytes user{}; ///< an encoded `kv::caller`, if the answer may have keys
     };
 
     /// `boot`: unlike that of an earlier start of this server, whose questions a leader may still
@@ -33,7 +34,7 @@ public:
     explicit lease_questions(std::uint64_t boot)
         : next_number_((boot << 32U) + 1), first_unsent_(next_number_) {}
 
-    void add(question asked) { questions_.emplace(next_number_++, asked); }
+    void add(question asked) { questions_.emplace(next_number_++, std::move(asked)); }
 
     [[nodiscard]] bool has_unsent() const { return first_unsent_ != next_number_; }
 

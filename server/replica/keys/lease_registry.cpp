@@ -34,6 +34,7 @@ void lease_registry::open(const kv::granted_lease& which, session::time_point no
 
 std::vector<lease_registry::addressed_answers> lease_registry::close(kv::lease_id which) {
     leases_.close(which);
+    proposed_ends_.erase(which);
     std::vector<addressed_answers> answers;
     const auto [first, last] = awaiting_close_.equal_range(which);
     for (auto each = first; each != last; ++each) {
@@ -53,6 +54,26 @@ void lease_registry::restart(epoch begun, session::time_point now) {
         std::erase_if(asked, is_earlier);
     }
     awaiting_close_.clear();
+    proposed_ends_.clear();
+}
+
+void lease_registry::mark_closing(kv::lease_id which) {
+    if (leases_.find(which) != nullptr) {
+        leases_.mark_closing(which);
+        proposed_ends_.insert(which);
+    }
+}
+
+void lease_registry::spare(kv::lease_id which, session::time_point now) {
+    if (proposed_ends_.extract(which).empty() || proposed_ends_.contains(which)) {
+        return;
+    }
+    const auto timeout = leases_.find(which)->timeout;
+    leases_.close(which);
+    leases_.open(which, timeout, now);
+    while (const auto waiting = awaiting_close_.extract(which)) {
+        unasked_.push_back(waiting.mapped());
+    }
 }
 
 void lease_registry::receive(

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -58,7 +59,10 @@ public:
     answer(std::uint64_t token, session::time_point now);
 
     /// The end of the lease is proposed.
-    void mark_closing(kv::lease_id which) { leases_.mark_closing(which); }
+    void mark_closing(kv::lease_id which);
+
+    /// A proposed end was refused. Unless there is another one, the lease gets its full time again.
+    void spare(kv::lease_id which, session::time_point now);
 
     [[nodiscard]] std::vector<kv::lease_id>
     expired(const session::session_expiry& by, session::time_point now) const {
@@ -84,6 +88,7 @@ private:
     std::vector<asked_lease> unasked_;
     std::map<std::uint64_t, std::vector<asked_lease>> asked_; ///< by the token of their barrier
     std::multimap<kv::lease_id, asked_lease> awaiting_close_;
+    std::multiset<kv::lease_id> proposed_ends_;
 };
 
 } // namespace conclave::replica

@@ -186,8 +186,8 @@ TEST_CASE("peer intruder: a server of another version is refused", "[net][peer]"
     two.start();
     hand_made_peer newer{loop, two.port()};
     net::peer_hello hello = hello_of(1, 2);
-    hello.version_min = 4;
-    hello.version_max = 5;
+    hello.version_min = 8;
+    hello.version_max = 9;
     newer.send(hello);
     CHECK(newer.receive_message<net::peer_refusal>().code == net::refusal_code::no_common_version);
     CHECK(newer.is_closed());

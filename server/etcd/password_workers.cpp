@@ -1,0 +1,36 @@
+#include "server/etcd/password_workers.hpp"
+
+#include "server/etcd/bcrypt.hpp"
+
+#include <boost/asio/post.hpp>
+
+#include <algorithm>
+#include <thread>
+
+namespace conclave::etcd {
+
+namespace {
+
+kv::password_result work_on(const kv::password_task& task, int cost) {
+    if (!task.expected_hash) {
+        return {task.of, hash_password(task.password, cost)};
+    }
+    const bool fits = verify_password(task.password, *task.expected_hash);
+    return {task.of, fits ? *task.expected_hash : bytes{}};
+}
+
+} // namespace
+
+void password_workers::run(std::vector<kv::password_task> tasks) {
+    if (!tasks.empty() && !threads_) {
+        const std::size_t count = std::thread::hardware_concurrency() / 2;
+        threads_.emplace(std::clamp<std::size_t>(count, 1, kv::password_task_count_max));
+    }
+    for (kv::password_task& each : tasks) {
+        net::asio::post(*threads_, [this, task = std::move(each)] {
+            net::asio::post(core_, [this, done = work_on(task, cost_)] { on_result_(done); });
+        });
+    }
+}
+
+} // namespace conclave::etcd
