@@ -110,6 +110,23 @@ class Secrets(WithEndpoint):
             self.assertNotIn("hunter2", body)
 
 
+class SortedSessions(WithEndpoint):
+
+    def test_pages_follow_the_order_of_all_sessions(self):
+        for count in (1, 3, 0, 2):
+            session = self.session(self.server)
+            for _ in range(count):
+                session.must("create", path="/e-", flags=3)
+        pages = [self.get(f"/v1/sessions?sort=ephemerals&descending&limit=2&offset={offset}") for offset in (0, 2, 9)]
+        self.assertEqual([[each["ephemeral_count"] for each in page["sessions"]] for page in pages], [[3, 2], [1, 0], []])
+        ports = [int(each["address"].split(":")[1]) for each in self.get("/v1/sessions?sort=address")["sessions"]]
+        self.assertEqual(ports, sorted(ports))
+
+    def test_an_impossible_order_is_refused(self):
+        for query, hint in (("sort=size", "one of: id, address"), ("sort=idle&after=0x1", "use offset"), ("offset=-1", "from 0")):
+            self.assertIn(hint, self.ask("/v1/sessions?" + query).json["detail"])
+
+
 class Nodes(WithEndpoint):
 
     def test_a_large_family_is_read_in_pages(self):

@@ -273,6 +273,16 @@ class Views(WithConsole):
         self.keep("session-detail")
         self.assertEqual(page.run("return [...document.querySelectorAll('button')].filter(b => b.innerText === 'End session').length"), 0)
 
+    def test_sessions_are_sorted_by_a_click_on_a_column(self):
+        page = self.browser
+        self.go("sessions")
+        page.click(".sorter", "Ephemeral nodes")
+        page.await_text("Ephemeral nodes", "th[aria-sort=descending]")
+        page.await_text(f"{self.client.session_id:#x}", "tbody tr")
+        page.click(".sorter", "Ephemeral nodes")
+        page.await_text(f"{self.other.session_id:#x}", "tbody tr")
+        self.keep("sessions-sorted")
+
     def test_a_lock_shows_holder_and_waiters(self):
         page = self.browser
         self.go("locks")

@@ -52,6 +52,73 @@ std::vector<host_count> busiest_hosts(const session_page& page) {
     return hosts;
 }
 
+/// Pads each run of digits with zeros, so that 10.0.0.9 sorts before 10.0.0.10.
+bytes with_padded_numbers(bytes_view text) {
+    constexpr std::size_t width = 5; // of a port
+    bytes padded;
+    while (!text.empty()) {
+        const std::size_t digits = std::min(text.find_first_not_of("0123456789"), text.size());
+        const std::size_t taken = std::max<std::size_t>(digits, 1);
+        padded.append(digits == 0 ? 0 : width - std::min(digits, width), '0');
+        padded += text.substr(0, taken);
+        text.remove_prefix(taken);
+    }
+    return padded;
+}
+
+/// A number or a text; nothing if this server does not know it.
+using sort_value = std::optional<std::pair<std::int64_t, bytes>>;
+
+sort_value sort_value_of(const session_facts& of, const session_page& page, session_order by) {
+    const auto number = [](auto value) {
+        return sort_value{{static_cast<std::int64_t>(value), bytes{}}};
+    };
+    const auto place = page.places.find(of.id);
+    const bool is_placed = place != page.places.end();
+    const auto connection = page.connections.find(of.id);
+    const bool is_here = connection != page.connections.end();
+    switch (by) {
+    case session_order::address:
+        return is_placed ? sort_value{{0, with_padded_numbers(place->second.address)}}
+                         : std::nullopt;
+    case session_order::server:
+        return is_placed ? number(place->second.server.value) : std::nullopt;
+    case session_order::ephemerals:
+        return number(page.ephemeral_counts.at(of.id));
+    case session_order::idle:
+        return is_here && connection->second.statistics.last_response_ms != 0
+                   ? number(page.now_ms - connection->second.statistics.last_response_ms)
+                   : std::nullopt;
+    case session_order::expiry:
+        return is_here || page.knows_deadlines ? number(of.deadline.count()) : std::nullopt;
+    case session_order::timeout:
+        return number(of.timeout.count());
+    case session_order::requests:
+        return is_here ? number(connection->second.statistics.received) : std::nullopt;
+    case session_order::id:
+        break;
+    }
+    return number(of.id.value);
+}
+
+/// Sessions with equal values keep their order.
+void sort_sessions(session_page& page, const session_query& asked) {
+    std::vector<std::pair<sort_value, session_facts>> rows;
+    rows.reserve(page.sessions.size());
+    for (const session_facts& each : page.sessions) {
+        rows.emplace_back(sort_value_of(each, page, asked.order), each);
+    }
+    std::stable_sort(rows.begin(), rows.end(), [&](const auto& left, const auto& right) {
+        if (!left.first || !right.first) {
+            return left.first.has_value();
+        }
+        return asked.is_descending ? *right.first < *left.first : *left.first < *right.first;
+    });
+    for (std::size_t index = 0; index < rows.size(); ++index) {
+        page.sessions[index] = rows[index].second;
+    }
+}
+
 /// Leaves the sessions that are asked for.
 void keep_asked(
     session_page& page, const session_query& asked, const std::set<session_id>& owners
@@ -71,7 +138,14 @@ void keep_asked(
             return each.id.value <= *asked.after;
         });
     }
-    page.is_last = page.sessions.size() <= asked.count_max;
+    if (!asked.ascends_by_id()) {
+        sort_sessions(page, asked);
+    }
+    const auto skipped = static_cast<std::ptrdiff_t>(std::min(asked.offset, page.sessions.size()));
+    page.sessions.erase(page.sessions.begin(), page.sessions.begin() + skipped);
+    if (asked.ascends_by_id() && page.sessions.size() > asked.count_max) {
+        page.next_after = page.sessions[asked.count_max - 1].id;
+    }
     page.sessions.resize(std::min(page.sessions.size(), asked.count_max));
 }
 
@@ -108,7 +182,7 @@ json sessions_json(const session_page& page) {
     for (const host_count& each : page.hosts) {
         hosts.push_back({{"host", each.host}, {"session_count", each.session_count}});
     }
-    const json next = page.is_last ? json(nullptr) : json(hex_text(page.sessions.back().id.value));
+    const json next = page.next_after ? json(hex_text(page.next_after->value)) : json(nullptr);
     return {
         {"sessions", std::move(sessions)},
         {"next_after", next},
@@ -118,6 +192,9 @@ json sessions_json(const session_page& page) {
 
 bool placed_sessions::step(server_view& view, replica::instant now) {
     constexpr std::size_t slice = 256;
+    all.now_wall_ms = now.wall_ms;
+    all.now_ms = now.monotonic / std::chrono::milliseconds{1};
+    all.knows_deadlines = view.server().is_leading();
     if (!are_listed_) {
         are_listed_ = sessions.step(view, now);
         return false;
@@ -127,8 +204,9 @@ bool placed_sessions::step(server_view& view, replica::instant now) {
         for (; placed < end; ++placed) {
             const session_id id = sessions.found[placed].id;
             if (std::optional<client_place> place = view.place_of(id, now)) {
-                places.emplace(id, *std::move(place));
+                all.places.emplace(id, *std::move(place));
             }
+            all.ephemeral_counts[id] = view.server().nodes().ephemerals_of(id).size();
         }
         return false;
     }
@@ -140,9 +218,8 @@ bool placed_sessions::step(server_view& view, replica::instant now) {
 }
 
 session_page page_of(placed_sessions& listed, const session_query& asked) {
-    session_page page;
+    session_page page = std::move(listed.all);
     page.sessions = std::move(listed.sessions.found);
-    page.places = std::move(listed.places);
     for (connection_facts& each : listed.connections.found) {
         page.connections.emplace(each.session, std::move(each));
     }
@@ -162,16 +239,6 @@ session_page page_of(placed_sessions& listed, const session_query& asked) {
         }
     }
     keep_asked(page, asked, owners);
-    return page;
-}
-
-session_page complete(session_page page, server_view& view, replica::instant now) {
-    page.now_wall_ms = now.wall_ms;
-    page.now_ms = now.monotonic / std::chrono::milliseconds{1};
-    page.knows_deadlines = view.server().is_leading();
-    for (const session_facts& each : page.sessions) {
-        page.ephemeral_counts[each.id] = view.server().nodes().ephemerals_of(each.id).size();
-    }
     return page;
 }
 

@@ -5,17 +5,32 @@
 
 #include <nlohmann/json_fwd.hpp>
 
+#include <array>
 #include <map>
 #include <optional>
 #include <vector>
 
 namespace conclave::admin {
 
+/// The column by which sessions are sorted. Sessions without a value in it come last.
+enum class session_order { id, address, server, ephemerals, idle, expiry, timeout, requests };
+
+/// The values of the parameter `sort`, in the order of the enumeration.
+inline constexpr std::array<bytes_view, 8> session_order_names{
+    "id", "address", "server", "ephemerals", "idle", "expiry", "timeout", "requests"};
+
 /// The sessions that a request asks for.
 struct session_query {
     std::optional<std::int64_t> after;
     std::size_t count_max = 0;
     bytes match; ///< in the id, the address of the client or the path of an ephemeral node
+    session_order order = session_order::id;
+    bool is_descending = false;
+    std::size_t offset = 0; ///< so many sessions are skipped
+
+    [[nodiscard]] bool ascends_by_id() const {
+        return order == session_order::id && !is_descending;
+    }
 };
 
 /// So many clients are at one host.
@@ -31,8 +46,8 @@ struct session_page {
     std::map<session_id, std::size_t> ephemeral_counts;
     std::vector<host_count> hosts; ///< the busiest of all, whatever the page shows
     std::size_t matching_count = 0;
-    bool is_last = true;
-    bool knows_deadlines = true; ///< of sessions that are connected elsewhere, too
+    std::optional<session_id> next_after; ///< if more follow, and they ascend by id
+    bool knows_deadlines = true;          ///< of sessions that are connected elsewhere, too
     std::int64_t now_wall_ms = 0;
     std::int64_t now_ms = 0; ///< on the clock of the core
 };
@@ -42,8 +57,8 @@ struct placed_sessions {
     session_listing sessions;
     connection_listing connections;
     ephemeral_listing ephemerals;
-    bytes match; ///< without it, the ephemeral nodes are not looked at
-    std::map<session_id, client_place> places;
+    bytes match;      ///< without it, the ephemeral nodes are not looked at
+    session_page all; ///< without sessions and connections
     std::size_t placed = 0;
 
     bool step(server_view& view, replica::instant now);
@@ -53,11 +68,8 @@ private:
     bool are_connected_ = false;
 };
 
-/// The page that is asked for. Without what `complete` adds.
+/// The page that is asked for.
 [[nodiscard]] session_page page_of(placed_sessions& listed, const session_query& asked);
-
-/// Adds what the page still lacks, for the sessions on it alone. On the core thread.
-[[nodiscard]] session_page complete(session_page page, server_view& view, replica::instant now);
 
 [[nodiscard]] nlohmann::ordered_json
 session_json(const session_facts& of, const session_page& page);

@@ -3,7 +3,11 @@
 #include "server/admin/api/route_context.hpp"
 #include "server/admin/api/session_page.hpp"
 
+#include <fmt/format.h>
 #include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <limits>
 
 namespace conclave::admin {
 
@@ -14,34 +18,56 @@ using json = nlohmann::ordered_json;
 /// How much of what one session owns is told.
 constexpr std::size_t owned_count_max = 1000;
 
-void get_sessions(const route_context& context, const routed_request& asked) {
+/// Answers with a problem and returns nothing if a parameter is invalid.
+std::optional<session_query> session_query_of(const routed_request& asked) {
+    const auto refuse = [&](bytes_view why) {
+        asked.exchange->respond(problem(400, why));
+        return std::nullopt;
+    };
+    constexpr std::int64_t offset_max = std::numeric_limits<std::int32_t>::max();
     const auto limit = page_limit(asked);
-    if (!limit) {
-        return;
+    const auto offset = limit ? number_parameter(asked, "offset", 0, offset_max, 0) : std::nullopt;
+    if (!offset) {
+        return std::nullopt;
     }
     const std::optional<bytes_view> after_text = asked.asked().parameter("after");
     const std::optional<std::int64_t> after = after_text ? parse_hex(*after_text) : std::nullopt;
     if (after_text && !after) {
-        return asked.exchange->respond(
-            problem(400, "the parameter after must be a session id, such as 0x1f")
-        );
+        return refuse("the parameter after must be a session id, such as 0x1f");
     }
-    const session_query query{
+    const auto& names = session_order_names;
+    const auto* const order =
+        std::ranges::find(names, asked.asked().parameter("sort").value_or("id"));
+    if (order == names.end()) {
+        return refuse(fmt::format("the parameter sort must be one of: {}", fmt::join(names, ", ")));
+    }
+    session_query query{
         after,
         static_cast<std::size_t>(*limit),
-        bytes{asked.asked().parameter("match").value_or("")}};
+        bytes{asked.asked().parameter("match").value_or("")},
+        static_cast<session_order>(order - names.begin()),
+        asked.asked().has_flag("descending"),
+        static_cast<std::size_t>(*offset)};
+    if (after && !query.ascends_by_id()) {
+        return refuse(
+            "the parameter after needs the default order; use offset with sort or descending"
+        );
+    }
+    return query;
+}
+
+void get_sessions(const route_context& context, const routed_request& asked) {
+    const std::optional<session_query> query = session_query_of(asked);
+    if (!query) {
+        return;
+    }
     placed_sessions listed;
-    listed.match = query.match;
+    listed.match = query->match;
     context.core.ask_in_slices(
         std::move(listed),
         &placed_sessions::step,
-        [&context, asked, query](placed_sessions& found) {
-            context.core.ask(
-                [page = page_of(found, query)](server_view& view, replica::instant now) mutable {
-                    return complete(std::move(page), view, now);
-                },
-                [asked](const session_page& whole) { respond_json(asked, sessions_json(whole)); }
-            );
+        [asked, query](placed_sessions& found) {
+            respond_json(asked, sessions_json(page_of(found, *query)));
         }
     );
 }

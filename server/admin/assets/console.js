@@ -197,7 +197,7 @@ function table(heads, rows, empty) {
   if (!rows.length) body.push(h('tr', {}, h('td', {colspan: heads.length, class: 'soft'}, empty)));
   // A head stands over its column: numbers at the right.
   const isNumber = index => rows.length && Array.isArray(rows[0][index]) && String(rows[0][index][1]).includes('number');
-  const head = (each, index) => h('th', {scope: 'col', class: isNumber(index) ? 'number' : null}, each);
+  const head = (each, index) => h('th', {scope: 'col', class: isNumber(index) ? 'number' : null, 'aria-sort': each.dataset?.sort}, each);
   return h('div', {class: 'scroll'}, h('table', {}, h('thead', {}, h('tr', {}, heads.map(head))),
     h('tbody', {}, body)));
 }

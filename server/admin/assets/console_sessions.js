@@ -19,32 +19,39 @@ function hostList(hosts, choose) {
     h('button', {type: 'button', 'data-key': 'host-' + each.host, onclick: () => choose(each.host)}, each.host + ' ', h('b', {}, count.format(each.session_count)))));
 }
 
+/** The heads of the table, each with its value of the parameter sort, and whether the first click puts the highest first. */
+const sessionColumns = [['Client', 'address', false], ['Server', 'server', false], ['Session', 'id', false], ['Ephemeral nodes', 'ephemerals', true],
+  ['Idle', 'idle', true], ['Expires in', 'expiry', false], ['Timeout', 'timeout', true], ['Requests', 'requests', true]];
+
 function sessions() {
   const rows = h('div'), detail = h('div'), more = h('button', {type: 'button', hidden: true}, 'Next page');
   const first = h('button', {type: 'button', hidden: true}, 'First page');
   const hosts = h('div'), found = h('span', {class: 'soft', role: 'status'});
-  let after = null, next = null, chosen = null, typing = 0;
-  const search = text => { filter.value = text; after = null; refreshNow(); };
+  let offset = 0, order = 'id', isDescending = false, chosen = null, typing = 0;
+  const search = text => { filter.value = text; offset = 0; refreshNow(); };
   const filter = h('input', {type: 'search', id: 'filter', placeholder: 'Host, session or path of an ephemeral node', 'aria-label': 'Filter sessions',
     oninput: () => { clearTimeout(typing); typing = setTimeout(() => search(filter.value), 200); }});
-  more.addEventListener('click', () => { after = next; refreshNow(); });
-  first.addEventListener('click', () => { after = null; refreshNow(); });
+  more.addEventListener('click', () => { offset += pageSize; refreshNow(); });
+  first.addEventListener('click', () => { offset = 0; refreshNow(); });
+  const sorter = ([title, name, beginsHigh]) => h('button', {type: 'button', class: 'sorter', 'data-key': 'sort-' + name,
+    'data-sort': name !== order ? null : isDescending ? 'descending' : 'ascending',
+    onclick: () => { isDescending = name === order ? !isDescending : beginsHigh; order = name; offset = 0; refreshNow(); }}, title);
+  const query = () => new URLSearchParams({limit: pageSize, offset, sort: order, descending: isDescending, match: filter.value.trim()}).toString();
   const ended = h('div');
   $('view').append(h('div', {class: 'stack'}, h('div', {class: 'path'}, filter, found), hosts, detail,
     h('div', {class: 'card'}, h('h2', {}, 'Sessions'), rows, h('div', {class: 'path'}, first, more)), ended));
   return {name: 'sessions', everyMs: 2000, async refresh() {
-    const text = filter.value.trim();
-    const page = await get('/v1/sessions?limit=100' + (after ? '&after=' + after : '') + (text ? '&match=' + encodeURIComponent(text) : ''));
-    if (text !== filter.value.trim()) return;
-    next = page.next_after;
-    more.hidden = !next;
-    first.hidden = !after;
+    const text = filter.value.trim(), asked = query();
+    const page = await get('/v1/sessions?' + asked);
+    if (asked !== query()) return;
+    more.hidden = offset + pageSize >= page.matching_count;
+    first.hidden = !offset;
     found.textContent = count.format(page.matching_count) + (page.matching_count === 1 ? ' session' : ' sessions');
     renew(hosts, ...[hostList(page.hosts, search)].filter(Boolean));
     const chooser = id => h('button', {type: 'button', class: 'mono', 'data-key': id, 'aria-pressed': String(id === chosen),
       onclick: () => { chosen = id; refreshNow(); }}, id);
     const time = ms => [ms === null || ms === undefined ? '-' : duration(ms), 'number'];
-    renew(rows, table(['Client', 'Server', 'Session', 'Ephemeral nodes', 'Idle', 'Expires in', 'Timeout', 'Requests', 'Last zxid'],
+    renew(rows, table([...sessionColumns.map(sorter), 'Last zxid'],
       page.sessions.map(each => {
         const at = each.connection;
         return [placeOf(each), serverOf(each), chooser(each.session_id), number(each.ephemeral_count), time(at?.idle_ms),
