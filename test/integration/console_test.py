@@ -6,11 +6,14 @@ CONCLAVE_SCREENSHOTS, light and dark, wide and as on a phone, for a person to lo
 chromium and chromedriver (scripts/install-dependencies.sh browser).
 """
 
+import glob
 import os
 import sys
 
 import browser
 import harness
+import shells
+from backup_test import conclaved
 from harness import LOOPBACK, TestCase, await_that, free_port
 
 VIEWS = ("overview", "tree", "live", "sessions", "locks", "traffic", "slow", "why", "ensemble", "configuration")
@@ -394,6 +397,56 @@ class Views(WithConsole):
         page.run("location.hash = '#/tree/app/config'")
         page.await_text("db-1")
         self.assertNotIn("Delete", page.text())
+
+
+class Subtrees(WithConsole):
+
+    def await_download(self, pattern):
+        return await_that(lambda: [each for each in glob.glob(os.path.join(self.scratch, pattern)) if os.path.getsize(each)],
+                          "the file is saved")[0]
+
+    def test_nodes_are_found_by_name_and_by_data(self):
+        page = self.browser
+        self.go("tree")
+        page.click("button", "Search below")
+        page.type("dialog input[type=search]", "node-")
+        page.press("Enter")
+        page.await_text("The search stopped here", "dialog.wide")
+        page.type("dialog input[type=search]", "DB")
+        page.press("Enter")
+        page.await_text("/locks/db", ".matches")
+        page.await_text('"host": "db-1"', ".matches")
+        self.keep("search")
+        page.click(".matches a", "/app/config")
+        self.await_node("/app/config")
+
+    def test_the_shell_imports_an_export(self):
+        page = self.browser
+        page.download_to(self.scratch)
+        page.run("location.hash = '#/tree/app'")
+        page.click("button", "Export")
+        page.await_text("Nodes exported: 4", "dialog.wide")
+        self.assertEqual(shells.run(self.server, "import", "/copy", self.await_download("app.json")).code, 0)
+        self.assertEqual(shells.run(self.server, "diff", "-acl", "/app", "/copy").code, 0)
+        page.click("dialog button", "Close")
+        shells.run(self.server, "setAcl", "/app/blob", "world:anyone:c")
+        page.click("button", "Export")
+        page.await_text("Nothing was exported: permission to read /app/blob", "dialog.wide")
+
+    def test_a_downloaded_backup_restores_a_server(self):
+        page = self.browser
+        page.download_to(self.scratch)
+        self.go("ensemble")
+        page.click("button", "Download a backup")
+        page.type("#token", TOKEN)
+        page.press("Enter")
+        await_that(lambda: page.run("return may.back_up"), "the operator is signed in")
+        page.click("button", "Download a backup")
+        page.await_text("To restore it", "dialog.wide")
+        self.keep("backup")
+        restored = self.node()
+        conclaved("restore", self.await_download("*.snapshot"), restored.data_directory)
+        self.assertEqual(self.session(restored.start()).must("getData", path="/app/blob")["data"], bytes(range(256)))
 
 
 class Closed(WithConsole):

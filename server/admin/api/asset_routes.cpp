@@ -39,6 +39,7 @@ void add_asset_routes(route_table& to) {
           {"/console_tree.js", asset_console_tree_js},
           {"/console_live.js", asset_console_live_js},
           {"/console_sessions.js", asset_console_sessions_js},
+          {"/console_subtree.js", asset_console_subtree_js},
           {"/console_why.js", asset_console_why_js}}) {
         add(to, path, see_console, "text/javascript; charset=utf-8", content);
     }

@@ -15,6 +15,7 @@ extern const bytes_view asset_console_ensemble_js;
 extern const bytes_view asset_console_tree_js;
 extern const bytes_view asset_console_live_js;
 extern const bytes_view asset_console_sessions_js;
+extern const bytes_view asset_console_subtree_js;
 extern const bytes_view asset_console_why_js;
 extern const bytes_view asset_openapi_json;
 

@@ -46,7 +46,7 @@ function factRows(known) {
 function ensemble() {
   const facts = h('tbody'), events = h('tbody'), members = h('div');
   const counted = h('div', {class: 'card scroll', hidden: true}, h('h2', {}, 'Elections and replication since the start'), h('table', {}, events));
-  $('view').append(h('div', {class: 'stack'}, members, h('div', {class: 'split even'},
+  $('view').append(h('div', {class: 'stack'}, members, backupPanel(), h('div', {class: 'split even'},
     h('div', {class: 'card scroll'}, h('h2', {}, 'What this server knows'), h('table', {}, facts)), counted)));
   return {name: 'ensemble', everyMs: 1000, async refresh() {
     const [known, disks] = await Promise.all([get('/v1/ensemble'), get('/v1/why/disk')]);

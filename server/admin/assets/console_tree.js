@@ -142,7 +142,9 @@ function tree(rest) {
     const chosen = form === 'auto' ? (text === null ? 'hex' : looksLikeJson ? 'JSON' : 'text') : form;
     const tabs = ['text', 'JSON', 'hex'].map(each => h('button', {type: 'button', 'aria-pressed': String(each === chosen),
       onclick: () => { form = each; shownData = null; showNode(node, acl); }}, each));
-    const change = h('div', {class: 'tabs'}, may.write_node ? [
+    const change = h('div', {class: 'tabs'},
+      node.stat.child_count ? h('button', {type: 'button', onclick: () => searchBelow(node.path)}, 'Search below') : null,
+      h('button', {type: 'button', onclick: () => exportSubtree(node.path)}, 'Export'), may.write_node ? [
       node.data === null || text !== null ? h('button', {type: 'button', onclick: () => editNode(node, text)}, 'Edit') : null,
       h('button', {type: 'button', onclick: () => createChild(node.path)}, 'Create child'),
       node.path === '/' ? null : node.stat.child_count ? h('span', {class: 'soft'}, 'To delete this node, first delete its children (conclave rm -r deletes all of them).')
