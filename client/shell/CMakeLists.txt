@@ -1,6 +1,7 @@
 # The command `conclave`. The library holds everything but `main`, so that tests can reach it.
 
-file(GLOB command_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/commands/*.cpp)
+file(GLOB command_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/commands/*.cpp
+    ${CMAKE_CURRENT_SOURCE_DIR}/keys/*.cpp)
 
 conclave_library(conclave-shell
     USES Conclave::client Conclave::recipes fmt::fmt

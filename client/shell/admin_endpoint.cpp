@@ -17,14 +17,9 @@ namespace {
 
 using answer_json = nlohmann::ordered_json;
 
-constexpr std::uint16_t usual_port = 2180;
 constexpr std::string_view encrypted_scheme = "https://";
 constexpr std::chrono::seconds identity_limit{2};
 constexpr std::chrono::seconds answer_limit{10};
-
-bool is_loopback(std::string_view host) {
-    return host == "localhost" || host.starts_with("127.") || host == "::1";
-}
 
 std::vector<client::server_address> named_servers(const shell& in) {
     auto named = client::parse_connect_string(in.chosen().servers());
@@ -130,7 +125,11 @@ std::string to_string(const admin_endpoint& of) {
     return of.is_encrypted ? std::string{encrypted_scheme} + address : address;
 }
 
-outcome<admin_endpoint> parse_admin_endpoint(const std::string& text) {
+bool is_loopback(std::string_view host) {
+    return host == "localhost" || host.starts_with("127.") || host == "::1";
+}
+
+outcome<admin_endpoint> parse_admin_endpoint(const std::string& text, std::uint16_t usual_port) {
     admin_endpoint found;
     std::string_view address = text;
     for (const std::string_view scheme : {encrypted_scheme, std::string_view{"http://"}}) {
@@ -176,7 +175,7 @@ outcome<admin_endpoint> find_admin_endpoint(shell& in) {
             {}}};
     }
     const std::vector<client::server_address> servers = named_servers(in);
-    return admin_endpoint{{servers.empty() ? "127.0.0.1" : servers.front().host, usual_port}};
+    return admin_endpoint{{servers.empty() ? "127.0.0.1" : servers.front().host, usual_admin_port}};
 }
 
 std::vector<admin_endpoint> find_admin_endpoints(shell& in) {

@@ -19,8 +19,13 @@ struct admin_endpoint {
 /// "[https://]host:port"
 [[nodiscard]] std::string to_string(const admin_endpoint& of);
 
-/// Reads "[https://]host:port". The port is 2180 if there is none.
-[[nodiscard]] outcome<admin_endpoint> parse_admin_endpoint(const std::string& text);
+inline constexpr std::uint16_t usual_admin_port = 2180;
+
+[[nodiscard]] bool is_loopback(std::string_view host);
+
+/// Reads "[https://]host[:port]".
+[[nodiscard]] outcome<admin_endpoint>
+parse_admin_endpoint(const std::string& text, std::uint16_t usual_port = usual_admin_port);
 
 /// The answer of a server to the four-letter word `admn`. Other servers than Conclave's, and
 /// earlier ones, do not know this word: then there is no id.

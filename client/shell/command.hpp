@@ -43,6 +43,10 @@ inline constexpr std::size_t any_number_of_words = static_cast<std::size_t>(-1);
 /// `only_zkcli`, case does not matter, and other shells' names are known: exit, \q, ?, cat.
 [[nodiscard]] const command* find_command(std::string_view name, bool only_zkcli);
 
+/// The command as these words call it: with -kv it works on keys, without a session and without
+/// paths.
+[[nodiscard]] command as_called(command of, const std::vector<std::string>& words);
+
 /// The rules of all its options.
 [[nodiscard]] std::string option_rules(const command& of, bool only_zkcli);
 

@@ -1,5 +1,6 @@
 #include "client/shell/command.hpp"
 #include "client/shell/commands/commands.hpp"
+#include "client/shell/keys/command.hpp"
 
 #include <conclave/text.hpp>
 
@@ -120,7 +121,7 @@ constexpr std::array table{
     own("diff", "acl with:", 1, 2, 2, commands::diff),
     passed_on("doctor", commands::doctor),
     own("edit", "", 1, 1, 1, commands::edit),
-    running(own("elect", "id: kazoo", 2, any, 1, commands::elect)),
+    running(own("elect", "id: kazoo kv", 2, any, 1, commands::elect)),
     own("export", "", 1, 2, 1, commands::export_subtree),
     paged(here_by_default(own("find", find_options, 1, 1, 1, commands::find))),
     known("get", "[-s] [-w] [-b] [-x] path", "s w b x n", 1, 1, 1, commands::get),
@@ -131,8 +132,9 @@ constexpr std::array table{
     local(known("history", "", "", 0, 0, 0, commands::history)),
     own("import", "f r n", 2, 2, 1, commands::import_subtree),
     passed_on("import-zookeeper", commands::import_zookeeper),
+    local(own("kv", keys::options, 1, any, 0, keys::run)),
     known("listquota", "path", "", 1, 1, 1, commands::list_quota),
-    running(own("lock", "t: id: kazoo", 2, any, 1, commands::lock)),
+    running(own("lock", "t: id: kazoo kv", 2, any, 1, commands::lock)),
     paged(here_by_default(known("ls", "[-s] [-w] [-R] path", "s w R", 1, 1, 1, commands::ls))),
     own("mv", "", 2, 2, 2, commands::move),
     local(known("printwatches", "on|off", "", 0, 1, 0, commands::print_watches)),
@@ -157,7 +159,7 @@ constexpr std::array table{
     local(known("version", "", "", 0, 0, 0, commands::version)),
     own("watch", "r n:", 1, 1, 1, commands::watch),
     known("whoami", "", "", 0, 0, 0, commands::who_am_i),
-    local(own("why", "a: k:", 1, 2, 0, commands::why)),
+    local(own("why", "a: k: kv", 1, 2, 0, commands::why)),
 };
 
 /// Names that users bring along from other shells.
@@ -196,6 +198,15 @@ const command* find_command(std::string_view name, bool only_zkcli) {
         return text::lower_case(each.name) == lower;
     });
     return found == table.end() ? nullptr : found;
+}
+
+command as_called(command of, const std::vector<std::string>& words) {
+    const auto given = parse_leading_arguments(of.options, words);
+    if (given && given->has("kv")) {
+        of.needs_server = false;
+        of.path_count = 0;
+    }
+    return of;
 }
 
 std::string option_rules(const command& of, bool only_zkcli) {

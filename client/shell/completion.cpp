@@ -53,6 +53,9 @@ completion_request completion_request_of(std::string_view line, bool only_zkcli)
     if (typed.starts_with('-')) {
         return {kind::option, typed, name};
     }
+    if (of->name == "kv") {
+        return {kind::key_word, typed, name};
+    }
     if (name == "help") {
         return {kind::command, typed, name};
     }

@@ -9,7 +9,7 @@ namespace conclave::shell {
 
 /// What could stand at the end of a line.
 struct completion_request {
-    enum class kind : std::uint8_t { nothing, command, option, path };
+    enum class kind : std::uint8_t { nothing, command, option, path, key_word };
 
     kind what = kind::nothing;
     std::string typed;   ///< of the word: "ge", "/a/b"

@@ -1,7 +1,9 @@
 #include "client/shell/interactive.hpp"
 
+#include "client/shell/keys/command.hpp"
 #include "client/shell/path_text.hpp"
 #include "client/shell/word_probe.hpp"
+#include "client/shell/words.hpp"
 
 #include <conclave/path.hpp>
 #include <conclave/server_list.hpp>
@@ -134,6 +136,14 @@ completion with_space(completion found) {
     return found;
 }
 
+completion complete_key_word(shell& of, std::string_view line, const std::string& typed) {
+    std::vector<std::string> words = split_words(line);
+    words.resize(std::min(words.size(), last_word(line).index));
+    completion found =
+        complete(typed, keys::next_words(of, {words.begin() + 1, words.end()}, typed));
+    return found.inserted.ends_with('/') ? found : with_space(found);
+}
+
 } // namespace
 
 std::string prompt::greeting() {
@@ -215,6 +225,8 @@ completion complete_line(shell& of, std::string_view line) {
         return with_space(complete(request.typed, option_names(request.command)));
     case completion_request::kind::path:
         return complete_path(of, request.typed);
+    case completion_request::kind::key_word:
+        return complete_key_word(of, line, request.typed);
     case completion_request::kind::nothing:
         break;
     }

@@ -164,6 +164,9 @@ read_ensemble(option_parser& options, const call_words& words, const ensemble_so
 
 /// Fills in values that are neither on the command line nor in the configuration file.
 void apply_environment(invocation& to) {
+    if (to.etcd_user.empty()) {
+        to.etcd_user = environment_variable("CONCLAVE_ETCD_USER");
+    }
     if (to.servers.empty()) {
         to.servers = environment_variable("CONCLAVE_SERVERS");
     }

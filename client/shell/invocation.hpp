@@ -26,6 +26,8 @@ struct invocation {
     bool is_production = false;
     std::string admin;      ///< the admin endpoint, [https://]host:port; "": the servers name it
     std::string token_file; ///< for the admin endpoint; "": none
+    std::string etcd;       ///< ports for etcd clients; "": the servers name them
+    std::string etcd_user;  ///< "name:password"; "": none
     std::chrono::milliseconds timeout{30000};
     /// How long to wait for a server; not given: 5 s, and `timeout` with `waits_for_connection`.
     std::optional<std::chrono::milliseconds> connect_timeout;

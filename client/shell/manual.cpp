@@ -103,12 +103,13 @@ std::string page_text(const manual_page& of, const style& with) {
     if (!of.details.empty()) {
         text += '\n' + wrapped(of.details, 0) + '\n';
     }
-    if (!of.options.empty()) {
+    for (const auto& [title, list] :
+         {std::pair{"Actions:", &of.actions}, {"Options:", &of.options}}) {
         std::vector<std::pair<std::string, std::string>> rows;
-        for (const manual_option& each : of.options) {
+        for (const manual_option& each : *list) {
             rows.emplace_back(each.name, each.meaning);
         }
-        text += heading("Options:") + option_list(rows);
+        text += rows.empty() ? "" : heading(title) + option_list(rows);
     }
     if (!of.examples.empty()) {
         text += heading("Examples:");

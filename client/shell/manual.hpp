@@ -21,7 +21,8 @@ struct manual_page {
     std::string_view summary; ///< one line, without a full stop
     std::string_view details; ///< whole sentences; may be empty
     std::vector<manual_option> options;
-    std::vector<std::string_view> examples; ///< whole command lines
+    std::vector<std::string_view> examples;  ///< whole command lines
+    std::vector<manual_option> actions = {}; ///< of a command that has several
 };
 
 /// Commands that belong together.

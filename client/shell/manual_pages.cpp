@@ -161,6 +161,41 @@ manual_section subtree_commands() {
         }};
 }
 
+manual_section key_commands() {
+    return {
+        "Keys of etcd clients",
+        {
+            {"kv",
+             "ACTION [OPTION]... [ARGUMENT]...",
+             "get, put, delete and watch keys; show their history; manage leases",
+             "Keys are separate from nodes. The servers name their port for etcd clients, unless "
+             "--etcd does. If authentication is enabled, log in with --etcd-user NAME:PASSWORD. "
+             "The exit code is 4 if the key or the lease does not exist.",
+             {{"--prefix", "get, del, watch: all keys that begin with KEY"},
+              {"--keys-only", "get: no values"},
+              {"--count-only", "get: only the number of keys"},
+              {"--raw", "get: the bytes of the value, without a line break"},
+              {"--rev REVISION", "get: as of this revision; watch: from this revision on"},
+              {"--limit COUNT", "get, watch, history: at most this many keys or changes"},
+              {"--lease ID", "put: delete the key when this lease ends"},
+              {"--file FILE", "put: the content of this file instead of VALUE; - is the input"}},
+             {"conclave kv put /config/color green",
+              "conclave kv get --prefix /config/",
+              "conclave kv history /config/color",
+              "conclave kv put --lease $(conclave kv lease grant 60) /alive/web-1 up"},
+             {{"get KEY", "show a value; with --prefix, each key and below it its value"},
+              {"put KEY VALUE", "create or change a key"},
+              {"del KEY", "delete a key"},
+              {"watch KEY", "show changes until Ctrl-C"},
+              {"history KEY", "show the last 20 changes, also of a deleted key"},
+              {"lease list", "list the ids of all leases"},
+              {"lease grant SECONDS", "create a lease and show its id"},
+              {"lease show ID", "show the remaining time and the keys of a lease"},
+              {"lease renew ID", "give a lease its full time again"},
+              {"lease revoke ID", "end a lease and delete its keys"}}},
+        }};
+}
+
 manual_section watch_commands() {
     return {
         "Watches, locks, elections",
@@ -172,21 +207,24 @@ manual_section watch_commands() {
              {{"-r", "also of its descendants"}, {"-n COUNT", "end after this many changes"}},
              {"conclave watch -r /apps"}},
             {"lock",
-             "[-t MS] [-id NAME] [-kazoo] PATH -- PROGRAM [ARGUMENT]...",
+             "[-t MS] [-id NAME] [-kazoo|-kv] PATH -- PROGRAM [ARGUMENT]...",
              "run a program while holding a lock",
              "The exit code is that of the program, or 5 if another program holds the lock. The "
              "program finds a fencing token in $CONCLAVE_FENCING_TOKEN, and gets SIGTERM if the "
              "lock is lost.",
              {{"-t MS", "wait at most this long for the lock; 0: do not wait"},
               {"-id NAME", "the name that others see as the holder"},
-              {"-kazoo", "use the node names of kazoo, not those of Curator"}},
-             {"conclave lock -t 0 /locks/backup -- backup.sh --full"}},
+              {"-kazoo", "use the node names of kazoo, not those of Curator"},
+              {"-kv", "PATH is the name of a lock of etcd clients, as for etcdctl lock"}},
+             {"conclave lock -t 0 /locks/backup -- backup.sh --full",
+              "conclave lock -kv deploy -- deploy.sh"}},
             {"elect",
-             "[-id NAME] [-kazoo] PATH -- PROGRAM [ARGUMENT]...",
+             "[-id NAME] [-kazoo|-kv] PATH -- PROGRAM [ARGUMENT]...",
              "run a program while leading an election",
              "",
              {{"-id NAME", "the name that others see as the leader"},
-              {"-kazoo", "use the node names of kazoo, not those of Curator"}},
+              {"-kazoo", "use the node names of kazoo, not those of Curator"},
+              {"-kv", "PATH is the name of an election of etcd clients, as for etcdctl elect"}},
              {"conclave elect /scheduler -- scheduler --config scheduler.json"}},
             {"addWatch",
              "[-m MODE] PATH",
@@ -280,13 +318,16 @@ manual_section ensemble_commands() {
              {},
              {"conclave status"}},
             {"why",
-             "[-a HOST:PORT] [-k FILE] no-leader|sessions|session ID|lock PATH|slow|disk",
+             "[-a HOST:PORT] [-k FILE] no-leader|sessions|session ID|leases|lock [-kv] "
+             "PATH|slow|disk",
              "explain a missing leader, lost sessions, a lock, or slowness",
              "no-leader: why there is no leader. sessions: why sessions expired. session ID: what "
              "happened to this one. lock PATH: who holds a lock and who waits for it. slow: the "
-             "latest slow requests. disk: how long the servers wait for their disks.",
+             "latest slow requests. disk: how long the servers wait for their disks. leases: which "
+             "leases of etcd clients expired, and their keys.",
              {{"-a HOST:PORT", "the admin endpoint, if the servers do not name it"},
-              {"-k FILE", "a file with the token for the endpoint in its first line"}},
+              {"-k FILE", "a file with the token for the endpoint in its first line"},
+              {"-kv", "lock: PATH is the name of a lock or election of etcd clients"}},
              {"conclave why no-leader", "conclave why lock /locks/backup"}},
             {"config",
              "[-c] [-w] [-s]",
@@ -406,6 +447,7 @@ std::span<const manual_section> manual() {
     static const std::vector<manual_section> sections{
         node_commands(),
         subtree_commands(),
+        key_commands(),
         watch_commands(),
         access_commands(),
         ensemble_commands(),

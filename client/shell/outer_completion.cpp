@@ -2,6 +2,7 @@
 
 #include "client/shell/command.hpp"
 #include "client/shell/interactive.hpp"
+#include "client/shell/keys/command.hpp"
 #include "client/shell/manual.hpp"
 #include "client/shell/program_options.hpp"
 #include "client/shell/program_session.hpp"
@@ -138,6 +139,18 @@ void print_paths(invocation called, const std::string& typed) {
     program.commands->close();
 }
 
+void print_key_words(invocation called, const std::string& typed) {
+    called.connect_timeout = std::chrono::seconds{1};
+    program_session program{called};
+    if (!prepare(called, program)) {
+        return;
+    }
+    const std::vector<std::string> words{called.words.begin() + 1, called.words.end()};
+    for (const std::string& each : keys::next_words(*program.commands, words, typed)) {
+        fmt::print("{}\n", each);
+    }
+}
+
 void print_arguments(const invocation& called, const std::string& typed) {
     const command* const of = find_command(called.words.front(), false);
     if (of == nullptr) {
@@ -155,6 +168,7 @@ void print_arguments(const invocation& called, const std::string& typed) {
             {{"no-leader", "why there is no leader"},
              {"sessions", "why sessions expired"},
              {"session", "the end of one session"},
+             {"leases", "leases of etcd clients that expired"},
              {"lock", "the owner of a lock"},
              {"slow", "the latest slow requests"},
              {"disk", "how long servers wait for their disks"}}
@@ -162,6 +176,9 @@ void print_arguments(const invocation& called, const std::string& typed) {
     }
     if (typed.starts_with('-')) {
         return print_options(*of, typed);
+    }
+    if (of->name == "kv") {
+        return print_key_words(called, typed);
     }
     const bool takes_path =
         of->path_count > 0 || (of->name == "why" && called.words.back() == "lock");

@@ -75,7 +75,8 @@ bool needs_connection(const invocation& called, const shell& commands) {
     const command* const of =
         called.words.empty() ? nullptr : find_command(called.words.front(), commands.is_zkcli());
     return commands.is_zkcli() || called.waits_for_connection || of == nullptr ||
-           of->needs_server || of->uses_session;
+           as_called(*of, {called.words.begin() + 1, called.words.end()}).needs_server ||
+           of->uses_session;
 }
 
 exit_code run(const invocation& called, program_session& program) {

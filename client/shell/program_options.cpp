@@ -119,6 +119,22 @@ void add_tls_options(CLI::App& app, raw_options& to) {
     );
 }
 
+void add_etcd_options(CLI::App& app, raw_options& to) {
+    app.add_option(
+           "--etcd",
+           to.chosen.etcd,
+           "Ports for etcd clients, for kv: [https://]host:port,host:port. Default: what the "
+           "servers say"
+    )
+        ->type_name("ADDRESSES");
+    app.add_option(
+           "--etcd-user",
+           to.chosen.etcd_user,
+           "Log in as this etcd user. Default: $CONCLAVE_ETCD_USER"
+    )
+        ->type_name("NAME:PASSWORD");
+}
+
 const std::map<std::string, look>& looks() {
     static const std::map<std::string, look> known{{"json", look::json}, {"text", look::text}};
     return known;
@@ -175,6 +191,7 @@ void add_output_options(CLI::App& app, raw_options& to) {
 void add_options(CLI::App& app, raw_options& to) {
     add_connection_options(app, to);
     add_tls_options(app, to);
+    add_etcd_options(app, to);
     add_output_options(app, to);
     for (CLI::Option* const each : app.get_options()) {
         if (each->get_expected_max() > 0 && !each->check_lname("auth")) {

@@ -93,6 +93,8 @@ outcome<> prepare(invocation& called, program_session& program) {
     chosen.is_production = called.is_production;
     chosen.admin = called.admin;
     chosen.token_file = called.token_file;
+    chosen.etcd = called.etcd;
+    chosen.etcd_user = called.etcd_user;
     program.commands = std::make_unique<shell>(program.loop, program.output, std::move(chosen));
     return {};
 }

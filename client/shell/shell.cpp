@@ -23,6 +23,9 @@ shell::shell(event_loop& loop, screen& output, shell_settings chosen)
 shell::~shell() = default;
 
 outcome<> shell::connect(std::string servers) {
+    if (servers != chosen_.servers()) { // kv must not reach the ensemble that was left
+        chosen_.etcd.clear();
+    }
     chosen_.session.servers = std::move(servers);
     identities_.clear(); // they are not for other servers
     here_ = "/";

@@ -29,6 +29,8 @@ struct shell_settings {
     bool is_production = false;
     std::string admin;      ///< the admin endpoint; "": the servers name it
     std::string token_file; ///< for the admin endpoint; "": none
+    std::string etcd;       ///< ports for etcd clients; "": the servers name them
+    std::string etcd_user;  ///< "name:password"; "": none
 
     /// The servers, as the user knows them.
     [[nodiscard]] const std::string& servers() const { return session.servers; }

@@ -109,7 +109,7 @@ outcome<> shell::run_own(const command& chosen, std::vector<std::string> words) 
         return unknown_option(chosen, *unknown);
     }
     if (shared.empty()) {
-        return run_command(chosen, words);
+        return run_command(as_called(chosen, words), words);
     }
     const std::string& last = shared.back();
     const std::size_t sign = last.find('=');
@@ -119,7 +119,7 @@ outcome<> shell::run_own(const command& chosen, std::vector<std::string> words) 
     }
     const look before = output_.chosen_look();
     output_.set_look(*form);
-    auto ran = run_command(chosen, words);
+    auto ran = run_command(as_called(chosen, words), words);
     output_.set_look(before);
     return ran;
 }

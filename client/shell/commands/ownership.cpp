@@ -1,6 +1,8 @@
 /// Running a program while something is owned.
 #include "client/shell/child_process.hpp"
 #include "client/shell/commands/commands.hpp"
+#include "client/shell/keys/contender.hpp"
+#include "client/shell/signal_reader.hpp"
 #include "client/shell/stat_text.hpp"
 
 #include <conclave/recipes/leader_election.hpp>
@@ -84,23 +86,26 @@ void release(shell& in, recipes::ownership& held) {
     static_cast<void>(in.loop().run_for(std::chrono::seconds{2}, [&] { return *is_released; }));
 }
 
-/// Runs the words behind the path. The program finds the fencing token in its environment, and gets
+/// Runs the words after the path. The program finds the fencing token in its environment, and gets
 /// SIGTERM if the ownership is lost before it has ended.
-outcome<> run_while_owned(shell& in, const arguments& given, recipes::ownership held) {
-    const auto is_lost = std::make_shared<bool>(false);
-    held.async_lost([is_lost](boost::system::error_code why) {
-        *is_lost = why != asio::error::operation_aborted;
-    });
+outcome<> run_as_owner(
+    shell& in,
+    const arguments& given,
+    std::int64_t fencing_token,
+    const std::function<bool()>& is_lost
+) {
     const std::size_t first = given.word(1) == "--" ? 2 : 1;
     const std::vector<std::string> words{
         given.words().begin() + static_cast<std::ptrdiff_t>(first), given.words().end()};
-    setenv("CONCLAVE_FENCING_TOKEN", hex_text(held.fencing_token().value).c_str(), 1);
+    setenv("CONCLAVE_FENCING_TOKEN", hex_text(fencing_token).c_str(), 1);
     in.output().flush();
     in.output().hold();
-    const auto ended = run_in_foreground(in.loop(), words, [&] { return *is_lost; });
+    bool was_lost = false;
+    const auto ended = run_in_foreground(in.loop(), words, [&] {
+        was_lost = is_lost();
+        return was_lost;
+    });
     in.output().release();
-    const bool was_lost = *is_lost;
-    release(in, held);
     if (!ended) {
         return unexpected{ended.error()};
     }
@@ -117,6 +122,16 @@ outcome<> run_while_owned(shell& in, const arguments& given, recipes::ownership 
     return ended->code == 0
                ? outcome<>{}
                : outcome<>{unexpected{failure{static_cast<exit_code>(ended->code), {}, {}, {}}}};
+}
+
+outcome<> run_while_owned(shell& in, const arguments& given, recipes::ownership held) {
+    const auto is_lost = std::make_shared<bool>(false);
+    held.async_lost([is_lost](boost::system::error_code why) {
+        *is_lost = why != asio::error::operation_aborted;
+    });
+    auto ran = run_as_owner(in, given, held.fencing_token().value, [&] { return *is_lost; });
+    release(in, held);
+    return ran;
 }
 
 outcome<> check_program(const arguments& given) {
@@ -138,6 +153,51 @@ recipes::layout layout_of(const arguments& given) {
     return given.has("kazoo") ? recipes::layout::kazoo : recipes::layout::curator;
 }
 
+/// Signals end the wait but not the shell, so that it can leave the queue.
+outcome<> acquire_key(
+    shell& in, keys::contender& place, const arguments& given, std::optional<std::int64_t> limit_ms
+) {
+    int stopped_by = 0;
+    const signal_reader signals{in.loop(), [&](signal_reader::received signal) {
+                                    stopped_by = signal.number;
+                                }};
+    auto acquired = place.acquire(
+        identifier_of(given),
+        std::optional<std::chrono::milliseconds>{limit_ms},
+        [&] { return stopped_by != 0; }
+    );
+    if (stopped_by == 0) {
+        return acquired;
+    }
+    if (stopped_by != SIGINT || !in.chosen().is_interactive) {
+        in.quit();
+    }
+    return ended_by(stopped_by);
+}
+
+/// For etcd clients, locks and elections are the same keys.
+outcome<>
+run_while_key_owned(shell& in, const arguments& given, std::optional<std::int64_t> limit_ms) {
+    if (given.has("kazoo")) {
+        return misused("-kazoo is for nodes and -kv for keys: use one of them");
+    }
+    if (given.word(0).empty()) {
+        return misused("the name must not be empty");
+    }
+    auto server = keys::gateway::find(in);
+    if (!server) {
+        return unexpected{server.error()};
+    }
+    keys::contender place{in, *std::move(server), given.word(0)};
+    const outcome<> acquired = acquire_key(in, place, given, limit_ms);
+    auto ran =
+        acquired
+            ? run_as_owner(in, given, place.fencing_token(), [&] { return !place.still_owns(); })
+            : acquired;
+    place.release();
+    return ran;
+}
+
 } // namespace
 
 outcome<> lock(shell& in, const arguments& given) {
@@ -152,6 +212,9 @@ outcome<> lock(shell& in, const arguments& given) {
     );
     if (!limit_ms) {
         return unexpected{limit_ms.error()};
+    }
+    if (given.has("kv")) {
+        return run_while_key_owned(in, given, *limit_ms);
     }
     recipes::contest_options options;
     options.names = layout_of(given);
@@ -173,6 +236,9 @@ outcome<> lock(shell& in, const arguments& given) {
 outcome<> elect(shell& in, const arguments& given) {
     if (auto checked = check_program(given); !checked) {
         return checked;
+    }
+    if (given.has("kv")) {
+        return run_while_key_owned(in, given, std::nullopt);
     }
     const recipes::leader_election election{
         in.server().session(), given.word(0), identifier_of(given), layout_of(given)};

@@ -1,6 +1,7 @@
 /// Asks the admin endpoint of a server what operators ask when something is wrong.
 #include "client/shell/admin_endpoint.hpp"
 #include "client/shell/commands/commands.hpp"
+#include "client/shell/keys/records.hpp"
 
 #include <conclave/text.hpp>
 
@@ -16,7 +17,7 @@ namespace {
 using answer_json = nlohmann::ordered_json;
 
 constexpr std::string_view why_usage =
-    "usage: why no-leader | sessions | session ID | lock PATH | slow | disk";
+    "usage: why no-leader | sessions | session ID | leases | lock [-kv] PATH | slow | disk";
 
 /// One kind of question.
 struct question {
@@ -41,6 +42,16 @@ const std::vector<question>& all_questions() {
          {"session_id", "how", "silent_ms", "timeout_ms", "address", "ephemeral_count"}},
         {"session", "/v1/why/session/", true, "", {}},
         {"lock", "/v1/why/lock", true, "contenders", {}},
+        {"lock -kv",
+         "/v1/why/key-lock?name=",
+         true,
+         "contenders",
+         {"identifier", "address", "user", "lease_id", "ttl_s", "create_revision"}},
+        {"leases",
+         "/v1/why/leases",
+         false,
+         "leases",
+         {"lease_id", "age_ms", "ttl_s", "address", "user", "keys"}},
         {"slow",
          "/v1/why/slow",
          false,
@@ -79,13 +90,29 @@ const answer_json& member(const answer_json& object, std::string_view name) {
     return found == object.end() ? nothing : *found;
 }
 
+/// Text, a number, a key or a value, or a list of them.
+std::string value_text(const answer_json& value) {
+    if (value.is_array()) {
+        std::string list;
+        for (const answer_json& each : value) {
+            list += (list.empty() ? "" : " ") + value_text(each);
+        }
+        return list;
+    }
+    if (value.is_object()) {
+        const auto data = parse_data(value);
+        return data ? keys::shown(*data) : value.dump();
+    }
+    return value.is_string() ? text::without_controls(value.get<std::string>()) : value.dump();
+}
+
 std::string cell_of(const answer_json& row, const std::string& column) {
     const answer_json& value = member(row, column);
     const bool is_over = column == "last_error" && member(row, "is_linked") == true;
     if (value.is_null() || is_over) { // an error of the time before the link
         return "-";
     }
-    return value.is_string() ? value.get<std::string>() : value.dump();
+    return value_text(value);
 }
 
 void print_sentences(shell& in, const answer_json& told) {
@@ -98,11 +125,11 @@ void print_sentences(shell& in, const answer_json& told) {
     in.print(answer::named_text{"answer", sentences, {}});
 }
 
-void print_rows(shell& in, const question& asked, const answer_json& told) {
-    answer::table rows{asked.columns, {}};
-    for (const answer_json& each : member(told, asked.list)) {
+void print_rows(shell& in, const std::vector<std::string>& columns, const answer_json& list) {
+    answer::table rows{columns, {}};
+    for (const answer_json& each : list) {
         std::vector<std::string>& row = rows.rows.emplace_back();
-        for (const std::string& column : asked.columns) {
+        for (const std::string& column : columns) {
             row.push_back(cell_of(each, column));
         }
     }
@@ -199,7 +226,7 @@ outcome<std::string> target_of(const question& asked, const arguments& given) {
     }
     const std::string word = asked.takes_word ? given.word(1) : "";
     if (asked.name == "lock" && !word.starts_with('/')) {
-        return misused("the path of a lock must begin with /");
+        return misused("the path of a lock must begin with /; for a lock of etcd clients, add -kv");
     }
     return std::string{asked.target} + url_text(word);
 }
@@ -209,7 +236,7 @@ outcome<std::string> target_of(const question& asked, const arguments& given) {
 outcome<> why(shell& in, const arguments& given) {
     const auto& questions = all_questions();
     const auto asked = std::find_if(questions.begin(), questions.end(), [&](const question& each) {
-        return each.name == given.word(0);
+        return each.name == given.word(0) + (given.has("kv") ? " -kv" : "");
     });
     if (asked == questions.end()) {
         return misused(std::string{why_usage});
@@ -238,7 +265,10 @@ outcome<> why(shell& in, const arguments& given) {
         print_lock(in, *told);
     } else {
         print_sentences(in, *told);
-        print_rows(in, *asked, *told);
+        print_rows(in, asked->columns, member(*told, asked->list));
+        print_rows(
+            in, {"method", "key", "total_ms", "error", "address"}, member(*told, "etcd_calls")
+        );
     }
     return {};
 }

@@ -1,0 +1,245 @@
+#include "client/shell/keys/gateway.hpp"
+
+#include <conclave/client/tls.hpp>
+#include <conclave/text.hpp>
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace conclave::shell::keys {
+
+namespace {
+
+/// Clients of etcd recognize errors by their texts.
+struct known_refusal {
+    std::string_view text;
+    exit_code code;
+    std::string_view remedy;
+};
+
+constexpr known_refusal known_refusals[] = {
+    {"user name is empty",
+     exit_code::not_permitted,
+     "authentication is enabled, so log in with --etcd-user NAME:PASSWORD"},
+    {"authentication failed", exit_code::not_permitted, "check --etcd-user or CONCLAVE_ETCD_USER"},
+    {"permission denied",
+     exit_code::not_permitted,
+     "no role of this user allows it (etcdctl user get NAME --detail)"},
+    {"invalid auth token", exit_code::not_permitted, "try again"},
+    {"lease not found", exit_code::no_node, "it may have expired"},
+    {"has been compacted", exit_code::failed, "use a later revision"},
+    {"future revision", exit_code::failed, "use an earlier revision"},
+    {"space exceeded", exit_code::failed, "delete keys, or raise etcd.quotaBackendBytes"},
+    {"too large", exit_code::failed, "see etcd.maxRequestBytes"},
+};
+
+bool mentions(std::string_view text, std::string_view part) {
+    return text.find(part) != std::string_view::npos;
+}
+
+unexpected<failure> refusal_of(std::string message, std::int64_t grpc_code) {
+    constexpr std::int64_t unavailable = 14;
+    constexpr std::string_view source = "etcdserver: ";
+    if (mentions(message, source)) {
+        message.erase(0, message.find(source) + source.size());
+    }
+    message = text::printable(message);
+    for (const known_refusal& each : known_refusals) {
+        if (mentions(message, each.text)) {
+            return unexpected{
+                failure{each.code, fmt::format("{}: {}", message, each.remedy), {}, {}}};
+        }
+    }
+    return unexpected{failure{
+        grpc_code == unavailable ? exit_code::not_connected : exit_code::failed,
+        "the server answers: " + message,
+        {},
+        {}}};
+}
+
+outcome<json> first_of(outcome<gateway::stream> opened) {
+    if (!opened) {
+        return unexpected{opened.error()};
+    }
+    return std::move(opened->first);
+}
+
+} // namespace
+
+gateway::gateway(shell& in, std::vector<port> ports, client::settings security)
+    : in_(in)
+    , ports_(std::move(ports))
+    , security_(std::move(security))
+    , attempt_limit_(in.chosen().operation_limit) {}
+
+outcome<gateway> gateway::find(shell& in) {
+    const std::string& user = in.chosen().etcd_user;
+    if (!user.empty() && !mentions(user, ":")) {
+        return misused("--etcd-user: the password is missing: expected NAME:PASSWORD");
+    }
+    auto ports = find_ports(in);
+    if (!ports) {
+        return unexpected{ports.error()};
+    }
+    client::settings security = in.chosen().session;
+    if (!security.tls && std::ranges::any_of(*ports, &port::is_encrypted)) {
+        security.tls = client::make_tls_context({});
+    }
+    return gateway{in, *std::move(ports), std::move(security)};
+}
+
+outcome<json> gateway::call_once(std::string_view path, const json& request) {
+    return first_of(persist(path, request.dump(), false));
+}
+
+outcome<json> gateway::call(std::string_view path, const json& request) {
+    return first_of(persist(path, request.dump(), true));
+}
+
+outcome<gateway::stream> gateway::open(std::string_view path, const std::string& requests) {
+    return persist(path, requests, true);
+}
+
+outcome<json> gateway::next(stream& of, clock::time_point until) {
+    const auto line = of.lines.next_line({until, is_stopped_});
+    if (!line && line.error() == std::errc::timed_out && clock::now() >= until) {
+        return json();
+    }
+    return response_in(line);
+}
+
+wait_limit gateway::limit_after(std::chrono::milliseconds time) const {
+    return {std::min(end_, clock::now() + std::min(time, attempt_limit_)), is_stopped_};
+}
+
+/// Tries each server, and further rounds as long as an election or a restart may take.
+outcome<gateway::stream>
+gateway::persist(std::string_view path, const std::string& body, bool may_repeat) {
+    constexpr std::chrono::milliseconds pause{200};
+    const auto deadline =
+        clock::now() + (was_answered_ ? in_.chosen().operation_limit : in_.chosen().open_limit);
+    for (std::size_t count = 1;; ++count) {
+        const outcome<> admitted = log_in();
+        auto opened =
+            admitted ? attempt(path, body) : outcome<stream>{unexpected{admitted.error()}};
+        if (opened) {
+            was_answered_ = true;
+            return opened;
+        }
+        failure why = opened.error();
+        if (mentions(why.text, "invalid auth token") || mentions(why.text, "auth store is old")) {
+            token_.reset();
+        } else if (why.code != exit_code::not_connected) {
+            return opened;
+        } else if (admitted && was_sent_ && !may_repeat && !mentions(why.text, "no leader")) {
+            why.text += "; the change may or may not have been made";
+            return unexpected{std::move(why)};
+        }
+        std::rotate(ports_.begin(), ports_.begin() + 1, ports_.end());
+        if (clock::now() >= end_ || (count >= ports_.size() && clock::now() >= deadline)) {
+            return opened;
+        }
+        if (count % ports_.size() == 0) {
+            in_.loop().run_for(pause, [] { return false; }); // the next attempt notices Ctrl-C
+        }
+    }
+}
+
+outcome<> gateway::log_in() {
+    const std::string& user = in_.chosen().etcd_user;
+    if (token_ || user.empty()) {
+        return {};
+    }
+    const std::size_t colon = user.find(':');
+    const json request{{"name", user.substr(0, colon)}, {"password", user.substr(colon + 1)}};
+    const auto answered = attempt("auth/authenticate", request.dump());
+    if (!answered && !mentions(answered.error().text, "authentication is not enabled")) {
+        return unexpected{answered.error()};
+    }
+    token_ = answered ? text::without_controls(text_of(answered->first, "token")) : "";
+    return {};
+}
+
+outcome<gateway::stream> gateway::attempt(std::string_view path, const std::string& body) {
+    const port& to = ports_.front();
+    std::string request = fmt::format(
+        "POST /v3/{} HTTP/1.0\r\nHost: {}\r\nGrpc-Metadata-Hasleader: true\r\n{}Content-Length: "
+        "{}\r\n\r\n{}",
+        path,
+        address_of(to),
+        token_ && !token_->empty() ? "Authorization: " + *token_ + "\r\n" : "",
+        body.size(),
+        body
+    );
+    auto lines = line_exchange::begin(
+        in_.loop(),
+        to.at,
+        to.is_encrypted ? security_ : client::settings{},
+        std::move(request),
+        limit_after(in_.chosen().open_limit)
+    );
+    was_sent_ = lines.has_value();
+    if (!lines) {
+        return broken(
+            to.is_encrypted ? "cannot connect with TLS to" : "cannot connect to", lines.error()
+        );
+    }
+    // The head adds nothing: an error is described in the body too.
+    const wait_limit limit = limit_after(attempt_limit_);
+    auto line = lines->next_line(limit);
+    while (line && !line->empty()) {
+        line = lines->next_line(limit);
+    }
+    auto first = response_in(line ? lines->next_line(limit) : line);
+    if (!first) {
+        return unexpected{first.error()};
+    }
+    return stream{*std::move(lines), *std::move(first)};
+}
+
+outcome<json> gateway::response_in(const result<std::string, std::error_code>& line) {
+    if (!line) {
+        return broken("no answer from", line.error());
+    }
+    json read = json::parse(*line, nullptr, false);
+    if (read.is_discarded() && line->starts_with('{')) {
+        return broken("incomplete answer from", std::make_error_code(std::errc::connection_reset));
+    }
+    const json& error = member_of(read, "error").is_object() ? member_of(read, "error") : read;
+    if (const std::string message = text_of(error, "message"); !message.empty()) {
+        return refusal_of(message, number_of(error, error.contains("code") ? "code" : "grpc_code"));
+    }
+    json response = std::move(read.contains("result") ? read["result"] : read);
+    if (!response.contains("header")) {
+        return failed_because(fmt::format(
+            "{} does not answer as a port for etcd clients does: check --etcd. It says: {}",
+            address_of(ports_.front()),
+            text::printable(*line)
+        ));
+    }
+    const std::string reason = text_of(response, "cancel_reason");
+    if (!reason.empty() && number_of(response, "compact_revision") == 0) {
+        return refusal_of(reason, 0);
+    }
+    return response;
+}
+
+unexpected<failure> gateway::broken(std::string_view what, const std::error_code& why) const {
+    if (why == std::errc::interrupted) {
+        return failed_with(why, {});
+    }
+    return unexpected{failure{
+        exit_code::not_connected,
+        fmt::format(
+            "{} {}: {}{}",
+            what,
+            address_of(ports_.front()),
+            why.message(),
+            was_answered_ ? "" : "; check that it serves etcd clients, and the options for TLS"
+        ),
+        {},
+        {}}};
+}
+
+} // namespace conclave::shell::keys
