@@ -38,7 +38,8 @@ void call_dispatcher::begin(const connection_pointer& with, session_requests& wh
                  each.request,
                  each.needs_leader,
                  user,
-                 each.token}
+                 each.token,
+                 with->peer_text()}
             );
         }
         replica_.begin(calls_);

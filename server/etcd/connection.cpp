@@ -35,6 +35,7 @@ connection::connection(
 )
     : socket_(std::move(socket))
     , peer_(peer)
+    , peer_text_(net::endpoint_text(peer))
     , number_(number)
     , certified_user_(certified_user_of(socket_))
     , lane_(lane) {}

@@ -68,6 +68,9 @@ public:
 
     [[nodiscard]] std::uint32_t number() const { return number_; }
 
+    /// "ip:port"
+    [[nodiscard]] bytes_view peer_text() const { return peer_text_; }
+
     /// The encoded `kv::caller` that the client certificate names; empty if there is none.
     [[nodiscard]] bytes_view certified_user() const { return certified_user_; }
 
@@ -119,6 +122,7 @@ private:
 
     net::stream_socket socket_;
     const net::tcp::endpoint peer_;
+    const bytes peer_text_;
     const std::uint32_t number_;
     const bytes certified_user_;
     io_lane& lane_;

@@ -38,6 +38,7 @@ struct call {
     /// replaces it with the owner of `token`. Both are valid as long as `request`.
     bytes_view user{};
     bytes_view token{}; ///< a secret; empty: none
+    bytes_view peer{};  ///< "ip:port" of the client, for operators; valid as long as `request`
 };
 
 struct call_output {

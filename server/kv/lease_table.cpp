@@ -83,6 +83,18 @@ void lease_table::for_each(function_ref<void(const granted_lease& each)> visit) 
     });
 }
 
+std::optional<lease_id> lease_table::next_after(lease_id which) const {
+    const lease_key from{which};
+    std::optional<lease_id> next;
+    rows_.scan_from(table::kv_lease, {}, from.view(), [&](bytes_view key, bytes_view /*value*/) {
+        if (key != from.view()) {
+            jute::reader{key}(next.emplace());
+        }
+        return !next;
+    });
+    return next;
+}
+
 void lease_table::attach(lease_id to, bytes_view key) {
     const attachment_key row{to, key};
     if (key.size() >= key_table::long_key_size) {

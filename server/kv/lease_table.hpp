@@ -35,6 +35,9 @@ public:
     /// Visits all leases in ascending order of their ids, negative ones last.
     void for_each(function_ref<void(const granted_lease& each)> visit) const;
 
+    /// The next lease in that order; after 0, the first one.
+    [[nodiscard]] std::optional<lease_id> next_after(lease_id which) const;
+
     void attach(lease_id to, bytes_view key);
 
     /// Precondition: the row of the key no longer names that lease.

@@ -152,6 +152,7 @@ public:
     row_facts check_rows(function_ref<void()> after_row) const;
 
 private:
+    friend class inspection;
     friend class reading;
     class content;
     std::unique_ptr<content> content_;

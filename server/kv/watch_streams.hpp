@@ -94,6 +94,14 @@ public:
 
     [[nodiscard]] std::size_t behind_count() const { return watch_count_ - walks_.newest_count(); }
 
+    [[nodiscard]] bool is_behind(const watch& which) const { return walks_.is_behind(which); }
+
+    /// Null if it is not open.
+    [[nodiscard]] const watch_stream* find_stream(call_id which) const {
+        const auto found = streams_.find(which);
+        return found == streams_.end() ? nullptr : &found->second;
+    }
+
 private:
     [[nodiscard]] watch_stream* find(call_id which);
 

@@ -41,6 +41,8 @@ public:
         return which.walk == &newest_ && which.group != nullptr;
     }
 
+    [[nodiscard]] bool is_behind(const watch& which) const { return which.walk != &newest_; }
+
     /// Watches that are not behind, with those that begin at a later revision.
     [[nodiscard]] std::size_t newest_count() const { return newest_.watch_count(); }
 

@@ -19,7 +19,8 @@ struct audit_event {
     bytes_view node_type{}; ///< a constant: "persistent_sequential"; empty: it creates nothing
     bytes acl;              ///< of setAcl: "world:anyone:cdrwa"
     bool succeeded = true;
-    bytes target{}; ///< what it is about, if that is no node: a session, a server
+    bytes target{};               ///< what it is about, if that is no node: a session, a server
+    bool is_outcome_known = true; ///< false: it may have taken effect or not
 };
 
 /// What a request asks for, in so many events as it has operations; to be completed with its

@@ -126,6 +126,11 @@ void observations::note_end(ended_session what, const connection* connected) {
     append(ended_, std::move(what), ended_kept);
 }
 
+void observations::note_expiry(expired_lease what) {
+    ++expired_lease_count_;
+    append(expired_leases_, std::move(what), ended_kept);
+}
+
 void observations::note_election(election_note what) {
     append(elections_, what, elections_kept);
 }

@@ -2,6 +2,7 @@
 /// ended and why, how elections went. Nothing in here decides anything, and everything is bounded.
 #pragma once
 
+#include "server/kv/lease_table.hpp"
 #include "server/replica/connection.hpp"
 #include "server/replica/top_talkers.hpp"
 #include "server/replica/write_stages.hpp"
@@ -43,6 +44,13 @@ struct ended_session {
     std::vector<bytes> ephemerals; ///< the first of them
 };
 
+struct expired_lease {
+    kv::granted_lease lease;
+    std::int64_t wall_ms = 0;
+    std::vector<bytes> keys; ///< the first of them, shortened if they are long
+    bool has_more_keys = false;
+};
+
 struct election_note {
     std::int64_t wall_ms = 0; ///< when it was over
     std::chrono::milliseconds took{};
@@ -62,6 +70,7 @@ public:
     static constexpr std::size_t slow_kept = 128;
     static constexpr std::size_t ended_kept = 256;
     static constexpr std::size_t ephemerals_kept = 16; ///< of each
+    static constexpr std::size_t leased_keys_kept = 4;
     static constexpr std::size_t departed_kept = 4096;
     static constexpr std::size_t elections_kept = 32;
     static constexpr std::size_t path_size_max = 256;
@@ -89,6 +98,7 @@ public:
     /// `connected` is its connection here; null if there is none.
     void note_end(ended_session what, const connection* connected);
 
+    void note_expiry(expired_lease what);
     void note_election(election_note what);
 
     /// What is counted since a reset.
@@ -108,6 +118,12 @@ public:
     [[nodiscard]] std::chrono::milliseconds slow_threshold() const { return slow_threshold_; }
 
     [[nodiscard]] const std::deque<ended_session>& ended() const { return ended_; }
+
+    [[nodiscard]] const std::deque<expired_lease>& expired_leases() const {
+        return expired_leases_;
+    }
+
+    [[nodiscard]] std::int64_t expired_lease_count() const { return expired_lease_count_; }
 
     [[nodiscard]] const std::deque<election_note>& elections() const { return elections_; }
 
@@ -134,6 +150,8 @@ private:
     std::int64_t line_second_ = 0; ///< in which `line_count_` lines were logged
     int line_count_ = 0;
     std::deque<ended_session> ended_;
+    std::deque<expired_lease> expired_leases_;
+    std::int64_t expired_lease_count_ = 0;
     std::unordered_map<session_id, departed> departed_;
     std::deque<std::pair<session_id, std::uint64_t>> departures_;
     std::uint64_t departure_count_ = 0;

@@ -149,6 +149,10 @@ void replica::propose_order(method what, bytes_view request) {
 // ---- committed ----
 
 void replica::apply_order(const zab::entry& committed, const kv::order& what, kv::call_id from) {
+    // The leader revokes expired leases by orders of its own, which have no number.
+    if (core_ != nullptr && what.what == method::lease_revoke && committed.from.sequence == 0) {
+        note_lease_expiry(what.request);
+    }
     // At the start no client waits.
     std::size_t steps =
         core_ == nullptr ? std::numeric_limits<std::size_t>::max() : settings_.limits.steps_at_once;

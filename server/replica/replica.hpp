@@ -313,6 +313,8 @@ public:
 
     [[nodiscard]] const kv::watch_streams& key_watches() const { return calls_.watches(); }
 
+    [[nodiscard]] const lease_registry& leases() const { return calls_.leases(); }
+
     [[nodiscard]] const session::session_table& sessions() const { return sessions_; }
 
     [[nodiscard]] const session::watch_table& watches() const { return watches_; }
@@ -552,6 +554,7 @@ private:
     void note_session_end(const transaction& what, zxid at);
     void on_disk_told(server_id from, const disk_message& what);
     void on_report(server_id from, bytes content);
+    void note_lease_expiry(bytes_view revocation);
     void audit(own_write& request, const write_result& outcome);
     void audit_login(const connection& by, bool succeeded);
     void note_proposal(std::size_t size);

@@ -1,4 +1,7 @@
 /// Statistics and audit events of the replica. Nothing here has an influence on what it does.
+#include "server/kv/call_summary.hpp"
+#include "server/kv/inspection.hpp"
+#include "server/kv/lease_messages.hpp"
 #include "server/replica/replica.hpp"
 #include "server/replica/request_path.hpp"
 
@@ -144,6 +147,29 @@ void replica::note_session_end(const transaction& what, zxid at) {
             removed.session = close->id;
             removed.path = path;
         }
+    }
+}
+
+/// To be called before the revocation is applied, which deletes the keys.
+void replica::note_lease_expiry(bytes_view revocation) {
+    const auto asked = kv::decode<kv::lease_request>(revocation);
+    const auto lease = asked ? keys().find_lease(kv::lease_id{asked->id}) : std::nullopt;
+    if (!lease) {
+        return;
+    }
+    expired_lease ended{*lease, now_.wall_ms, {}, false};
+    kv::inspection{keys()}.leases().for_each_key(lease->id, {}, [&](bytes_view key) {
+        ended.has_more_keys = ended.keys.size() == observations::leased_keys_kept;
+        if (!ended.has_more_keys) {
+            ended.keys.emplace_back(key.substr(0, observations::path_size_max));
+        }
+        return !ended.has_more_keys;
+    });
+    observations_.note_expiry(std::move(ended));
+    if (settings_.is_audited) {
+        audit_event& expiry = pending_.audit.emplace_back();
+        expiry.operation = "LeaseExpire";
+        expiry.target = kv::lease_text(lease->id);
     }
 }
 

@@ -30,10 +30,15 @@ public:
     };
 
     void add(bytes_view path, bool is_write, std::size_t octets) {
-        entry& at = entry_of(first_component(path));
+        add_named(path.substr(0, path.find('/', 1)), is_write, octets);
+    }
+
+    /// Counts by a name that the caller has chosen.
+    void add_named(bytes_view name, bool is_write, std::size_t size) {
+        entry& at = entry_of(shortened(name));
         ++at.count;
         at.writes += is_write ? 1 : 0;
-        at.octets += octets;
+        at.octets += size;
     }
 
     /// The most talkative first. Names that are no UTF-8 are left out: requests are counted before
@@ -66,8 +71,7 @@ private:
     };
 
     /// Shortened between characters.
-    static bytes_view first_component(bytes_view path) {
-        bytes_view name = path.substr(0, path.find('/', 1));
+    static bytes_view shortened(bytes_view name) {
         if (name.size() > name_size_max) {
             const auto continues = [](char octet) {
                 return (static_cast<unsigned char>(octet) & 0xc0U) == 0x80U;

@@ -140,6 +140,8 @@ public:
 
     [[nodiscard]] const kv::watch_streams& watches() const { return watches_; }
 
+    [[nodiscard]] const lease_registry& leases() const { return leases_; }
+
     [[nodiscard]] std::size_t lease_count() const { return leases_.count(); }
 
     [[nodiscard]] std::int64_t expired_lease_count() const { return expired_lease_count_; }

@@ -45,6 +45,11 @@ public:
 
     // ---- the leader ----
 
+    /// Null if there is no such lease.
+    [[nodiscard]] const session::expiring_state* find(kv::lease_id which) const {
+        return leases_.find(which);
+    }
+
     /// Renews the leases for which that was asked.
     void receive(server_id from, const lease_questions_message& what, session::time_point now);
 
