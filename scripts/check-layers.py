@@ -47,7 +47,7 @@ ROOMS = {
     "server/tls": room("common", "fmt openssl os"),
     "server/addresses": room("", "os"),
     "server/net": room("common server/rows server/replica server/tls server/addresses", "fmt boost os threads"),
-    "server/admin": room("common server/replica server/tls server/addresses", "fmt boost json os threads"),
+    "server/admin": room("common server/kv server/replica server/tls server/addresses", "fmt boost json os threads"),
     "server/etcd": room("common server/kv server/replica server/net server/tls",
                         "fmt boost json nghttp2 crypt os threads"),
     "server/configuration": room("common", "fmt os"),

@@ -1,6 +1,6 @@
 conclave_library(conclave-admin
-    FOLDERS api commands http members metrics watch_stream
-    USES conclave-replica conclave-tls conclave-addresses conclave-asio conclave-beast Boost::headers nlohmann_json::nlohmann_json Threads::Threads)
+    FOLDERS api commands http keys members metrics watch_stream
+    USES conclave-kv conclave-replica conclave-tls conclave-addresses conclave-asio conclave-beast Boost::headers nlohmann_json::nlohmann_json Threads::Threads)
 
 # Nearly every file here reads the replica and writes JSON; these two headers cost more than the rest of it.
 # A precompiled header holds absolute paths. With this definition ccache does not take that of another checkout.
@@ -11,7 +11,7 @@ target_precompile_headers(conclave-admin PRIVATE
 target_compile_options(conclave-admin PRIVATE -fpch-preprocess) # or ccache keeps nothing
 
 # The console and the description of the API are compiled in.
-set(assets console.html console.css console.js console_members.js console_charts.js console_overview.js console_ensemble.js console_tree.js console_live.js console_sessions.js console_subtree.js console_why.js openapi.json)
+set(assets console.html console.css console.js console_members.js console_charts.js console_overview.js console_ensemble.js console_tree.js console_live.js console_sessions.js console_subtree.js console_keys.js console_differences.js console_leases.js console_why.js openapi.json)
 list(TRANSFORM assets PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/assets/)
 set(embedded ${CMAKE_CURRENT_BINARY_DIR}/assets.cpp)
 add_custom_command(OUTPUT ${embedded}

@@ -1,6 +1,7 @@
 /// What operators are told, as plain values: four-letter words and the HTTP endpoint print them.
 #pragma once
 
+#include "server/admin/keys/key_facts.hpp"
 #include "server/replica/observations.hpp"
 #include "server/replica/status.hpp"
 
@@ -130,6 +131,7 @@ struct measured_facts {
     talk_facts talk;
     std::map<server_id, replica::heard_disk> disks;
     std::size_t log_queue_size = 0; ///< octets that wait to be written to the log
+    key_facts keys{};
 };
 
 } // namespace conclave::admin

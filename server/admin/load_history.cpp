@@ -4,7 +4,8 @@
 
 namespace conclave::admin {
 
-load_history::totals load_history::totals_of(const replica::counters& counted) {
+load_history::totals
+load_history::totals_of(const replica::counters& counted, const call_totals& calls) {
     const auto sum_up = [](const replica::latency_histogram& of) {
         return total{of.count(), std::chrono::duration<double, std::milli>(of.sum()).count()};
     };
@@ -12,13 +13,18 @@ load_history::totals load_history::totals_of(const replica::counters& counted) {
         sum_up(counted.read_latency),
         sum_up(counted.update_latency),
         sum_up(counted.stages[index_of(replica::stage::log)]),
-        sum_up(counted.stages[index_of(replica::stage::replicate)])};
+        sum_up(counted.stages[index_of(replica::stage::replicate)]),
+        sum_up(calls.reads),
+        sum_up(calls.writes)};
 }
 
 void load_history::add(
-    const replica::counters& counted, const replica::status& status, replica::instant now
+    const replica::counters& counted,
+    const replica::status& status,
+    replica::instant now,
+    const call_totals& calls
 ) {
-    const totals current = totals_of(counted);
+    const totals current = totals_of(counted, calls);
     if (before_) {
         const double seconds =
             std::max(0.001, std::chrono::duration<double>(now.monotonic - at_).count());
@@ -51,7 +57,11 @@ void load_history::add(
              mean(log),
              mean(replicate),
              static_cast<std::int32_t>(status.session_count),
-             static_cast<std::int32_t>(status.outstanding)}
+             static_cast<std::int32_t>(status.outstanding),
+             rate(etcd_read),
+             rate(etcd_write),
+             mean(etcd_read),
+             mean(etcd_write)}
         );
     }
     before_ = current;

@@ -1,6 +1,7 @@
 /// An hour of measurements, for the charts of the console.
 #pragma once
 
+#include "server/admin/keys/key_facts.hpp"
 #include "server/replica/status.hpp"
 
 #include <array>
@@ -10,7 +11,7 @@
 
 namespace conclave::admin {
 
-/// One point every five seconds, the last 720 of them: 34 KiB. Points are lost when the server
+/// One point every five seconds, the last 720 of them: 40 KiB. Points are lost when the server
 /// stops. Time is given, never read. Owner: the server's view; core thread only.
 class load_history {
 public:
@@ -28,13 +29,21 @@ public:
         float replicate_ms = 0;
         std::int32_t session_count = 0;
         std::int32_t outstanding_count = 0;
+        float etcd_reads_per_s = 0;
+        float etcd_writes_per_s = 0;
+        float etcd_read_ms = 0;
+        float etcd_write_ms = 0;
     };
 
     /// True once the next point is due.
     [[nodiscard]] bool is_due(replica::time_point now) const { return now >= due_; }
 
     /// Adds a point. The first call only begins the first interval.
-    void add(const replica::counters& counted, const replica::status& status, replica::instant now);
+    void
+    add(const replica::counters& counted,
+        const replica::status& status,
+        replica::instant now,
+        const call_totals& calls = {});
 
     /// The newest last.
     [[nodiscard]] const std::deque<point>& points() const { return points_; }
@@ -45,11 +54,12 @@ private:
         double sum_ms = 0;
     };
 
-    enum series { read, write, log, replicate, series_count };
+    enum series { read, write, log, replicate, etcd_read, etcd_write, series_count };
 
     using totals = std::array<total, series_count>;
 
-    [[nodiscard]] static totals totals_of(const replica::counters& counted);
+    [[nodiscard]] static totals
+    totals_of(const replica::counters& counted, const call_totals& calls);
 
     std::deque<point> points_;
     std::optional<totals> before_;

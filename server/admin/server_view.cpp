@@ -9,12 +9,15 @@ namespace conclave::admin {
 server_view::server_view(replica::replica& server, view_settings configured)
     : replica_(server)
     , settings_(std::move(configured))
-    , watch_(replica_, settings_.links, settings_.version) {}
+    , watch_(replica_, settings_.links, settings_.version)
+    , calls_(server.observed().slow_threshold(), [&server](const kv::call& of) {
+        return server.user_of(of);
+    }) {}
 
 void server_view::look_around(replica::instant now) {
     watch_.report(now);
     if (history_.is_due(now.monotonic)) {
-        history_.add(replica_.statistics(), replica_.current_status(now), now);
+        history_.add(replica_.statistics(), replica_.current_status(now), now, calls_.totals());
     }
 }
 
@@ -46,7 +49,30 @@ measured_facts server_view::measured_now(replica::instant now) const {
         links(),
         talk_now(),
         replica_.disks(),
-        settings_.log_queue_size ? settings_.log_queue_size() : 0};
+        settings_.log_queue_size ? settings_.log_queue_size() : 0,
+        keys_now()};
+}
+
+key_facts server_view::keys_now() const {
+    const kv::state& keys = replica_.keys();
+    return {
+        .has_port = settings_.etcd_addresses && !settings_.etcd_addresses().empty(),
+        .is_authentication_enabled = keys.access().is_enabled(),
+        .key_count = keys.key_count(),
+        .size = keys.live_size(),
+        .quota = settings_.key_quota,
+        .revision = keys.revision(),
+        .compacted = keys.compacted(),
+        .lease_count = static_cast<std::int64_t>(replica_.leases().count()),
+        .expired_lease_count = replica_.observed().expired_lease_count(),
+        .watcher_count = static_cast<std::int64_t>(replica_.key_watches().watch_count()),
+        .behind_watcher_count = static_cast<std::int64_t>(replica_.key_watches().behind_count()),
+        .lock_waiter_count = calls_.lock_waiter_count(),
+        .calls = calls_.totals()};
+}
+
+bool server_view::protects_keys() const {
+    return settings_.etcd_needs_certificates || replica_.keys().access().is_enabled();
 }
 
 std::vector<link_facts> server_view::links() const {
@@ -139,6 +165,7 @@ bool server_view::tells_of(bytes_view path, session::watcher_id watcher) const {
 
 void server_view::reset_server() {
     replica_.reset_statistics();
+    calls_.reset();
     network_at_reset_ = settings_.network ? settings_.network() : network_facts{};
 }
 

@@ -4,6 +4,7 @@
 
 #include "server/admin/commands/watch_text.hpp"
 #include "server/admin/facts.hpp"
+#include "server/admin/keys/call_observer.hpp"
 #include "server/admin/load_history.hpp"
 #include "server/admin/members/ensemble_watch.hpp"
 #include "server/replica/replica.hpp"
@@ -28,6 +29,10 @@ struct view_settings {
     std::function<std::size_t()> log_queue_size;
     /// Where the admin endpoint listens: "[https://]host:port", or "none".
     std::function<std::string()> admin_address;
+    /// Where etcd clients are served: "http://host:port,https://host:port", or "".
+    std::function<std::string()> etcd_addresses;
+    std::int64_t key_quota = 0; ///< bytes
+    bool etcd_needs_certificates = false;
 };
 
 /// Owner: the main program; core thread only. The replica must outlive it.
@@ -57,6 +62,13 @@ public:
 
     [[nodiscard]] const load_history& history() const { return history_; }
 
+    [[nodiscard]] call_observer& calls() { return calls_; }
+
+    [[nodiscard]] const call_observer& calls() const { return calls_; }
+
+    /// True while etcd clients need a login or a certificate.
+    [[nodiscard]] bool protects_keys() const;
+
     /// Where the client of a session is; nothing if no server has told of it lately.
     [[nodiscard]] std::optional<client_place>
     place_of(session_id session, replica::instant now) const;
@@ -68,6 +80,7 @@ public:
     [[nodiscard]] network_facts network_now() const;
     [[nodiscard]] std::vector<link_facts> links() const;
     [[nodiscard]] talk_facts talk_now() const;
+    [[nodiscard]] key_facts keys_now() const;
 
     /// Quotas of the nodes right below "/", which ZooKeeper calls namespaces; the first thousand. A
     /// hard limit counts before a soft one.
@@ -102,6 +115,7 @@ private:
     view_settings settings_;
     ensemble_watch watch_;
     load_history history_;
+    call_observer calls_;
     network_facts network_at_reset_;
     std::int64_t trace_mask_ =
         0b1'0011'0010; ///< ZooKeeper's default, 306. Kept for those who ask; traces nothing

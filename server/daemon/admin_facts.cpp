@@ -32,6 +32,21 @@ std::string admin_address_text(const configuration::settings& configured, std::u
     return configured.admin_forces_https ? "https://" + address : address;
 }
 
+std::string etcd_addresses_text(const configuration::etcd_options& configured) {
+    std::string text;
+    const auto add = [&text](const char* scheme, const std::vector<endpoint>& listeners) {
+        for (const endpoint& each : listeners) {
+            text.append(text.empty() ? "" : ",").append(scheme).append(to_string(each));
+        }
+    };
+    add("http://", configured.listeners);
+    add("https://", configured.secure_listeners);
+    if (configured.ports_are_unified) {
+        add("https://", configured.listeners);
+    }
+    return text;
+}
+
 std::vector<admin::link_facts> make_link_facts(const std::vector<net::peer_status>& peers) {
     const auto now = std::chrono::steady_clock::now();
     const auto age_ms = [now](std::chrono::steady_clock::time_point since) {

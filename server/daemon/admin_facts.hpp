@@ -17,6 +17,10 @@ make_configuration_facts(const configuration::settings& configured);
 [[nodiscard]] std::string
 admin_address_text(const configuration::settings& configured, std::uint16_t port);
 
+/// "http://127.0.0.1:2379,https://127.0.0.1:2479": the ports for etcd clients, those without TLS
+/// first.
+[[nodiscard]] std::string etcd_addresses_text(const configuration::etcd_options& configured);
+
 [[nodiscard]] std::vector<admin::link_facts>
 make_link_facts(const std::vector<net::peer_status>& peers);
 

@@ -83,7 +83,7 @@ replica::audit_event server_event(bytes_view operation) {
 } // namespace
 
 bytes audit_line(const replica::audit_event& event, bytes_view server_user) {
-    const bool is_invoked = event.operation == "serverStop";
+    const bool is_invoked = event.operation == "serverStop" || !event.is_outcome_known;
     bytes line;
     if (event.session != session_id{}) {
         append_field(

@@ -107,7 +107,11 @@ public:
         }
         if (configured.audit_enabled) {
             audit_ = std::make_unique<audit_log>(configured.audit_file);
-            loop_.set_audit([this](auto events) { audit_->append(std::move(events)); });
+            const auto append = [this](auto events) {
+                audit_->append(std::move(events));
+            };
+            loop_.set_audit(append);
+            view_.calls().set_audit(append);
         }
         open_endpoint(read);
         open_etcd_port(configured);
@@ -283,8 +287,17 @@ private:
         });
         loop_.set_call_receiver([this](std::vector<kv::call_output> answers) {
             passwords_->run(replica_.take_password_tasks());
-            etcd_->deliver(std::move(answers));
+            deliver_to_etcd_clients(std::move(answers));
         });
+    }
+
+    void deliver_to_etcd_clients(std::vector<kv::call_output> answers) {
+        if (!answers.empty()) { // their batch is over, so its time is not the present
+            view_.calls().on_outputs(
+                answers, {std::chrono::steady_clock::now().time_since_epoch(), wall_clock_ms()}
+            );
+        }
+        etcd_->deliver(std::move(answers));
     }
 
     std::shared_ptr<const bytes> make_etcd_metrics() {
@@ -332,6 +345,12 @@ private:
                        ? std::string{"none"}
                        : admin_address_text(configured, endpoint_->ports().front());
         };
+        made.etcd_addresses = [this, &configured] {
+            return etcd_ ? etcd_addresses_text(configured.etcd) : std::string{};
+        };
+        made.key_quota = settings_.keys.quota;
+        made.etcd_needs_certificates =
+            configured.etcd.authentication == configuration::client_auth::need;
         made.summaries = [this] {
             return std::vector{
                 make_summary("fsynctime", storage_.sync_statistics()),
@@ -452,6 +471,7 @@ private:
     std::unique_ptr<audit_log> audit_;
     etcd_calls etcd_calls_{
         replica_,
+        view_.calls(),
         [this] { return loop_.begin_input(); },
         [this] {
             return make_etcd_metrics();

@@ -1,6 +1,7 @@
 /// Joins the port for etcd clients to the replica.
 #pragma once
 
+#include "server/admin/keys/call_observer.hpp"
 #include "server/etcd/call_port.hpp"
 #include "server/replica/replica.hpp"
 
@@ -15,15 +16,20 @@ public:
     /// `begin_input` opens a batch of the core and gives its time; `metrics` makes the page.
     etcd_calls(
         replica::replica& server,
+        admin::call_observer& observer,
         std::function<replica::instant()> begin_input,
         std::function<std::shared_ptr<const bytes>()> metrics
     )
-        : replica_(server), begin_input_(std::move(begin_input)), metrics_(std::move(metrics)) {}
+        : replica_(server)
+        , observer_(observer)
+        , begin_input_(std::move(begin_input))
+        , metrics_(std::move(metrics)) {}
 
     [[nodiscard]] bool wants_calls() const override { return replica_.wants_calls(); }
 
     void begin(std::span<const kv::call> calls) override {
         replica_.on_calls(calls, begin_input_());
+        observer_.on_calls(calls, begin_input_());
     }
 
     void on_message(kv::call_id from, bytes_view message) override {
@@ -34,12 +40,16 @@ public:
         replica_.on_call_sent(of, size, begin_input_());
     }
 
-    void on_gone(kv::call_id gone) override { replica_.on_call_gone(gone, begin_input_()); }
+    void on_gone(kv::call_id gone) override {
+        replica_.on_call_gone(gone, begin_input_());
+        observer_.on_gone(gone, begin_input_());
+    }
 
     [[nodiscard]] std::shared_ptr<const bytes> metrics() override { return metrics_(); }
 
 private:
     replica::replica& replica_;
+    admin::call_observer& observer_;
     std::function<replica::instant()> begin_input_;
     std::function<std::shared_ptr<const bytes>()> metrics_;
 };

@@ -76,6 +76,7 @@ void add_all_routes(route_table& to, const route_parts& parts) {
     add_session_routes(to, parts.context);
     add_why_routes(to, parts.context);
     add_lock_routes(to, parts.context);
+    add_key_routes(to, parts.context);
     add_history_route(to, parts.context);
     add_write_routes(to, parts.clients);
     add_operator_routes(to, parts.context, parts.clients);

@@ -1,5 +1,6 @@
 #include "server/admin/api/api_json.hpp"
 
+#include "server/admin/keys/key_json.hpp"
 #include "server/admin/values.hpp"
 
 #include <conclave/identity.hpp>
@@ -179,6 +180,8 @@ json status_json(const measured_facts& measured) {
     json latency{
         {"read", latency_json(counted.read_latency)},
         {"write", latency_json(counted.update_latency)},
+        {"etcd_read", latency_json(measured.keys.calls.reads)},
+        {"etcd_write", latency_json(measured.keys.calls.writes)},
         {"commit", latency_json(counted.commit_time)}};
     for (std::size_t index = 0; index < replica::stage_count; ++index) {
         latency[bytes{replica::stage_names[index]}] = latency_json(counted.stages[index]);
@@ -215,6 +218,7 @@ json status_json(const measured_facts& measured) {
         {"unsaved_bytes", measured.ensemble.unsaved_size},
         {"checkpoint_size_bytes", measured.sizes.data},
         {"log_size_bytes", measured.sizes.log},
+        {"etcd", key_status_json(measured.keys)},
         {"latency", std::move(latency)}};
 }
 

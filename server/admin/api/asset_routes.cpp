@@ -40,6 +40,9 @@ void add_asset_routes(route_table& to) {
           {"/console_live.js", asset_console_live_js},
           {"/console_sessions.js", asset_console_sessions_js},
           {"/console_subtree.js", asset_console_subtree_js},
+          {"/console_keys.js", asset_console_keys_js},
+          {"/console_differences.js", asset_console_differences_js},
+          {"/console_leases.js", asset_console_leases_js},
           {"/console_why.js", asset_console_why_js}}) {
         add(to, path, see_console, "text/javascript; charset=utf-8", content);
     }

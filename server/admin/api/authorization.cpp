@@ -187,6 +187,18 @@ http_response refusal_of_backup() {
     );
 }
 
+bool may_see_keys(const caller& by, bool are_keys_protected) {
+    return !are_keys_protected || by.is == role::operator_;
+}
+
+http_response refusal_of_keys() {
+    return problem(
+        403,
+        "permission denied: etcd clients must authenticate, so their keys require the token from "
+        "admin.tokenFile (shell: --token-file FILE; console: Sign in)"
+    );
+}
+
 bytes_view token_file_for(const http_request& asked, const credential_settings& known) {
     const bytes_view ip = asked.peer_ip;
     const bool is_here = ip.starts_with("127.") || ip == "::1" || ip.starts_with("::ffff:127.");

@@ -97,6 +97,12 @@ may_back_up(const caller& by, bytes_view root_acl, const tree::access_settings& 
 
 [[nodiscard]] http_response refusal_of_backup();
 
+/// While etcd clients must prove who they are, only operators see keys and values here: ACLs of
+/// nodes say nothing about keys.
+[[nodiscard]] bool may_see_keys(const caller& by, bool are_keys_protected);
+
+[[nodiscard]] http_response refusal_of_keys();
+
 /// How a verdict is answered. Precondition: it is not `allowed`.
 ///
 /// @param token_file  for a caller on this machine: the file that contains the token of operators.

@@ -43,6 +43,7 @@ struct backup_desk {
 /// What the core says first of all.
 struct permission_facts {
     bool is_allowed = false;
+    bool may_have_keys = false;
     zxid applied;
     bool has_keys = false; ///< an etcd client has written
     bytes cluster;         ///< the id of the ensemble, hexadecimal
@@ -72,19 +73,23 @@ public:
 
     /// Calls `then` with what is applied by now, if the caller may have everything.
     template <class Then>
-    void when_permitted(Then then) {
+    void when_permitted(backup_format format, Then then) {
         desk_.context.core.ask(
             [by = asked_.by,
              access = desk_.context.access](server_view& view, replica::instant now) {
                 const auto root = view.server().nodes().find("/");
                 return permission_facts{
                     root && may_back_up(by, root->acl, access),
+                    may_see_keys(by, view.server().keys().access().is_enabled()),
                     view.server().last_applied(),
                     view.server().keys().is_active(),
                     text_of(view.server().cluster()),
                     now.monotonic};
             },
-            [self = shared_from_this(), then](const permission_facts& facts) {
+            [self = shared_from_this(), format, then](const permission_facts& facts) {
+                if (format == backup_format::conclave && !facts.may_have_keys) {
+                    return self->asked_.exchange->respond(refusal_of_keys());
+                }
                 self->cluster_ = facts.cluster;
                 self->has_keys_ = facts.has_keys;
                 self->permitted_at_ = facts.now;
@@ -231,7 +236,7 @@ void answer_backup(backup_desk& desk, const routed_request& asked) {
     if (transfer == nullptr) {
         return;
     }
-    transfer->when_permitted([transfer](zxid applied) {
+    transfer->when_permitted(backup_format::conclave, [transfer](zxid applied) {
         transfer->open(backup_format::conclave, applied, [transfer](opened_backup opened) {
             transfer->send(
                 std::move(opened.source),
@@ -252,19 +257,22 @@ void answer_log(backup_desk& desk, const routed_request& asked) {
     if (transfer == nullptr) {
         return;
     }
-    transfer->when_permitted([transfer, asked, behind = *from](zxid applied) {
-        if (behind > applied) {
-            return asked.exchange->respond(problem(
-                409,
-                fmt::format(
-                    "this server has not applied {} yet, only up to {}; retry later",
-                    hex(behind.value),
-                    hex(applied.value)
-                )
-            ));
+    transfer->when_permitted(
+        backup_format::conclave,
+        [transfer, asked, behind = *from](zxid applied) {
+            if (behind > applied) {
+                return asked.exchange->respond(problem(
+                    409,
+                    fmt::format(
+                        "this server has not applied {} yet, only up to {}; retry later",
+                        hex(behind.value),
+                        hex(applied.value)
+                    )
+                ));
+            }
+            transfer->open_log(behind, applied);
         }
-        transfer->open_log(behind, applied);
-    });
+    );
 }
 
 /// In the form of ZooKeeper's commands.
@@ -306,32 +314,35 @@ void answer_snapshot(backup_desk& desk, const routed_request& asked) {
         return;
     }
     const bool is_streaming = asked.asked().has_flag("streaming");
-    transfer->when_permitted([&desk, transfer, asked, is_streaming](zxid applied) {
-        if (auto refusal = refuse_snapshot(desk, transfer->permitted_at())) {
-            return asked.exchange->respond(*std::move(refusal));
-        }
-        transfer->open(
-            backup_format::zookeeper,
-            applied,
-            [transfer, asked, is_streaming](opened_backup opened) {
-                name_values fields{{"last_zxid", hex(opened.at.value)}};
-                if (opened.omitted_key_count != 0) {
-                    fields.emplace_back(
-                        "omitted_key_count", std::to_string(opened.omitted_key_count)
-                    );
-                }
-                if (is_streaming) {
-                    return transfer->send(
-                        std::move(opened.source), {200, "application/octet-stream", "", fields}
-                    );
-                }
-                const nlohmann::ordered_json told{{"command", "snapshot"}, {"error", nullptr}};
-                http_response answer{200, "application/json", pretty(told) + "\n", fields};
-                answer.fields.emplace_back("snapshot_size", std::to_string(opened.size_bytes));
-                asked.exchange->respond(std::move(answer));
+    transfer->when_permitted(
+        backup_format::zookeeper,
+        [&desk, transfer, asked, is_streaming](zxid applied) {
+            if (auto refusal = refuse_snapshot(desk, transfer->permitted_at())) {
+                return asked.exchange->respond(*std::move(refusal));
             }
-        );
-    });
+            transfer->open(
+                backup_format::zookeeper,
+                applied,
+                [transfer, asked, is_streaming](opened_backup opened) {
+                    name_values fields{{"last_zxid", hex(opened.at.value)}};
+                    if (opened.omitted_key_count != 0) {
+                        fields.emplace_back(
+                            "omitted_key_count", std::to_string(opened.omitted_key_count)
+                        );
+                    }
+                    if (is_streaming) {
+                        return transfer->send(
+                            std::move(opened.source), {200, "application/octet-stream", "", fields}
+                        );
+                    }
+                    const nlohmann::ordered_json told{{"command", "snapshot"}, {"error", nullptr}};
+                    http_response answer{200, "application/json", pretty(told) + "\n", fields};
+                    answer.fields.emplace_back("snapshot_size", std::to_string(opened.size_bytes));
+                    asked.exchange->respond(std::move(answer));
+                }
+            );
+        }
+    );
 }
 
 http_response refusal_of_restore() {

@@ -81,6 +81,11 @@ json history_json(const history_facts& facts) {
         {"replicate_ms", series([](const point& of) { return rounded(of.replicate_ms); })},
         {"session_count", series([](const point& of) { return of.session_count; })},
         {"outstanding_count", series([](const point& of) { return of.outstanding_count; })},
+        {"etcd_reads_per_s", series([](const point& of) { return rounded(of.etcd_reads_per_s); })},
+        {"etcd_writes_per_s",
+         series([](const point& of) { return rounded(of.etcd_writes_per_s); })},
+        {"etcd_read_ms", series([](const point& of) { return rounded(of.etcd_read_ms); })},
+        {"etcd_write_ms", series([](const point& of) { return rounded(of.etcd_write_ms); })},
         {"marks", std::move(marks)}};
 }
 

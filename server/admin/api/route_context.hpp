@@ -82,6 +82,7 @@ void add_server_routes(route_table& to, const route_context& context);
 void add_session_routes(route_table& to, const route_context& context);
 void add_why_routes(route_table& to, const route_context& context);
 void add_lock_routes(route_table& to, const route_context& context);
+void add_key_routes(route_table& to, const route_context& context);
 void add_history_route(route_table& to, const route_context& context);
 void add_asset_routes(route_table& to);
 

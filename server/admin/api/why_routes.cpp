@@ -3,6 +3,7 @@
 #include "server/admin/api/leadership.hpp"
 #include "server/admin/api/listings.hpp"
 #include "server/admin/api/route_context.hpp"
+#include "server/admin/keys/key_json.hpp"
 #include "server/admin/values.hpp"
 
 #include <conclave/request_info.hpp>
@@ -161,16 +162,18 @@ struct slow_facts {
     std::vector<replica::slow_request> requests; ///< the newest first
     std::chrono::milliseconds threshold{};
     std::uint64_t count = 0;
+    call_report calls;
 };
 
 void why_slow(const route_context& context, const routed_request& asked) {
     context.core.ask(
-        [](server_view& view, replica::instant) {
+        [by = asked.by](server_view& view, replica::instant) {
             const replica::observations& seen = view.server().observed();
             return slow_facts{
                 {seen.slow().rbegin(), seen.slow().rend()},
                 seen.slow_threshold(),
-                seen.slow_count()};
+                seen.slow_count(),
+                call_report{view.calls(), may_see_keys(by, view.protects_keys())}};
         },
         [asked](const slow_facts& facts) {
             json requests = json::array();
@@ -183,12 +186,13 @@ void why_slow(const route_context& context, const routed_request& asked) {
                   fmt::format(
                       "{} requests have taken longer than {} ms (slowRequestThresholdMs) since the "
                       "start",
-                      facts.count,
+                      facts.count + static_cast<std::uint64_t>(facts.calls.totals.slow_count),
                       facts.threshold.count()
                   )},
                  {"threshold_ms", facts.threshold.count()},
                  {"count", facts.count},
-                 {"requests", std::move(requests)}}
+                 {"requests", std::move(requests)},
+                 {"etcd_calls", facts.calls.slow_json()}}
             );
         }
     );
@@ -255,17 +259,8 @@ json talk_json(const talk_facts& talk) {
             {{"operation", info_of(each.type).name}, {"count", each.count}, {"bytes", each.octets}}
         );
     }
-    json prefixes = json::array();
-    for (const replica::top_talkers::talker& each : talk.prefixes) {
-        prefixes.push_back(
-            {{"prefix", each.name},
-             {"count", each.count},
-             {"count_error_max", each.overestimate},
-             {"writes", each.writes},
-             {"bytes", each.octets}}
-        );
-    }
-    return {{"operations", std::move(operations)}, {"prefixes", std::move(prefixes)}};
+    return {
+        {"operations", std::move(operations)}, {"prefixes", talkers_json("prefix", talk.prefixes)}};
 }
 
 json busiest(std::vector<connection_facts> connections) {
@@ -296,12 +291,17 @@ json busiest(std::vector<connection_facts> connections) {
 
 void get_top(const route_context& context, const routed_request& asked) {
     context.core.ask(
-        [](server_view& view, replica::instant) { return view.talk_now(); },
-        [&context, asked](const talk_facts& talk) {
+        [by = asked.by](server_view& view, replica::instant) {
+            return std::pair{
+                view.talk_now(), call_report{view.calls(), may_see_keys(by, view.protects_keys())}};
+        },
+        [&context, asked](const std::pair<talk_facts, call_report>& facts) {
+            json top = talk_json(facts.first);
+            top["etcd"] = facts.second.top_json();
             context.core.ask_in_slices(
                 connection_listing{},
                 &connection_listing::step,
-                [asked, told = talk_json(talk)](connection_listing& listed) mutable {
+                [asked, told = std::move(top)](connection_listing& listed) mutable {
                     told["connections"] = busiest(std::move(listed.found));
                     respond_json(asked, told);
                 }

@@ -166,10 +166,10 @@ function show() {
   document.querySelectorAll('dialog[open]:not(#sign-in-dialog)').forEach(each => each.close());
   generation++;
   const [, name, rest] = location.hash.match(/^#\/([a-z]*)(.*)$/) || [null, 'overview', ''];
-  const views = {overview, tree, live, sessions, locks, traffic, slow, why, ensemble, configuration};
+  const views = {overview, tree, keys, leases, watchers, live, sessions, locks, traffic, slow, why, ensemble, configuration};
   const view = views[name] || overview;
   for (const link of document.querySelectorAll('nav a')) {
-    const here = link.getAttribute('href').startsWith('#/' + (view === overview ? 'overview' : name));
+    const here = link.getAttribute('href').startsWith('#/' + (view === overview ? 'overview' : view === leases || view === watchers ? 'keys' : name));
     here ? link.setAttribute('aria-current', 'page') : link.removeAttribute('aria-current');
     if (here) link.scrollIntoView({block: 'nearest', inline: 'nearest'});
   }

@@ -2,7 +2,8 @@
 'use strict';
 
 const past = {at_ms: [], marks: [], clockMs: 0};     // /v1/history, and how far the clock of the server is ahead
-const seriesOfPast = ['reads_per_s', 'writes_per_s', 'read_ms', 'write_ms', 'log_ms', 'replicate_ms', 'session_count', 'outstanding_count'];
+const seriesOfPast = ['reads_per_s', 'writes_per_s', 'read_ms', 'write_ms', 'log_ms', 'replicate_ms', 'session_count', 'outstanding_count',
+  'etcd_reads_per_s', 'etcd_writes_per_s', 'etcd_read_ms', 'etcd_write_ms'];
 const samples = [];             // of /v1/status, one a second, of the last minute
 const hourMs = 3600000;
 let pastDueAt = 0;
@@ -26,6 +27,9 @@ function learnSample(status) {
 
 const rate = key => (now, before) =>
   Math.max(0, now[key] - before[key]) * 1000 / Math.max(1, now.at - before.at);
+
+const callRate = kind => (now, before) =>
+  Math.max(0, now.latency[kind].count - before.latency[kind].count) * 1000 / Math.max(1, now.at - before.at);
 
 /** The mean of what was measured between two looks. */
 const mean = stage => (now, before) => {
@@ -97,15 +101,21 @@ function drawCharts() {
   charts.forEach(each => each.draw(chartSpan));
 }
 
-/** The four charts, with a choice of the time that they show. */
+/** The charts, with a choice of the time that they show. */
 function chartPanel() {
   const perSecond = value => count.format(value) + ' /s';
+  const ofEtcd = [
+    chart('Calls of etcd clients', perSecond, 1, ['read', 'write'].map(kind => ({name: kind + 's', past: 'etcd_' + kind + 's_per_s', value: callRate('etcd_' + kind)}))),
+    chart('Mean latency of etcd clients', shortTime, 0.01, ['read', 'write'].map(kind => ({name: kind, past: 'etcd_' + kind + '_ms', value: mean('etcd_' + kind)}))),
+  ];
+  ofEtcd.forEach(each => each.node.classList.add('etcd'));
   charts = [
     chart('Requests', perSecond, 1, [{name: 'reads', past: 'reads_per_s', value: rate('reads_total')}, {name: 'writes', past: 'writes_per_s', value: rate('writes_total')}]),
     chart('Mean latency', shortTime, 0.01, [{name: 'read', past: 'read_ms', value: mean('read')}, {name: 'write', past: 'write_ms', value: mean('write')}]),
     chart('Mean write time by stage', shortTime, 0.01, [{name: 'log', past: 'log_ms', value: mean('log')}, {name: 'replicate', past: 'replicate_ms', value: mean('replicate')}]),
     chart('Sessions and outstanding requests', value => count.format(value), 1, [{name: 'sessions', past: 'session_count', value: now => now.session_count},
       {name: 'outstanding', past: 'outstanding_count', value: now => now.outstanding_count}]),
+    ...ofEtcd,
   ];
   const spans = [['10 min', hourMs / 6], ['1 h', hourMs]].map(([text, span]) => h('button', {type: 'button', 'aria-pressed': String(span === chartSpan),
     onclick: event => {

@@ -4,6 +4,7 @@
 /** The duration that each row of the latencies measures. */
 const latencyMeaning = {
   read: 'reads, from arrival to reply', write: 'writes, from arrival to reply',
+  etcd_read: 'reads of etcd clients', etcd_write: 'writes of etcd clients',
   commit: 'proposed until applied: log and replicate', decode: 'received until the server looks at it',
   queue: 'until it may be proposed, or is sent to the leader', prepare: 'checked and made a transaction',
   log: 'until it is durable on this disk', replicate: 'until a quorum has it', apply: 'changes the state, queues watch events',
@@ -40,6 +41,15 @@ function showCards(cards, status) {
   cards.uptime.set(duration(status.uptime_ms), version ? 'Conclave ' + version[1] : status.version.split(',')[0]);
 }
 
+function showEtcdCards(cards, etcd) {
+  const used = etcd.size_bytes / etcd.quota_bytes;
+  cards.keys.set(count.format(etcd.key_count), size(etcd.size_bytes) + ', ' + count.format(100 * used) + ' % of the quota')
+    .className = 'value ' + (used > 1 ? 'bad' : used > 0.8 ? 'warn' : '');
+  cards.revision.set(etcd.revision, etcd.compacted_revision ? 'compacted at ' + etcd.compacted_revision : 'never compacted');
+  cards.leases.set(count.format(etcd.lease_count), count.format(etcd.leases_expired_total) + ' expired');
+  cards.watchers.set(count.format(etcd.watcher_count), 'at this server, ' + count.format(etcd.behind_watcher_count) + ' behind');
+}
+
 function overview() {
   const cards = {};
   const grid = h('div', {class: 'cards'});
@@ -47,6 +57,10 @@ function overview() {
     ['watches', 'Watches'], ['outstanding', 'Outstanding requests'], ['disk', 'Disk usage'], ['uptime', 'Uptime']]) {
     cards[key] = card(label);
     grid.append(cards[key].node);
+  }
+  for (const [key, label] of [['keys', 'Keys of etcd clients'], ['revision', 'Revision'], ['leases', 'Leases'], ['watchers', 'Watchers of keys']]) {
+    cards[key] = card(label);
+    grid.appendChild(cards[key].node).classList.add('etcd');
   }
   const lines = chartPanel();
   const latencies = h('div');
@@ -56,6 +70,8 @@ function overview() {
     const status = await get('/v1/status');
     learnSample(status);
     showCards(cards, status);
+    showEtcdCards(cards, status.etcd);
+    $('view').classList.toggle('with-etcd', usesEtcd(status));
     lines.draw();
     latencies.replaceChildren(latencyPanel(status));
   }};

@@ -97,7 +97,8 @@ function locks(rest) {
   const rows = h('div'), detail = h('div');
   const search = pathSearch(path => { location.hash = '#/locks' + encodePath(path); });
   let chosen = rest && rest !== '/' ? decodeTreePath(rest) : null;
-  $('view').append(h('div', {class: 'stack'}, search.node, detail, rows));
+  const onKeys = keyLocks();
+  $('view').append(h('div', {class: 'stack'}, search.node, detail, rows, onKeys.node));
   rows.className = 'stack';
   return {name: 'locks', everyMs: 2000,
     select(below) { chosen = below && below !== '/' ? decodeTreePath(below) : null; detail.replaceChildren(); },
@@ -110,9 +111,10 @@ function locks(rest) {
         return shown.length || isLock ? panel(title, table(heads, shown.map(each => [link(each.path), contenderName(each.holder, each.identifier), placeOf(each),
           serverOf(each), number(isLock ? each.waiter_count : each.waiter_count + 1)]), empty)) : null;
       };
-      renew(rows, ...[listed('Locks and elections', ['Lock', 'Holder', 'Client', 'Server', 'Waiting'], true, 'No locks.'),
+      renew(rows, ...[listed('Locks and elections', ['Lock', 'Holder', 'Client', 'Server', 'Waiting'], true, 'No locks on nodes.'),
         listed('Groups and queues', ['Node', 'First', 'Client', 'Server', 'Members'], false, '')].filter(Boolean));
       if (chosen) renew(detail, await lockCard(chosen));
+      await onKeys.refresh();
     }};
 }
 

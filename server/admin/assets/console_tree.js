@@ -11,6 +11,11 @@ function decodeTreePath(rest) {
 
 const pageSize = 100;
 
+function scrollWithin(list, chosen) {
+  const isVisible = chosen.offsetTop >= list.scrollTop && chosen.offsetTop + chosen.offsetHeight <= list.scrollTop + list.clientHeight;
+  if (!isVisible) list.scrollTop = chosen.offsetTop - list.clientHeight / 3;
+}
+
 function tree(rest) {
   const open = new Map();     // path -> {children, next, cversion}, of the families that are shown
   let selected = decodeTreePath(rest);
@@ -116,8 +121,7 @@ function tree(rest) {
     const chosen = list.querySelector('[aria-selected="true"]');
     if (!chosen || !mustScroll) return;
     mustScroll = false;
-    const isVisible = chosen.offsetTop >= list.scrollTop && chosen.offsetTop + chosen.offsetHeight <= list.scrollTop + list.clientHeight;
-    if (!isVisible) list.scrollTop = chosen.offsetTop - list.clientHeight / 3;
+    scrollWithin(list, chosen);
   }
 
   /** Families on show are read again when they have changed. */
@@ -138,8 +142,7 @@ function tree(rest) {
     if (key === shownData) return;
     shownData = key;
     const text = asText(node.data);
-    const looksLikeJson = text !== null && /^\s*[[{]/.test(text) && parses(text);
-    const chosen = form === 'auto' ? (text === null ? 'hex' : looksLikeJson ? 'JSON' : 'text') : form;
+    const chosen = form === 'auto' ? formOf(node.data) : form;
     const tabs = ['text', 'JSON', 'hex'].map(each => h('button', {type: 'button', 'aria-pressed': String(each === chosen),
       onclick: () => { form = each; shownData = null; showNode(node, acl); }}, each));
     const change = h('div', {class: 'tabs'},
@@ -186,10 +189,24 @@ function parses(text) {
   try { JSON.parse(text); return true; } catch { return false; }
 }
 
+/** The form in which data is shown unless another is chosen. */
+function formOf(data) {
+  const text = asText(data);
+  return text === null ? 'hex' : /^\s*[[{]/.test(text) && parses(text) ? 'JSON' : 'text';
+}
+
+/** Indents valid JSON token by token: parsing would round numbers of 64 bits. */
+function indentedJson(text) {
+  let depth = 0;
+  const newLine = step => '\n' + '  '.repeat(Math.min(depth += step, 40));
+  return text.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|[[{]\s*[\]}]|[[\]{},:]|\s+/g, token => token === ':' ? ': ' : token === ',' ? ',' + newLine(0)
+    : /^[[{]$/.test(token) ? token + newLine(1) : /^[\]}]$/.test(token) ? newLine(-1) + token : token.trim());
+}
+
 function shape(data, text, chosen) {
   if (chosen === 'hex') return hexDump(bytesOf(data));
   if (text === null) return 'The data is not UTF-8 text.';
-  if (chosen === 'JSON') return parses(text) ? JSON.stringify(JSON.parse(text), null, 2) : 'The data is not JSON.';
+  if (chosen === 'JSON') return parses(text) ? indentedJson(text) : 'The data is not JSON.';
   return text;
 }
 

@@ -4,14 +4,14 @@
 // ---- traffic ----
 
 function traffic() {
-  const operations = h('div'), prefixes = h('div'), connections = h('div');
-  $('view').append(h('div', {class: 'stack'}, prefixes, h('div', {class: 'split even'}, operations, connections)));
+  const operations = h('div'), prefixes = h('div'), connections = h('div'), calls = h('div', {class: 'stack'});
+  $('view').append(h('div', {class: 'stack'}, prefixes, h('div', {class: 'split even'}, operations, connections), calls));
   let before = null;
   return {name: 'traffic', everyMs: 2000, async refresh() {
     const now = await get('/v1/top');
     now.at = performance.now();
-    const rateOf = (list, key, each) => {
-      const old = before && before[list].find(other => other[key] === each[key]);
+    const rateOf = (list, key, each, earlier = before) => {
+      const old = earlier?.[list]?.find(other => other[key] === each[key]);
       return old && each.count >= old.count ? (each.count - old.count) * 1000 / (now.at - before.at) : null;
     };
     const rate = value => [value === null ? '-' : count.format(value) + ' /s', 'number'];
@@ -27,6 +27,7 @@ function traffic() {
     renew(connections, panel('Busiest connections', table(['Session', 'Address', 'Received', 'Outstanding'],
       now.connections.map(each => [mono(each.session_id), mono(each.address), number(each.received_count), number(each.outstanding_count)]),
       'No connections.')));
+    renew(calls, ...callPanels(now.etcd, (list, key, each) => rate(rateOf(list, key, each, before?.etcd))));
     before = now;
   }};
 }
@@ -60,7 +61,7 @@ function slowTable(requests) {
   return table(['When', 'Operation', 'Path', 'Total', 'Time by stage', 'Slowest stage', 'Session', 'Address'],
     requests.map(each => [ago(each.at_ms), each.operation, each.path ? treeLink(each.path) : '-', [shortTime(each.total_ms), 'number'],
       stageBar(each), [each.slowest_stage + ' ' + shortTime(each.stages_ms[each.slowest_stage]), 'still'], mono(each.session_id), mono(each.address)]),
-    'No slow requests.');
+    'No slow requests of ZooKeeper clients.');
 }
 
 function slow() {
@@ -68,25 +69,28 @@ function slow() {
   $('view').append(shown);
   return {name: 'slow', everyMs: 2000, async refresh() {
     const known = await get('/v1/why/slow');
-    renew(shown, panel('Slow requests', h('p', {}, sentence(known.answer)), stageLegend(), slowTable(known.requests)));
+    renew(shown, panel('Slow requests', h('p', {}, sentence(known.answer)), stageLegend(), slowTable(known.requests), slowCallTable(known.etcd_calls)));
   }};
 }
 
 // ---- why ----
 
 function why() {
-  const leader = h('div'), disk = h('div'), requests = h('div'), sessions = h('div'), lock = h('div');
+  const leader = h('div'), disk = h('div'), requests = h('div'), sessions = h('div'), lock = h('div'), expired = h('div');
   const search = pathSearch(path => { location.hash = '#/locks' + encodePath(path); });
   lock.append(panel('Who holds a lock, and who waits?', search.node));
-  $('view').append(h('div', {class: 'stack'}, leader, lock, requests, disk, sessions));
+  $('view').append(h('div', {class: 'stack'}, leader, lock, requests, disk, sessions, expired));
   return {name: 'why', everyMs: 3000, async refresh() {
     search.set('/');
     const [noLeader, disks, slowOnes, ended] = await Promise.all(
       ['no-leader', 'disk', 'slow', 'sessions'].map(each => get('/v1/why/' + each)));
     renew(leader, leaderPanel(noLeader));
     renew(disk, diskPanel(disks));
-    renew(requests, panel('Why are requests slow?', h('p', {}, sentence(slowOnes.answer)), stageLegend(), slowTable(slowOnes.requests.slice(0, 5))));
+    renew(requests, panel('Why are requests slow?', h('p', {}, sentence(slowOnes.answer)), stageLegend(), slowTable(slowOnes.requests.slice(0, 5)),
+      slowCallTable(slowOnes.etcd_calls.slice(0, 5))));
     renew(sessions, panel('Why did sessions expire?', endedTable(ended.sessions, 'expired')));
+    const over = await getIfPermitted('/v1/why/leases?limit=20'), question = 'Which leases expired?';
+    renew(expired, !over ? keysHidden(question) : over.leases.length ? panel(question, expiredTable(over)) : '');
   }};
 }
 

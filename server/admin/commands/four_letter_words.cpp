@@ -78,10 +78,12 @@ bytes answer_to(const word_request& asked) = delete;
 template <>
 bytes answer_to<"admn">(const word_request& asked) {
     const auto& address = asked.view.settings().admin_address;
+    const auto& etcd = asked.view.settings().etcd_addresses;
     return fmt::format(
-        "Server: {}\nAdmin: {}\n",
+        "Server: {}\nAdmin: {}\n{}",
         asked.view.settings().configured.server_id,
-        address ? address() : "none"
+        address ? address() : "none",
+        etcd && !etcd().empty() ? "Etcd: " + etcd() + "\n" : ""
     );
 }
 

@@ -1,6 +1,7 @@
 #include "server/admin/metrics/prometheus.hpp"
 
 #include "server/admin/metrics/exposition.hpp"
+#include "server/admin/metrics/key_metrics.hpp"
 #include "server/admin/metrics/metrics.hpp"
 
 #include <conclave/request_info.hpp>
@@ -404,6 +405,7 @@ bytes prometheus_text(const measured_facts& measured, const process_facts& proce
     add_disks(out, measured.disks);
     add_state(out, measured);
     add_ensemble(out, measured.ensemble);
+    add_key_metrics(out, measured.keys);
     add_process(out, process);
     return out.take();
 }
