@@ -163,3 +163,79 @@ groups:
           description: >-
             A log sync takes {{ $value | humanizeDuration }} on average, and every write waits for a majority of the
             disks. Check what else uses that disk; /v1/why/disk compares all servers.
+
+      - alert: ConclaveKeyQuotaNearlyFull
+        expr: conclave_etcd_size_bytes / conclave_etcd_quota_bytes > 0.8
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Keys nearly fill the quota on Conclave server {{ $labels.instance }}"
+          description: >-
+            {{ $value | humanizePercentage }} of etcd.quotaBackendBytes are in use. Delete keys or raise it; /v1/top
+            shows the folders with the most writes.
+
+      - alert: ConclaveKeyQuotaExceeded
+        expr: conclave_etcd_size_bytes > conclave_etcd_quota_bytes
+        labels:
+          severity: critical
+        annotations:
+          summary: "Keys exceed the quota on Conclave server {{ $labels.instance }}"
+          description: >-
+            Puts and new leases of etcd clients fail. Delete keys, and writes resume by themselves; or raise
+            etcd.quotaBackendBytes.
+
+      - alert: ConclaveKeyHistoryGrows
+        expr: conclave_etcd_revision - conclave_etcd_compacted_revision > 10000000
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: "The history of keys is not compacted on Conclave server {{ $labels.instance }}"
+          description: >-
+            {{ $value | humanize }} revisions take disk space, which the quota does not limit. Set
+            etcd.autoCompactionRetention, or run etcdctl compact.
+
+      - alert: ConclaveEtcdCallsSlow
+        expr: histogram_quantile(0.99, sum by (instance, kind, le) (rate(conclave_etcd_call_seconds_bucket[5m]))) > 0.5
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Slow {{ $labels.kind }}s of etcd clients on Conclave server {{ $labels.instance }}"
+          description: >-
+            1 % take longer than {{ $value | humanizeDuration }}. /v1/why/slow lists slow calls, and /v1/why/disk
+            compares the disks.
+
+      - alert: ConclaveEtcdCallsDenied
+        expr: rate(conclave_etcd_denied_calls_total[5m]) > 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Many calls of etcd clients are denied on Conclave server {{ $labels.instance }}"
+          description: >-
+            {{ $value | humanize }} calls per second have a wrong password or lack a permission. The audit log has the
+            users and addresses of failed logins and writes.
+
+      - alert: ConclaveLeasesExpire
+        expr: rate(conclave_etcd_leases_expired_total[5m]) > 1 + 3 * rate(conclave_etcd_leases_expired_total[1h])
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Unusually many leases expire on Conclave server {{ $labels.instance }}"
+          description: >-
+            {{ $value | humanize }} leases expire per second: clients crash, pause, or cannot reach the servers.
+            /v1/why/leases lists them with their keys.
+
+      - alert: ConclaveWatchersBehind
+        expr: conclave_etcd_watchers_behind > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Watchers of keys are behind on Conclave server {{ $labels.instance }}"
+          description: >-
+            {{ $value }} watchers read more slowly than their keys change, and a compaction would cancel them.
+            /v1/key-watchers lists them first, with their addresses.

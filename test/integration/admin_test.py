@@ -21,6 +21,7 @@ import urllib.parse
 import harness
 from event_streams import Stream
 from harness import LOOPBACK, TestCase, await_that, four_letter_word, free_port
+from key_clients import keys_of, open_port
 
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, os.pardir)
 
@@ -181,6 +182,10 @@ class Nodes(WithEndpoint):
 class Description(WithEndpoint):
     """Every path of the OpenAPI file, asked, answers as its schema says."""
 
+    def start(self, node):
+        open_port(node)
+        node.start()
+
     def check(self, value, schema, where):
         schema = self.api["components"]["schemas"][schema["$ref"].rsplit("/", 1)[1]] if "$ref" in schema else schema
         if "oneOf" in schema:
@@ -221,10 +226,15 @@ class Description(WithEndpoint):
         session.must("create", path="/l-", flags=3)
         ended = self.session(self.server)
         ended.must("closeSession")
+        keys = keys_of(self, self.server)
+        keys.call("lease/grant", ID=10, TTL=600)
+        keys.put(b"lock/a", b"holder", lease=10)
+        examples = {"/v1/leases/{id}": "/v1/leases/a", "/v1/key-history": "/v1/key-history?key=lock/a",
+                    "/v1/why/key-lock": "/v1/why/key-lock?name=lock"}
         self.api = self.get("/v1/openapi.json")
         asked = 0
         for path, methods in self.api["paths"].items():
-            target = path.replace("{path}", "n").replace("{id}", f"{session.session_id:#x}")
+            target = examples.get(path, path).replace("{path}", "n").replace("{id}", f"{session.session_id:#x}")
             if path.startswith("/v1/why/session/"):
                 target = f"/v1/why/session/{ended.session_id:#x}"
             if "get" in methods and path.startswith("/v1/children"):
@@ -739,7 +749,7 @@ class Metrics(WithEndpoint):
             expressions += re.findall(r"^\s+expr: (.*)$", file.read(), re.MULTILINE)
         self.assertGreater(len(expressions), 30)
         functions = {"rate", "increase", "sum", "by", "histogram_quantile", "instance", "le", "max", "topk", "server",
-                     "operation", "prefix", "stage", "on", "group_left", "ignoring", "without"}
+                     "operation", "prefix", "stage", "on", "method", "kind", "group_left", "ignoring", "without"}
         for expression in expressions:
             bare = re.sub(r"\{[^}]*\}|\[[^\]]*\]|\"[^\"]*\"", "", expression)
             for name in set(re.findall(r"[a-zA-Z_]\w*", bare)) - functions:
