@@ -1,0 +1,250 @@
+#!/usr/bin/python3
+"""The admin endpoint, the metrics and the audit log about etcd clients: admin_keys_test.py CONCLAVED"""
+
+import base64
+import json
+import os
+import re
+import urllib.parse
+
+import harness
+from admin_test import WithEndpoint
+from harness import await_that
+from key_clients import keys_of, open_port, to_json
+
+
+def decoded(data):
+    return data and (base64.b64decode(data["value"]) if data["encoding"] == "base64" else data["value"].encode())
+
+
+def put(key, **fields):
+    return {"request_put": to_json({"key": key, **fields})}
+
+
+class WithKeys(WithEndpoint):
+
+    def start(self, node):
+        self.audit_file = os.path.join(self.scratch, "audit")
+        node.settings.update({"etcd.bcryptCost": 4, "audit.enable": "true", "audit.logFile": self.audit_file})
+        open_port(node)
+        self.keys = keys_of(self, node.start())
+        self.token_file = os.path.join(node.data_directory, "admin-token")
+        with open(self.token_file, encoding="ascii") as file:
+            self.token = file.read().strip()
+
+    def put_all(self, keys, **fields):
+        for at in range(0, len(keys), 100):
+            self.keys.call("kv/txn", success=[put(key, **fields) for key in keys[at:at + 100]])
+
+    def contend(self, name, lease, identifier=b""):
+        self.keys.call("lease/grant", ID=lease, TTL=600)
+        self.keys.put(b"%s/%x" % (name, lease), identifier, lease=lease)
+
+    def watch(self, *requests):
+        """The connection of one stream with these watches."""
+        connection = keys_of(self, self.server).connection
+        connection.request("POST", "/v3/watch", "".join(json.dumps({"create_request": to_json(each)}) for each in requests))
+        response = connection.getresponse()
+        for _ in requests:
+            response.readline()
+        return connection
+
+    def enable_authentication(self):
+        """With the users root and guest; guest has no role."""
+        for name in ("root", "guest"):
+            self.keys.call("auth/user/add", name=name, password="hunter2")
+        self.keys.call("auth/role/add", name="root")
+        self.keys.call("auth/user/grant", user="root", role="root")
+        self.keys.call("auth/enable")
+
+    def call_as(self, user, path, **fields):
+        token = self.keys.call("auth/authenticate", name=user, password="hunter2")["token"]
+        return self.ask("/v3/" + path, "POST", json.dumps(to_json(fields)), {"Authorization": token},
+                        self.server.settings["etcd.clientPort"]).status
+
+    def audit_lines(self, awaited):
+        def read():
+            with open(self.audit_file, encoding="utf-8") as file:
+                text = file.read().replace("\t", " ")
+            return awaited in text and text
+        return await_that(read, f"the audit log has {awaited}")
+
+
+class Listings(WithKeys):
+
+    def entries(self, prefix, options=""):
+        found, start = [], b""
+        while start is not None:
+            page = self.get("/v1/keys?" + urllib.parse.urlencode({"prefix": prefix, "from": start}) + options)
+            found += [(decoded(each["key"]), each["type"]) for each in page["entries"]]
+            start = decoded(page["next_from"])
+        return found
+
+    def history(self, key):
+        found, before = [], 1 << 60
+        while before:
+            page = self.get(f"/v1/key-history?key={key}&limit=50&before={before}")
+            found += [decoded(each["value"]) for each in page["changes"]]
+            before = page["next_before"]
+        return found
+
+    def test_all_lists_are_empty_before_the_first_write(self):
+        for target, member in (("keys", "entries"), ("key-history?key=a", "changes"), ("leases", "leases"),
+                               ("key-locks", "locks"), ("key-watchers", "watchers"), ("why/leases", "leases"),
+                               ("why/key-lock?name=a", "contenders")):
+            self.assertEqual(self.get("/v1/" + target)[member], [])
+
+    def test_wrong_parameters_are_explained(self):
+        for target, hint in (("key-history", "key is missing"), ("leases/xyz", "hexadecimal"), ("leases/1", "no such lease"),
+                             ("keys?limit=0", "from 1 to 1000"), ("key-history?key=a&before=0", "before")):
+            self.assertIn(hint, self.ask("/v1/" + target).json["detail"])
+
+    def test_keys_with_a_further_slash_are_one_folder(self):
+        long = b"l" * 600
+        self.put_all([b"/a", b"/a/", b"/a/b", b"/a/c/d", b"/a0", long + b"/1", long + b"/2", long + b"0", b"\xff\0"])
+        for options in ("", "&limit=1"):
+            self.assertEqual(self.entries(b"", options),
+                             [(b"/", "folder"), (long + b"/", "folder"), (long + b"0", "key"), (b"\xff\0", "key")])
+            self.assertEqual(self.entries(b"/", options), [(b"/a", "key"), (b"/a/", "folder"), (b"/a0", "key")])
+            self.assertEqual(self.entries(b"/a/", options), [(b"/a/", "key"), (b"/a/b", "key"), (b"/a/c/", "folder")])
+
+    def test_deleted_keys_are_listed_only_on_request(self):
+        self.put_all([b"gone/%03d" % number for number in range(700)] + [b"kept"])
+        self.keys.call("kv/deleterange", key=b"gone/", range_end=b"gone0")
+        self.assertEqual(self.entries(b""), [(b"kept", "key")])
+        self.assertEqual(self.entries(b"gone/", "&deleted&limit=450"),
+                         [(b"gone/%03d" % number, "deleted") for number in range(700)])
+
+    def test_history_crosses_deletions_and_ends_at_the_compaction(self):
+        values = [b"%d" % number for number in range(140)]
+        for value in values:
+            self.keys.put(b"a", value)
+        between = self.keys.put(b"other", b"")
+        self.keys.call("kv/deleterange", key=b"a")
+        deleted = self.keys.put(b"other", b"")
+        self.keys.put(b"a", b"again")
+        self.assertEqual(self.history("a"), [b"again", None] + values[::-1])
+        self.keys.call("kv/compaction", revision=between, physical=True)
+        self.assertEqual(self.history("a"), [b"again", None, b"139"])
+        self.keys.call("kv/compaction", revision=deleted, physical=True)
+        self.assertEqual(self.history("a"), [b"again"])
+
+    def test_a_page_ends_after_a_mebibyte(self):
+        for _ in range(3):
+            self.keys.put(b"a", b"x" * 600_000)
+        page = self.get("/v1/key-history?key=a")
+        self.assertEqual((len(page["changes"]), page["next_before"]), (2, 3))
+
+    def test_leases_and_their_keys_come_in_pages(self):
+        for lease in (1, 2, -1):
+            self.keys.call("lease/grant", ID=lease, TTL=600)
+        self.put_all([b"%03d" % number for number in range(500)], lease=2)
+        page = self.get("/v1/leases?limit=2")
+        self.assertEqual([len(each["keys"]) for each in page["leases"]], [0, 3])
+        self.assertEqual([each["lease_id"] for each in self.get("/v1/leases?after=" + page["next_after"])["leases"]], ["f" * 16])
+        lease = self.get("/v1/leases/2?from=010&limit=450")
+        self.assertEqual([decoded(each) for each in lease["keys"] + [lease["next_from"]]],
+                         [b"%03d" % each for each in range(10, 461)])
+        self.assertTrue(0 < lease["expires_in_ms"] <= 600_001 and lease["address"].startswith("127.0.0.1:"), lease)
+
+    def test_an_expired_lease_is_explained_and_a_revoked_one_is_not(self):
+        self.contend(b"revoked", 1)
+        self.keys.call("lease/revoke", ID=1)
+
+        def attach():
+            lease = self.keys.call("lease/grant", TTL=2)["ID"]
+            body = json.dumps(to_json({"key": b"alive", "lease": lease}))
+            return self.ask("/v3/kv/put", "POST", body, port=self.server.settings["etcd.clientPort"]).status == 200 and int(lease)
+        lease = await_that(attach, "a key is attached in time")
+        self.audit_lines(f"operation=LeaseExpire target={lease:016x}")
+        self.assertEqual([decoded(key) for each in self.get("/v1/why/leases")["leases"] for key in each["keys"]], [b"alive"])
+
+    def test_the_oldest_key_holds_a_lock(self):
+        for lease in range(60, 0, -1):
+            self.contend(b"deploy", lease, b"host-%d" % lease)
+        self.put_all([b"a%03d" % number for number in range(300)], lease=60)
+        (lock,) = self.get("/v1/key-locks")["locks"]
+        self.assertEqual((decoded(lock["name"]), decoded(lock["holder"]["identifier"]), lock["waiter_count"]),
+                         (b"deploy", b"host-60", 59))
+        queue = self.get("/v1/why/key-lock?name=deploy&limit=2")
+        self.assertRegex(queue["answer"], r"held by host-60 at 127.0.0.1:\d+; waiting: 59")
+        self.assertEqual([decoded(each["identifier"]) for each in queue["contenders"]], [b"host-60", b"host-59"])
+
+    def test_watchers_are_listed_until_their_client_leaves(self):
+        streams = [self.watch(*({"key": b"w%03d" % number} for number in range(250))) for _ in range(2)]
+        self.assertEqual(self.get("/v1/key-watchers")["matching_count"], 500)
+        self.assertEqual([decoded(each["key"]) for each in self.get("/v1/key-watchers?match=w249")["watchers"]], [b"w249"] * 2)
+        streams[0].close()
+        await_that(lambda: self.get("/v1/key-watchers")["matching_count"] == 250, "one stream is left")
+
+    def test_calls_are_counted_by_method_and_folder(self):
+        self.get("/commands/stat_reset")
+        self.keys.put(b"/registry/pods/default/a", b"1")
+        self.put_all([b"/registry/pods/b"])
+        self.keys.read(key=b"/registry/pods/", range_end=b"/registry/pods0")
+        top = self.get("/v1/top")["etcd"]
+        self.assertEqual([(each["prefix"], each["count"], each["writes"]) for each in top["prefixes"]],
+                         [("/registry/pods/", 3, 2)])
+        self.assertEqual([each["host"] for each in top["hosts"]], ["127.0.0.1"])
+        for line in (b'calls_total{method="Txn"} 1', b"keys 2", b'call_seconds_count{kind="write"} 2'):
+            self.assertIn(b"conclave_etcd_" + line + b"\n", self.ask("/metrics").body)
+
+
+class Protection(WithKeys):
+
+    settings = {"slowRequestThresholdMs": 1}
+
+    def test_with_authentication_no_path_shows_a_key_without_the_token(self):
+        self.contend(b"private", 1, b"private")
+        self.watch({"key": b"private"})
+        await_that(lambda: self.keys.put(b"private", b"x" * 1_000_000) and b"private" in self.ask("/v1/why/slow").body,
+                   "a slow call")
+        session = self.session(self.server)
+        session.must("auth", scheme="digest", auth=b"bob:pass")
+        session.must("setACL", path="/", acl=[(31, "auth", "")])
+        user, operator = {"Authorization": "digest bob:pass"}, {"Authorization": "Bearer " + self.token}
+        self.assertEqual(self.ask("/v1/backup", headers=user).status, 200)
+        self.enable_authentication()
+        revealing = set()
+        for path, methods in self.get("/v1/openapi.json")["paths"].items():
+            if "get" in methods and "{path}" not in path:
+                target = path.replace("{id}", "1") + "?key=private/1&name=private&from=0x100000001"
+                for headers in ({}, user):
+                    self.assertNotIn(b"private", self.ask(target, headers=headers).body, path)
+                if b"private" in self.ask(target, headers=operator).body:
+                    revealing.add(path[len("/v1/"):])
+        self.assertEqual(revealing, {"keys", "key-history", "key-watchers", "key-locks", "leases", "leases/{id}", "why/key-lock",
+                                     "why/slow", "top", "backup", "backup/log"})
+        self.assertEqual(self.ask("/v1/why/leases").status, 403)
+
+
+class Audit(WithKeys):
+
+    def test_a_transaction_has_a_line_for_each_executed_write(self):
+        never = [to_json({"key": b"none", "target": "VERSION", "version": 7})]
+        deletion = {"request_delete_range": to_json({"key": b"x", "range_end": b"y"})}
+        self.keys.call("kv/txn", compare=never, success=[put(b"skipped")],
+                       failure=[put(b"a b\n\xff"), {"request_txn": {"success": [deletion], "failure": [put(b"skipped")]}}])
+        self.assertEqual(re.findall(r"ip=127.0.0.1 operation=(.*) result=success", self.audit_lines("DeleteRange")),
+                         [r"Put target=a\x20b\x0a\xff", "DeleteRange target=x to y"])
+
+    def test_users_and_refusals_are_recorded_without_secrets(self):
+        self.enable_authentication()
+        self.assertEqual([self.call_as(user, "kv/put", key=b"a", value=b"hunter2") for user in ("root", "guest")], [200, 403])
+        text = self.audit_lines("user=127.0.0.1,guest ip=127.0.0.1 operation=Put target=a result=failure")
+        for line in ("root ip=127.0.0.1 operation=Put target=a", "UserGrantRole target=root root", "Authenticate target=guest"):
+            self.assertIn(line + " result=success", text)
+        self.assertNotIn("hunter2", text)
+        self.assertIn(b"conclave_etcd_denied_calls_total 1\n", self.ask("/metrics").body)
+
+    def test_a_call_whose_client_leaves_has_no_outcome(self):
+        self.contend(b"deploy", 1)
+        self.keys.connection.request("POST", "/v3/lock/lock", json.dumps(to_json({"name": b"deploy"})))
+        await_that(lambda: b"conclave_etcd_lock_waiters 1\n" in self.ask("/metrics").body, "the call waits")
+        self.keys.close()
+        self.audit_lines("operation=Lock target=deploy result=invoked")
+        self.assertIn(b"conclave_etcd_lock_waiters 0\n", self.ask("/metrics").body)
+
+
+if __name__ == "__main__":
+    harness.main()
