@@ -1,10 +1,35 @@
 #include "client/shell/event_loop.hpp"
 
+#include <boost/asio/ip/tcp.hpp>
+
 #include <csignal>
 
 namespace conclave::shell {
 
+namespace {
+
+/// Asio starts a thread at the first look-up of a name, and it inherits the signal mask. If it
+/// accepted SIGTERM, the shell would die although a `signal_reader` has blocked that signal in the
+/// main thread.
+void start_resolver_without_signals(boost::asio::io_context& context) {
+    using resolver = boost::asio::ip::tcp::resolver;
+    sigset_t all{};
+    sigset_t earlier{};
+    sigfillset(&all);
+    pthread_sigmask(SIG_BLOCK, &all, &earlier);
+    resolver{context}.async_resolve(
+        "127.0.0.1",
+        "",
+        resolver::numeric_host,
+        [](boost::system::error_code, const resolver::results_type&) {}
+    );
+    pthread_sigmask(SIG_SETMASK, &earlier, nullptr);
+}
+
+} // namespace
+
 event_loop::event_loop() : interrupts_(context_, SIGINT), resizes_(context_) {
+    start_resolver_without_signals(context_);
     await_interrupt();
 }
 
