@@ -203,7 +203,7 @@ outcome<json> gateway::response_in(const result<std::string, std::error_code>& l
         return broken("no answer from", line.error());
     }
     json read = json::parse(*line, nullptr, false);
-    if (read.is_discarded() && line->starts_with('{')) {
+    if (read.is_discarded() && line->starts_with("{\"")) {
         return broken("incomplete answer from", std::make_error_code(std::errc::connection_reset));
     }
     const json& error = member_of(read, "error").is_object() ? member_of(read, "error") : read;
@@ -213,9 +213,8 @@ outcome<json> gateway::response_in(const result<std::string, std::error_code>& l
     json response = std::move(read.contains("result") ? read["result"] : read);
     if (!response.contains("header")) {
         return failed_because(fmt::format(
-            "{} does not answer as a port for etcd clients does: check --etcd. It says: {}",
-            address_of(ports_.front()),
-            text::printable(*line)
+            "{} does not answer as a port for etcd clients does: check --etcd",
+            address_of(ports_.front())
         ));
     }
     const std::string reason = text_of(response, "cancel_reason");
