@@ -186,7 +186,9 @@ function show() {
 /** Puts new content in place of the old one; what had the focus has it again, by its data-key. */
 function renew(container, ...content) {
   const key = container.contains(document.activeElement) ? document.activeElement.dataset.key : null;
+  const offsets = [...container.querySelectorAll('.scroll')].map(each => each.scrollLeft);     // of tables that are wider than a phone
   container.replaceChildren(...content);
+  container.querySelectorAll('.scroll').forEach((each, index) => { each.scrollLeft = offsets[index] ?? 0; });
   if (key) container.querySelector('[data-key="' + CSS.escape(key) + '"]')?.focus({preventScroll: true});
 }
 
