@@ -10,7 +10,7 @@ import urllib.parse
 import harness
 from admin_test import WithEndpoint
 from harness import await_that
-from key_clients import keys_of, open_port, to_json
+from key_clients import Keys, keys_of, open_port, to_json
 
 
 def decoded(data):
@@ -40,10 +40,12 @@ class WithKeys(WithEndpoint):
         self.keys.call("lease/grant", ID=lease, TTL=600)
         self.keys.put(b"%s/%x" % (name, lease), identifier, lease=lease)
 
-    def watch(self, *requests):
+    def watch(self, *requests, headers=None):
         """The connection of one stream with these watches."""
-        connection = keys_of(self, self.server).connection
-        connection.request("POST", "/v3/watch", "".join(json.dumps({"create_request": to_json(each)}) for each in requests))
+        connection = Keys(self.server).connection
+        self.addCleanup(connection.close)
+        body = "".join(json.dumps({"create_request": to_json(each)}) for each in requests)
+        connection.request("POST", "/v3/watch", body, headers or {})
         response = connection.getresponse()
         for _ in requests:
             response.readline()
@@ -57,9 +59,11 @@ class WithKeys(WithEndpoint):
         self.keys.call("auth/user/grant", user="root", role="root")
         self.keys.call("auth/enable")
 
+    def login(self, user):
+        return {"Authorization": self.keys.call("auth/authenticate", name=user, password="hunter2")["token"]}
+
     def call_as(self, user, path, **fields):
-        token = self.keys.call("auth/authenticate", name=user, password="hunter2")["token"]
-        return self.ask("/v3/" + path, "POST", json.dumps(to_json(fields)), {"Authorization": token},
+        return self.ask("/v3/" + path, "POST", json.dumps(to_json(fields)), self.login(user),
                         self.server.settings["etcd.clientPort"]).status
 
     def audit_lines(self, awaited):
@@ -196,7 +200,6 @@ class Protection(WithKeys):
 
     def test_with_authentication_no_path_shows_a_key_without_the_token(self):
         self.contend(b"private", 1, b"private")
-        self.watch({"key": b"private"})
         await_that(lambda: self.keys.put(b"private", b"x" * 1_000_000) and b"private" in self.ask("/v1/why/slow").body,
                    "a slow call")
         session = self.session(self.server)
@@ -205,6 +208,7 @@ class Protection(WithKeys):
         user, operator = {"Authorization": "digest bob:pass"}, {"Authorization": "Bearer " + self.token}
         self.assertEqual(self.ask("/v1/backup", headers=user).status, 200)
         self.enable_authentication()
+        self.watch({"key": b"private"}, headers=self.login("root"))
         revealing = set()
         for path, methods in self.get("/v1/openapi.json")["paths"].items():
             if "get" in methods and "{path}" not in path:
