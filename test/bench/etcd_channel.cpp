@@ -123,13 +123,14 @@ void etcd_channel::submit(call& made, bytes_view path) {
         header(":authority", name_),
         header("content-type", "application/grpc"),
         header("te", "trailers"),
+        header("token", token_),
     };
+    const std::size_t header_count = headers.size() - (token_.empty() ? 1 : 0);
     nghttp2_data_provider body{};
     body.source.ptr = &made;
     body.read_callback = &etcd_channel::read_request;
-    made.stream = nghttp2_submit_request(
-        session_.get(), nullptr, headers.data(), headers.size(), &body, &made
-    );
+    made.stream =
+        nghttp2_submit_request(session_.get(), nullptr, headers.data(), header_count, &body, &made);
     if (made.stream < 0) {
         fail(nghttp2_strerror(made.stream));
     }

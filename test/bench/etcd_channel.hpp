@@ -31,6 +31,9 @@ public:
     etcd_channel(const etcd_channel&) = delete;
     etcd_channel& operator=(const etcd_channel&) = delete;
 
+    /// Later calls have this login token, unless it is empty.
+    void set_token(std::string token) { token_ = std::move(token); }
+
     /// Begins a call with one request. `slot` is free again after `on_end`.
     void begin(std::size_t slot, bytes_view path, bytes_view request);
 
@@ -99,6 +102,7 @@ private:
     on_close(nghttp2_session* session, std::int32_t stream, std::uint32_t code, void* self);
 
     std::string name_;
+    std::string token_;
     descriptor socket_;
     std::vector<call> calls_;
     listener told_;

@@ -49,6 +49,7 @@ public:
                         on_reply(added, slot);
                     }}
             );
+            added.channel->set_token(asked.token);
             epoll_event event{.events = EPOLLIN, .data = {.u64 = index}};
             ::epoll_ctl(poll_.get(), EPOLL_CTL_ADD, added.channel->fd(), &event);
         }

@@ -1,4 +1,5 @@
 #include "test/bench/etcd_load.hpp"
+#include "test/bench/etcd_locks.hpp"
 #include "test/bench/etcd_watches.hpp"
 #include "test/bench/etcd_whole_range.hpp"
 #include "test/bench/failure.hpp"
@@ -29,6 +30,8 @@ bench::report run(const bench::options& asked) {
         return bench::measure_etcd_load(asked);
     case bench::operation::etcd_watch:
         return bench::measure_etcd_watches(asked);
+    case bench::operation::etcd_lock:
+        return bench::measure_etcd_locks(asked);
     case bench::operation::etcd_range_all:
     case bench::operation::etcd_delete_all:
         return bench::measure_etcd_whole_range(asked);

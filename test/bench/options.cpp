@@ -21,6 +21,7 @@ const std::map<std::string, operation> operations_by_name{
     {"etcd-range", operation::etcd_range},
     {"etcd-load", operation::etcd_load},
     {"etcd-watch", operation::etcd_watch},
+    {"etcd-lock", operation::etcd_lock},
     {"etcd-range-all", operation::etcd_range_all},
     {"etcd-delete-all", operation::etcd_delete_all},
     {"start", operation::start},
@@ -46,7 +47,7 @@ void declare_workload(CLI::App& app, options& to) {
            "--operation",
            to.operation,
            "get set create exists mixed load connect-idle start; over etcd's API: etcd-put "
-           "etcd-range etcd-load etcd-watch etcd-range-all etcd-delete-all; default get"
+           "etcd-range etcd-load etcd-watch etcd-lock etcd-range-all etcd-delete-all; default get"
     )
         ->transform(CLI::CheckedTransformer(operations_by_name).description(""));
     app.add_option("--payload", to.payload_bytes, "octets of data per znode")
@@ -62,6 +63,7 @@ void declare_workload(CLI::App& app, options& to) {
     app.add_option("--children-per-directory", to.children_per_directory, "how they are spread")
         ->capture_default_str()
         ->check(CLI::Range(1U, 999'999'999U));
+    app.add_option("--token", to.token, "login token for etcd-put, etcd-range and etcd-load");
     app.add_flag("--skip-load", to.skip_load, "the znodes are there already");
 }
 

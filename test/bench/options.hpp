@@ -20,6 +20,7 @@ enum class operation {
     etcd_range,      ///< Range of random single keys
     etcd_load,       ///< only create the keys
     etcd_watch,      ///< many watches on one connection
+    etcd_lock,       ///< many waiters pass one lock on
     etcd_range_all,  ///< one Range of all keys
     etcd_delete_all, ///< one DeleteRange of all keys
     start,           ///< start a server and wait for its first answer
@@ -30,6 +31,7 @@ enum class operation {
 struct options {
     bench::operation operation = bench::operation::get;
     std::string servers = "127.0.0.1:2181";
+    std::string token; ///< of an etcd user; empty: none
     std::uint32_t connections = 16;
     std::uint32_t pipeline = 1;
     std::uint32_t session_timeout_ms = 30'000;

@@ -1,10 +1,13 @@
 """The measurements over etcd's API. Each function takes the servers and the settings and returns named figures."""
 
 import asyncio
+import base64
 import concurrent.futures
+import json
 import signal
 import statistics
 import time
+import urllib.request
 from argparse import Namespace
 
 from comparison import processes
@@ -78,6 +81,43 @@ def watches(servers: Ensemble, settings: Namespace) -> Figures:
         "--operation", "etcd-watch", "--nodes", str(WATCH_COUNT), "--seconds", str(settings.settle)))
 
 
+def auth(servers: Ensemble, settings: Namespace) -> Figures:
+    """Puts of a user with rights on a prefix, in turns with anonymous ones while authentication is disabled."""
+    def call(path: str, token: str = "", **fields: object) -> dict:
+        url = f"http://127.0.0.1:{servers.members[0].client_port}/v3/auth/{path}"
+        request = urllib.request.Request(url, json.dumps(fields).encode(), {"Authorization": token} if token else {})
+        with urllib.request.urlopen(request, timeout=60) as answer:
+            return json.load(answer)
+
+    def log_in(name: str) -> str:
+        return call("authenticate", name=name, password="secret")["token"]
+
+    def cpu_per_put(*login: str) -> float:
+        return servers.run("--operation", "etcd-put", *FLOOD, *KEYS, "--skip-load", "--seconds", str(settings.seconds),
+                           *login)["server_cpu_us_per_operation"]
+
+    servers.start_fresh(1)
+    for name in ("root", "application"):
+        call("user/add", name=name, password="secret")
+        call("role/add", name=name)
+        call("user/grant", user=name, role=name)
+    key, end = (base64.b64encode(each).decode() for each in (b"/bench/", b"/bench0"))
+    call("role/grant", name="application", perm={"permType": "READWRITE", "key": key, "range_end": end})
+    cpu_per_put()  # warms up
+    ratios = []
+    for _ in range(settings.repeat):
+        without = cpu_per_put()
+        call("enable")
+        ratios.append(cpu_per_put("--token", log_in("application")) / without)
+        call("disable", log_in("root"))
+    return {"auth_put_cpu_percent": 100 * statistics.median(ratios)}
+
+
+def locks(servers: Ensemble, settings: Namespace) -> Figures:
+    servers.start_fresh(1)
+    return prefixed("lock", servers.run("--operation", "etcd-lock", "--nodes", "10000", "--seconds", str(settings.seconds)))
+
+
 def million(servers: Ensemble, settings: Namespace) -> Figures:
     """Memory with a million keys, then the time from kill -9 to the first answer. The files are in the page cache."""
     servers.start_fresh(1)
@@ -140,6 +180,8 @@ GROUPS = {
     "three": three,
     "failover": failover,
     "watches": watches,
+    "auth": auth,
+    "locks": locks,
     "million": million,
     "beside-sessions": beside_sessions,
 }
