@@ -34,6 +34,10 @@ class Keys:
 
     def __init__(self, node, timeout_s=harness.WAIT_S):
         self.connection = http.client.HTTPConnection(LOOPBACK, node.settings["etcd.clientPort"], timeout=timeout_s)
+        self.headers = {}
+
+    def log_in(self, name, password):
+        self.headers = {"Authorization": self.call("auth/authenticate", name=name, password=password)["token"]}
 
     def call(self, path, **fields):
         """Raises OSError if the connection breaks; the call may have been carried out.
@@ -51,7 +55,7 @@ class Keys:
 
     def call_once(self, path, fields):
         try:
-            self.connection.request("POST", "/v3/" + path, json.dumps(to_json(fields)))
+            self.connection.request("POST", "/v3/" + path, json.dumps(to_json(fields)), self.headers)
             response = self.connection.getresponse()
             answer = json.loads(response.read())
         except (OSError, http.client.HTTPException, ValueError) as failure:

@@ -40,6 +40,8 @@ if(TARGET conclaved AND CONCLAVE_PYTHON3)
     conclave_interop_test(etcd-differential-random 300 etcd/differential.py --conclaved $<TARGET_FILE:conclaved>
         --random --count 200 --seconds 60)
     conclave_interop_test(etcd-etcdctl 300 etcd/etcdctl_test.py $<TARGET_FILE:conclaved> ${scratch}/etcdctl)
+    conclave_interop_test(etcd-auth 300 etcd/auth_test.py $<TARGET_FILE:conclaved> ${scratch}/etcd-auth)
+    set_tests_properties(etcd-auth PROPERTIES SKIP_RETURN_CODE 77)
     conclave_interop_test(etcd-python 300 etcd/python_test.py $<TARGET_FILE:conclaved> ${scratch}/etcd-python)
     set_tests_properties(etcd-differential etcd-differential-random etcd-etcdctl etcd-python PROPERTIES SKIP_RETURN_CODE 77)
     foreach(group client storage failover)

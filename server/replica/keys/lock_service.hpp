@@ -86,7 +86,7 @@ private:
     struct claim {
         std::size_t call_count{};
         std::int64_t mod_revision{};
-        bool is_unused = false; ///< no client can have been told that it holds the lock
+        bool is_unused = false; ///< no call has returned the lock with this key
     };
 
     struct contest {

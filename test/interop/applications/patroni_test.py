@@ -20,7 +20,7 @@ import unittest
 INTEROP = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 sys.path[:0] = [INTEROP, os.path.join(INTEROP, "etcd")]
 
-from etcd_servers import make_etcd_cluster  # noqa: E402
+from etcd_servers import enable_auth, make_etcd_cluster  # noqa: E402
 from servers import LOOPBACK, free_ports, make_server  # noqa: E402
 from trio import Ensemble, await_that  # noqa: E402
 
@@ -164,8 +164,8 @@ def connect(node):
 class Patroni(unittest.TestCase):
     """What a cluster goes through, in one test for each kind of service below it: starting one takes half a minute."""
 
-    def run_cluster(self, hosts, service="zookeeper"):
-        self.cluster = Cluster({service: {"hosts": hosts}})
+    def run_cluster(self, hosts, service="zookeeper", **login):
+        self.cluster = Cluster({service: {"hosts": hosts, **login}})
         self.addCleanup(self.cluster.kill)
         self.cluster.start()
         leader = self.cluster.await_whole()
@@ -246,10 +246,12 @@ class Patroni(unittest.TestCase):
         self.fail_over(leader)
 
     def test_three_servers_with_the_api_of_etcd(self):
-        service = make_etcd_cluster(PROGRAM, SCRATCH)
+        service = make_etcd_cluster(PROGRAM, SCRATCH, {"etcd.anonymousMemberList": "true"})
         self.addCleanup(service.kill)
         service.start()
-        leader = self.run_cluster(["{}:{}".format(*server.address) for server in service.servers], "etcd3")
+        enable_auth(service.leader(), "patroni", "/service/")
+        leader = self.run_cluster(["{}:{}".format(*server.address) for server in service.servers], "etcd3",
+                                  username="patroni", password="secret")
         timeline = self.cluster.timeline()
         for server in service.servers:
             server.kill()

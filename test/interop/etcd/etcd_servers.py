@@ -136,14 +136,23 @@ def ask(server, path):
         return {}
 
 
-def make_etcd_cluster(program, scratch):
+def enable_auth(server, user, prefix):
+    """Adds root, and a user who may read and write the keys with that prefix. Both have the password `secret`."""
+    for line in ("user add root:secret", f"user add {user}:secret", f"role add {user}", f"user grant-role {user} {user}",
+                 f"role grant-permission {user} readwrite {prefix} --prefix", "auth enable"):
+        subprocess.run(["etcdctl", f"--endpoints={server.url}", "--command-timeout=60s", *line.split()],
+                       env=dict(os.environ, ETCDCTL_API="3"), check=True, capture_output=True)
+
+
+def make_etcd_cluster(program, scratch, settings=None):
+    """`settings` are for conclaved only."""
     names = ("one", "two", "three")
     if program == "etcd":
         peers = {name: f"http://{LOOPBACK}:{free_port()}" for name in names}
         return Cluster([Etcd(scratch, member=name, peers=peers) for name in names])
     ports = servers.free_ports(6)
     lines = {f"server.{number}": f"{LOOPBACK}:{ports[number - 1]}:{ports[number + 2]}" for number in (1, 2, 3)}
-    members = [EtcdPort(program, scratch, {**lines, "initLimit": 10, "syncLimit": 5}) for _ in names]
+    members = [EtcdPort(program, scratch, {**lines, "initLimit": 10, "syncLimit": 5, **(settings or {})}) for _ in names]
     for number, member in enumerate(members, 1):
         os.makedirs(member.data_directory)
         with open(os.path.join(member.data_directory, "myid"), "w", encoding="ascii") as file:

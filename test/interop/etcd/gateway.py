@@ -31,9 +31,9 @@ def documents_of(text):
 class Stream:
     """The answers to one watch request. A thread of its own reads them, because a watch never ends by itself."""
 
-    def __init__(self, address, path, body, timeout_s):
+    def __init__(self, address, path, body, timeout_s, headers=None):
         self.connection = http.client.HTTPConnection(*address)
-        self.connection.request("POST", path, body)
+        self.connection.request("POST", path, body, headers or {})
         self._start(timeout_s)
 
     def _start(self, timeout_s):
@@ -83,13 +83,14 @@ class Gateway:
 
     def __init__(self, address, timeout_s):
         self.address, self.timeout_s = address, timeout_s
+        self.headers = {}
         self.connection = http.client.HTTPConnection(*address, timeout=timeout_s)
 
     def request(self, verb, path, body=None):
         """Any HTTP request. One that finds the idle connection closed is sent again, as HTTP/1.1 expects of clients."""
         for is_last in (False, True):
             try:
-                self.connection.request(verb, path, body)
+                self.connection.request(verb, path, body, self.headers)
                 response = self.connection.getresponse()
                 text = response.read().decode("utf-8", "replace")
                 return Answer(response.status, response.getheader("Content-Type"), documents_of(text), text)
@@ -103,7 +104,10 @@ class Gateway:
         return self.request("POST", PREFIX + path, json.dumps(fields))
 
     def watch(self, requests):
-        return Stream(self.address, PREFIX + "watch", "".join(map(json.dumps, requests)), self.timeout_s)
+        return self.stream("watch", requests)
+
+    def stream(self, path, requests):
+        return Stream(self.address, PREFIX + path, "".join(map(json.dumps, requests)), self.timeout_s, self.headers)
 
     def close(self):
         self.connection.close()

@@ -115,7 +115,7 @@ TEST_CASE("gateway: an unreadable request is refused without a call", "[etcd][ga
 TEST_CASE("gateway: unknown paths and other methods are refused", "[etcd][gateway]") {
     CHECK(post("/v3/kv/nope", "").response() == "404 Not Found\n");
     CHECK(post("/v3/kv/range/", "").response() == "404 Not Found\n");
-    CHECK(post("/v3/auth/enable", "").response() == "404 Not Found\n");
+    CHECK(post("/v3/auth/none", "").response() == "404 Not Found\n");
     CHECK(web_client{"GET", "/v3/kv/range"}.response() == "405 Method Not Allowed\n");
     CHECK(web_client{"OPTIONS", "/v3/kv/range"}.response() == "405 Method Not Allowed\n");
 }

@@ -138,7 +138,7 @@ TEST_CASE("kv state: bytes that are no order have the same result everywhere", "
     const auto apply = [&](const order& what) {
         return store->apply(store.next_zxid(), what, true, steps)->failed;
     };
-    CHECK(apply({2, method::put, {}, encode(put_request{.key = "a"})}) == error::corrupt);
+    CHECK(apply({3, method::put, {}, encode(put_request{.key = "a"})}) == error::corrupt);
     CHECK(apply({1, static_cast<method>(99), {}, {}}) == error::corrupt);
     CHECK(apply({1, method::range, {}, {}}) == error::corrupt);
     for (const method each :

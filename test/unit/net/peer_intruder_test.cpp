@@ -191,7 +191,7 @@ TEST_CASE("peer intruder: a server of another version is refused", "[net][peer]"
     newer.send(hello);
     CHECK(newer.receive_message<net::peer_refusal>().code == net::refusal_code::no_common_version);
     CHECK(newer.is_closed());
-    CHECK(captured.count("supports versions 4 to 5") == 1);
+    CHECK(captured.count("supports versions 8 to 9") == 1);
 }
 
 TEST_CASE("peer intruder: the dialer is as careful as the dialed", "[net][peer]") {

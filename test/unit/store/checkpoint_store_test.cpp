@@ -198,14 +198,14 @@ TEST_CASE("checkpoint store: a newer format is refused and nothing is touched", 
     const auto directory = here.path() / "checkpoint";
     must_commit(*must_open(settings_in(directory)), {{{table::node, "a"}, "1"}});
     bytes version;
-    jute::writer{version}(std::int32_t{3});
+    jute::writer{version}(std::int32_t{4});
     foreign_writer{directory}.put("meta", "format_version", version).commit();
     const bytes before = file_octets(directory / "data.mdb");
 
     const store_error refused = must_refuse(directory);
 
     CHECK(refused.code == store_errc::newer_format);
-    CHECK_THAT(refused.text, Catch::Contains("has format 3") && Catch::Contains("up to 2"));
+    CHECK_THAT(refused.text, Catch::Contains("has format 4") && Catch::Contains("up to 3"));
     CHECK(file_octets(directory / "data.mdb") == before);
 }
 
@@ -232,6 +232,7 @@ TEST_CASE(
         .drop("kv_lease")
         .drop("kv_attached")
         .drop("kv_meta")
+        .drop("kv_access")
         .commit();
 
     const auto store = must_open(settings);
@@ -254,6 +255,9 @@ TEST_CASE(
     must_commit(*must_open(settings), {{{table::kv_meta, "state"}, "1"}});
 
     CHECK(foreign_writer{settings.directory}.get("meta", "format_version") == encoded_format(2));
+
+    must_commit(*must_open(settings), {{{table::kv_access, "h"}, "1"}});
+    CHECK(foreign_writer{settings.directory}.get("meta", "format_version") == encoded_format(3));
 }
 
 TEST_CASE("checkpoint store: a format row that cannot be read is damage", "[store][open]") {

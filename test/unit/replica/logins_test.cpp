@@ -1,0 +1,210 @@
+#include "test/unit/replica/etcd_ensemble.hpp"
+
+namespace conclave::replica {
+
+namespace {
+
+using kv::error;
+using kv::method;
+using test::etcd_ensemble;
+using namespace std::chrono_literals;
+
+error try_put(etcd_ensemble& all) {
+    return all.call(method::put, kv::put_request{"a"}).end.value();
+}
+
+const kv::authenticate_request root_login{{"root"}, {"secret"}};
+
+} // namespace
+
+TEST_CASE("logins: a token is valid on every member and after a restart", "[replica][auth]") {
+    etcd_ensemble all{3};
+    all.enable_auth();
+    all.checkpoint(1);
+    for (all.at = 1; all.at <= 3; ++all.at) {
+        CHECK(try_put(all) == error::none);
+        all.crash(all.at);
+        all.start(all.at);
+        all.elect();
+        CHECK(try_put(all) == error::none);
+    }
+    all.token = "";
+    for (all.at = 1; all.at <= 3; ++all.at) {
+        CHECK(try_put(all) == error::empty_user);
+        CHECK(all.member().server().keys().digest() == all[1].server().keys().digest());
+    }
+}
+
+TEST_CASE("logins: a member that lags waits before it judges a token", "[replica][auth]") {
+    etcd_ensemble all{3};
+    all.enable_auth();
+    const std::uint32_t slow = all.follower();
+    all[slow].hold_log = true;
+    all.add_user("new", {{kv::permission_type::read, "a"}});
+    all.log_in("new");
+    all.at = slow;
+    REQUIRE(all.member().server().keys().access().find_user("new") == nullptr);
+    test::call_log& watch = all.stream(method::watch, test::watch_request_for("a"));
+    CHECK(watch.messages.empty());
+
+    all[slow].hold_log = false;
+    all.settle();
+    CHECK_FALSE(watch.take<kv::watch_response>()->canceled);
+}
+
+TEST_CASE("logins: a snapshot brings users and roles to a member", "[replica][auth]") {
+    etcd_ensemble all{3};
+    all.enable_auth();
+    const std::uint32_t emptied = all.follower();
+    for (std::uint32_t id = 1; id <= 3; ++id) {
+        all.checkpoint(id);
+        all.crash(id); // so that the log is gone from its memory too
+        all.start(id);
+        all.elect();
+    }
+    all.lose_everything(emptied);
+    all.elect();
+    REQUIRE(all.installed_count(emptied) == 1);
+    all.at = emptied;
+    CHECK(try_put(all) == error::none);
+    all.token = "";
+    CHECK(try_put(all) == error::empty_user);
+}
+
+TEST_CASE("logins: a token expires five minutes after its last use", "[replica][auth]") {
+    etcd_ensemble all;
+    all.enable_auth();
+    for (int count = 0; count < 2; ++count) {
+        all.member().sleep(299s);
+        CHECK(try_put(all) == error::none);
+    }
+    all.member().sleep(301s);
+    CHECK(all.stream(method::lease_keep_alive, kv::lease_request{1}).messages.size() == 1);
+    CHECK(try_put(all) == error::invalid_token);
+}
+
+TEST_CASE("logins: a token with any other character or length is invalid", "[replica][auth]") {
+    etcd_ensemble all;
+    all.enable_auth();
+    const bytes valid = all.token;
+    for (std::size_t index = 0; index < valid.size(); ++index) {
+        all.token = valid;
+        all.token[index] ^= 1;
+        CHECK(try_put(all) == error::invalid_token);
+        all.token = valid.substr(0, index);
+        CHECK(try_put(all) == (index == 0 ? error::empty_user : error::invalid_token));
+    }
+}
+
+TEST_CASE("logins: a login ends", "[replica][auth]") {
+    etcd_ensemble all;
+    all.add_user("ann", {{kv::permission_type::write, "a"}});
+    all.enable_auth();
+    const bytes of_ann = all.log_in("ann");
+    REQUIRE(try_put(all) == error::none);
+    all.log_in("root");
+    SECTION("with a new password") {
+        all.must(method::user_change_password, kv::password_change_request{{"ann"}, {"other"}});
+    }
+    SECTION("with its user even if another one gets the name") {
+        all.must(method::user_delete, kv::name_request{{"ann"}});
+        all.must(method::user_add, kv::user_add_request{{"ann"}, {"secret"}});
+    }
+    SECTION("when authentication is disabled") {
+        all.must(method::auth_disable, kv::empty_request{});
+        all.must(method::auth_enable, kv::empty_request{});
+    }
+    all.token = of_ann;
+    CHECK(try_put(all) == error::invalid_token);
+}
+
+TEST_CASE(
+    "logins: a password that changes while it is verified gives no token", "[replica][auth]"
+) {
+    etcd_ensemble all;
+    all.enable_auth();
+    const kv::call_id login = all.begin(method::authenticate, root_login);
+    all.settle();
+    const auto tasks = all.member().server().take_password_tasks();
+    all.must(method::user_change_password, kv::password_change_request{{"root"}, {"other"}});
+    REQUIRE(all.hash_passwords(tasks));
+    CHECK(all.await(login).end == error::auth_failed);
+}
+
+TEST_CASE("logins: waiting logins are bounded and cancelled ones cost no work", "[replica][auth]") {
+    etcd_ensemble all;
+    all.enable_auth();
+    std::vector<kv::call_id> logins;
+    while (logins.size() <= password_queue::count_max) {
+        logins.push_back(all.begin(method::authenticate, root_login));
+    }
+    all.settle();
+    CHECK(all.member().log_of(logins.back()).end == error::too_many_requests);
+    for (const kv::call_id each : logins) {
+        all.cancel(each);
+    }
+    CHECK(all.member().server().take_password_tasks().empty());
+}
+
+TEST_CASE("logins: a token counts before a certificate", "[replica][auth]") {
+    etcd_ensemble all;
+    all.enable_auth();
+    all.member().certified_user = kv::encode(kv::caller{"stranger"});
+    CHECK(try_put(all) == error::none);
+    all.token = "";
+    CHECK(try_put(all) == error::permission_denied);
+    all.member().certified_user = kv::encode(kv::caller{"root"});
+    CHECK(try_put(all) == error::none);
+}
+
+TEST_CASE("logins: names and roles are bounded", "[replica][auth]") {
+    etcd_ensemble all;
+    const bytes name(kv::access_table::name_size_max, 'n');
+    const bytes key(kv::access_table::row_size_max - 100, 'k');
+    const kv::permission large{{}, key};
+    all.add_user(name, {large});
+    CHECK(
+        all.call(method::role_add, kv::name_request{{name + 'n'}}).end == error::request_too_large
+    );
+    const kv::permission another{{}, name};
+    CHECK(
+        all.call(method::role_grant, kv::role_grant_request{{name}, another}).end ==
+        error::request_too_large
+    );
+
+    for (int count = 1; count < 15; ++count) {
+        all.add_user(std::to_string(count), {large});
+    }
+    all.add_user("last");
+    CHECK(
+        all.call(method::role_grant, kv::role_grant_request{{"last"}, large}).end == error::no_space
+    );
+    all.must(method::role_delete, kv::role_request{{name}});
+    all.must(method::role_grant, kv::role_grant_request{{"last"}, large});
+}
+
+TEST_CASE("logins: the first user needs all members at a version with users", "[replica][auth]") {
+    etcd_ensemble all{3};
+    const server_id earlier{all.follower()};
+    all.member().server().on_link_up(earlier, all.member().now(), peer_version_of_keys);
+    CHECK(try_put(all) == error::none);
+    CHECK(all.call(method::role_add, kv::name_request{{"a"}}).end == error::not_capable);
+    CHECK(all.member().server().peer_version_needed() == peer_version_of_keys);
+
+    all.member().server().on_link_up(earlier, all.member().now(), peer_version_of_access);
+    all.add_user("a");
+    CHECK(all.member().server().peer_version_needed() == peer_version_of_access);
+    all.crash(earlier.value);
+    all.add_user("b");
+}
+
+TEST_CASE("logins: a leader of an earlier version gets no change of users", "[replica][auth]") {
+    etcd_ensemble all{3};
+    all.at = all.follower();
+    all.member().server().on_link_up(
+        server_id{all.leader()}, all.member().now(), peer_version_of_keys
+    );
+    CHECK(all.call(method::role_add, kv::name_request{{"a"}}).end == error::not_capable);
+}
+
+} // namespace conclave::replica
