@@ -25,14 +25,14 @@ struct contested_lock : etcd_ensemble {
         settle();
     }
 
-    kv::call_id begin_lock(std::int64_t lease) {
-        return begin(method::lock, kv::lock_request{"l", lease});
+    kv::call_id begin_lock(std::int64_t owner) {
+        return begin(method::lock, kv::lock_request{"l", owner});
     }
 
-    test::call_log& lock(std::int64_t lease) { return await(begin_lock(lease)); }
+    test::call_log& lock(std::int64_t owner) { return await(begin_lock(owner)); }
 
-    void unlock(std::int64_t lease) {
-        must(method::unlock, kv::unlock_request{fmt::format("l/{:x}", lease)});
+    void unlock(std::int64_t owner) {
+        must(method::unlock, kv::unlock_request{fmt::format("l/{:x}", owner)});
     }
 
     std::int64_t key_count() {
@@ -55,16 +55,16 @@ TEST_CASE("locks: 10000 waiters get the lock one by one and share one watch", "[
     constexpr std::int64_t count = 10'000;
     contested_lock all{1, count};
     std::deque<kv::call_id> waiters;
-    for (std::int64_t lease = 1; lease <= count; ++lease) {
-        waiters.push_back(all.begin_lock(lease));
+    for (std::int64_t owner = 1; owner <= count; ++owner) {
+        waiters.push_back(all.begin_lock(owner));
     }
     all.settle();
     CHECK(all.member().server().key_watches().watch_count() == 1);
-    for (std::int64_t lease = 1; lease <= count; ++lease) {
+    for (std::int64_t owner = 1; owner <= count; ++owner) {
         REQUIRE(all.member().log_of(waiters.front()).end == error::none);
         waiters.pop_front();
         REQUIRE((waiters.empty() || !all.member().log_of(waiters.front()).end));
-        all.unlock(lease);
+        all.unlock(owner);
     }
     CHECK(all.member().server().keys().revision() == 1 + 2 * count);
     CHECK(all.member().server().key_watches().stream_count() == 0);
@@ -167,14 +167,14 @@ TEST_CASE("locks: random calls on all members never give two holders", "[replica
         return all[static_cast<std::uint32_t>(1 + call.first % 3)].log_of(call.second).end ==
                error::none;
     };
-    const auto act = [&](std::int64_t lease) {
-        all.at = static_cast<std::uint32_t>(1 + lease % 3);
-        const auto found = calls.find(lease);
+    const auto act = [&](std::int64_t owner) {
+        all.at = static_cast<std::uint32_t>(1 + owner % 3);
+        const auto found = calls.find(owner);
         if (found == calls.end()) {
-            calls[lease] = all.begin_lock(lease);
+            calls[owner] = all.begin_lock(owner);
             return;
         }
-        holds(*found) ? all.unlock(lease) : all.cancel(found->second);
+        holds(*found) ? all.unlock(owner) : all.cancel(found->second);
         calls.erase(found);
     };
     int held_count = 0;
