@@ -172,7 +172,12 @@ void lock_service::show_leader(const lock_queue& of, client_call& observer) {
     if (std::exchange(observer.shown_revision, leader.mod_revision) != leader.mod_revision) {
         bytes message = kv::encode(kv::leader_response{found.header, leader});
         observer.unsent_size += message.size();
-        output_.push_back({observer.id, std::move(message), nullptr, std::nullopt});
+        // All observers of an election get the same bytes, one after the other.
+        std::shared_ptr<const bytes> shared = output_.empty() ? nullptr : output_.back().shared;
+        if (shared == nullptr || *shared != message) {
+            shared = std::make_shared<const bytes>(std::move(message));
+        }
+        output_.push_back({observer.id, {}, std::move(shared), std::nullopt});
     }
 }
 
