@@ -35,7 +35,7 @@ TEST_CASE("logins: a token is valid on every member and after a restart", "[repl
     }
 }
 
-TEST_CASE("logins: a member that lags waits before it judges a token", "[replica][auth]") {
+TEST_CASE("logins: a member that lags waits before it checks a token", "[replica][auth]") {
     etcd_ensemble all{3};
     all.enable_auth();
     const std::uint32_t slow = all.follower();

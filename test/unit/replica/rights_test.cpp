@@ -20,7 +20,7 @@ constexpr bytes_view no_end{"\0", 1};
 /// has the key "a/1", lease 2 the keys "a/2" and "z".
 struct guarded_keys : etcd_ensemble {
     guarded_keys() {
-        add_user("nobody");
+        add_user("guest");
         add_user("reader", {{permission_type::read, "a/", "a0"}});
         add_user("writer", {{permission_type::write, "a/", "a0"}});
         add_user("owner", {{permission_type::read_write, "a/", "a0"}});
@@ -71,7 +71,7 @@ guarded_call may_call(method what, bytes_view allowed = "", Request request = {}
 
 /// All but Authenticate, which needs no login.
 std::vector<guarded_call> every_call() {
-    constexpr bytes_view anyone = "nobody reader writer owner";
+    constexpr bytes_view anyone = "guest reader writer owner";
     const kv::proclaim_request as_leader{kv::leader_key{"a", "a/1", 2, 1}};
     return {
         may_call(method::range, "reader owner", kv::range_request{"a/1"}),
@@ -138,7 +138,7 @@ TEST_CASE("rights: every call is allowed to exactly the listed roles", "[replica
     REQUIRE(calls.size() + 1 == kv::public_methods().size());
     for (const guarded_call& each : calls) {
         CAPTURE(kv::describe(each.what).path);
-        for (const bytes_view user : {"nobody", "reader", "writer", "owner", "root"}) {
+        for (const bytes_view user : {"guest", "reader", "writer", "owner", "root"}) {
             CAPTURE(user);
             guarded_keys all;
             all.log_in(user);
