@@ -68,6 +68,7 @@ struct etcd_options {
     std::chrono::milliseconds compaction_period{0}; ///< 0: never
     std::int64_t compaction_revision_count = 0;     ///< 0: never
     std::chrono::seconds progress_interval{600};
+    bool reconfig_enabled = false;
     std::chrono::seconds token_time_to_live{300};
     int bcrypt_cost = 10;
     bool lists_members_without_login = false;

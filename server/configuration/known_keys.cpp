@@ -363,6 +363,7 @@ constexpr key_rule table[] = {
     flag<&settings::etcd, &etcd_options::ports_are_unified>("etcd.portUnification"),
     custom("etcd.clientAuth", special::apply_etcd_client_auth, special::show_etcd_client_auth),
     words<&settings::etcd, &etcd_options::advertised_urls>("etcd.advertiseClientUrls"),
+    flag<&settings::etcd, &etcd_options::reconfig_enabled>("etcd.reconfigEnabled"),
     custom("etcd.quotaBackendBytes", apply_etcd_number<&etcd_options::quota_bytes, -1, std::numeric_limits<std::int64_t>::max()>, show_etcd_number<&etcd_options::quota_bytes>),
     custom("etcd.maxRequestBytes", apply_etcd_number<&etcd_options::request_size_bytes_max, 1'024, request_size_max>, show_etcd_number<&etcd_options::request_size_bytes_max>),
     custom(

@@ -286,6 +286,7 @@ private:
             replica_.on_password_result(done, loop_.begin_input());
         });
         loop_.set_call_receiver([this](std::vector<kv::call_output> answers) {
+            etcd_snapshots_.after_batch(answers);
             passwords_->run(replica_.take_password_tasks());
             deliver_to_etcd_clients(std::move(answers));
         });
@@ -469,9 +470,13 @@ private:
     std::uint64_t disk_reported_count_ = 0;
     std::uint64_t disk_reported_sum_ = 0;
     std::unique_ptr<audit_log> audit_;
+    etcd_snapshots etcd_snapshots_{storage_, replica_, loop_.context(), [this] {
+                                       return loop_.begin_input();
+                                   }};
     etcd_calls etcd_calls_{
         replica_,
         view_.calls(),
+        etcd_snapshots_,
         [this] { return loop_.begin_input(); },
         [this] {
             return make_etcd_metrics();

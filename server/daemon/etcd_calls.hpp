@@ -2,6 +2,7 @@
 #pragma once
 
 #include "server/admin/keys/call_observer.hpp"
+#include "server/daemon/etcd_snapshots.hpp"
 #include "server/etcd/call_port.hpp"
 #include "server/replica/replica.hpp"
 
@@ -10,18 +11,20 @@
 
 namespace conclave {
 
-/// Core thread. Both must outlive it.
+/// Core thread. All three must outlive it.
 class etcd_calls final : public etcd::call_port {
 public:
     /// `begin_input` opens a batch of the core and gives its time; `metrics` makes the page.
     etcd_calls(
         replica::replica& server,
         admin::call_observer& observer,
+        etcd_snapshots& snapshots,
         std::function<replica::instant()> begin_input,
         std::function<std::shared_ptr<const bytes>()> metrics
     )
         : replica_(server)
         , observer_(observer)
+        , snapshots_(snapshots)
         , begin_input_(std::move(begin_input))
         , metrics_(std::move(metrics)) {}
 
@@ -37,12 +40,14 @@ public:
     }
 
     void on_sent(kv::call_id of, std::size_t size) override {
+        snapshots_.on_sent(of, size);
         replica_.on_call_sent(of, size, begin_input_());
     }
 
     void on_gone(kv::call_id gone) override {
         replica_.on_call_gone(gone, begin_input_());
         observer_.on_gone(gone, begin_input_());
+        snapshots_.on_gone(gone);
     }
 
     [[nodiscard]] std::shared_ptr<const bytes> metrics() override { return metrics_(); }
@@ -50,6 +55,7 @@ public:
 private:
     replica::replica& replica_;
     admin::call_observer& observer_;
+    etcd_snapshots& snapshots_;
     std::function<replica::instant()> begin_input_;
     std::function<std::shared_ptr<const bytes>()> metrics_;
 };

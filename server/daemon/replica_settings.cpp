@@ -57,6 +57,7 @@ replica::key_settings key_settings_of(const configuration::etcd_options& configu
                                                 : configured.quota_bytes;
     }
     made.request_size_max = configured.request_size_bytes_max;
+    made.reconfig_enabled = configured.reconfig_enabled;
     made.compaction_period = configured.compaction_period;
     made.compaction_revision_count = configured.compaction_revision_count;
     made.watches.progress_interval = configured.progress_interval;

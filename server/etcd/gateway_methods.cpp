@@ -7,6 +7,7 @@
 #include "server/kv/kv_messages.hpp"
 #include "server/kv/lease_messages.hpp"
 #include "server/kv/lock_messages.hpp"
+#include "server/kv/maintenance_messages.hpp"
 #include "server/kv/watch_messages.hpp"
 
 #include <conclave/assert.hpp>
@@ -89,6 +90,24 @@ constexpr std::array methods{
     ),
     row<kv::empty_request, kv::status_response>("/maintenance/status", method::status),
     row<kv::alarm_request, kv::alarm_response>("/maintenance/alarm", method::alarm),
+    row<kv::empty_request, kv::hash_response>("/maintenance/hash", method::hash),
+    row<kv::hash_request, kv::hash_response>("/maintenance/hashkv", method::hash_kv),
+    row<kv::empty_request, kv::snapshot_response>("/maintenance/snapshot", method::snapshot),
+    row<kv::empty_request, kv::header_response>("/maintenance/defragment", method::defragment),
+    row<kv::move_leader_request, kv::header_response>(
+        "/maintenance/transfer-leadership", method::move_leader
+    ),
+    row<kv::downgrade_request, kv::header_response>("/maintenance/downgrade", method::downgrade),
+    row<kv::member_add_request, kv::member_add_response>("/cluster/member/add", method::member_add),
+    row<kv::member_request, kv::member_list_response>(
+        "/cluster/member/remove", method::member_remove
+    ),
+    row<kv::member_request, kv::member_list_response>(
+        "/cluster/member/update", method::member_update
+    ),
+    row<kv::member_request, kv::member_list_response>(
+        "/cluster/member/promote", method::member_promote
+    ),
 };
 
 } // namespace

@@ -15,6 +15,24 @@ std::int64_t size_of(bytes_view key, const key_record& record) {
     return static_cast<std::int64_t>(key.size() + record.value_size);
 }
 
+/// `before`: null if the key does not exist. A compaction may have removed changes between them.
+bool can_follow(const change& next, const key_record* before, bool is_compacted) {
+    const key_value& now = next.now;
+    if (next.type != event_type::put) {
+        return before != nullptr || is_compacted;
+    }
+    if (now.version == 1) {
+        return before == nullptr && now.create_revision == next.at.revision;
+    }
+    if (is_compacted) {
+        constexpr std::int64_t version_max = std::int64_t{1} << 62U; // leaves room to count on
+        return now.version > 1 && now.version < version_max &&
+               now.create_revision <= next.at.revision;
+    }
+    return before != nullptr && now.version == before->version + 1 &&
+           now.create_revision == before->create_revision;
+}
+
 } // namespace
 
 // ---- checks before a Put ----
@@ -44,9 +62,10 @@ void changes::put(const put_request& what, bytes* answer) {
     if (const std::optional<key_row> row = keys_.find(what.key)) {
         before = row->record();
     }
-    bytes_view value = what.value;
-    std::int64_t lease = what.lease;
+    key_value now{what.key, finished_.revision + 1, 0, 1, what.value, what.lease};
     if (before && !before->is_deleted) {
+        now.create_revision = before->create_revision;
+        now.version = before->version + 1;
         const bool wants_previous = what.prev_kv && answer != nullptr;
         if (wants_previous || what.ignore_value) {
             const bytes_view old_value = events_.read(before->changes.newest).value;
@@ -60,22 +79,22 @@ void changes::put(const put_request& what, bytes* answer) {
                     before->lease};
                 append_field(*answer, prev_kv_field, previous);
             }
-            value = what.ignore_value ? old_value : value;
+            now.value = what.ignore_value ? old_value : what.value;
         }
-        lease = what.ignore_lease ? before->lease : lease;
+        now.lease = what.ignore_lease ? before->lease : what.lease;
     }
-    write(what.key, before, value, lease_id{lease});
+    write(now, before);
 }
 
-void changes::write(
-    bytes_view key, const std::optional<key_record>& before, bytes_view value, lease_id lease
-) {
+void changes::write(const key_value& changed, const std::optional<key_record>& before) {
+    const bytes_view key = changed.key;
+    const bytes_view value = changed.value;
     const bool exists = before && !before->is_deleted;
     const change_place at = next_place();
     key_record now;
-    now.create_revision = exists ? before->create_revision : at.revision;
-    now.version = exists ? before->version + 1 : 1;
-    now.lease = lease.value;
+    now.create_revision = changed.create_revision;
+    now.version = changed.version;
+    now.lease = changed.lease;
     now.value_size = static_cast<std::uint32_t>(value.size());
     now.value_hash = hash_value(value);
     now.changes = before ? before->changes : change_chain{};
@@ -100,7 +119,7 @@ void changes::write(
     } else {
         keys_.insert(key, now);
     }
-    move_lease(key, lease_id{exists ? before->lease : 0}, lease);
+    move_lease(key, lease_id{exists ? before->lease : 0}, lease_id{now.lease});
 
     const key_digest digest{key};
     if (exists) {
@@ -113,11 +132,11 @@ void changes::write(
     next_.live_size += size_of(key, now);
 }
 
-void changes::remove(bytes_view key, const key_record& before) {
+void changes::write_deletion(bytes_view key, const std::optional<key_record>& before) {
     const change_place at = next_place();
     key_record now;
     now.is_deleted = true;
-    now.changes = before.changes;
+    now.changes = before ? before->changes : change_chain{};
     const change_chain::links links = now.changes.append(at);
     event_record deletion;
     deletion.type = event_type::deletion;
@@ -125,11 +144,43 @@ void changes::remove(bytes_view key, const key_record& before) {
     deletion.distant = links.distant;
     deletion.key = key;
     events_.insert(at, deletion);
+    if (before) {
+        keys_.update(key, now);
+    } else {
+        keys_.insert(key, now);
+    }
+}
+
+void changes::remove(bytes_view key, const key_record& before) {
     next_.contents -= key_digest{key}.of(before);
     next_.live_size -= size_of(key, before);
     --next_.key_count;
-    keys_.update(key, now);
+    write_deletion(key, before);
     move_lease(key, lease_id{before.lease}, {});
+}
+
+error changes::adopt(const change& what, bool is_compacted) {
+    const bytes_view key = what.now.key;
+    if (const error refused = check_key({.key = key}); refused != error::none) {
+        return refused;
+    }
+    const std::optional<key_row> row = keys_.find(key);
+    const std::optional<key_record> before = row ? std::optional{row->record()} : std::nullopt;
+    const bool exists = before && !before->is_deleted;
+    if (!can_follow(what, exists ? &*before : nullptr, is_compacted)) {
+        return error::corrupt;
+    }
+    finished_.revision = what.at.revision - 1;
+    change_count_ = what.at.sub;
+    if (what.type == event_type::put) {
+        write(what.now, before);
+    } else if (exists) {
+        remove(key, *before);
+    } else {
+        write_deletion(key, before);
+    }
+    finish();
+    return error::none;
 }
 
 void changes::move_lease(bytes_view key, lease_id from, lease_id to) {

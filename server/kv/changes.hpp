@@ -51,6 +51,9 @@ public:
     /// Precondition: the key exists, as `before` says.
     void remove(bytes_view key, const key_record& before);
 
+    /// See `state::adopt`.
+    [[nodiscard]] error adopt(const change& what, bool is_compacted);
+
     [[nodiscard]] error compact(std::int64_t revision);
 
     /// See `state::skip_revisions`. Precondition: no order is under way.
@@ -94,9 +97,9 @@ public:
 private:
     [[nodiscard]] change_place next_place() { return {finished_.revision + 1, change_count_++}; }
 
-    void write(
-        bytes_view key, const std::optional<key_record>& before, bytes_view value, lease_id lease
-    );
+    /// The revision is the next one, whatever `changed` says.
+    void write(const key_value& changed, const std::optional<key_record>& before);
+    void write_deletion(bytes_view key, const std::optional<key_record>& before);
     void move_lease(bytes_view key, lease_id from, lease_id to);
 
     key_table keys_;

@@ -99,6 +99,8 @@ struct alarm_member {
         archive(1, "memberID", message.member_id);
         archive(2, "alarm", message.alarm);
     }
+
+    friend bool operator==(const alarm_member&, const alarm_member&) = default;
 };
 
 struct alarm_response {

@@ -141,6 +141,15 @@ status status_of(error which) {
             "etcdserver: can only promote a learner member which is in sync with leader"};
     case error::too_many_learners:
         return {code::failed_precondition, "etcdserver: too many learner members in cluster"};
+    case error::reconfig_disabled:
+        return {
+            code::failed_precondition,
+            "etcdserver: member changes need an ensemble with etcd.reconfigEnabled=true"};
+    case error::bad_membership:
+        return {
+            code::failed_precondition,
+            "etcdserver: the configuration does not allow these members: see standaloneEnabled, "
+            "multiAddress.enabled and groups"};
     case error::bad_member_urls:
         return {code::invalid_argument, "etcdserver: given member URLs are invalid"};
     case error::not_for_learner:

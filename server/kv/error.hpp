@@ -101,6 +101,8 @@ enum class error : std::uint8_t {
     learner_not_ready,
     too_many_learners,
     bad_member_urls,
+    reconfig_disabled,
+    bad_membership,
     not_for_learner,
     bad_downgrade_version,
     bad_downgrade_target,

@@ -95,6 +95,20 @@ std::optional<lease_id> lease_table::next_after(lease_id which) const {
     return next;
 }
 
+std::vector<lease_id> lease_table::find_missing() const {
+    std::vector<lease_id> named;
+    rows_.scan(table::kv_attached, {}, [&](bytes_view key, bytes_view /*nothing*/) {
+        lease_id id;
+        jute::reader{key}(id.value);
+        if (named.empty() || named.back() != id) {
+            named.push_back(id);
+        }
+        return true;
+    });
+    std::erase_if(named, [this](lease_id each) { return find(each).has_value(); });
+    return named;
+}
+
 void lease_table::attach(lease_id to, bytes_view key) {
     const attachment_key row{to, key};
     if (key.size() >= key_table::long_key_size) {

@@ -38,6 +38,9 @@ public:
     /// The next lease in that order; after 0, the first one.
     [[nodiscard]] std::optional<lease_id> next_after(lease_id which) const;
 
+    /// The leases to which keys are attached, although they do not exist. For imports.
+    [[nodiscard]] std::vector<lease_id> find_missing() const;
+
     void attach(lease_id to, bytes_view key);
 
     /// Precondition: the row of the key no longer names that lease.

@@ -1,5 +1,7 @@
 #include "server/kv/reading.hpp"
 
+#include "server/kv/hash_walk.hpp"
+#include "server/kv/maintenance_messages.hpp"
 #include "server/kv/state_content.hpp"
 #include "server/kv/view_mover.hpp"
 
@@ -42,6 +44,9 @@ public:
             return true;
         }
         const bool is_finished = work_on_part(steps);
+        if (is_finished && what_ == method::range_stream) {
+            append_field(answer_, header_field, header_);
+        }
         if (size() > size_max_) {
             failed_ = error::request_too_large;
             answer_ = {};
@@ -56,7 +61,7 @@ public:
 
     [[nodiscard]] error failed() const { return failed_; }
 
-    [[nodiscard]] bytes take_answer() { return std::move(answer_); }
+    [[nodiscard]] bytes take_answer() { return std::exchange(answer_, {}); }
 
     [[nodiscard]] std::size_t size() const {
         std::size_t collected_size = 0;
@@ -72,9 +77,14 @@ private:
     void begin() {
         const seen_state seen = from_.seen();
         header_.revision = seen.revision;
+        if (what_ == method::range_stream) {
+            return begin_range(seen);
+        }
         append_field(answer_, header_field, header_);
         if (what_ == method::range) {
             begin_range(seen);
+        } else if (what_ == method::hash_kv) {
+            begin_hash(seen);
         } else {
             begin_txn(seen);
         }
@@ -92,6 +102,17 @@ private:
         part_.emplace<range_walk>(request_.emplace<range_request>(*request), seen);
     }
 
+    void begin_hash(const seen_state& seen) {
+        const auto request = decode<hash_request>(encoded_request_);
+        if (!request) {
+            failed_ = error::malformed_request;
+            return;
+        }
+        const std::int64_t revision = request->revision > 0 ? request->revision : seen.revision;
+        failed_ = check_revision(revision, seen.revision, seen.compacted);
+        part_.emplace<hash_walk>(revision, seen.compacted);
+    }
+
     void begin_txn(const seen_state& seen) {
         auto request = decode<txn_request>(encoded_request_);
         if (!request) {
@@ -104,6 +125,9 @@ private:
     bool work_on_part(std::size_t& steps) {
         if (auto* range = std::get_if<range_walk>(&part_)) {
             return range->work(from_.keys(), answer_, steps);
+        }
+        if (auto* hash = std::get_if<hash_walk>(&part_)) {
+            return hash->work(from_.keys(), answer_, steps);
         }
         auto& txn = std::get<txn_run>(part_);
         const bool is_finished = txn.work(from_.keys(), &answer_, steps);
@@ -119,7 +143,7 @@ private:
     bytes own_request_;
     std::size_t size_max_;
     std::variant<std::monostate, range_request, txn_request> request_;
-    std::variant<std::monostate, range_walk, txn_run> part_;
+    std::variant<std::monostate, range_walk, hash_walk, txn_run> part_;
     bytes answer_;
     error failed_ = error::none;
     std::shared_ptr<const std::int64_t> kept_;

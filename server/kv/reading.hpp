@@ -9,8 +9,8 @@
 
 namespace conclave::kv {
 
-/// A Range, or a Txn without writes, at the revision that is the newest at the first call of
-/// `work`.
+/// A Range, a RangeStream, a HashKV or a Txn without writes, at the revision that is the newest at
+/// the first call of `work`.
 ///
 /// It is carried out in steps, so that a list of a million keys does not delay other clients. A
 /// compaction removes nothing that it needs.
@@ -38,8 +38,11 @@ public:
     /// @return true once it is finished
     [[nodiscard]] bool work(std::size_t& steps);
 
-    /// Precondition of both: it is finished.
+    /// Precondition: it is finished.
     [[nodiscard]] error failed() const;
+
+    /// Precondition: it is finished, or a RangeStream. Of that, each call takes the keys that were
+    /// found since the last one; header and count come at the end.
     [[nodiscard]] bytes take_answer();
 
     /// Bytes of memory that it holds.

@@ -1,6 +1,7 @@
 #include "server/kv/row_check.hpp"
 
 #include "server/kv/access_table.hpp"
+#include "server/kv/alarm_table.hpp"
 #include "server/rows/corrupt_state.hpp"
 
 #include <algorithm>
@@ -26,6 +27,7 @@ row_check::row_check(
     found_.revision = expected.revision;
     found_.compacted = expected.compacted;
     found_.contents = access_table{rows}.digest();
+    found_.contents += alarm_table{rows}.digest();
 }
 
 row_facts row_check::run() {

@@ -102,6 +102,10 @@ error state::check_rights(method what, bytes_view user, bytes_view request) cons
     return kv::check_rights(content_->access(), content_->leases(), what, user, request);
 }
 
+const std::vector<alarm_member>& state::alarms() const {
+    return content_->alarms().all();
+}
+
 // ---- history ----
 
 void state::for_each_change(change_place from, function_ref<bool(const change& each)> visit) const {
@@ -159,6 +163,11 @@ void state::skip_revisions(std::int64_t count) {
     if (is_active()) {
         content_->skip_revisions(count);
     }
+}
+
+error state::adopt(const change& what, bool is_compacted) {
+    CONCLAVE_ASSERT(is_active() && !has_unfinished());
+    return content_->adopt(what, is_compacted);
 }
 
 row_facts state::check_rows(function_ref<void()> after_row) const {

@@ -116,6 +116,9 @@ public:
     /// See `kv::check_rights`. `apply` does this for orders.
     [[nodiscard]] error check_rights(method what, bytes_view user, bytes_view request) const;
 
+    /// The alarms that clients have raised. Valid until the next write.
+    [[nodiscard]] const std::vector<alarm_member>& alarms() const;
+
     // ---- history ----
 
     /// Visits the changes from `from` on up to the newest finished revision, in their order, until
@@ -145,6 +148,13 @@ public:
     /// seen later revisions of a state that is lost then notice it, and read their keys again. Keys
     /// and leases stay. No effect if it is not active. Precondition: no order is unfinished.
     void skip_revisions(std::int64_t count);
+
+    /// Adds a change of another store at the place that it has there, and advances to its revision.
+    /// Its lease need not exist yet. Precondition: this state is active, no order is unfinished,
+    /// and the place is after all others.
+    /// @param is_compacted  earlier changes of the key may be missing; the caller then compacts
+    /// @return `corrupt` if it cannot follow the last change of its key, or the error of a Put
+    [[nodiscard]] error adopt(const change& what, bool is_compacted);
 
     /// Reads every row and compares them with each other. Slow.
     /// @param after_row  called after each row, so that the caller can limit its memory

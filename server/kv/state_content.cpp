@@ -56,6 +56,7 @@ state::content::content(
     , leases_(rows)
     , members_(rows)
     , access_(rows)
+    , alarms_(rows)
     , changes_(rows, saved ? saved->finished : totals{})
     , compaction_(rows, saved ? saved->swept : compaction::position{})
     , unfinished_(rows) {
@@ -151,6 +152,9 @@ std::optional<outcome> state::content::carry_out(const order& what, bool wants_a
     if (denied != error::none) {
         return denial_of(what, denied);
     }
+    if (const error stopped = alarms_.objection_to(what); stopped != error::none) {
+        return denial_of(what, stopped);
+    }
     switch (what.what) {
     case method::begin:
         is_active_ = true;
@@ -161,6 +165,8 @@ std::optional<outcome> state::content::carry_out(const order& what, bool wants_a
         return compact(what.request);
     case method::lease_grant:
         return grant(what.request, wants_answer);
+    case method::set_alarm:
+        return set_alarm(what.request);
     case method::publish:
         return publish(what.request);
     case method::delete_range:
@@ -221,6 +227,14 @@ outcome state::content::grant(bytes_view request, bool wants_answer) {
     if (wants_answer) {
         result.answer = encode(lease_grant_response{{}, what->id, what->ttl, {}});
     }
+    return result;
+}
+
+outcome state::content::set_alarm(bytes_view request) {
+    const rows::digest before = alarms_.digest();
+    outcome result = alarms_.change(request);
+    changes_.replace_share(before, alarms_.digest());
+    changes_.finish();
     return result;
 }
 

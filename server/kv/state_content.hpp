@@ -1,6 +1,7 @@
 /// The parts of `state`. Private to this folder.
 #pragma once
 
+#include "server/kv/alarm_table.hpp"
 #include "server/kv/changes.hpp"
 #include "server/kv/compaction.hpp"
 #include "server/kv/execution.hpp"
@@ -40,6 +41,10 @@ public:
 
     void skip_revisions(std::int64_t count) { changes_.skip_revisions(count); }
 
+    [[nodiscard]] error adopt(const change& what, bool is_compacted) {
+        return changes_.adopt(what, is_compacted);
+    }
+
     [[nodiscard]] bool is_active() const { return is_active_; }
 
     [[nodiscard]] const totals& finished() const { return changes_.finished(); }
@@ -59,6 +64,8 @@ public:
 
     [[nodiscard]] const access_table& access() const { return access_; }
 
+    [[nodiscard]] const alarm_table& alarms() const { return alarms_; }
+
     [[nodiscard]] const order_queue& unfinished() const { return unfinished_; }
 
     [[nodiscard]] compaction& history_removal() { return compaction_; }
@@ -75,6 +82,7 @@ private:
     [[nodiscard]] outcome put(bytes_view request, bool wants_answer);
     [[nodiscard]] outcome compact(bytes_view request);
     [[nodiscard]] outcome grant(bytes_view request, bool wants_answer);
+    [[nodiscard]] outcome set_alarm(bytes_view request);
     [[nodiscard]] outcome publish(bytes_view request);
     [[nodiscard]] outcome change_users(const order& what);
     /// Ends the execution, whose changes can be read from now on.
@@ -89,6 +97,7 @@ private:
     lease_table leases_;
     member_table members_;
     access_table access_;
+    alarm_table alarms_;
     changes changes_;
     compaction compaction_;
     order_queue unfinished_;

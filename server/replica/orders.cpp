@@ -27,6 +27,18 @@ kv::error error_of(errc refused) {
         return kv::error::no_space;
     case errc::unimplemented:
         return kv::error::not_capable;
+    // The others are of `check_member_change`.
+    case errc::reconfig_disabled:
+        return kv::error::reconfig_disabled;
+    case errc::reconfig_in_progress:
+    case errc::bad_version:
+        return kv::error::unhealthy;
+    case errc::bad_arguments:
+        return kv::error::bad_membership;
+    case errc::connection_loss:
+        return kv::error::learner_not_ready;
+    case errc::new_config_no_quorum:
+        return kv::error::not_enough_started;
     default:
         return kv::error::corrupt;
     }

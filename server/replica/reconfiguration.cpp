@@ -1,5 +1,7 @@
 /// Changes of the membership: by `reconfig`, and by the configuration files (zab 5.1, 5.3;
 /// zookeeper-protocol 7.4, 7.5).
+#include "server/replica/keys/member_change.hpp"
+#include "server/replica/keys/order_request.hpp"
 #include "server/replica/membership_text.hpp"
 #include "server/replica/replica.hpp"
 #include "server/tree/reserved.hpp"
@@ -26,7 +28,8 @@ std::ptrdiff_t unseen_count(const zab::membership& members) {
 } // namespace
 
 bool replica::changes_members(const forwarded_request& request) const {
-    return request.type == opcode::reconfig && !is_alone();
+    const bool is_of_etcd = is_order(request.type) && is_member_change(method_of(request.type));
+    return (request.type == opcode::reconfig || is_of_etcd) && !is_alone();
 }
 
 /// While the ensemble admits a new disk, a reconfig waits for a moment. Refusing it with "another
@@ -71,11 +74,40 @@ replica::check_reconfig(server_id asker, const forwarded_request& request, bytes
     return next;
 }
 
+/// The members also hold the znodes, and rights on keys say nothing about those. So an etcd client
+/// needs the consent of the configuration, unless any ZooKeeper client could do the same.
+result<zab::membership> replica::check_member_change(kv::method how, bytes_view body) {
+    const bool is_open =
+        settings_.reconfig_enabled && preparation_.may_write(tree::config_path, {session_id{}, {}});
+    if (!settings_.keys.reconfig_enabled && !is_open) {
+        return unexpected{errc::reconfig_disabled};
+    }
+    if (!core_->can_change_membership()) {
+        return unexpected{errc::reconfig_in_progress};
+    }
+    member_change asked;
+    jute::reader{body}(asked); // without its lines it has no voters, and is refused
+    reconfig_request whole;
+    whole.new_members = asked.lines;
+    whole.current_config = asked.based_on.value;
+    auto next = reconfigured(core_->members().stable, whole, settings_.reconfiguration);
+    if (!next || !are_ids_possible(*next, settings_.reconfiguration)) {
+        return unexpected{next ? errc::bad_arguments : next.error()};
+    }
+    if (how == kv::method::member_promote && !core_->is_caught_up(asked.subject)) {
+        return unexpected{errc::connection_loss};
+    }
+    next = core_->with_storages(*std::move(next));
+    return core_->could_decide(*next) ? next : unexpected{errc::new_config_no_quorum};
+}
+
 /// @return nothing if it was proposed, else why not.
 std::optional<prepared_write> replica::propose_reconfig(
     server_id asker, std::uint64_t boot, const forwarded_request& request, bytes_view body
 ) {
-    result<zab::membership> next = check_reconfig(asker, request, body);
+    result<zab::membership> next = is_order(request.type)
+                                       ? check_member_change(method_of(request.type), body)
+                                       : check_reconfig(asker, request, body);
     if (!next) {
         preparation_.begin(false);
         return prepared_write{failure{next.error(), {}}, {}};
@@ -205,6 +237,9 @@ void replica::warn_of_other_lines() {
 
 /// The reply shows the node as it is now.
 void replica::answer_reconfig(own_write request) {
+    if (const opcode type = request.request.type; is_order(type)) {
+        return calls_.on_members_changed(request.call, method_of(type), request.request.body);
+    }
     audit(request, {});
     connection* from = clients_.find(request.from);
     const waiting_request* waiting = from == nullptr || from->close_after_output

@@ -226,10 +226,17 @@ bool replica::end_session(session_id which, instant now) {
 
 bool replica::hand_over(server_id to, instant now) {
     now_ = now;
+    const bool is_begun = begin_hand_over(to);
+    if (is_begun) {
+        pump();
+    }
+    return is_begun;
+}
+
+bool replica::begin_hand_over(server_id to) {
     const bool is_begun = is_leading() && to != settings_.self && core_->transfer_leadership(to);
     if (is_begun) {
         log(log_level::info, "leadership handed over by an operator to={}", to.value);
-        pump();
     }
     return is_begun;
 }

@@ -135,6 +135,11 @@ public:
     /// each `take_outputs`.
     [[nodiscard]] bool wants_calls() const;
 
+    /// The Snapshot calls that were admitted. The owner answers them from a checkpoint.
+    [[nodiscard]] std::vector<kv::call_id> take_snapshot_calls() {
+        return calls_.take_snapshot_calls();
+    }
+
     // ---- inputs from the other servers ----
 
     /// `version`: of the protocol between servers, as both sides speak it.
@@ -369,6 +374,7 @@ private:
 
     // replica.cpp
     void pump();
+    [[nodiscard]] bool begin_hand_over(server_id to) override;
     void start_checkpoint_if_due();
     [[nodiscard]] bool has_too_much_in_flight() const;
     [[nodiscard]] bool lacks_log_room() const;
@@ -487,6 +493,7 @@ private:
     [[nodiscard]] bool can_take(const forwarded_request& request) const;
     [[nodiscard]] result<zab::membership>
     check_reconfig(server_id asker, const forwarded_request& request, bytes_view body);
+    [[nodiscard]] result<zab::membership> check_member_change(kv::method how, bytes_view body);
     [[nodiscard]] std::optional<prepared_write> propose_reconfig(
         server_id asker, std::uint64_t boot, const forwarded_request& request, bytes_view body
     );

@@ -84,6 +84,7 @@ struct key_settings {
     std::chrono::milliseconds compaction_period{0};
     std::int64_t compaction_revision_count = 0; ///< or when there are more than this; 0: never
     kv::watch_settings watches;
+    bool reconfig_enabled = false; ///< etcd clients may change the members
     std::chrono::milliseconds token_time_to_live{300'000};
     bool lists_members_without_login = false;
     /// Bytes of memory for calls of Lock and Election from which on no more may wait.

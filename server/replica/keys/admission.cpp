@@ -1,5 +1,6 @@
 /// Every call of an etcd client passes here: finds its user, and refuses it if rights are missing.
 #include "server/kv/caller.hpp"
+#include "server/kv/examination.hpp"
 #include "server/kv/rights.hpp"
 #include "server/replica/keys/key_calls.hpp"
 
@@ -17,8 +18,11 @@ void key_calls::admit(const kv::call& what, bool is_current, time_point now) {
     const kv::error refused = objection_to(identified);
     const bool is_doubtful =
         refused != kv::error::none || identified.user == kv::caller_with_invalid_token;
-    const bool is_linearizable = kv::reads_access(what.what) || what.what == method::observe;
-    if (!is_current && (is_linearizable || (is_doubtful && host_.place().is_serving()))) {
+    const bool is_linearizable = kv::reads_access(what.what) || what.what == method::observe ||
+                                 (what.what == method::range_stream &&
+                                  !kv::examine(method::range, what.request).is_serializable);
+    if (!is_current && (is_linearizable ||
+                        ((is_doubtful || prefers_barrier(what)) && host_.place().is_serving()))) {
         return held_.add(what);
     }
     // A stream of watches stays open, and refuses each watch by itself.

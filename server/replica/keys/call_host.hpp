@@ -55,6 +55,9 @@ public:
     /// @return its token
     virtual std::uint64_t request_barrier(barrier_use what_for) = 0;
 
+    /// Begins to transfer the leadership. @return false if that is not possible now
+    [[nodiscard]] virtual bool begin_hand_over(server_id to) = 0;
+
     virtual void send(server_id to, const peer_message& what) = 0;
 };
 

@@ -1,7 +1,8 @@
-/// The ensemble as etcd clients see it: members, status, alarms.
+/// The ensemble as etcd clients see it: its members and their status.
 #include "server/kv/caller.hpp"
-#include "server/kv/cluster_messages.hpp"
+#include "server/kv/maintenance_messages.hpp"
 #include "server/replica/keys/key_calls.hpp"
+#include "server/replica/keys/member_change.hpp"
 #include "server/replica/keys/member_numbers.hpp"
 
 #include <fmt/format.h>
@@ -30,6 +31,13 @@ bytes url_of(const conclave::peer_address& address) {
     return fmt::format("http://{}:{}", host, address.quorum_port);
 }
 
+/// In the text format of protobuf, which leaves out a zero.
+bytes alarm_text(const kv::alarm_member& raised) {
+    const bytes member = raised.member_id == 0 ? "" : fmt::format("memberID:{} ", raised.member_id);
+    const bytes_view name = names_of(raised.alarm).at(static_cast<std::size_t>(raised.alarm));
+    return fmt::format("{}alarm:{} ", member, name);
+}
+
 } // namespace
 
 std::uint64_t key_calls::number_of(server_id member) const {
@@ -55,43 +63,70 @@ void key_calls::publish_client_urls() {
     }
 }
 
-void key_calls::list_members(kv::call_id for_whom) {
+/// With `added`, it is the answer to MemberAdd.
+void key_calls::list_members(kv::call_id for_whom, server_id added) {
     std::deque<bytes> texts; // the message holds views of them
     const auto kept = [&texts](bytes text) {
         return kv::text_view{texts.emplace_back(std::move(text))};
     };
     kv::member_list_response all;
     for (const zab::member& each : host_.members_in_force().members) {
-        kv::member& added = all.members.emplace_back();
-        added.id = number_of(each.id);
-        added.name = kept(name_of(each.id));
-        added.is_learner = !each.is_voter;
+        kv::member& listed = all.members.emplace_back();
+        listed.id = number_of(each.id);
+        listed.name = kept(name_of(each.id));
+        listed.is_learner = !each.is_voter;
         if (const auto server = parse_server(each.address)) {
             for (const conclave::peer_address& address : server->addresses) {
-                added.peer_urls.push_back(kept(url_of(address)));
+                listed.peer_urls.push_back(kept(url_of(address)));
             }
         }
         if (each.id == settings_.self) {
             for (const bytes& url : settings_.keys.client_urls) {
-                added.client_urls.push_back({url});
+                listed.client_urls.push_back({url});
             }
-        } else if (const auto published = keys_.find_member(added.id)) {
+        } else if (const auto published = keys_.find_member(listed.id)) {
             for (const kv::text_view& url : published->client_urls) {
-                added.client_urls.push_back(kept(bytes{url.value}));
+                listed.client_urls.push_back(kept(bytes{url.value}));
             }
         }
     }
-    answer(for_whom, kv::encode(all));
+    const auto found = std::ranges::find(all.members, number_of(added), &kv::member::id);
+    answer(
+        for_whom,
+        found == all.members.end() ? kv::encode(all)
+                                   : kv::encode(kv::member_add_response{{}, *found, all.members})
+    );
 }
 
-/// Writes that need space are refused until keys are deleted. This ends by itself.
-bool key_calls::exceeds_quota() const {
-    return keys_.live_size() > settings_.keys.quota;
+void key_calls::change_members(const kv::call& what) {
+    const zab::membership& members = host_.members_in_force();
+    if (!host_.place().is_serving()) {
+        return end(what.id, kv::error::unhealthy);
+    }
+    // Removed servers may still run, so the ids of all that are known stay unused.
+    server_id free_id{members.members.back().id.value + 1};
+    while (keys_.find_member(number_of(free_id))) {
+        free_id = server_id{free_id.value + 1};
+    }
+    const auto planned = plan_member_change(what, members, cluster_, free_id);
+    if (!planned || host_.place().is_alone) {
+        return end(what.id, planned ? kv::error::reconfig_disabled : planned.error());
+    }
+    bytes request;
+    jute::writer{request}(*planned);
+    host_.submit_order(what.id, what.what, what.user, request);
+}
+
+void key_calls::on_members_changed(kv::call_id by, method how, bytes_view request) {
+    member_change done;
+    jute::reader{request}(done);
+    if (by != kv::call_id{}) {
+        list_members(by, how == method::member_add ? done.subject : server_id{});
+    }
 }
 
 void key_calls::answer_status(kv::call_id for_whom) {
     const ensemble_place place = host_.place();
-    const bytes alarm = fmt::format("memberID:{} alarm:NOSPACE ", number_of(alarmed_member()));
     kv::status_response told;
     told.version = {announced_version};
     told.db_size = keys_.live_size();
@@ -101,36 +136,14 @@ void key_calls::answer_status(kv::call_id for_whom) {
     told.raft_applied_index = told.raft_index;
     told.raft_term = place.current.value;
     told.is_learner = !host_.members_in_force().is_voter(settings_.self);
-    if (exceeds_quota()) {
-        told.errors.push_back({alarm});
+    std::deque<bytes> texts; // the message holds views of them
+    for (const kv::alarm_member& each : alarms()) {
+        told.errors.push_back({texts.emplace_back(alarm_text(each))});
     }
     if (!place.is_serving()) {
         told.errors.push_back({kv::status_of(kv::error::no_leader).text});
     }
     answer(for_whom, kv::encode(told));
-}
-
-/// All members have the same keys, so all would raise the alarm: the leader's stands for them.
-server_id key_calls::alarmed_member() const {
-    const ensemble_place place = host_.place();
-    return place.is_serving() ? place.leader : settings_.self;
-}
-
-/// Deactivating an alarm has no effect: it ends as soon as its reason does.
-void key_calls::answer_alarm(const kv::call& what) {
-    const auto asked = kv::decode<kv::alarm_request>(what.request);
-    if (!asked) {
-        return end(what.id, kv::error::malformed_request);
-    }
-    if (asked->action > kv::alarm_action::deactivate || asked->alarm > kv::alarm_type::corrupt) {
-        return end(what.id, kv::error::invalid_alarm);
-    }
-    kv::alarm_response told;
-    if (asked->action == kv::alarm_action::get && exceeds_quota() &&
-        asked->alarm != kv::alarm_type::corrupt) {
-        told.alarms.push_back({number_of(alarmed_member()), kv::alarm_type::no_space});
-    }
-    answer(what.id, kv::encode(told));
 }
 
 } // namespace conclave::replica

@@ -2,6 +2,7 @@
 
 #include "server/kv/examination.hpp"
 #include "server/kv/kv_messages.hpp"
+#include "server/replica/keys/member_change.hpp"
 #include "server/replica/keys/member_numbers.hpp"
 #include "server/zab/core.hpp"
 
@@ -70,10 +71,10 @@ void key_calls::dispatch(const kv::call& what, time_point now) {
         return answer_status(what.id);
     case method::member_list:
         return list_members(what.id);
-    case method::alarm:
-        return answer_alarm(what);
+    case method::range_stream:
+        return ranges_.begin(what, header());
     default:
-        return end(what.id, kv::error::unimplemented);
+        return is_member_change(what.what) ? change_members(what) : begin_maintenance_call(what);
     }
 }
 
@@ -131,6 +132,7 @@ void key_calls::receive(kv::call_id from, bytes_view message, time_point now) {
 
 void key_calls::on_sent(kv::call_id of, std::size_t size) {
     watches_.on_sent(of, size);
+    ranges_.on_sent(of, size);
     locks_.on_sent(of, size);
 }
 
@@ -139,6 +141,9 @@ void key_calls::forget(kv::call_id gone) {
     held_.forget(gone);
     passwords_.forget(gone);
     reads_.forget(gone);
+    ranges_.forget(gone);
+    awaiting_leader_.erase(gone);
+    std::erase(snapshot_calls_, gone);
     questions_.forget(gone);
     std::erase_if(awaiting_sweep_, [gone](const kv::call_output& each) { return each.to == gone; });
 }
@@ -252,6 +257,7 @@ void key_calls::begin_epoch(epoch begun, const cluster_id& cluster, time_point n
     questions_.send_again();
     late_answers_.clear();
     compaction_.restart(now);
+    answer_leader_moves();
 }
 
 /// These calls may write, so they cannot begin while an entry of the log is being applied.
@@ -283,7 +289,7 @@ bool key_calls::request_barriers(time_point now) {
 // ---- work in parts ----
 
 bool key_calls::has_work() const {
-    return reads_.has_work() || watches_.has_work() || held_.has_ready() ||
+    return reads_.has_work() || ranges_.has_work() || watches_.has_work() || held_.has_ready() ||
            locks_.has_inner_calls();
 }
 
@@ -293,6 +299,7 @@ void key_calls::work(time_point now) {
     reads_.work(keys_, header(), steps);
     steps = settings_.limits.steps_at_once;
     watches_.work(steps, now);
+    ranges_.work(settings_.limits.steps_at_once);
 }
 
 void key_calls::on_swept() {

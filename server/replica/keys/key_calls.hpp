@@ -12,6 +12,7 @@
 #include "server/replica/keys/lock_service.hpp"
 #include "server/replica/keys/login_tokens.hpp"
 #include "server/replica/keys/password_queue.hpp"
+#include "server/replica/keys/range_streams.hpp"
 #include "server/replica/settings.hpp"
 
 #include <cstdint>
@@ -90,6 +91,10 @@ public:
     /// Tells all members where clients reach this one, unless they know it.
     void publish_client_urls();
 
+    /// The change of the members that a call has asked for is in force. `request`: its
+    /// `member_change`.
+    void on_members_changed(kv::call_id by, kv::method how, bytes_view request);
+
     /// The link to the leader was broken: messages may be lost.
     void ask_again() { questions_.send_again(); }
 
@@ -103,6 +108,11 @@ public:
     [[nodiscard]] bool request_barriers(time_point now);
 
     void take_output(std::vector<kv::call_output>& into);
+
+    /// The Snapshot calls that were admitted since the last time. They get no output from here.
+    [[nodiscard]] std::vector<kv::call_id> take_snapshot_calls() {
+        return std::exchange(snapshot_calls_, {});
+    }
 
     // ---- work in parts ----
 
@@ -197,10 +207,17 @@ private:
 
     // cluster_calls.cpp
     [[nodiscard]] std::uint64_t number_of(server_id member) const;
-    void list_members(kv::call_id for_whom);
+    void list_members(kv::call_id for_whom, server_id added = {});
+    void change_members(const kv::call& what);
     void answer_status(kv::call_id for_whom);
-    [[nodiscard]] server_id alarmed_member() const;
-    void answer_alarm(const kv::call& what);
+
+    // maintenance_calls.cpp
+    [[nodiscard]] static bool prefers_barrier(const kv::call& what);
+    void begin_maintenance_call(const kv::call& what);
+    [[nodiscard]] std::vector<kv::alarm_member> alarms() const;
+    void begin_alarm_call(const kv::call& what);
+    void move_leader(const kv::call& what);
+    void answer_leader_moves();
 
     const kv::state& keys_;
     const settings& settings_;
@@ -222,8 +239,11 @@ private:
     password_queue passwords_;
     bool is_auth_enabled_; ///< as of the last finished order
     lock_service locks_;
-    std::vector<kv::call_output> awaiting_sweep_; ///< answers to compactions
+    std::vector<kv::call_output> awaiting_sweep_;      ///< answers to compactions
+    std::map<kv::call_id, server_id> awaiting_leader_; ///< MoveLeader, with its target
+    std::vector<kv::call_id> snapshot_calls_;
     std::vector<kv::call_output> output_;
+    range_streams ranges_{keys_, output_};
 };
 
 } // namespace conclave::replica

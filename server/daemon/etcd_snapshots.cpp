@@ -1,0 +1,128 @@
+#include "server/daemon/etcd_snapshots.hpp"
+
+#include "server/daemon/snapshot_messages.hpp"
+
+#include <boost/asio/post.hpp>
+
+#include <algorithm>
+#include <iterator>
+
+#include "conclave/log_line.hpp"
+
+namespace conclave {
+
+etcd_snapshots::etcd_snapshots(
+    storage& disk,
+    replica::replica& server,
+    boost::asio::io_context& core,
+    std::function<replica::instant()> begin_input
+)
+    : disk_(disk)
+    , server_(server)
+    , core_(core)
+    , begin_input_(std::move(begin_input))
+    , timer_(core) {}
+
+void etcd_snapshots::after_batch(std::vector<kv::call_output>& answers) {
+    constexpr std::size_t count_max = 8;
+    for (const kv::call_id each : server_.take_snapshot_calls()) {
+        if (transfers_.size() == count_max) {
+            answers.push_back({each, {}, nullptr, kv::error::too_many_requests});
+            continue;
+        }
+        if (transfers_.empty()) {
+            start_timer();
+        }
+        transfers_.emplace(
+            each, transfer{server_.last_applied(), std::chrono::steady_clock::now()}
+        );
+    }
+    std::move(output_.begin(), output_.end(), std::back_inserter(answers));
+    output_.clear();
+}
+
+void etcd_snapshots::start_timer() {
+    constexpr std::chrono::milliseconds interval{20};
+    timer_.expires_after(interval);
+    timer_.async_wait([this](const boost::system::error_code& cancelled) {
+        if (!cancelled && !transfers_.empty()) {
+            on_timer();
+            start_timer();
+        }
+    });
+}
+
+void etcd_snapshots::on_timer() {
+    constexpr std::chrono::seconds stall_max{60};
+    for (auto next = transfers_.begin(); next != transfers_.end();) {
+        auto& [id, each] = *next;
+        const bool is_stalled = std::chrono::steady_clock::now() - each.last_progress > stall_max;
+        const kv::error failed = is_stalled ? kv::error::timeout : try_open(id, each);
+        if (failed == kv::error::none) {
+            ++next;
+        } else {
+            output_.push_back({id, {}, nullptr, failed});
+            next = transfers_.erase(next);
+            begin_input_();
+        }
+    }
+}
+
+kv::error etcd_snapshots::try_open(kv::call_id id, transfer& which) {
+    if (which.source || disk_.is_writing_checkpoint()) {
+        return kv::error::none;
+    }
+    if (server_.newest_checkpoint().at < which.needed) {
+        server_.request_checkpoint(begin_input_());
+        return kv::error::none;
+    }
+    auto view = disk_.checkpoint().open_view();
+    if (!view) {
+        log(log_level::warning, "snapshot for an etcd client failed: {}", view.error().text);
+        return kv::error::unhealthy;
+    }
+    which.source = std::make_shared<snapshot_messages>(id, *std::move(view));
+    read_more(id, which);
+    return kv::error::none;
+}
+
+void etcd_snapshots::read_more(kv::call_id id, transfer& which) {
+    which.last_progress = std::chrono::steady_clock::now();
+    if (!which.source || which.is_reading || which.unsent_size > snapshot_messages::read_size) {
+        return;
+    }
+    which.is_reading = true;
+    boost::asio::post(reader_ ? *reader_ : reader_.emplace(1), [this, id, source = which.source] {
+        boost::asio::post(core_, [this, id, messages = source->next()]() mutable {
+            on_read(id, std::move(messages));
+        });
+    });
+}
+
+void etcd_snapshots::on_read(kv::call_id id, std::vector<kv::call_output> messages) {
+    const auto found = transfers_.find(id);
+    if (found == transfers_.end()) {
+        return;
+    }
+    const bool is_over = !messages.empty() && messages.back().end;
+    found->second.is_reading = false;
+    for (kv::call_output& each : messages) {
+        found->second.unsent_size += each.message.size();
+        output_.push_back(std::move(each));
+    }
+    if (is_over) {
+        transfers_.erase(found);
+    } else {
+        read_more(id, found->second);
+    }
+    begin_input_(); // the end of the batch sends the output
+}
+
+void etcd_snapshots::on_sent(kv::call_id of, std::size_t size) {
+    if (const auto found = transfers_.find(of); found != transfers_.end()) {
+        found->second.unsent_size -= std::min(size, found->second.unsent_size);
+        read_more(of, found->second);
+    }
+}
+
+} // namespace conclave

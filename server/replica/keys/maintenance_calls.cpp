@@ -1,0 +1,159 @@
+/// etcd's service Maintenance: alarms, hashes, snapshots, the transfer of leadership.
+#include "server/kv/caller.hpp"
+#include "server/kv/maintenance_messages.hpp"
+#include "server/replica/keys/key_calls.hpp"
+#include "server/replica/keys/member_change.hpp"
+
+#include <algorithm>
+
+#include "conclave/text.hpp"
+
+namespace conclave::replica {
+
+using kv::method;
+
+namespace {
+
+/// No version of etcd can read the data, so every target is refused.
+kv::error downgrade_error(bytes_view request) {
+    const auto asked = kv::decode<kv::downgrade_request>(request);
+    if (!asked) {
+        return kv::error::malformed_request;
+    }
+    if (asked->action == kv::downgrade_action::cancel) {
+        return kv::error::no_downgrade;
+    }
+    constexpr std::size_t version_size_max = 64;
+    const auto parts = text::split(asked->version.value.substr(0, version_size_max), '.');
+    const bool is_version =
+        (parts.size() == 2 || parts.size() == 3) && std::ranges::all_of(parts, [](bytes_view each) {
+            return text::to_number<std::uint32_t>(each).has_value();
+        });
+    return is_version ? kv::error::bad_downgrade_target : kv::error::bad_downgrade_version;
+}
+
+} // namespace
+
+/// These calls see every acknowledged write while there is a leader. Operators need them during an
+/// outage too: then they see the state of this server.
+bool key_calls::prefers_barrier(const kv::call& what) {
+    switch (what.what) {
+    case method::hash:
+    case method::hash_kv:
+    case method::snapshot:
+        return true;
+    case method::alarm:
+        return what.user != kv::server_caller; // /livez must not wait
+    case method::member_list:
+        return kv::decode<kv::member_list_request>(what.request)
+            .value_or(kv::member_list_request{})
+            .linearizable;
+    default:
+        return is_member_change(what.what);
+    }
+}
+
+void key_calls::begin_maintenance_call(const kv::call& what) {
+    std::size_t steps = settings_.limits.steps_at_once;
+    switch (what.what) {
+    case method::alarm:
+        return begin_alarm_call(what);
+    case method::hash:
+        return answer(
+            what.id,
+            kv::encode(kv::hash_response{{}, static_cast<std::uint32_t>(keys_.digest().low)})
+        );
+    case method::hash_kv:
+        return reads_.begin(keys_, what, header(), steps);
+    case method::snapshot:
+        return snapshot_calls_.push_back(what.id);
+    case method::move_leader:
+        return move_leader(what);
+    case method::defragment: // the checkpoint reuses its free pages
+        return answer(what.id, {});
+    case method::downgrade:
+        return end(what.id, downgrade_error(what.request));
+    default:
+        return end(what.id, kv::error::unimplemented);
+    }
+}
+
+// ---- alarms ----
+
+/// Writes that need space are refused until keys are deleted. This ends by itself.
+bool key_calls::exceeds_quota() const {
+    return keys_.live_size() > settings_.keys.quota;
+}
+
+std::vector<kv::alarm_member> key_calls::alarms() const {
+    std::vector<kv::alarm_member> all = keys_.alarms();
+    // All members have the same keys, so all would raise this one: the leader's stands for them.
+    const ensemble_place place = host_.place();
+    const kv::alarm_member of_quota{
+        number_of(place.is_serving() ? place.leader : settings_.self), kv::alarm_type::no_space};
+    if (exceeds_quota() && std::ranges::count(all, of_quota) == 0) {
+        all.push_back(of_quota);
+    }
+    return all;
+}
+
+void key_calls::begin_alarm_call(const kv::call& what) {
+    using kv::alarm_action;
+    using kv::alarm_type;
+    const auto asked = kv::decode<kv::alarm_request>(what.request);
+    if (!asked) {
+        return end(what.id, kv::error::malformed_request);
+    }
+    if (asked->action < alarm_action::get || asked->action > alarm_action::deactivate ||
+        asked->alarm < alarm_type::none || asked->alarm > alarm_type::corrupt) {
+        return end(what.id, kv::error::invalid_alarm);
+    }
+    if (asked->action == alarm_action::get) {
+        kv::alarm_response raised{{}, alarms()};
+        std::erase_if(raised.alarms, [&](const kv::alarm_member& each) {
+            return asked->alarm != alarm_type::none && each.alarm != asked->alarm;
+        });
+        return answer(what.id, kv::encode(raised));
+    }
+    // The first order about an alarm excludes earlier versions, so none is given in vain.
+    const bool has_none_to_end = asked->action == alarm_action::deactivate &&
+                                 host_.place().is_serving() && keys_.alarms().empty();
+    if (asked->alarm == alarm_type::none || has_none_to_end) {
+        return answer(what.id, {});
+    }
+    host_.submit_order(what.id, method::set_alarm, what.user, kv::encode(*asked));
+}
+
+// ---- leadership ----
+
+void key_calls::move_leader(const kv::call& what) {
+    const auto asked = kv::decode<kv::move_leader_request>(what.request);
+    if (!asked || !host_.place().is_leading) {
+        return end(what.id, asked ? kv::error::not_leader : kv::error::malformed_request);
+    }
+    const zab::membership& members = host_.members_in_force();
+    const zab::member* const target = find_by_number(members, cluster_, asked->target_id);
+    if (target == nullptr || !members.is_electable(target->id)) {
+        return end(what.id, kv::error::bad_transferee);
+    }
+    if (target->id == settings_.self) {
+        return answer(what.id, {});
+    }
+    if (!host_.begin_hand_over(target->id)) { // it is down, or another transfer is under way
+        return end(what.id, kv::error::unhealthy);
+    }
+    awaiting_leader_.emplace(what.id, target->id);
+}
+
+/// To be called in a new epoch. If the transfer is abandoned, its call times out.
+void key_calls::answer_leader_moves() {
+    for (const auto& [id, target] : std::exchange(awaiting_leader_, {})) {
+        if (host_.place().leader == target) {
+            answer(id, {});
+        } else {
+            end(id, kv::error::leader_changed);
+        }
+    }
+}
+
+} // namespace conclave::replica

@@ -1,0 +1,90 @@
+#include "server/replica/keys/range_streams.hpp"
+
+#include "server/kv/examination.hpp"
+#include "server/kv/kv_messages.hpp"
+
+#include <algorithm>
+
+namespace conclave::replica {
+
+void range_streams::begin(const kv::call& what, const kv::response_header& as) {
+    std::optional<kv::error> end = streams_.size() < count_max
+                                       ? kv::examine(kv::method::range, what.request).objection
+                                       : kv::error::too_many_requests;
+    if (end == kv::error::none) {
+        const std::int64_t asked = kv::decode<kv::range_request>(what.request).value().revision;
+        stream begun{
+            what.id, {keys_, what.what, what.request, as}, asked > 0 ? asked : keys_.revision()};
+        begun.read.own_request();
+        end = advance(begun, 1); // the first step fixes the revision
+        if (!end) {
+            return streams_.push_back(std::move(begun));
+        }
+    }
+    output_.push_back({what.id, {}, nullptr, end});
+}
+
+void range_streams::on_sent(kv::call_id of, std::size_t size) {
+    if (const auto found = std::ranges::find(streams_, of, &stream::id); found != streams_.end()) {
+        found->unsent_size -= std::min(size, found->unsent_size);
+    }
+}
+
+void range_streams::forget(kv::call_id gone) {
+    streams_.remove_if([gone](const stream& each) { return each.id == gone; });
+}
+
+bool range_streams::can_continue(const stream& which) const {
+    return which.unsent_size < unsent_size_max || which.revision < keys_.compacted();
+}
+
+bool range_streams::has_work() const {
+    return std::ranges::any_of(streams_, [this](const stream& each) { return can_continue(each); });
+}
+
+void range_streams::work(std::size_t steps) {
+    const auto next =
+        std::ranges::find_if(streams_, [this](const stream& each) { return can_continue(each); });
+    if (next == streams_.end()) {
+        return;
+    }
+    if (const std::optional<kv::error> end = advance(*next, steps)) {
+        output_.push_back({next->id, {}, nullptr, end});
+        streams_.erase(next);
+    } else {
+        streams_.splice(streams_.end(), streams_, next);
+    }
+}
+
+std::optional<kv::error> range_streams::advance(stream& which, std::size_t steps) {
+    if (which.revision < keys_.compacted()) {
+        return kv::error::compacted;
+    }
+    const bool is_finished = which.read.work(steps);
+    if (is_finished && which.read.failed() != kv::error::none) {
+        return which.read.failed();
+    }
+    which.part += which.read.take_answer();
+    if (which.read.size() > part_size && collected_size() > kv::default_answer_size_max) {
+        return kv::error::too_many_requests;
+    }
+    if (is_finished || which.part.size() >= part_size) {
+        constexpr std::uint32_t range_response_field = 1;
+        bytes message;
+        kv::append_field(message, range_response_field, bytes_view{which.part});
+        which.part.clear();
+        which.unsent_size += message.size();
+        output_.push_back({which.id, std::move(message), nullptr, std::nullopt});
+    }
+    return is_finished ? std::optional{kv::error::none} : std::nullopt;
+}
+
+std::size_t range_streams::collected_size() const {
+    std::size_t size = 0;
+    for (const stream& each : streams_) {
+        size += each.read.size();
+    }
+    return size;
+}
+
+} // namespace conclave::replica

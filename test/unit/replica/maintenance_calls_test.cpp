@@ -1,0 +1,191 @@
+#include "server/kv/kv_messages.hpp"
+#include "server/kv/lease_messages.hpp"
+#include "server/kv/maintenance_messages.hpp"
+#include "test/support/replica_driver.hpp"
+
+#include <catch2/catch.hpp>
+
+namespace conclave::replica {
+
+namespace {
+
+using kv::method;
+
+struct maintained_server {
+    static constexpr kv::range_request all_keys{{"\0", 1}, {"\0", 1}};
+
+    test::replica_disk disk;
+    std::optional<test::replica_driver> server{std::in_place, disk};
+
+    template <class Request>
+    std::optional<kv::error> end_of(method what, const Request& request) {
+        const kv::call_id id = server->begin(what, request);
+        server->settle();
+        return server->log_of(id).end;
+    }
+
+    auto put(bytes_view key, bytes_view value = {}, std::int64_t lease = 0) {
+        return end_of(method::put, kv::put_request{key, value, lease});
+    }
+
+    auto set_alarm(kv::alarm_action action, kv::alarm_type type, std::uint64_t member = 1) {
+        return end_of(method::alarm, kv::alarm_request{action, member, type});
+    }
+
+    std::uint32_t hash_at(std::int64_t revision) {
+        return server->ask<kv::hash_response>(method::hash_kv, kv::hash_request{revision})->hash;
+    }
+
+    void put_several_parts() {
+        for (int number = 0; number < 30; ++number) {
+            put(std::to_string(number), bytes(100'000, 'v'));
+        }
+    }
+};
+
+struct range_part {
+    bytes_view content;
+
+    static void fields(auto& archive, auto& message) {
+        archive(1, "range_response", message.content);
+    }
+};
+
+} // namespace
+
+TEST_CASE_METHOD(
+    maintained_server, "alarm: NOSPACE refuses puts until it is disarmed", "[maintenance]"
+) {
+    put("a");
+    set_alarm(kv::alarm_action::activate, kv::alarm_type::no_space);
+    server->server().request_checkpoint(server->now());
+    server->settle();
+    server.emplace(disk);
+    CHECK_NOTHROW(server->server().keys().check_rows([] {}));
+    CHECK(put("b") == kv::error::no_space);
+    CHECK(end_of(method::delete_range, kv::delete_range_request{"a"}) == kv::error::none);
+    set_alarm(kv::alarm_action::deactivate, kv::alarm_type::no_space);
+    CHECK(put("b") == kv::error::none);
+}
+
+TEST_CASE_METHOD(
+    maintained_server, "alarm: CORRUPT defers the expiry of a lease", "[maintenance]"
+) {
+    end_of(method::lease_grant, kv::lease_grant_request{2, 7});
+    put("a", "", 7);
+    set_alarm(kv::alarm_action::activate, kv::alarm_type::corrupt);
+    const zxid before = server->server().last_applied();
+    server->advance(std::chrono::seconds{5});
+    CHECK(server->server().last_applied().value - before.value < 10);
+    CHECK(end_of(method::delete_range, kv::delete_range_request{"a"}) == kv::error::corrupt);
+    CHECK(server->server().keys().key_count() == 1);
+    set_alarm(kv::alarm_action::deactivate, kv::alarm_type::corrupt);
+    server->advance(std::chrono::seconds{5});
+    CHECK(server->server().keys().key_count() == 0);
+}
+
+TEST_CASE_METHOD(maintained_server, "alarm: their number is limited", "[maintenance]") {
+    std::uint64_t count = 0;
+    while (set_alarm(kv::alarm_action::activate, kv::alarm_type::no_space, count) == kv::error::none
+    ) {
+        REQUIRE(++count <= 1024);
+    }
+    CHECK(count == 1024);
+}
+
+TEST_CASE_METHOD(
+    maintained_server, "hash: it depends on the keys at its revision only", "[maintenance]"
+) {
+    maintained_server other;
+    other.put("a", "other");
+    put("a", "one");
+    const std::uint32_t first = hash_at(0);
+    CHECK(first != other.hash_at(0));
+    put_several_parts();
+    put("a", "two");
+    end_of(method::compact, kv::compaction_request{2});
+    CHECK(hash_at(2) == first);
+    CHECK(hash_at(0) != first);
+    CHECK(end_of(method::hash_kv, kv::hash_request{1}) == kv::error::compacted);
+    CHECK(end_of(method::hash_kv, kv::hash_request{99}) == kv::error::future_revision);
+}
+
+TEST_CASE_METHOD(maintained_server, "downgrade: every version is refused", "[maintenance]") {
+    CHECK(
+        end_of(method::downgrade, kv::downgrade_request{{}, {"3.4"}}) ==
+        kv::error::bad_downgrade_target
+    );
+    CHECK(
+        end_of(method::downgrade, kv::downgrade_request{{}, {"old"}}) ==
+        kv::error::bad_downgrade_version
+    );
+}
+
+TEST_CASE_METHOD(
+    maintained_server, "members: a peer URL is a scheme with host and port", "[maintenance]"
+) {
+    const auto add = [&](bytes_view url) {
+        return end_of(method::member_add, kv::member_add_request{{{url}}});
+    };
+    for (const bytes_view each :
+         {"", "a:1", "http://a", "http://:1", "http://a:1/b", "http://a,b:1", "http://a\n:1"}) {
+        CHECK(add(each) == kv::error::bad_member_urls);
+    }
+    CHECK(add("https://[::1]:2888") == kv::error::reconfig_disabled);
+}
+
+TEST_CASE_METHOD(
+    maintained_server, "range stream: its parts add up to the answer of Range", "[maintenance]"
+) {
+    put_several_parts();
+    kv::range_request asked = all_keys;
+    asked.limit = GENERATE(0, 20);
+    asked.sort_order = GENERATE(kv::sort_order::none, kv::sort_order::descend);
+    const auto whole = server->ask<kv::range_response>(method::range, asked);
+    std::vector<kv::call_output> output;
+    range_streams streams{server->server().keys(), output};
+    streams.begin({{1, 1}, method::range_stream, kv::encode(asked)}, *whole->header);
+    put("5", "too late");
+    while (streams.has_work()) {
+        streams.work(10);
+        streams.on_sent({1, 1}, range_streams::unsent_size_max);
+    }
+    bytes merged;
+    for (const kv::call_output& each : output) {
+        CHECK(each.message.size() < 2 * range_streams::part_size);
+        merged += kv::decode<range_part>(each.message)->content;
+    }
+    const kv::range_response streamed = kv::decode<kv::range_response>(merged).value();
+    CHECK(streamed == kv::range_response{whole->header, whole->kvs, whole->more, whole->count});
+    CHECK(output.back().end == kv::error::none);
+}
+
+TEST_CASE_METHOD(
+    maintained_server,
+    "range stream: it waits for a slow client until a compaction",
+    "[maintenance]"
+) {
+    put_several_parts();
+    std::vector<kv::call_output> output;
+    range_streams streams{server->server().keys(), output};
+    streams.begin({{1, 1}, method::range_stream, kv::encode(all_keys)}, {});
+    while (streams.has_work()) {
+        streams.work(10);
+    }
+    CHECK(output.size() == 4);
+    put("later");
+    end_of(method::compact, kv::compaction_request{server->server().keys().revision()});
+    streams.work(10);
+    CHECK(output.back().end == kv::error::compacted);
+}
+
+TEST_CASE_METHOD(maintained_server, "range stream: it has the errors of Range", "[maintenance]") {
+    CHECK(end_of(method::range_stream, all_keys) == kv::error::none);
+    CHECK(end_of(method::range_stream, kv::range_request{}) == kv::error::empty_key);
+    CHECK(
+        end_of(method::range_stream, kv::range_request{.key = "a", .revision = 9}) ==
+        kv::error::future_revision
+    );
+}
+
+} // namespace conclave::replica
