@@ -113,6 +113,24 @@ result<std::unique_ptr<backup_state>, std::string> backup_state::build(
     return state;
 }
 
+result<std::unique_ptr<backup_state>, std::string> backup_state::load_file(
+    const std::filesystem::path& file, const std::filesystem::path& checkpoint
+) {
+    if (auto loaded = load_snapshot(file, checkpoint); !loaded) {
+        return unexpected{loaded.error()};
+    }
+    if (const auto proved = prove_checkpoint(checkpoint); !proved) {
+        return unexpected{fmt::format("{}: {}", file.string(), proved.error())};
+    }
+    auto opened = checkpoint_builder::open(checkpoint);
+    if (!opened) {
+        return unexpected{opened.error()};
+    }
+    std::unique_ptr<backup_state> state{new backup_state{*std::move(opened)}};
+    state->snapshot_file_ = file.string();
+    return state;
+}
+
 /// Applies the logs up to `end`.
 result<void, std::string> backup_state::replay(
     const std::filesystem::path& backup,

@@ -40,6 +40,10 @@ public:
         const std::filesystem::path& checkpoint
     );
 
+    /// The same for a file with a snapshot stream.
+    [[nodiscard]] static result<std::unique_ptr<backup_state>, std::string>
+    load_file(const std::filesystem::path& file, const std::filesystem::path& checkpoint);
+
     [[nodiscard]] const replica::applied_state& state() const { return replaying_.state(); }
 
     /// See `kv::state::skip_revisions`.

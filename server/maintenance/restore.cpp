@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 #include <vector>
 
@@ -37,7 +38,6 @@ replica::history_row moved_on(replica::history_row row, const rows::digest& sum,
 /// The revisions that no etcd client may have seen yet begin so far after the restored one. Further
 /// restores of a backup continue in later epochs, and so after the revisions of earlier ones.
 std::int64_t revisions_passed_over(epoch restored, epoch next) {
-    constexpr std::int64_t revisions_per_restore = 1'000'000'000;
     const std::uint32_t restore_count = (next.value - restored.value) / epochs_per_restore;
     return revisions_per_restore * std::max(restore_count, std::uint32_t{1});
 }
@@ -73,10 +73,19 @@ result<restore_report, std::string> move_on(backup_state& from, epoch next) {
     return report;
 }
 
+/// The directory of a backup, or a single snapshot.
+struct restore_source {
+    std::filesystem::path record_directory;
+    epoch newest; ///< may be lower than that of the restored state
+    std::function<
+        result<std::unique_ptr<backup_state>, std::string>(const std::filesystem::path& checkpoint)>
+        build;
+};
+
 /// Builds the state in a founded directory and finishes that, at a place that is remembered.
 class restoration {
 public:
-    restoration(const backup_directory& from, const data_place& into, const restore_target& target)
+    restoration(const restore_source& from, const data_place& into, const restore_target& target)
         : from_(from), into_(data_directory_name(into.data_directory)), target_(target) {}
 
     result<restore_report, std::string> run(founding& into) {
@@ -100,7 +109,7 @@ public:
 private:
     /// The state is closed when this returns.
     result<restore_report, std::string> build(const std::filesystem::path& checkpoint) {
-        const auto state = backup_state::build(from_, target_, checkpoint);
+        const auto state = from_.build(checkpoint);
         if (!state) {
             return unexpected{state.error()};
         }
@@ -111,7 +120,9 @@ private:
 
     /// The record stays open, and locked, until the restore is over.
     result<epoch, std::string> choose_epoch(zxid restored) {
-        if (auto opened = restore_record::open(from_.path())) {
+        std::error_code ignored; // opening the record reports it
+        std::filesystem::create_directory(from_.record_directory, ignored);
+        if (auto opened = restore_record::open(from_.record_directory)) {
             record_.emplace(*std::move(opened));
         } else if (opened.error().is_of_later_version) {
             return unexpected{opened.error().text};
@@ -124,7 +135,7 @@ private:
         return next_epoch(
             record_ ? record_->all() : std::vector<restored_once>{},
             restored,
-            newest_epoch(from_.manifest()),
+            from_.newest,
             into_,
             target_.epochs_passed_over
         );
@@ -158,12 +169,29 @@ private:
         );
     }
 
-    const backup_directory& from_;
+    const restore_source& from_;
     const std::string into_;
     const restore_target& target_;
     std::optional<restore_record> record_;
     std::string forgotten_; ///< why there is no record
 };
+
+result<restore_report, std::string> restore_from(
+    txnlog::file_system& files,
+    const restore_source& from,
+    const data_place& into,
+    const restore_target& target
+) {
+    auto begun = founding::begin(files, into);
+    if (!begun) {
+        return unexpected{begun.error()};
+    }
+    try {
+        return restoration{from, into, target}.run(**begun);
+    } catch (const rows::corrupt_state& problem) {
+        return unexpected{std::string{problem.what()}};
+    }
+}
 
 } // namespace
 
@@ -173,6 +201,12 @@ result<restore_report, std::string> restore_backup(
     const data_place& into,
     const restore_target& target
 ) {
+    if (std::error_code failed; std::filesystem::is_regular_file(backup, failed)) {
+        const auto load = [&](const std::filesystem::path& checkpoint) {
+            return backup_state::load_file(backup, checkpoint);
+        };
+        return restore_from(files, {backup.string() + ".restores", {}, load}, into, target);
+    }
     const auto opened = backup_directory::open(backup, backup_directory::purpose::reading);
     if (!opened) {
         return unexpected{opened.error()};
@@ -180,15 +214,12 @@ result<restore_report, std::string> restore_backup(
     if (const auto held = holds(*opened, target); !held) {
         return unexpected{held.error()};
     }
-    auto begun = founding::begin(files, into);
-    if (!begun) {
-        return unexpected{begun.error()};
-    }
-    try {
-        return restoration{*opened, into, target}.run(**begun);
-    } catch (const rows::corrupt_state& problem) {
-        return unexpected{std::string{problem.what()}};
-    }
+    const auto build = [&](const std::filesystem::path& checkpoint) {
+        return backup_state::build(*opened, target, checkpoint);
+    };
+    return restore_from(
+        files, {opened->path(), newest_epoch(opened->manifest()), build}, into, target
+    );
 }
 
 std::string to_text(const restore_report& report) {

@@ -49,6 +49,9 @@ public:
         return *restored;
     }
 
+    /// Further restores read only the file of the first snapshot.
+    void use_snapshot_file() { path_ /= backup_->manifest().series.front().snapshot.file; }
+
     checkpoint_facts examine(const std::string& name) {
         const auto facts =
             examine_checkpoint(scratch_ / (name + "/conclave/checkpoint"), scratch_.path());
@@ -99,6 +102,19 @@ TEST_CASE("restore: keys and leases stay and revisions move on", "[restore][kv]"
         CHECK(keys.find_lease(kv::lease_id{5}) == kv::granted_lease{kv::lease_id{5}, 60});
         CHECK(keys_of(keys, 5) == std::vector<bytes>{"b"});
     });
+}
+
+TEST_CASE("restore: a snapshot file gives the same state as its backup", "[restore][kv]") {
+    backed_up_server server;
+    server.history().order(method::begin, {});
+    server.history().order(method::put, kv::put_request{"a", "first"});
+    server.back_up_whole();
+    const restore_report of_directory = server.restore("one");
+    server.use_snapshot_file();
+    const restore_report of_file = server.restore("two");
+    CHECK(of_file.digest == of_directory.digest);
+    CHECK(of_file.goes_on_behind == of_directory.goes_on_behind);
+    CHECK(std::filesystem::exists(server.backup_path().string() + ".restores/restores.json"));
 }
 
 TEST_CASE("restore: all servers come to the same state", "[restore][kv]") {
