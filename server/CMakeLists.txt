@@ -30,6 +30,7 @@ add_subdirectory(etcd)
 add_subdirectory(configuration)
 add_subdirectory(archive)
 add_subdirectory(maintenance)
+add_subdirectory(migration)
 add_subdirectory(zookeeper)
 
 # With a time and a zone, as the Go client wants it; always the same time, so that one day's builds are alike.

@@ -136,6 +136,7 @@ constexpr std::array table{
     known("listquota", "path", "", 1, 1, 1, commands::list_quota),
     running(own("lock", "t: id: kazoo kv", 2, any, 1, commands::lock)),
     paged(here_by_default(known("ls", "[-s] [-w] [-R] path", "s w R", 1, 1, 1, commands::ls))),
+    passed_on("mirror", commands::mirror),
     own("mv", "", 2, 2, 2, commands::move),
     local(known("printwatches", "on|off", "", 0, 1, 0, commands::print_watches)),
     local(own("pwd", "", 0, 0, 0, commands::print_node)),

@@ -19,12 +19,13 @@ inline constexpr std::array tools{
     tool{"doctor", "check the data directory of a stopped server"},
     tool{"backup", "back up a running server, or verify a backup"},
     tool{"restore", "create a data directory from a backup, or extract a subtree"},
-    tool{"import", "create a data directory from the files of a ZooKeeper server"},
+    tool{"import", "create a data directory from the files of ZooKeeper or etcd"},
+    tool{"mirror", "copy a running etcd into a data directory, until the switch"},
 };
 
 /// Also the names by which `conclave`, the shell, calls the commands.
-[[nodiscard]] constexpr std::array<std::string_view, 6> tool_names() {
-    return {"doctor", "backup", "restore", "import", "import-zookeeper", "help"};
+[[nodiscard]] constexpr std::array<std::string_view, 7> tool_names() {
+    return {"doctor", "backup", "restore", "import", "import-zookeeper", "mirror", "help"};
 }
 
 /// Runs conclaved-tools in place of this process if the first argument names a command. The program

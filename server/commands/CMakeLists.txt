@@ -3,7 +3,7 @@ find_package(CURL REQUIRED)
 
 conclave_library(conclave-commands
     PRIVATE_USES conclave-configuration conclave-log conclave-maintenance conclave-version CLI11::CLI11 CURL::libcurl
-        nlohmann_json::nlohmann_json)
+        conclave-migration nlohmann_json::nlohmann_json)
 set_target_properties(conclave-commands PROPERTIES UNITY_BUILD OFF) # each file names things for itself
 
 # The program that conclaved runs for these commands. A server needs it neither to be built nor to run.

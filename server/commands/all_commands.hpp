@@ -7,6 +7,7 @@ namespace conclave {
 /// @return  the exit code: 0 success, 1 failure or damage found, 2 bad usage
 [[nodiscard]] int run_doctor(int count, char** values);
 [[nodiscard]] int run_import(int count, char** values);
+[[nodiscard]] int run_mirror(int count, char** values);
 [[nodiscard]] int run_backup(int count, char** values);
 [[nodiscard]] int run_restore(int count, char** values);
 

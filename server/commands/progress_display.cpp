@@ -24,16 +24,6 @@ void on_signal(int /*number*/) {
     progress::current().interrupt();
 }
 
-void catch_signals() {
-    struct sigaction action {};
-
-    action.sa_handler = on_signal;
-    action.sa_flags = static_cast<int>(SA_RESETHAND | SA_RESTART);
-    for (const int each : {SIGINT, SIGTERM, SIGHUP}) {
-        ::sigaction(each, &action, nullptr);
-    }
-}
-
 /// "200,201"
 std::string grouped(std::int64_t number) {
     std::string digits = std::to_string(number);
@@ -88,8 +78,18 @@ void write(std::string_view text) {
 
 } // namespace
 
+void catch_stop_signals() {
+    struct sigaction action {};
+
+    action.sa_handler = on_signal;
+    action.sa_flags = static_cast<int>(SA_RESETHAND | SA_RESTART);
+    for (const int each : {SIGINT, SIGTERM, SIGHUP}) {
+        ::sigaction(each, &action, nullptr);
+    }
+}
+
 progress_display::progress_display() {
-    catch_signals();
+    catch_stop_signals();
     if (::isatty(STDERR_FILENO) == 1) {
         thread_ = std::thread{[this] {
             run();

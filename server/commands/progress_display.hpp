@@ -7,6 +7,9 @@
 
 namespace conclave {
 
+/// Catches the signals as a `progress_display` does, for a command that prints its own lines.
+void catch_stop_signals();
+
 /// Rewrites one line on standard error while it lives, and removes the line at its end. Without a
 /// terminal it does nothing. Also catches the signals by which a user stops the command: the first
 /// one ends it in good order (`maintenance::progress`), the second one at once.

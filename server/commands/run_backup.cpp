@@ -2,6 +2,7 @@
 #include "server/commands/backup_command.hpp"
 #include "server/commands/command_parser.hpp"
 #include "server/commands/progress_display.hpp"
+#include "server/commands/secret_file.hpp"
 #include "server/maintenance/backup_directory.hpp"
 #include "server/maintenance/times.hpp"
 
@@ -9,10 +10,7 @@
 
 #include <fmt/format.h>
 
-#include <cerrno>
 #include <cstdlib>
-#include <cstring>
-#include <fstream>
 #include <vector>
 
 namespace conclave {
@@ -49,17 +47,8 @@ int verify_backup(const std::string& directory) {
 /// "Bearer TOKEN" or "digest NAME:PASSWORD", from the first line of a file.
 result<std::string, std::string>
 read_authorization(const std::string& scheme, const std::string& file) {
-    errno = 0; // a stream does not say why it cannot read
-    std::ifstream in{file};
-    std::string line;
-    if (!std::getline(in, line) || line.empty()) {
-        return unexpected{fmt::format(
-            "no credentials in {}: {}",
-            file,
-            errno == 0 ? "its first line is empty" : std::strerror(errno)
-        )};
-    }
-    return scheme + " " + line;
+    const auto line = read_secret(file);
+    return line ? result<std::string, std::string>{scheme + " " + *line} : line;
 }
 
 /// The arguments of `conclaved backup`.

@@ -4,6 +4,8 @@
 #include "server/commands/progress_display.hpp"
 #include "server/log/posix_file_system.hpp"
 #include "server/maintenance/import.hpp"
+#include "server/migration/etcd_import.hpp"
+#include "server/migration/key_restore.hpp"
 
 #include <fmt/format.h>
 
@@ -12,14 +14,74 @@
 
 namespace conclave {
 
+namespace {
+
+/// The arguments of `conclaved import`.
+struct import_order {
+    std::string source;
+    std::string source_log; ///< empty: the usual place
+    maintenance::data_place into;
+    bool is_snapshot_only = false;
+};
+
+int import_from_zookeeper(const import_order& order) {
+    const auto from = find_place(order.source, order.source_log);
+    if (!from) {
+        return exit_bad_usage;
+    }
+    txnlog::posix_file_system files;
+    const auto report = [&] {
+        const progress_display display;
+        return maintenance::import_zookeeper(
+            files,
+            from->data_directory,
+            from->log_directory,
+            order.into,
+            order.is_snapshot_only ? maintenance::zookeeper_log_use::ignored
+                                   : maintenance::zookeeper_log_use::required
+        );
+    }();
+    if (!report) {
+        return failure(report.error());
+    }
+    fmt::print("{}", to_text(*report));
+    return EXIT_SUCCESS;
+}
+
+int import_from_etcd(migration::etcd_files from, const import_order& order) {
+    if (order.is_snapshot_only) {
+        from.log.clear();
+    } else if (!order.source_log.empty()) {
+        from.log = order.source_log;
+    }
+    const std::string report = [&] {
+        const progress_display display;
+        return migration::import_etcd(from, order.into);
+    }();
+    fmt::print("{}", report);
+    return EXIT_SUCCESS;
+}
+
+int import_source(const import_order& order) {
+    if (migration::is_key_snapshot(order.source)) {
+        return usage_error(
+            fmt::format("{} is a snapshot of Conclave: use conclaved restore", order.source)
+        );
+    }
+    const auto of_etcd = migration::find_etcd_files(order.source);
+    return of_etcd ? import_from_etcd(*of_etcd, order) : import_from_zookeeper(order);
+}
+
+} // namespace
+
 int run_import(int count, char** values) {
     std::vector<std::string> given;
     std::string log_directory;
     bool is_snapshot_only = false;
     CLI::App command{
-        "Create a data directory from the files of a stopped ZooKeeper server (3.4 to 3.9): its "
-        "newest valid snapshot and the transactions after it. The files of ZooKeeper are not "
-        "changed. For an ensemble, import the same files on each server.",
+        "Create a data directory from the files of a stopped ZooKeeper server (3.4 to 3.9) or etcd "
+        "member (3.4 to 3.6): its newest valid snapshot and the transactions after it. These files "
+        "are not changed. For an ensemble, import the same files on each server.",
         "conclaved import"};
     command
         .add_option(
@@ -27,7 +89,8 @@ int run_import(int count, char** values) {
             given,
             "The dataDir and dataLogDir of ZooKeeper, then the new dataDir, which must hold no "
             "data of Conclave. A configuration file can replace the directories of either server. "
-            "The first argument can also be a single snapshot file"
+            "The first argument can also be a single snapshot file of ZooKeeper or etcd, or the "
+            "--data-dir of etcd, followed by its --wal-dir if it has one"
         )
         ->required()
         ->expected(2, 3)
@@ -41,34 +104,20 @@ int run_import(int count, char** values) {
     );
     command.footer("Examples:\n"
                    "  conclaved import /etc/zookeeper/conf/zoo.cfg /var/lib/conclave\n"
-                   "  conclaved import /var/lib/zookeeper /var/lib/conclave\n\n"
+                   "  conclaved import /var/lib/zookeeper /var/lib/conclave\n"
+                   "  conclaved import etcd-snapshot.db /var/lib/conclave\n\n"
                    "Exit codes: 0 success, 1 the import failed, 2 an argument is wrong.");
-    const char* const usage = "[OPTIONS] ZOOKEEPER_DATA_DIR [ZOOKEEPER_LOG_DIR] DATADIR";
+    const char* const usage = "[OPTIONS] ZOOKEEPER_DATA_DIR [ZOOKEEPER_LOG_DIR] DATADIR\n"
+                              "       conclaved import [OPTIONS] ETCD_DATA [ETCD_WAL_DIR] DATADIR";
     if (const auto done = parse(command, usage, count, values)) {
         return *done;
     }
-    const auto from = find_place(given.front(), given.size() == 3 ? given[1] : std::string{});
     const auto into = find_place(given.back(), log_directory);
-    if (!from || !into) {
+    if (!into) {
         return exit_bad_usage;
     }
-    txnlog::posix_file_system files;
-    const auto report = [&] {
-        const progress_display display;
-        return maintenance::import_zookeeper(
-            files,
-            from->data_directory,
-            from->log_directory,
-            *into,
-            is_snapshot_only ? maintenance::zookeeper_log_use::ignored
-                             : maintenance::zookeeper_log_use::required
-        );
-    }();
-    if (!report) {
-        return failure(report.error());
-    }
-    fmt::print("{}", to_text(*report));
-    return EXIT_SUCCESS;
+    const std::string source_log = given.size() == 3 ? given[1] : std::string{};
+    return import_source({given.front(), source_log, *into, is_snapshot_only});
 }
 
 } // namespace conclave

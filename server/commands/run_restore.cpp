@@ -6,6 +6,8 @@
 #include "server/maintenance/restore.hpp"
 #include "server/maintenance/subtree_extraction.hpp"
 #include "server/maintenance/times.hpp"
+#include "server/migration/etcd_import.hpp"
+#include "server/migration/key_restore.hpp"
 
 #include <conclave/text.hpp>
 
@@ -30,7 +32,21 @@ struct restore_order {
     maintenance::restore_target target;
     std::string subtree;
     std::string file;
+    std::optional<std::int64_t> skipped_revision_count;
 };
+
+int restore_keys(const restore_order& order) {
+    const std::string report = [&] {
+        const progress_display display;
+        return migration::restore_key_snapshot(
+            order.backup,
+            order.into,
+            order.skipped_revision_count.value_or(maintenance::revisions_per_restore)
+        );
+    }();
+    fmt::print("{}", report);
+    return EXIT_SUCCESS;
+}
 
 int restore_data(const restore_order& order) {
     txnlog::posix_file_system files;
@@ -91,10 +107,24 @@ void add_target_options(CLI::App& to, restore_order& order) {
         "backup. Default: 1048576 after the highest epoch that the backup knows"
     )
         ->check(CLI::PositiveNumber);
+    add_option(
+        to,
+        "--bump-revision",
+        "COUNT",
+        order.skipped_revision_count,
+        "For a file of etcdctl snapshot save: raise the revision by COUNT and compact there, so "
+        "that no client sees a revision twice. 0 keeps the revision and the history. Default: "
+        "1000000000"
+    )
+        ->check(CLI::Range(std::int64_t{0}, std::int64_t{1} << 59U));
 }
 
 void add_options(CLI::App& to, restore_order& order) {
-    to.add_option("backup", order.backup, "The directory of the backup")
+    to.add_option(
+          "backup",
+          order.backup,
+          "The directory of the backup, or a snapshot file from etcdctl snapshot save or /v1/backup"
+    )
         ->required()
         ->option_text("BACKUP");
     auto* const directory = to.add_option(
@@ -143,6 +173,24 @@ std::string parse_target(restore_order& order) {
     return {};
 }
 
+/// @return an error message if the options do not fit this kind of backup; else an empty string
+std::string check_kind(const restore_order& order) {
+    const bool is_of_keys = migration::is_key_snapshot(order.backup);
+    const bool selects = order.target.at || order.target.time_ms || !order.subtree.empty();
+    std::error_code failed;
+    if (selects && std::filesystem::is_regular_file(order.backup, failed)) {
+        return "--to-zxid, --to-time and --subtree need the directory of a backup, not a file";
+    }
+    if (is_of_keys ? order.target.epochs_passed_over.has_value()
+                   : order.skipped_revision_count.has_value()) {
+        return "--bump-revision is for a file of etcdctl snapshot save, --epochs for other backups";
+    }
+    if (migration::is_etcd_database(order.backup)) {
+        return fmt::format("{} is a snapshot of etcd: use conclaved import", order.backup);
+    }
+    return {};
+}
+
 } // namespace
 
 int run_restore(int count, char** values) {
@@ -169,6 +217,9 @@ int run_restore(int count, char** values) {
     if (const std::string problem = parse_target(order); !problem.empty()) {
         return usage_error(problem);
     }
+    if (const std::string problem = check_kind(order); !problem.empty()) {
+        return usage_error(problem);
+    }
     if (!order.subtree.empty()) {
         return extract_subtree(order);
     }
@@ -182,7 +233,7 @@ int run_restore(int count, char** values) {
         return exit_bad_usage;
     }
     order.into = *into;
-    return restore_data(order);
+    return migration::is_key_snapshot(order.backup) ? restore_keys(order) : restore_data(order);
 }
 
 } // namespace conclave

@@ -49,6 +49,9 @@ target_sources(fuzz-request PRIVATE
 conclave_fuzz_target(kv_message USES conclave-kv)
 target_sources(fuzz-kv_message PRIVATE ../support/memory_tables.cpp)
 
+conclave_fuzz_target(etcd_files USES conclave-migration)
+target_sources(fuzz-etcd_files PRIVATE ../support/memory_tables.cpp)
+
 conclave_fuzz_target(log_reader USES conclave-log)
 target_sources(fuzz-log_reader PRIVATE ../support/memory_file_system.cpp)
 

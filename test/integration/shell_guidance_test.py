@@ -78,7 +78,7 @@ class Help(GuidanceTest):
 
     def test_every_command_is_listed_and_explained_in_one_shape(self):
         names = self.names()
-        for name in ("ls", "backup", "restore", "doctor", "import-zookeeper"):
+        for name in ("ls", "backup", "restore", "doctor", "mirror", "import-zookeeper"):
             self.assertIn(name, names)
         script = self.must(stdin="".join(f"help {name}\n" for name in names)).output
         self.assertEqual(script.count("Usage: conclave "), len(names))

@@ -56,6 +56,7 @@ outcome<> completion_script(shell& in, const arguments& given);
 // maintenance.cpp
 outcome<> backup(shell& in, const arguments& given);
 outcome<> restore(shell& in, const arguments& given);
+outcome<> mirror(shell& in, const arguments& given);
 outcome<> doctor(shell& in, const arguments& given);
 outcome<> import_zookeeper(shell& in, const arguments& given);
 

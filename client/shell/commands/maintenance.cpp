@@ -79,6 +79,10 @@ outcome<> doctor(shell& in, const arguments& given) {
     return run_server_program(in, "doctor", given.words());
 }
 
+outcome<> mirror(shell& in, const arguments& given) {
+    return run_server_program(in, "mirror", given.words());
+}
+
 /// `import` is something else here.
 outcome<> import_zookeeper(shell& in, const arguments& given) {
     return run_server_program(in, "import", given.words());

@@ -21,6 +21,7 @@ constexpr named_command commands[] = {
     {"doctor", conclave::run_doctor},
     {"backup", conclave::run_backup},
     {"restore", conclave::run_restore},
+    {"mirror", conclave::run_mirror},
     {"import", conclave::run_import},
     {"import-zookeeper", conclave::run_import},
 };

@@ -71,7 +71,7 @@ TEST_CASE("manual: the list has all commands below titles", "[shell][manual]") {
     const std::string list = command_list(style{});
     CHECK(list.starts_with("Nodes\n  ls "));
     for (const std::string_view name :
-         {"backup", "restore", "doctor", "import-zookeeper", "quit"}) {
+         {"backup", "restore", "doctor", "mirror", "import-zookeeper", "quit"}) {
         INFO(name);
         CHECK(list.find("\n  " + std::string{name} + ' ') != std::string::npos);
     }

@@ -1,0 +1,101 @@
+#include "server/migration/etcd_import.hpp"
+
+#include "server/archive/sha256.hpp"
+#include "server/maintenance/zookeeper_files.hpp"
+#include "server/migration/etcd_database.hpp"
+#include "server/migration/etcd_log.hpp"
+#include "server/migration/log_replay.hpp"
+#include "server/migration/mapped_file.hpp"
+#include "server/migration/new_directory.hpp"
+
+#include <set>
+
+namespace conclave::migration {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+/// Runs `read`, and names the file if it is damaged.
+auto reading(const fs::path& file, auto read) {
+    try {
+        return read();
+    } catch (const damage& found) {
+        refuse(
+            "{} is damaged: {}. Take a new snapshot with etcdctl snapshot save, or use the files "
+            "of another member",
+            file.string(),
+            found.what()
+        );
+    }
+}
+
+etcd_log read_log(const fs::path& directory, std::uint64_t applied_index) {
+    std::set<fs::path> files; // their names begin with a number of fixed width
+    std::error_code failed;
+    for (const fs::directory_entry& each : fs::directory_iterator{directory, failed}) {
+        if (each.path().extension() == ".wal") {
+            files.insert(each.path());
+        }
+    }
+    if (files.empty()) {
+        refuse(
+            "cannot read the write-ahead log of etcd in {}: {}. If etcd ran with --wal-dir, name "
+            "that directory after its data directory. --snapshot-only imports the database alone, "
+            "which may lack the last writes",
+            directory.string(),
+            failed ? failed.message() : "there is no .wal file"
+        );
+    }
+    etcd_log log{applied_index};
+    for (const fs::path& each : files) {
+        reading(each, [&] { log.read(mapped_file{each}.content(), each == *files.rbegin()); });
+    }
+    return log;
+}
+
+} // namespace
+
+bool is_etcd_database(const fs::path& file) {
+    return bolt_file::has_signature(beginning_of(file));
+}
+
+std::optional<etcd_files> find_etcd_files(const fs::path& given) {
+    std::error_code failed;
+    for (const fs::path& member : {given / "member", given}) {
+        if (fs::is_regular_file(member / "snap" / "db", failed)) {
+            return etcd_files{member / "snap" / "db", member / "wal"};
+        }
+    }
+    // By its name, a snapshot is recognized even if its beginning is damaged.
+    const bool is_named_so = given.extension() == ".db" && !fs::is_directory(given, failed) &&
+                             !maintenance::is_zookeeper_snapshot(given.string());
+    if (is_named_so || is_etcd_database(given)) {
+        return etcd_files{given, {}};
+    }
+    return std::nullopt;
+}
+
+std::string import_etcd(const etcd_files& from, const maintenance::data_place& into) {
+    const mapped_file file{from.database};
+    return reading(from.database, [&] {
+        const etcd_database database{file.content()};
+        new_directory directory{into};
+        key_copy& copy = directory.keys();
+        database.copy_keys(copy);
+        copy.add_leases(database.leases());
+        database.copy_users(copy);
+        if (!from.log.empty()) {
+            const etcd_log log = read_log(from.log, database.applied_index());
+            reading(from.log, [&] { replay(log, database, copy); });
+        } else if (!archive::has_checksum(file.content())) {
+            copy.note("the write-ahead log was not read: the last writes may be missing");
+        }
+        if (!database.alarms().empty()) {
+            copy.note("etcd had raised an alarm, which was not imported");
+        }
+        return "imported " + directory.finish();
+    });
+}
+
+} // namespace conclave::migration

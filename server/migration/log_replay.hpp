@@ -1,0 +1,19 @@
+/// Applies the end of etcd's write-ahead log to the copy of its database.
+#pragma once
+
+#include "server/migration/etcd_database.hpp"
+#include "server/migration/etcd_log.hpp"
+#include "server/migration/key_copy.hpp"
+
+namespace conclave::migration {
+
+/// The log holds requests, also those that etcd has refused because of rights or of an alarm. They
+/// are refused here too.
+///
+/// Entries that are not marked as committed are applied as well: etcd acknowledges a write before
+/// that mark is on disk.
+/// Precondition: the copy holds everything in `database`.
+/// @throws refusal
+void replay(const etcd_log& log, const etcd_database& database, key_copy& to);
+
+} // namespace conclave::migration

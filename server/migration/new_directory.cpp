@@ -1,0 +1,98 @@
+#include "server/migration/new_directory.hpp"
+
+#include "server/kv/access_table.hpp"
+#include "server/maintenance/progress.hpp"
+#include "server/maintenance/snapshot_file.hpp"
+#include "server/replica/applied_state.hpp"
+
+namespace conclave::migration {
+
+namespace {
+
+/// Equal data get the same place in the history, and newer data a later one. The secret of the
+/// ensemble stays empty, so that the first leader draws it at random.
+replica::history_row first_history(const replica::applied_state& of) {
+    const rows::digest sum = of.digest();
+    zab::entry place;
+    place.at = zxid{zxid{epoch{1}, 0}.value + of.keys().revision()};
+    jute::writer{place.body}(sum.high, sum.low);
+    replica::history_row row;
+    row.applied.at = {place.at, zab::chain_after({}, place)};
+    row.applied.epochs = {row.applied.at};
+    row.applied.epochs_are_cut = true;
+    return row;
+}
+
+std::string content_text(const replica::applied_state& of) {
+    const kv::state& keys = of.keys();
+    std::size_t lease_count = 0;
+    keys.for_each_lease([&](const kv::granted_lease&) { ++lease_count; });
+    return fmt::format(
+        "{} keys, {} leases, {} users and {} roles as of revision {}\n"
+        "the history begins at revision {}; authentication is {}\n"
+        "digest {}\n",
+        keys.key_count(),
+        lease_count,
+        keys.access().users().size(),
+        keys.access().roles().size(),
+        keys.revision(),
+        std::max<std::int64_t>(keys.compacted(), 1),
+        keys.access().is_enabled() ? "enabled" : "disabled",
+        maintenance::digest_text(of.digest().high, of.digest().low)
+    );
+}
+
+} // namespace
+
+new_directory::new_directory(const maintenance::data_place& where)
+    : founding_(or_refuse(maintenance::founding::begin(files_, where))) {
+    clear();
+}
+
+void new_directory::clear() {
+    keys_.reset();
+    checkpoint_.reset();
+    std::filesystem::remove_all(founding_->checkpoint_path());
+    checkpoint_ = or_refuse(maintenance::checkpoint_builder::open(founding_->checkpoint_path()));
+}
+
+void new_directory::put(rows::table in, bytes_view key, bytes_view value) {
+    checkpoint_->rows().put(in, key, value);
+    after_change();
+}
+
+key_copy& new_directory::keys() {
+    return keys_ ? *keys_ : keys_.emplace(checkpoint_->rows(), [this] { after_change(); });
+}
+
+void new_directory::after_change() {
+    maintenance::progress::current().stop_if_interrupted();
+    or_refuse(checkpoint_->save_if_large());
+}
+
+void new_directory::flush() {
+    or_refuse(checkpoint_->save());
+}
+
+std::string new_directory::finish() {
+    keys().state().save();
+    std::string report;
+    zxid last;
+    {
+        replica::applied_state whole{checkpoint_->rows(), maintenance::founding::draw_number()};
+        const replica::history_row history = first_history(whole);
+        whole.save(history);
+        last = history.applied.at.at;
+        report = content_text(whole);
+    }
+    for (const std::string& each : keys().notes()) {
+        report += fmt::format("note: {}\n", each);
+    }
+    flush();
+    keys_.reset();
+    checkpoint_.reset();
+    or_refuse(founding_->finish(last, last.in_epoch()));
+    return report;
+}
+
+} // namespace conclave::migration
