@@ -15,6 +15,7 @@ import subprocess
 import sys
 import unittest
 
+from etcd_data import Client
 from etcd_servers import SKIPPED, ask, await_that, is_etcd_installed, make_etcd_server
 
 PROGRAM, SCRATCH = None, None
@@ -87,6 +88,20 @@ endpoint status -w json
 endpoint status -w fields
 member list
 alarm list
+alarm disarm
+defrag
+defrag --cluster
+endpoint health --cluster
+endpoint hashkv
+endpoint hashkv --rev=3
+endpoint hashkv --rev=99
+member add other --peer-urls=nonsense
+member remove 123
+member promote 123
+member update 123 --peer-urls=http://127.0.0.1:1
+move-leader 123
+snapshot save snapshot.db
+version
 lock /lock echo "inside"
 lock /lock false
 """.strip().splitlines()
@@ -120,7 +135,8 @@ class Commands:
     def start(self, line, **streams):
         arguments = shlex.split(line.replace("LEASE", self.lease))
         return subprocess.Popen(
-            ["etcdctl", *arguments], env=self.environment, text=True, preexec_fn=accept_interrupts, **streams
+            ["etcdctl", *arguments], env=self.environment, text=True, preexec_fn=accept_interrupts,
+            cwd=self.server.directory, **streams
         )
 
     @contextlib.contextmanager
@@ -152,6 +168,7 @@ class Commands:
             text = text.replace(self.lease, "LEASE").replace(str(int(self.lease, 16)), "LEASE")
         text = re.sub(r'("?(raft_?term|raft_?index|raftAppliedIndex|dbSize|dbSizeInUse)"?\s*:\s*)\d+', r"\1N", text, flags=re.I)
         text = re.sub(r"remaining\(\d+s\)|(?<=took = )[\w.µ]+|(?<=\"took\":\")[\w.µ]+|(?<=\"ttl\":)\d+", "TIME", text)
+        text = re.sub(r"(?<=PORT, )\d+$", "HASH", text)
         return re.sub(r"3\.(4\.23|5\.21)", "VERSION", text)
 
 
@@ -178,6 +195,20 @@ class Etcdctl(unittest.TestCase):
             self.same("txn -i", text)
             self.same("txn -i -w json", text)
         self.same('get "" --prefix -w json')
+
+    def test_a_raised_alarm_shows_the_same(self):
+        for alarm in ("NOSPACE", "CORRUPT"):
+            for side in self.sides:
+                Client(side.server).must("maintenance/alarm", action="ACTIVATE", memberID=5, alarm=alarm)
+            for line in ("alarm list", "put /a b", "get /a", "del /a", "lease grant 60", "endpoint status -w json",
+                         "alarm disarm", "alarm list", "put /a b"):
+                self.same(line)
+
+    def test_make_mirror_copies_keys_in_both_directions(self):
+        for prefix, (source, target) in (("/in", self.sides), ("/out", reversed(self.sides))):
+            source.run(f"put {prefix}/key value")
+            with source.running(f"make-mirror --prefix={prefix} --dest-prefix={prefix} {target.server.url}"):
+                await_that(lambda: "value" in target.run(f"get {prefix}/key")[0], "the key arrives", TIMEOUT_S)
 
     def watch(self, side, line, count, meanwhile=()):
         """The first lines of a watch; `meanwhile` runs once it shows its first one, or at once if it shows the past."""

@@ -1,0 +1,154 @@
+#!/usr/bin/python3
+"""The calls of operators, with etcdctl and the JSON gateway: maintenance_test.py CONCLAVED SCRATCH"""
+
+import base64
+import hashlib
+import json
+import os
+import re
+from pathlib import Path
+
+from etcd_data import ALL_KEYS, TIMEOUT_S, Client, etcdctl, observe, run, write_keys, write_users
+from etcd_servers import LOOPBACK, await_that, free_port, make_etcd_cluster
+from server_case import ServerCase, main
+
+
+def id_of(server):
+    return "%x" % int(Client(server).must("maintenance/status")["header"]["member_id"])
+
+
+def shape_of(process):
+    """Output, error and exit code, without ids, ports and names."""
+    errors = [line for line in process.stderr.splitlines() if line.startswith("Error")]
+    text = re.sub(r'ETCD_INITIAL_CLUSTER=".*"| *\b[0-9a-f]{12,16}\b|:\d+', "_", process.stdout)
+    return text, errors, process.returncode
+
+
+class Snapshots(ServerCase):
+    def restore(self, *arguments):
+        server = self.make_conclave()
+        return server, run(self.conclaved, "restore", *arguments, server.data_directory)
+
+    def test_a_saved_snapshot_is_restored_with_leases_and_users(self):
+        server, file = self.make_conclave({"etcd.bcryptCost": 4}).start(), self.scratch / "saved.db"
+        compacted = write_keys(Client(server))
+        seen = observe(write_users(server), compacted)
+        self.assertIn("permission denied", etcdctl(server, "--user=app:app-secret", "snapshot", "save", file).stderr)
+        self.succeeds(etcdctl(server, "--user=root:root-secret", "snapshot", "save", file))
+
+        same, restoring = self.restore("--bump-revision=0", file)
+        self.succeeds(restoring)
+        self.assertEqual(observe(Client(same.start(), "root"), compacted), seen)
+
+        later, restoring = self.restore(file)
+        self.succeeds(restoring)
+        root = Client(later.start(), "root")
+        self.assertEqual(root.revision(), seen["revision"] + 1_000_000_000)
+        self.assertEqual(root.must("kv/range", **ALL_KEYS)["kvs"], seen["keys"][-1])
+        self.assertIn("compacted", root.call("kv/range", key=b"/old", revision=seen["revision"])["message"])
+
+    def test_a_large_snapshot_counts_down_to_its_checksum_and_has_no_znodes(self):
+        client = Client(self.make_conclave().start())
+        for number in range(6):
+            client.put(b"%d" % number, os.urandom(700_000))
+        for _ in range(10):  # more than may run at a time
+            client.open("maintenance/snapshot").close()
+        with client.open("maintenance/snapshot") as stream:
+            parts = [json.loads(line)["result"] for line in stream]
+        *blobs, checksum = (base64.b64decode(each["blob"]) for each in parts)
+        content = b"".join(blobs)
+        self.assertEqual(hashlib.sha256(content).digest(), checksum)
+        self.assertEqual([int(each.get("remaining_bytes", 0)) for each in parts],
+                         [*range(len(content) - 32768, 0, -32768), 0, 0])
+        self.assertNotIn(b"zookeeper", content)
+        (self.scratch / "large.db").write_bytes(content + checksum)
+        self.assertIn("restored 6 keys", self.succeeds(self.restore(self.scratch / "large.db")[1]))
+
+    def test_a_damaged_or_foreign_snapshot_is_refused(self):
+        file = self.scratch / "saved.db"
+        self.succeeds(etcdctl(self.make_conclave().start(), "snapshot", "save", file))
+        self.assertIn("restored 0 keys", self.succeeds(self.restore(file)[1]))
+        self.fails(self.restore("--to-zxid=5", file)[1], "need the directory of a backup", 2)
+        self.fails(run(self.conclaved, "import", file, self.scratch / "data"), "use conclaved restore", 2)
+        file.write_bytes(file.read_bytes()[:-32])
+        self.fails(self.restore(file)[1], "truncated or damaged")
+        self.succeeds(etcdctl(self.start_etcd(), "snapshot", "save", file))
+        self.fails(self.restore(file)[1], "use conclaved import", 2)
+
+
+class Ensembles(ServerCase):
+    def start_cluster(self, program, settings=None):
+        cluster = self.own(make_etcd_cluster(program, self.scratch))
+        for server in cluster.servers:
+            server.settings.update(settings or {})
+            server.options = ["--strict-reconfig-check=false"]  # else etcd refuses changes in its first 5 s
+        cluster.start()
+        return cluster
+
+    def change(self, server, *arguments):
+        """Repeats a command while the ensemble is busy, or while a member has not caught up."""
+
+        def attempt():
+            process = etcdctl(server, *arguments)
+            return None if re.search("Error.*(unhealthy|not enough started)", process.stderr) else process
+
+        return await_that(attempt, "the ensemble decides", TIMEOUT_S)
+
+    def operate(self, cluster):
+        leader = cluster.leader()
+        follower = next(each for each in cluster.servers if each is not leader)
+        url, other_url = (f"--peer-urls=http://{LOOPBACK}:{free_port()}" for _ in range(2))
+        added = self.change(follower, "member", "add", "four", "--learner", url)
+        learner = self.succeeds(added).split()[1]
+        self.assertEqual(etcdctl(follower, "member", "list").stdout.count(", true\n"), 1)
+        shown = [shape_of(added)] + [shape_of(self.change(*each)) for each in (
+            (leader, "member", "add", "five", url),
+            (follower, "member", "promote", learner),
+            (leader, "member", "promote", id_of(follower)),
+            (leader, "member", "update", learner, other_url),
+            (leader, "move-leader", learner),
+            (follower, "member", "remove", learner),
+            (follower, "member", "remove", learner),
+            (follower, "move-leader", id_of(leader)),
+            (leader, "move-leader", id_of(follower)),
+        )]
+        self.assertIs(cluster.leader(), follower)
+        cluster.kill()
+        return shown
+
+    def test_commands_for_members_and_the_leader_show_the_same_as_in_etcd(self):
+        self.maxDiff = None
+        expected = self.operate(self.start_cluster("etcd"))
+        self.assertEqual(self.operate(self.start_cluster(self.conclaved, {"etcd.reconfigEnabled": "true"})), expected)
+
+    def test_a_learner_is_promoted_and_replaces_the_leader(self):
+        cluster = self.start_cluster(self.conclaved, {"etcd.reconfigEnabled": "true"})
+        leader, port = cluster.leader(), free_port()
+        revision = Client(leader).put(b"/before")
+        self.succeeds(self.change(leader, "member", "add", "four", "--learner", f"--peer-urls=http://{LOOPBACK}:{port}"))
+        lines = {key: value for key, value in leader.settings.items() if key.startswith("server.")}
+        added = self.make_conclave({**lines, "server.4": f"{LOOPBACK}:{port}:{free_port()}", "initLimit": 10, "syncLimit": 5})
+        os.makedirs(added.data_directory)
+        Path(added.data_directory, "myid").write_text("4")
+        added.start()
+        await_that(lambda: etcdctl(leader, "member", "promote", id_of(added)).returncode == 0, "it is promoted", TIMEOUT_S)
+        self.succeeds(self.change(leader, "member", "remove", id_of(leader)))
+        leader.kill()
+        next(each for each in cluster.servers if each is not leader).kill()
+        self.assertEqual(Client(added.await_serving()).put(b"/after"), revision + 1)
+
+    def test_hashes_and_alarms_are_equal_on_all_members_and_the_members_stay_by_default(self):
+        cluster = self.start_cluster(self.conclaved)
+        clients = [Client(each) for each in cluster.servers]
+        compacted = write_keys(clients[0])
+        clients[1].must("maintenance/alarm", action="ACTIVATE", memberID=5, alarm="NOSPACE")
+        for path, fields in (("hash", {}), ("hashkv", {}), ("hashkv", {"revision": compacted}), ("alarm", {})):
+            answers = [{**each.must(f"maintenance/{path}", **fields), "header": None} for each in clients]
+            self.assertEqual(answers, answers[:1] * 3)
+        self.assertIn("space exceeded", clients[2].call("kv/put", key=b"/full")["message"])
+        refused = etcdctl(cluster.servers[0], "member", "remove", id_of(cluster.servers[1]))
+        self.fails(refused, "etcd.reconfigEnabled=true")
+
+
+if __name__ == "__main__":
+    main(__doc__)
