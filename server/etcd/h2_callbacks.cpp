@@ -51,6 +51,9 @@ const nghttp2_option* h2_session::callbacks::options() {
             throw std::bad_alloc{};
         }
         nghttp2_option_set_no_auto_window_update(created, 1);
+        // For calls to one member, etcd's Go client sends its whole URL as :authority. The library
+        // would reset these, so `on_field` checks the header fields instead.
+        nghttp2_option_set_no_http_messaging(created, 1);
         nghttp2_option_set_no_closed_streams(created, 1);
         nghttp2_option_set_stream_reset_rate_limit(
             created, reset_count_max, reset_count_per_second

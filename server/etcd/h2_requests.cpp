@@ -18,6 +18,17 @@ constexpr std::size_t head_size_max = std::size_t{64} << 10U;
 /// With so much unsent output, a stream must read before it may ask for more.
 constexpr std::size_t stream_output_size_max = std::size_t{64} << 10U;
 
+/// A field has no control characters, and a request has one path.
+bool is_valid_field(const h2_stream& of, bytes_view name, bytes_view value) {
+    const auto passes = [](auto check, bytes_view text) {
+        return check(reinterpret_cast<const std::uint8_t*>(text.data()), text.size()) != 0;
+    };
+    if (name == ":path") {
+        return !of.what && of.head == nullptr && passes(nghttp2_check_path, value);
+    }
+    return passes(nghttp2_check_header_name, name) && passes(nghttp2_check_header_value, value);
+}
+
 } // namespace
 
 void h2_session::open_stream(std::uint32_t id) {
@@ -52,6 +63,12 @@ void h2_session::close_stream(h2_stream& gone) {
 // ---- the head ----
 
 void h2_session::on_field(h2_stream& of, bytes_view name, bytes_view value) {
+    if (of.is == role::ignored) {
+        return;
+    }
+    if (!is_valid_field(of, name, value)) {
+        return reset(of, NGHTTP2_PROTOCOL_ERROR);
+    }
     if (name == ":path") {
         of.what = find_method(value);
         if (!of.what) {

@@ -23,7 +23,7 @@ from harness import LOOPBACK, TestCase, await_that, free_port, is_instrumented
 
 PUT, WATCH = b"/etcdserverpb.KV/Put", b"/etcdserverpb.Watch/Watch"
 MEMORY_SLACK_KIB = 32 * 1024
-REFUSED_STREAM = 7
+PROTOCOL_ERROR, REFUSED_STREAM = 1, 7
 
 
 def grpc_status(code):
@@ -57,6 +57,14 @@ class EtcdPort(TestCase):
 
 @unittest.skipUnless(shutil.which("etcdctl"), "etcdctl is not installed")
 class Etcdctl(EtcdPort):
+    def test_a_url_as_authority_is_accepted_and_malformed_fields_are_not(self):
+        _, port = self.serve()
+        self.assertIn("3.5.21", etcdctl(port, "endpoint", "status"))
+        for name, value in ((b":path", b"/health"), (b"token", b"a\nb"), (b"Token", b"a"), (b"", b"a")):
+            client = self.client(port)
+            client.begin_call(1, b"/etcdserverpb.KV/Range", field(name, value))
+            self.assertEqual(int.from_bytes(client.await_frame(RST_STREAM, 1), "big"), PROTOCOL_ERROR)
+
     def test_a_key_is_written_read_watched_and_deleted(self):
         _, port = self.serve()
         self.assertEqual(etcdctl(port, "put", "a", "1"), "OK\n")

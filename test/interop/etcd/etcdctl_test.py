@@ -197,6 +197,7 @@ class Etcdctl(unittest.TestCase):
         self.same('get "" --prefix -w json')
 
     def test_a_raised_alarm_shows_the_same(self):
+        self.same("put /kept value")
         for alarm in ("NOSPACE", "CORRUPT"):
             for side in self.sides:
                 Client(side.server).must("maintenance/alarm", action="ACTIVATE", memberID=5, alarm=alarm)
