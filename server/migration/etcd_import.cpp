@@ -94,7 +94,7 @@ std::string import_etcd(const etcd_files& from, const maintenance::data_place& i
         if (!database.alarms().empty()) {
             copy.note("etcd had raised an alarm, which was not imported");
         }
-        return "imported " + directory.finish();
+        return "imported " + directory.finish(secret_origin::content);
     });
 }
 

@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::int64_t ttl_max = 9'000'000'000; ///< seconds
 
-/// Leaves room to count on, also in the zxid that is derived from it.
+/// Leaves room to count on.
 constexpr std::int64_t revision_max = std::int64_t{1} << 60U;
 
 void check_revision_range(std::int64_t revision) {

@@ -36,7 +36,7 @@ std::string restore_key_snapshot(
         copy.compact(revision + skipped_count);
     }
     copy.note(fmt::format("the snapshot is of revision {}, and holds no znodes", revision));
-    return "restored " + directory.finish();
+    return "restored " + directory.finish(secret_origin::content);
 }
 
 } // namespace conclave::migration

@@ -173,7 +173,7 @@ std::string mirror::finish(finish_mode how) {
                            "etcd instead, run etcdctl alarm disarm"
                          : "etcd still accepts writes, and the copy does not get them"
         );
-        return "copied " + directory_.finish();
+        return "copied " + directory_.finish(secret_origin::random);
     } catch (...) {
         if (stops_writes) {
             try_resume_writes();

@@ -1,6 +1,8 @@
 #include "server/migration/new_directory.hpp"
 
+#include "server/archive/sha256.hpp"
 #include "server/kv/access_table.hpp"
+#include "server/kv/event_table.hpp"
 #include "server/maintenance/progress.hpp"
 #include "server/maintenance/snapshot_file.hpp"
 #include "server/replica/applied_state.hpp"
@@ -9,12 +11,33 @@ namespace conclave::migration {
 
 namespace {
 
-/// Equal data get the same place in the history, and newer data a later one. The secret of the
-/// ensemble stays empty, so that the first leader draws it at random.
+/// The digest alone would not do: operators can see it without the right to read any key.
+bytes make_secret(secret_origin origin, rows::write_buffer& tables, const rows::digest& sum) {
+    archive::sha256 hash;
+    bytes fields;
+    const auto add = [&](const auto&... values) {
+        fields.clear();
+        jute::writer{fields}(values...);
+        hash.add(fields);
+        return true;
+    };
+    add(sum.high, sum.low);
+    if (origin == secret_origin::random) {
+        add(maintenance::founding::draw_number(), maintenance::founding::draw_number());
+    } else {
+        tables.scan(rows::table::kv_access, {}, add);
+        kv::event_table{tables}.for_each_head({}, [&](const auto& at, const auto& change) {
+            return add(at.revision, change.key, change.value_hash);
+        });
+    }
+    return hash.finish().substr(0, sizeof(secret));
+}
+
+/// Equal data get the same place in the history.
 replica::history_row first_history(const replica::applied_state& of) {
     const rows::digest sum = of.digest();
     zab::entry place;
-    place.at = zxid{zxid{epoch{1}, 0}.value + of.keys().revision()};
+    place.at = zxid{epoch{1}, 1};
     jute::writer{place.body}(sum.high, sum.low);
     replica::history_row row;
     row.applied.at = {place.at, zab::chain_after({}, place)};
@@ -74,13 +97,15 @@ void new_directory::flush() {
     or_refuse(checkpoint_->save());
 }
 
-std::string new_directory::finish() {
+std::string new_directory::finish(secret_origin origin) {
+    keys().compact(keys().state().compacted()); // removes the rows that it has left
     keys().state().save();
     std::string report;
     zxid last;
     {
         replica::applied_state whole{checkpoint_->rows(), maintenance::founding::draw_number()};
-        const replica::history_row history = first_history(whole);
+        replica::history_row history = first_history(whole);
+        history.password_key = make_secret(origin, checkpoint_->rows(), whole.digest());
         whole.save(history);
         last = history.applied.at.at;
         report = content_text(whole);

@@ -12,6 +12,13 @@
 
 namespace conclave::migration {
 
+/// The origin of the ensemble's secret. The id of the cluster follows from the secret, and keeps
+/// the directory apart from every ensemble with other data, which it could overwrite.
+enum class secret_origin {
+    content, ///< servers with equal data get the same one; reads all rows
+    random,
+};
+
 /// Every server refuses the directory until `finish`; without that the destructor empties it.
 /// Memory is bounded, because rows are written to disk as they gather. Failures are thrown as
 /// `refusal`.
@@ -34,7 +41,7 @@ public:
 
     /// Makes the directory durable and complete, with a tree that has no znodes of clients.
     /// @return lines that describe its content; the first one continues a verb such as "imported"
-    [[nodiscard]] std::string finish();
+    [[nodiscard]] std::string finish(secret_origin origin);
 
 private:
     void after_change();

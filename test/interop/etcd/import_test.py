@@ -8,7 +8,7 @@ import tarfile
 from pathlib import Path
 
 from etcd_data import Client, observe, run, write_keys
-from etcd_servers import make_etcd_cluster
+from etcd_servers import ask, await_that, make_etcd_cluster
 from server_case import ServerCase, main
 
 VERSIONS = ("3.4", "3.5", "3.6")
@@ -91,9 +91,9 @@ class Import(ServerCase):
         log.write_bytes(flipped(log.read_bytes(), 3000))
         self.check_refusal(self.scratch / "3.5/data", f"{log.name} is damaged: the record at offset")
 
-    def test_an_ensemble_starts_with_the_newest_import_of_its_servers(self):
+    def test_an_ensemble_starts_with_an_import_on_one_server_or_on_all(self):
         seen = json.loads((self.scratch / "3.6/seen.json").read_text())
-        for sources in (["snapshot.db"], ["snapshot.db"] * 3, ["snapshot.db", "early.db", "early.db"]):
+        for sources in (["snapshot.db"], ["snapshot.db", "snapshot.db", "data"]):
             cluster = self.own(make_etcd_cluster(self.conclaved, self.scratch))
             for server, source in zip(cluster.servers, sources):
                 self.succeeds(self.import_into(server, self.scratch / "3.6" / source))
@@ -101,6 +101,23 @@ class Import(ServerCase):
             for server in cluster.servers:
                 self.assertEqual(observe(Client(server, "root"), seen["compacted"]), seen)
             cluster.kill()
+
+    def test_an_import_on_one_server_does_not_replace_the_data_of_its_ensemble(self):
+        cluster = self.own(make_etcd_cluster(self.conclaved, self.scratch))
+        cluster.start()
+        Client(cluster.leader()).put(b"/kept")
+        self.assertEqual([Client(server).revision() for server in cluster.servers], [2, 2, 2])
+        for server in cluster.servers:
+            server.stop()
+        *others, replaced = cluster.servers
+        shutil.rmtree(Path(replaced.data_directory, "conclave"))
+        self.succeeds(self.import_into(replaced, self.scratch / "3.6/early.db"))
+        for server in cluster.servers:
+            server.launch()
+        await_that(lambda: "belongs to cluster" in replaced.log_tail(), "the servers refuse each other")
+        for server in others:
+            await_that(lambda: ask(server, "maintenance/status"), "it answers")
+            self.assertIn("kvs", Client(server).must("kv/range", key=b"/kept", serializable=True))
 
 
 if __name__ == "__main__":
