@@ -19,7 +19,7 @@ def id_of(server):
 
 def shape_of(process):
     """Output, error and exit code, without ids, ports and names."""
-    errors = [line for line in process.stderr.splitlines() if line.startswith("Error")]
+    errors = [re.sub(r":\d+", "_", line) for line in process.stderr.splitlines() if line.startswith("Error")]
     text = re.sub(r'ETCD_INITIAL_CLUSTER=".*"| *\b[0-9a-f]{12,16}\b|:\d+', "_", process.stdout)
     return text, errors, process.returncode
 
@@ -98,20 +98,22 @@ class Ensembles(ServerCase):
         leader = cluster.leader()
         follower = next(each for each in cluster.servers if each is not leader)
         url, other_url = (f"--peer-urls=http://{LOOPBACK}:{free_port()}" for _ in range(2))
+        taken_url = Client(leader).must("cluster/member/list")["members"][0]["peerURLs"][0]
         added = self.change(follower, "member", "add", "four", "--learner", url)
         learner = self.succeeds(added).split()[1]
         self.assertEqual(etcdctl(follower, "member", "list").stdout.count(", true\n"), 1)
-        shown = [shape_of(added)] + [shape_of(self.change(*each)) for each in (
-            (leader, "member", "add", "five", url),
+        shown = [shape_of(added), shape_of(self.change(cluster.leader(), "move-leader", learner))]
+        shown += [shape_of(self.change(*each)) for each in (
+            (leader, "member", "add", "five", f"--peer-urls={taken_url}"),
             (follower, "member", "promote", learner),
             (leader, "member", "promote", id_of(follower)),
             (leader, "member", "update", learner, other_url),
-            (leader, "move-leader", learner),
             (follower, "member", "remove", learner),
             (follower, "member", "remove", learner),
-            (follower, "move-leader", id_of(leader)),
-            (leader, "move-leader", id_of(follower)),
         )]
+        leader = cluster.leader()
+        follower = next(each for each in cluster.servers if each is not leader)
+        shown += [shape_of(self.change(each, "move-leader", id_of(follower))) for each in (follower, leader)]
         self.assertIs(cluster.leader(), follower)
         cluster.kill()
         return shown
