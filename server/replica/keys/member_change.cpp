@@ -10,6 +10,11 @@
 
 namespace conclave::replica {
 
+static_assert(
+    kv::method::member_add == kv::method{78} && kv::method::member_promote == kv::method{81},
+    "servers send these numbers to each other"
+);
+
 namespace {
 
 /// Reads "http://HOST:PORT". The scheme has no effect: `sslQuorum` decides about TLS.
