@@ -19,7 +19,7 @@ struct audit_event {
     bytes_view node_type{}; ///< a constant: "persistent_sequential"; empty: it creates nothing
     bytes acl;              ///< of setAcl: "world:anyone:cdrwa"
     bool succeeded = true;
-    bytes target{};               ///< what it is about, if that is no node: a session, a server
+    bytes target{};               ///< the object if it is not a node: a session, a server, a key
     bool is_outcome_known = true; ///< false: it may have taken effect or not
 };
 
