@@ -21,10 +21,6 @@ constexpr std::string_view encrypted_scheme = "https://";
 constexpr std::chrono::seconds identity_limit{2};
 constexpr std::chrono::seconds answer_limit{10};
 
-bool is_loopback(std::string_view host) {
-    return host == "localhost" || host.starts_with("127.") || host == "::1";
-}
-
 std::vector<client::server_address> named_servers(const shell& in) {
     auto named = client::parse_connect_string(in.chosen().servers());
     return named ? std::move(named->servers) : std::vector<client::server_address>{};
@@ -129,7 +125,11 @@ std::string to_string(const admin_endpoint& of) {
     return of.is_encrypted ? std::string{encrypted_scheme} + address : address;
 }
 
-outcome<admin_endpoint> parse_admin_endpoint(const std::string& text) {
+bool is_loopback(std::string_view host) {
+    return host == "localhost" || host.starts_with("127.") || host == "::1";
+}
+
+outcome<admin_endpoint> parse_admin_endpoint(const std::string& text, std::uint16_t usual_port) {
     admin_endpoint found;
     std::string_view address = text;
     for (const std::string_view scheme : {encrypted_scheme, std::string_view{"http://"}}) {

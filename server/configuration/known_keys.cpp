@@ -394,6 +394,7 @@ constexpr key_rule table[] = {
     flag<&settings::etcd, &etcd_options::ports_are_unified>("etcd.portUnification"),
     custom("etcd.clientAuth", special::apply_etcd_client_auth, special::show_etcd_client_auth),
     words<&settings::etcd, &etcd_options::advertised_urls>("etcd.advertiseClientUrls"),
+    flag<&settings::etcd, &etcd_options::reconfig_enabled>("etcd.reconfigEnabled"),
     custom("etcd.quotaBackendBytes", apply_etcd_number<&etcd_options::quota_bytes, -1, std::numeric_limits<std::int64_t>::max()>, show_etcd_number<&etcd_options::quota_bytes>),
     custom("etcd.maxRequestBytes", apply_etcd_number<&etcd_options::request_size_bytes_max, 1'024, request_size_max>, show_etcd_number<&etcd_options::request_size_bytes_max>),
     custom(
@@ -405,6 +406,9 @@ constexpr key_rule table[] = {
         special::show_compaction_retention
     ),
     custom("etcd.watchProgressNotifyInterval", apply_etcd_number<&etcd_options::progress_interval, 1, int_max>, show_etcd_number<&etcd_options::progress_interval>),
+    custom("etcd.authTokenTtl", apply_etcd_number<&etcd_options::token_time_to_live, 1, int_max>, show_etcd_number<&etcd_options::token_time_to_live>),
+    custom("etcd.bcryptCost", apply_etcd_number<&etcd_options::bcrypt_cost, 4, 16>, show_etcd_number<&etcd_options::bcrypt_cost>),
+    flag<&settings::etcd, &etcd_options::lists_members_without_login>("etcd.anonymousMemberList"),
     custom("etcd.maxConnections", apply_etcd_number<&etcd_options::connection_count_max, 0, int_max>, show_etcd_number<&etcd_options::connection_count_max>),
     missing("etcd.*", "its port for etcd clients has no such setting"),
 

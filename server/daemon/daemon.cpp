@@ -22,6 +22,7 @@
 #include "server/daemon/storage.hpp"
 #include "server/daemon/tls_settings.hpp"
 #include "server/daemon/wall_clock.hpp"
+#include "server/etcd/password_workers.hpp"
 #include "server/fence/takeover_record.hpp"
 #include "server/net/core_loop.hpp"
 #include "server/net/ensemble_links.hpp"
@@ -124,7 +125,11 @@ public:
         }
         if (configured.audit_enabled) {
             audit_ = std::make_unique<audit_log>(configured.audit_file);
-            loop_.set_audit([this](auto events) { audit_->append(std::move(events)); });
+            const auto append = [this](auto events) {
+                audit_->append(std::move(events));
+            };
+            loop_.set_audit(append);
+            view_.calls().set_audit(append);
         }
         open_endpoint(read);
         open_etcd_port(configured);
@@ -295,9 +300,23 @@ private:
             );
             return;
         }
-        loop_.set_call_receiver([this](std::vector<kv::call_output> answers) {
-            etcd_->deliver(std::move(answers));
+        passwords_.emplace(loop_.context(), options.bcrypt_cost, [this](const auto& done) {
+            replica_.on_password_result(done, loop_.begin_input());
         });
+        loop_.set_call_receiver([this](std::vector<kv::call_output> answers) {
+            etcd_snapshots_.after_batch(answers);
+            passwords_->run(replica_.take_password_tasks());
+            deliver_to_etcd_clients(std::move(answers));
+        });
+    }
+
+    void deliver_to_etcd_clients(std::vector<kv::call_output> answers) {
+        if (!answers.empty()) { // their batch is over, so its time is not the present
+            view_.calls().on_outputs(
+                answers, {std::chrono::steady_clock::now().time_since_epoch(), wall_clock_ms()}
+            );
+        }
+        etcd_->deliver(std::move(answers));
     }
 
     std::shared_ptr<const bytes> make_etcd_metrics() {
@@ -345,6 +364,12 @@ private:
                        ? std::string{"none"}
                        : admin_address_text(configured, endpoint_->ports().front());
         };
+        made.etcd_addresses = [this, &configured] {
+            return etcd_ ? etcd_addresses_text(configured.etcd) : std::string{};
+        };
+        made.key_quota = settings_.keys.quota;
+        made.etcd_needs_certificates =
+            configured.etcd.authentication == configuration::client_auth::need;
         made.summaries = [this] {
             return std::vector{
                 make_summary("fsynctime", storage_.sync_statistics()),
@@ -465,12 +490,18 @@ private:
     std::uint64_t disk_reported_count_ = 0;
     std::uint64_t disk_reported_sum_ = 0;
     std::unique_ptr<audit_log> audit_;
+    etcd_snapshots etcd_snapshots_{storage_, replica_, loop_.context(), [this] {
+                                       return loop_.begin_input();
+                                   }};
     etcd_calls etcd_calls_{
         replica_,
+        view_.calls(),
+        etcd_snapshots_,
         [this] { return loop_.begin_input(); },
         [this] {
             return make_etcd_metrics();
         }};
+    std::optional<etcd::password_workers> passwords_;
     std::unique_ptr<etcd::endpoint> etcd_;      ///< null without a port for etcd clients
     std::unique_ptr<admin::endpoint> endpoint_; ///< first to go, but after the loop has ended
 };

@@ -51,6 +51,9 @@ public:
     /// Precondition: the key exists, as `before` says.
     void remove(bytes_view key, const key_record& before);
 
+    /// See `state::adopt`.
+    [[nodiscard]] error adopt(const change& what, bool is_compacted);
+
     [[nodiscard]] error compact(std::int64_t revision);
 
     /// See `state::skip_revisions`. Precondition: no order is under way.
@@ -63,6 +66,12 @@ public:
 
     /// Accounts for a row of a member that was written in place of another one.
     void replace_member(bytes_view before, bytes_view now);
+
+    /// Accounts for a changed share in the digest, of rows that another class writes.
+    void replace_share(const rows::digest& before, const rows::digest& now) {
+        next_.contents -= before;
+        next_.contents += now;
+    }
 
     /// Ends the current order.
     void finish();
@@ -88,9 +97,9 @@ public:
 private:
     [[nodiscard]] change_place next_place() { return {finished_.revision + 1, change_count_++}; }
 
-    void write(
-        bytes_view key, const std::optional<key_record>& before, bytes_view value, lease_id lease
-    );
+    /// The revision is the next one, whatever `changed` says.
+    void write(const key_value& changed, const std::optional<key_record>& before);
+    void write_deletion(bytes_view key, const std::optional<key_record>& before);
     void move_lease(bytes_view key, lease_id from, lease_id to);
 
     key_table keys_;

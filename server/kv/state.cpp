@@ -1,5 +1,6 @@
 #include "server/kv/state.hpp"
 
+#include "server/kv/rights.hpp"
 #include "server/kv/state_content.hpp"
 
 #include <conclave/assert.hpp>
@@ -91,6 +92,20 @@ void state::for_each_member(function_ref<void(const member& each)> visit) const 
     });
 }
 
+// ---- users and roles ----
+
+const access_table& state::access() const {
+    return content_->access();
+}
+
+error state::check_rights(method what, bytes_view user, bytes_view request) const {
+    return kv::check_rights(content_->access(), content_->leases(), what, user, request);
+}
+
+const std::vector<alarm_member>& state::alarms() const {
+    return content_->alarms().all();
+}
+
 // ---- history ----
 
 void state::for_each_change(change_place from, function_ref<bool(const change& each)> visit) const {
@@ -148,6 +163,11 @@ void state::skip_revisions(std::int64_t count) {
     if (is_active()) {
         content_->skip_revisions(count);
     }
+}
+
+error state::adopt(const change& what, bool is_compacted) {
+    CONCLAVE_ASSERT(is_active() && !has_unfinished());
+    return content_->adopt(what, is_compacted);
 }
 
 row_facts state::check_rows(function_ref<void()> after_row) const {

@@ -1,6 +1,7 @@
 /// The keys of etcd clients with their history, and the leases that they are attached to.
 #pragma once
 
+#include "server/kv/access_table.hpp"
 #include "server/kv/change.hpp"
 #include "server/kv/cluster_messages.hpp"
 #include "server/kv/error.hpp"
@@ -108,6 +109,16 @@ public:
     /// Visits all members that have published something, in ascending order of their ids.
     void for_each_member(function_ref<void(const member& each)> visit) const;
 
+    // ---- users and roles ----
+
+    [[nodiscard]] const access_table& access() const;
+
+    /// See `kv::check_rights`. `apply` does this for orders.
+    [[nodiscard]] error check_rights(method what, bytes_view user, bytes_view request) const;
+
+    /// The alarms that clients have raised. Valid until the next write.
+    [[nodiscard]] const std::vector<alarm_member>& alarms() const;
+
     // ---- history ----
 
     /// Visits the changes from `from` on up to the newest finished revision, in their order, until
@@ -138,12 +149,20 @@ public:
     /// and leases stay. No effect if it is not active. Precondition: no order is unfinished.
     void skip_revisions(std::int64_t count);
 
+    /// Adds a change of another store at the place that it has there, and advances to its revision.
+    /// Its lease need not exist yet. Precondition: this state is active, no order is unfinished,
+    /// and the place is after all others.
+    /// @param is_compacted  earlier changes of the key may be missing; the caller then compacts
+    /// @return `corrupt` if it cannot follow the last change of its key, or the error of a Put
+    [[nodiscard]] error adopt(const change& what, bool is_compacted);
+
     /// Reads every row and compares them with each other. Slow.
     /// @param after_row  called after each row, so that the caller can limit its memory
     /// @throws rows::corrupt_state  naming the row, if something is wrong
     row_facts check_rows(function_ref<void()> after_row) const;
 
 private:
+    friend class inspection;
     friend class reading;
     class content;
     std::unique_ptr<content> content_;

@@ -64,7 +64,9 @@ public:
     /// A message of the client: creates or cancels a watch, or asks for progress.
     /// @return false if the stream must end: the bytes are no such message, or the client sends
     /// requests without reading the answers
-    [[nodiscard]] bool receive(call_id stream, bytes_view message, time_point now);
+    /// @param denied  the reason why the client may not create the watch that it asks for
+    [[nodiscard]] bool
+    receive(call_id stream, bytes_view message, time_point now, error denied = error::none);
 
     /// The state has finished an order. To be called after each one, before the next begins.
     void on_finished_order(time_point now);
@@ -92,6 +94,14 @@ public:
 
     [[nodiscard]] std::size_t behind_count() const { return watch_count_ - walks_.newest_count(); }
 
+    [[nodiscard]] bool is_behind(const watch& which) const { return walks_.is_behind(which); }
+
+    /// Null if it is not open.
+    [[nodiscard]] const watch_stream* find_stream(call_id which) const {
+        const auto found = streams_.find(which);
+        return found == streams_.end() ? nullptr : &found->second;
+    }
+
 private:
     [[nodiscard]] watch_stream* find(call_id which);
 
@@ -99,6 +109,7 @@ private:
     [[nodiscard]] bytes_view objection_to(
         const watch_stream& in, const watch_create_request& request, const watched_range& range
     ) const;
+    void refuse(watch_stream& in, bytes_view reason);
     void cancel(watch_stream& in, std::int64_t watch_id);
 
     void place(watch& which);

@@ -127,9 +127,21 @@ public:
     /// The client has given up, or its time is over. To be called for calls that have not ended.
     void on_call_gone(kv::call_id gone, instant now);
 
+    /// The name that the token or certificate of a call proves, for operators; empty: none.
+    [[nodiscard]] bytes user_of(const kv::call& what) const { return calls_.user_of(what); }
+
+    /// Passwords for another thread. To be called after each batch; each needs a result.
+    [[nodiscard]] std::vector<kv::password_task> take_password_tasks();
+    void on_password_result(const kv::password_result& done, instant now);
+
     /// False while no more calls should be begun, because too much is in flight. Ask again after
     /// each `take_outputs`.
     [[nodiscard]] bool wants_calls() const;
+
+    /// The Snapshot calls that were admitted. The owner answers them from a checkpoint.
+    [[nodiscard]] std::vector<kv::call_id> take_snapshot_calls() {
+        return calls_.take_snapshot_calls();
+    }
 
     // ---- inputs from the other servers ----
 
@@ -309,6 +321,8 @@ public:
 
     [[nodiscard]] const kv::watch_streams& key_watches() const { return calls_.watches(); }
 
+    [[nodiscard]] const lease_registry& leases() const { return calls_.leases(); }
+
     [[nodiscard]] const session::session_table& sessions() const { return sessions_; }
 
     [[nodiscard]] const session::watch_table& watches() const { return watches_; }
@@ -328,9 +342,7 @@ public:
     }
 
     /// The lowest version of the protocol between servers that can carry this history.
-    [[nodiscard]] std::uint16_t peer_version_needed() const {
-        return state_.keys().is_active() ? peer_version_of_keys : peer_version_min;
-    }
+    [[nodiscard]] std::uint16_t peer_version_needed() const;
 
     /// The replica has stopped and the server must restart: with the snapshot that is installed and
     /// durable, or, if there is a `quarantine`, without its present state.
@@ -365,6 +377,7 @@ private:
 
     // replica.cpp
     void pump();
+    [[nodiscard]] bool begin_hand_over(server_id to) override;
     void start_checkpoint_if_due();
     [[nodiscard]] bool has_too_much_in_flight() const;
     [[nodiscard]] bool lacks_log_room() const;
@@ -436,13 +449,18 @@ private:
     // calls.cpp
     [[nodiscard]] ensemble_place place() const override;
     std::uint64_t request_barrier(barrier_use what_for) override;
-    [[nodiscard]] bool has_keys(server_id member) const;
-    [[nodiscard]] bool lacks_keys(server_id member) const;
+    [[nodiscard]] std::optional<secret> ensemble_secret() const override;
+    [[nodiscard]] std::int64_t wall_ms() const override;
+    [[nodiscard]] bool has_version(server_id member, std::uint16_t version) const;
+    [[nodiscard]] bool lacks_version(server_id member, std::uint16_t version) const;
 
     // orders.cpp
-    void submit_order(kv::call_id from, kv::method what, bytes_view request) override;
+    void
+    submit_order(kv::call_id from, kv::method what, bytes_view user, bytes_view request) override;
+    void abandon_order(kv::call_id of) override;
     void refuse_orders();
     [[nodiscard]] prepared_write prepare_order(const forwarded_request& request, bytes_view body);
+    [[nodiscard]] bool do_all_members_know(kv::method what);
     [[nodiscard]] bool begin_keys();
     void propose_order(kv::method what, bytes_view request) override;
     void apply_order(const zab::entry& committed, const kv::order& what, kv::call_id from);
@@ -484,6 +502,7 @@ private:
     [[nodiscard]] bool can_take(const forwarded_request& request) const;
     [[nodiscard]] result<zab::membership>
     check_reconfig(server_id asker, const forwarded_request& request, bytes_view body);
+    [[nodiscard]] result<zab::membership> check_member_change(kv::method how, bytes_view body);
     [[nodiscard]] std::optional<prepared_write> propose_reconfig(
         server_id asker, std::uint64_t boot, const forwarded_request& request, bytes_view body
     );
@@ -551,6 +570,7 @@ private:
     void note_session_end(const transaction& what, zxid at);
     void on_disk_told(server_id from, const disk_message& what);
     void on_report(server_id from, bytes content);
+    void note_lease_expiry(bytes_view revocation);
     void audit(own_write& request, const write_result& outcome);
     void audit_login(const connection& by, bool succeeded);
     void note_proposal(std::size_t size);

@@ -166,10 +166,10 @@ function show() {
   document.querySelectorAll('dialog[open]:not(#sign-in-dialog)').forEach(each => each.close());
   generation++;
   const [, name, rest] = location.hash.match(/^#\/([a-z]*)(.*)$/) || [null, 'overview', ''];
-  const views = {overview, tree, live, sessions, locks, traffic, slow, why, ensemble, configuration};
+  const views = {overview, tree, keys, leases, watchers, live, sessions, locks, traffic, slow, why, ensemble, configuration};
   const view = views[name] || overview;
   for (const link of document.querySelectorAll('nav a')) {
-    const here = link.getAttribute('href').startsWith('#/' + (view === overview ? 'overview' : name));
+    const here = link.getAttribute('href').startsWith('#/' + (view === overview ? 'overview' : view === leases || view === watchers ? 'keys' : name));
     here ? link.setAttribute('aria-current', 'page') : link.removeAttribute('aria-current');
     if (here) link.scrollIntoView({block: 'nearest', inline: 'nearest'});
   }
@@ -186,7 +186,9 @@ function show() {
 /** Puts new content in place of the old one; what had the focus has it again, by its data-key. */
 function renew(container, ...content) {
   const key = container.contains(document.activeElement) ? document.activeElement.dataset.key : null;
+  const offsets = [...container.querySelectorAll('.scroll')].map(each => each.scrollLeft);     // of tables that are wider than a phone
   container.replaceChildren(...content);
+  container.querySelectorAll('.scroll').forEach((each, index) => { each.scrollLeft = offsets[index] ?? 0; });
   if (key) container.querySelector('[data-key="' + CSS.escape(key) + '"]')?.focus({preventScroll: true});
 }
 
@@ -197,7 +199,7 @@ function table(heads, rows, empty) {
   if (!rows.length) body.push(h('tr', {}, h('td', {colspan: heads.length, class: 'soft'}, empty)));
   // A head stands over its column: numbers at the right.
   const isNumber = index => rows.length && Array.isArray(rows[0][index]) && String(rows[0][index][1]).includes('number');
-  const head = (each, index) => h('th', {scope: 'col', class: isNumber(index) ? 'number' : null}, each);
+  const head = (each, index) => h('th', {scope: 'col', class: isNumber(index) ? 'number' : null, 'aria-sort': each.dataset?.sort}, each);
   return h('div', {class: 'scroll'}, h('table', {}, h('thead', {}, h('tr', {}, heads.map(head))),
     h('tbody', {}, body)));
 }

@@ -21,6 +21,7 @@ constexpr named_command commands[] = {
     {"doctor", conclave::run_doctor},
     {"backup", conclave::run_backup},
     {"restore", conclave::run_restore},
+    {"mirror", conclave::run_mirror},
     {"follow", conclave::run_follow},
     {"switch", conclave::run_switch},
     {"switch-back", conclave::run_switch_back},

@@ -34,9 +34,19 @@ public:
 
     [[nodiscard]] virtual const zab::membership& members_in_force() const = 0;
 
+    /// Nothing before the first epoch.
+    [[nodiscard]] virtual std::optional<secret> ensemble_secret() const = 0;
+
+    /// The wall clock at the current input.
+    [[nodiscard]] virtual std::int64_t wall_ms() const = 0;
+
     /// Passes a write on to the leader. Its outcome comes by `key_calls::on_finished_order`.
-    /// `from`: all zero if no call waits for it.
-    virtual void submit_order(kv::call_id from, kv::method what, bytes_view request) = 0;
+    /// `from`: all zero if no call waits for it. `user`: an encoded `kv::caller`.
+    virtual void
+    submit_order(kv::call_id from, kv::method what, bytes_view user, bytes_view request) = 0;
+
+    /// Withdraws the write of that call, unless a leader may have it already.
+    virtual void abandon_order(kv::call_id of) = 0;
 
     /// Proposes a write that no client asked for. Precondition: this server leads and may propose.
     virtual void propose_order(kv::method what, bytes_view request) = 0;
@@ -44,6 +54,9 @@ public:
     /// `key_calls::on_barrier` tells when it is reached. The next leader gets it again.
     /// @return its token
     virtual std::uint64_t request_barrier(barrier_use what_for) = 0;
+
+    /// Begins to transfer the leadership. @return false if that is not possible now
+    [[nodiscard]] virtual bool begin_hand_over(server_id to) = 0;
 
     virtual void send(server_id to, const peer_message& what) = 0;
 };
