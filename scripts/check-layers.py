@@ -59,7 +59,7 @@ ROOMS = {
     "server/maintenance": room("common server/zab server/rows server/tree server/kv server/replica server/log "
                                "server/store server/ownership server/archive",
                                "fmt json snappy zlib os"),
-    "server/migration": room("common server/kv server/replica server/log server/archive server/maintenance",
+    "server/migration": room("common server/fence server/kv server/replica server/log server/archive server/maintenance",
                              "fmt crypt curl os threads"),
     "server/zookeeper": room("common server/maintenance", "fmt json zlib os"),
     "server/fence": room("common", "fmt os threads"),

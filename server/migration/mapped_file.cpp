@@ -8,16 +8,17 @@
 #include <fstream>
 #include <sys/file.h>
 #include <sys/mman.h>
+#include <unistd.h>
 
 namespace conclave::migration {
 
 mapped_file::mapped_file(const std::filesystem::path& path)
     : file_(::open(path.c_str(), O_RDONLY | O_CLOEXEC)) {
-    const off_t size = file_.is_open() ? ::lseek(file_.number(), 0, SEEK_END) : -1;
+    const off_t size = file_.is_open() ? ::lseek(file_.get(), 0, SEEK_END) : -1;
     if (size < 0) {
         refuse("cannot read {}: {}", path.string(), std::strerror(errno));
     }
-    if (::flock(file_.number(), LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
+    if (::flock(file_.get(), LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
         refuse(
             "{} is locked by a running etcd: stop it first, or copy it while it runs with "
             "conclaved mirror",
@@ -26,7 +27,7 @@ mapped_file::mapped_file(const std::filesystem::path& path)
     }
     size_ = static_cast<std::size_t>(size);
     if (size_ != 0) {
-        memory_ = ::mmap(nullptr, size_, PROT_READ, MAP_SHARED, file_.number(), 0);
+        memory_ = ::mmap(nullptr, size_, PROT_READ, MAP_SHARED, file_.get(), 0);
     }
     if (memory_ == MAP_FAILED) {
         refuse("cannot map {} into memory: {}", path.string(), std::strerror(errno));

@@ -1,7 +1,7 @@
 /// Maps a file into memory for reading.
 #pragma once
 
-#include "server/migration/descriptor.hpp"
+#include "server/fence/sockets.hpp"
 
 #include <conclave/types.hpp>
 
@@ -22,7 +22,7 @@ public:
     [[nodiscard]] bytes_view content() const { return {static_cast<const char*>(memory_), size_}; }
 
 private:
-    descriptor file_;
+    fence::descriptor file_;
     void* memory_ = nullptr; ///< null if the file is empty
     std::size_t size_ = 0;
 };

@@ -1,7 +1,7 @@
 /// The Unix socket by which `conclaved mirror --finish` reaches the mirror that runs.
 #pragma once
 
-#include "server/migration/descriptor.hpp"
+#include "server/fence/sockets.hpp"
 
 #include <conclave/result.hpp>
 
@@ -42,8 +42,8 @@ public:
 
 private:
     std::filesystem::path folder_;
-    descriptor listener_;
-    descriptor sender_;
+    fence::descriptor listener_;
+    fence::descriptor sender_;
 };
 
 /// Sends the request to the mirror that fills the data directory, and waits for its answer.

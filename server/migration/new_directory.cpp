@@ -3,6 +3,7 @@
 #include "server/archive/sha256.hpp"
 #include "server/kv/access_table.hpp"
 #include "server/kv/event_table.hpp"
+#include "server/maintenance/import.hpp"
 #include "server/maintenance/progress.hpp"
 #include "server/maintenance/snapshot_file.hpp"
 #include "server/replica/applied_state.hpp"
@@ -31,19 +32,6 @@ bytes make_secret(secret_origin origin, rows::write_buffer& tables, const rows::
         });
     }
     return hash.finish().substr(0, sizeof(secret));
-}
-
-/// Equal data get the same place in the history.
-replica::history_row first_history(const replica::applied_state& of) {
-    const rows::digest sum = of.digest();
-    zab::entry place;
-    place.at = zxid{epoch{1}, 1};
-    jute::writer{place.body}(sum.high, sum.low);
-    replica::history_row row;
-    row.applied.at = {place.at, zab::chain_after({}, place)};
-    row.applied.epochs = {row.applied.at};
-    row.applied.epochs_are_cut = true;
-    return row;
 }
 
 std::string content_text(const replica::applied_state& of) {
@@ -104,7 +92,8 @@ std::string new_directory::finish(secret_origin origin) {
     zxid last;
     {
         replica::applied_state whole{checkpoint_->rows(), maintenance::founding::draw_number()};
-        replica::history_row history = first_history(whole);
+        replica::history_row history =
+            maintenance::imported_history(zxid{epoch{1}, 1}, whole.digest(), 0);
         history.password_key = make_secret(origin, checkpoint_->rows(), whole.digest());
         whole.save(history);
         last = history.applied.at.at;

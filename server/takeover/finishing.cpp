@@ -30,7 +30,7 @@ zxid examine_old_log(const maintenance::data_place& place, const stored_copy& co
     zxid end;
     bool shares_an_epoch = false;
     bool differs = false;
-    must(log_tail{place, last}.read([&](const auto& next, auto digest) {
+    or_refuse(log_tail{place, last}.read([&](const auto& next, auto digest) {
         end = next.at;
         const epoch in = next.at.in_epoch();
         shares_an_epoch = shares_an_epoch || in == last.in_epoch() || next.at <= last ||
@@ -70,7 +70,7 @@ bool covers_every_quorum(
             covered.emplace(id);
         }
     }
-    return !is_quorum(must(parse_members(copy.origin(), {})), [&](server_id id) {
+    return !is_quorum(or_refuse(parse_members(copy.origin(), {})), [&](server_id id) {
         return !covered.contains(id);
     });
 }
@@ -109,7 +109,7 @@ txnlog::directory_lock claim(const fence::takeover_folder& folder) {
 
 void write_record(const fence::takeover_folder& folder, const fence::takeover_record& record) {
     make_folder(folder.path());
-    must(maintenance::write_text_durably(folder.record_file(), to_text(record)));
+    or_refuse(maintenance::write_text_durably(folder.record_file(), to_text(record)));
 }
 
 std::string apply_old_logs(
@@ -128,7 +128,7 @@ std::string apply_old_logs(
     std::int64_t count = 0;
     if (newest != nullptr) {
         result<void, std::string> applied;
-        must(log_tail{*newest, before}.read([&](const auto& next, auto /*digest*/) {
+        or_refuse(log_tail{*newest, before}.read([&](const auto& next, auto /*digest*/) {
             if (next.at > before) {
                 applied = copy.apply(next, verifies);
                 ++count;
@@ -162,7 +162,7 @@ std::string install(
     const fence::takeover_folder staging{folder.path() / "staging"};
     fs::remove_all(staging.data_directory);
     txnlog::posix_file_system files;
-    auto founding = must(maintenance::founding::begin(files, {staging.data_directory, {}}));
+    auto founding = or_refuse(maintenance::founding::begin(files, {staging.data_directory, {}}));
     write_record(folder, {false, std::move(old_servers)});
 
     copy->seal();
@@ -179,7 +179,7 @@ std::string install(
     // The folder of the copy stays until the end, because it marks the takeover as unfinished.
     make_folder(founding->checkpoint_path());
     fs::rename(folder.copy() / "data.mdb", founding->checkpoint_path() / "data.mdb");
-    must(founding->finish(end.at, end.at.in_epoch()));
+    or_refuse(founding->finish(end.at, end.at.in_epoch()));
     founding.reset();
     fs::rename(staging.server_data(), folder.server_data());
     if (const std::error_code failed = files.sync_directory(folder.data_directory)) {
@@ -205,7 +205,7 @@ std::string finish_idle_copy(const follower_settings& settings, const finish_ord
             folder.data_directory.string()
         );
     }
-    const server_list members = must(parse_members(copy->origin(), {}));
+    const server_list members = or_refuse(parse_members(copy->origin(), {}));
     const bool may_write = is_quorum(members, [&](server_id id) {
         return probe_member(id, members.servers.at(id), settings.source) != member_state::stopped;
     });

@@ -46,7 +46,7 @@ void follower::start_threads() {
     task.spool = settings_.folder.path();
     if (copy_) {
         task.copy = copy_->position();
-        task.members = must(parse_members(copy_->origin(), {}));
+        task.members = or_refuse(parse_members(copy_->origin(), {}));
         inbox_.post({event::members{task.members}});
     }
     source_ = start_source(std::move(task));

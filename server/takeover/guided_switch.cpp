@@ -29,7 +29,7 @@ void say(const std::string& line) {
 /// The host comes from the network, so it must be a plain name before a shell sees it.
 std::string command_for(std::string pattern, const old_server_status& server) {
     const std::pair<std::string_view, std::string> values[] = {
-        {"{id}", std::to_string(server.id)}, {"{host}", must(text::parse_host(server.host))}};
+        {"{id}", std::to_string(server.id)}, {"{host}", or_refuse(text::parse_host(server.host))}};
     for (const auto& [name, value] : values) {
         for (auto at = pattern.find(name); at != std::string::npos; at = pattern.find(name, at)) {
             pattern.replace(at, name.size(), value);
@@ -46,7 +46,7 @@ class guide {
 public:
     explicit guide(const switch_order& order) : order_(order) {
         for (const switched_server& each : order.servers) {
-            initial_.push_back(must(each.ask()));
+            initial_.push_back(or_refuse(each.ask()));
         }
         current_ = initial_;
     }

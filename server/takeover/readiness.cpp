@@ -55,7 +55,7 @@ private:
     void on(const event::snapshot& what) {
         taken_.snapshot = {what.at, nullptr, false, what.counted, what.sessions};
         if (what.content) {
-            scratch_.emplace(must(maintenance::temporary_directory::make()));
+            scratch_.emplace(or_refuse(maintenance::temporary_directory::make()));
             require_space(scratch_->path(), copy_size_of(what.counted));
             copy_ = stored_copy::load(scratch_->path() / "copy", what);
         }
@@ -63,7 +63,9 @@ private:
 
     void on(const event::committed& what) {
         if (copy_) {
-            must(copy_->apply(*maintenance::decode_zookeeper_transaction(what.transaction), false));
+            or_refuse(
+                copy_->apply(*maintenance::decode_zookeeper_transaction(what.transaction), false)
+            );
         }
     }
 

@@ -23,7 +23,7 @@ public:
     explicit snapshot_spool(std::filesystem::path folder)
         : folder_(std::move(folder)), file_(folder_ / "snapshot", std::ios::binary) {
         check();
-        reader_ = must(maintenance::open_source(folder_ / "snapshot"));
+        reader_ = or_refuse(maintenance::open_source(folder_ / "snapshot"));
         std::filesystem::remove(folder_ / "snapshot");
     }
 
@@ -115,7 +115,7 @@ public:
     }
 
     void on_reconfigured(bytes_view text) override {
-        const server_list members = must(parse_members(text, address_.host));
+        const server_list members = or_refuse(parse_members(text, address_.host));
         if (members.servers.empty()) {
             refuse(
                 "{} runs a ZooKeeper older than 3.5, which cannot be followed. Upgrade it, or stop "

@@ -78,9 +78,9 @@ private:
     zxid post_snapshot(const maintenance::zookeeper_listing& files) {
         task_.to.post({event::receiving{}});
         for (auto each = files.snapshots.rbegin(); each != files.snapshots.rend(); ++each) {
-            auto content = must(maintenance::open_source(each->path));
+            auto content = or_refuse(maintenance::open_source(each->path));
             snapshot_census nodes;
-            if (read_zookeeper_snapshot(*must(maintenance::open_source(each->path)), nodes)) {
+            if (read_zookeeper_snapshot(*or_refuse(maintenance::open_source(each->path)), nodes)) {
                 last_ = each->at;
                 task_.to.post({event::snapshot{
                     each->at, std::move(content), true, nodes.counted(), nodes.sessions()}});
@@ -109,7 +109,7 @@ private:
         };
         // A read that overlaps a write may see a damaged transaction. Real damage stays.
         if (!tail.read(post) && fence::pause_for(100ms, stop_)) {
-            must(tail.read(post));
+            or_refuse(tail.read(post));
         }
     }
 

@@ -45,9 +45,9 @@ std::unique_ptr<stored_copy>
 stored_copy::load(const std::filesystem::path& directory, const event::snapshot& from) {
     std::filesystem::remove_all(directory);
     std::unique_ptr<stored_copy> copy{
-        new stored_copy{must(maintenance::checkpoint_builder::open(directory)), std::nullopt}};
+        new stored_copy{or_refuse(maintenance::checkpoint_builder::open(directory)), std::nullopt}};
     if (from.has_header) {
-        must(read_zookeeper_snapshot(*from.content, copy->nodes_));
+        or_refuse(read_zookeeper_snapshot(*from.content, copy->nodes_));
     } else {
         maintenance::archive_reader in{*from.content};
         read_zookeeper_snapshot_body(in, copy->nodes_);
@@ -86,7 +86,7 @@ stored_copy::apply(const maintenance::zookeeper_transaction& next, bool verifies
     expected_ = verifies && next.at > last ? maintenance::digest_behind(next.type, next.body)
                                            : std::nullopt;
     if (!nodes_.is_complete()) {
-        must(checkpoint_->save_if_large());
+        or_refuse(checkpoint_->save_if_large());
         return {};
     }
     if (next.at.counter() % mark_interval == 0) {
@@ -136,7 +136,7 @@ void stored_copy::save() {
     row_.position = position();
     row_.totals = nodes_.totals();
     checkpoint_->rows().put(rows::table::meta, progress_key, rows::encode_checked(row_));
-    must(checkpoint_->save());
+    or_refuse(checkpoint_->save());
     is_saved_ = true;
 }
 
@@ -151,7 +151,7 @@ void stored_copy::seal() {
     nodes_.remove_orphans();
     const state_mark end = current_mark();
     checkpoint_->rows().erase(rows::table::meta, progress_key);
-    must(checkpoint_->save(maintenance::imported_history(end.at, end.sum, row_.time_ms)));
+    or_refuse(checkpoint_->save(maintenance::imported_history(end.at, end.sum, row_.time_ms)));
 }
 
 zxid stored_copy::reached() const {

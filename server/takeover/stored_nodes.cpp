@@ -111,7 +111,7 @@ void stored_nodes::insert_node(bytes path, zookeeper_node node) {
     if (uncounted_children_.size() > uncounted_parent_count_max) {
         flush_child_counts();
     }
-    must(checkpoint_.save_if_large());
+    or_refuse(checkpoint_.save_if_large());
     maintenance::progress::current().stop_if_interrupted();
 }
 

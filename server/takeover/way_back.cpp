@@ -20,19 +20,21 @@ constexpr std::string_view zookeeper_folder = "version-2";
 void write_zookeeper_files(maintenance::stopped_server& server, const fs::path& folder) {
     const zxid last = server.state().last_applied().at;
     const std::string name = fmt::format("snapshot.{:x}", last.value);
-    must(maintenance::write_durably(folder / name, [&](auto write) {
+    or_refuse(maintenance::write_durably(folder / name, [&](auto write) {
         archive::zookeeper_export parts{server.tables()};
-        for (bytes part; must(parts.next(part)) && write(part);) {
+        for (bytes part; or_refuse(parts.next(part)) && write(part);) {
             part.clear();
         }
         return result<void, std::string>{};
     }));
     // ZooKeeper ranks candidates by currentEpoch first, so that is the epoch of the last entry.
-    must(maintenance::write_text_durably(
+    or_refuse(maintenance::write_text_durably(
         folder / "currentEpoch", std::to_string(last.in_epoch().value)
     ));
     const epoch accepted = std::max(server.promised(), last.in_epoch());
-    must(maintenance::write_text_durably(folder / "acceptedEpoch", std::to_string(accepted.value)));
+    or_refuse(
+        maintenance::write_text_durably(folder / "acceptedEpoch", std::to_string(accepted.value))
+    );
 }
 
 /// Puts `replacement` in the place of ZooKeeper's folder. @return a line if it had files
@@ -102,7 +104,7 @@ std::string switch_back(
     const maintenance::data_place& from, const maintenance::data_place& to, bool drops_keys
 ) {
     const fence::takeover_folder folder{from.data_directory};
-    const auto server = must(maintenance::stopped_server::open(from));
+    const auto server = or_refuse(maintenance::stopped_server::open(from));
     const replica::applied_state& state = server->state();
     if (state.keys().key_count() > 0 && !drops_keys) {
         refuse(

@@ -126,15 +126,15 @@ void add_source(CLI::App& to, follow_arguments& given) {
 void override_keys(
     const follow_arguments& given, const std::string& servers, configuration::settings& in
 ) {
-    using takeover::must;
+    using takeover::or_refuse;
     configuration::takeover_options& options = in.takeover;
     if (!servers.empty() || !given.quorum.empty() || !given.files.empty()) {
-        options.from = must(parse_endpoints(servers, configuration::usual_client_port));
-        options.quorum = must(parse_endpoints(given.quorum, configuration::usual_quorum_port));
+        options.from = or_refuse(parse_endpoints(servers, configuration::usual_client_port));
+        options.quorum = or_refuse(parse_endpoints(given.quorum, configuration::usual_quorum_port));
         options.files = given.files;
     }
     if (!given.dead_servers.empty()) {
-        options.dead_servers = must(configuration::parse_server_ids(given.dead_servers));
+        options.dead_servers = or_refuse(configuration::parse_server_ids(given.dead_servers));
     }
     options.jaas_file = given.jaas_file.empty() ? options.jaas_file : given.jaas_file;
     options.verifies_digests = options.verifies_digests && !given.ignores_digests;
@@ -144,7 +144,7 @@ void override_keys(
         in.quorum_tls.trust_store.location = given.trusted;
     }
     if (!given.admin.empty()) {
-        const endpoint address = must(parse_endpoint(given.admin, in.admin_port));
+        const endpoint address = or_refuse(parse_endpoint(given.admin, in.admin_port));
         in.admin_enabled = true;
         in.admin_host = address.host;
         in.admin_port = address.port;
@@ -152,7 +152,7 @@ void override_keys(
 }
 
 int show_status(const fence::takeover_folder& folder, bool is_json) {
-    takeover::status shown = takeover::must(takeover::read_status(folder));
+    takeover::status shown = takeover::or_refuse(takeover::read_status(folder));
     const fence::takeover_record record = folder.read_record().value_or(fence::takeover_record{});
     for (const endpoint& each : record.old_servers) {
         if (fence::dial(each)) {
