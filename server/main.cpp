@@ -69,7 +69,7 @@ int check(const configuration::loaded& read) {
     return EXIT_SUCCESS;
 }
 
-int serve(const configuration::loaded& read) {
+int serve(const configuration::loaded& read, const arguments& given) {
     std::signal(SIGPIPE, SIG_IGN); // whoever reads the log may end before the server
     // Process 1 of a container gets what others leave behind, such as probes that timed out. The
     // server itself starts no processes, so nobody waits for one: the kernel removes those that
@@ -89,7 +89,7 @@ int serve(const configuration::loaded& read) {
     }
     const fence::takeover_folder takeover{read.values.data_directory};
     if (takeover.must_follow(read.values.takeover.has_source())) {
-        return follow_zookeeper(read.values.configuration_file);
+        return follow_zookeeper(read.values.configuration_file, given.properties);
     }
     conclave::daemon server{read};
     const std::jthread guard = fence::guard_old_servers(takeover);
@@ -113,7 +113,7 @@ int main(int count, char** values) {
         }
         const configuration::loaded read = load_configuration(*given);
         sasl::select_kerberos_file(read.values.sasl);
-        return given->check_only ? check(read) : serve(read);
+        return given->check_only ? check(read) : serve(read, *given);
     } catch (const std::exception& problem) {
         print_log_lines(log_level::info);
         log(log_level::error, "not serving: {}", problem.what());

@@ -74,9 +74,13 @@ std::optional<int> run_tool(int count, char** values) {
     return become_tools({values[0], values[2], option.data()});
 }
 
-int follow_zookeeper(std::string configuration_file) {
+int follow_zookeeper(std::string configuration_file, std::vector<std::string> properties) {
     std::string command = "follow";
-    return become_tools({program_invocation_name, command.data(), configuration_file.data()});
+    std::vector<char*> words{program_invocation_name, command.data(), configuration_file.data()};
+    for (std::string& each : properties) {
+        words.push_back(each.insert(0, "-D").data());
+    }
+    return become_tools(std::move(words));
 }
 
 } // namespace conclave

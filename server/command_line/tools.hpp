@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace conclave {
 
@@ -43,6 +44,7 @@ inline constexpr std::array tools{
 
 /// Runs `conclaved follow` in place of this process, which becomes the server again at the switch.
 /// @return  the exit code for an error that was printed
-[[nodiscard]] int follow_zookeeper(std::string configuration_file);
+[[nodiscard]] int
+follow_zookeeper(std::string configuration_file, std::vector<std::string> properties);
 
 } // namespace conclave

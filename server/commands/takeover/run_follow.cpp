@@ -27,6 +27,7 @@ namespace fs = std::filesystem;
 
 struct follow_arguments {
     std::vector<std::string> words;
+    std::vector<std::string> properties;
     bool checks = false;
     bool shows_status = false;
     bool finishes = false;
@@ -114,6 +115,14 @@ void add_source(CLI::App& to, follow_arguments& given) {
         given.admin,
         "HOST:PORT of the console. Default: as configured, or 127.0.0.1:2180"
     );
+    add_option(
+        to,
+        "-D",
+        "KEY=VALUE",
+        given.properties,
+        "Set a key that the configuration file does not set"
+    )
+        ->allow_extra_args(false);
     to.add_flag("--fresh,--anew", given.discards_copy, "Discard the copy of an earlier run");
     to.add_flag(
         "--ignore-digests",
@@ -206,17 +215,27 @@ void require_startable(const configuration::loaded& read) {
 
 /// The process keeps its id, so a supervisor notices nothing. Its ports and locks end with the
 /// call.
-[[noreturn]] void become_server(const fs::path& program, const std::string& configuration) {
+[[noreturn]] void
+become_server(std::string program, std::string configuration, std::vector<std::string> properties) {
+    std::vector<char*> words{program.data(), configuration.data()};
+    for (std::string& each : properties) {
+        words.push_back(each.insert(0, "-D").data());
+    }
+    words.push_back(nullptr);
     for (const fs::directory_entry& each : fs::directory_iterator{"/proc/self/fd"}) {
         if (const int number = std::stoi(each.path().filename()); number > STDERR_FILENO) {
             ::fcntl(number, F_SETFD, FD_CLOEXEC);
         }
     }
-    ::execl(program.c_str(), program.c_str(), configuration.c_str(), nullptr);
-    takeover::refuse("cannot run {}: {}", program.string(), std::strerror(errno));
+    ::execv(program.c_str(), words.data());
+    takeover::refuse("cannot run {}: {}", program, std::strerror(errno));
 }
 
-int follow(const configuration::loaded& read, const takeover::follower_settings& settings) {
+int follow(
+    const follow_arguments& given,
+    const configuration::loaded& read,
+    const takeover::follower_settings& settings
+) {
     print_log_lines(read.values.log_level_lowest);
     catch_stop_signals();
     try {
@@ -228,7 +247,7 @@ int follow(const configuration::loaded& read, const takeover::follower_settings&
                                         }};
         follower.run();
         if (settings.server) {
-            become_server(program, read.values.configuration_file);
+            become_server(program, read.values.configuration_file, given.properties);
         }
     } catch (const maintenance::interruption&) {
         log(log_level::info, "stopped following; the next start continues");
@@ -248,7 +267,7 @@ int carry_out(const follow_arguments& given) {
         given.words.size() == 2 || (given.words.size() == 1 && given.checks && !has_option &&
                                     !fs::is_regular_file(given.words[0]));
     const bool has_target = given.words.size() > (has_servers ? 1U : 0U);
-    auto read = load_new_server(has_target ? given.words.back() : "");
+    auto read = load_new_server(has_target ? given.words.back() : "", {false, given.properties});
     if (!read) {
         return exit_bad_usage;
     }
@@ -276,7 +295,7 @@ int carry_out(const follow_arguments& given) {
         fmt::print("{}", report.text);
         return report.is_ready ? EXIT_SUCCESS : exit_failed;
     }
-    return given.finishes ? finish_copy(given, settings) : follow(*read, settings);
+    return given.finishes ? finish_copy(given, settings) : follow(given, *read, settings);
 }
 
 } // namespace

@@ -92,6 +92,9 @@ takeover::new_server server_of(const configuration::settings& configured) {
     if (configuration::shows_certificates(configured)) {
         made.acl_schemes.insert("x509");
     }
+    if (!configured.sasl.jaas_file.empty()) {
+        made.acl_schemes.insert("sasl");
+    }
     made.request_size_max = configured.jute_buffer_size_bytes_max;
     made.has_ttl_nodes = configured.extended_types_enabled;
     return made;
@@ -99,13 +102,14 @@ takeover::new_server server_of(const configuration::settings& configured) {
 
 } // namespace
 
-std::optional<configuration::loaded> load_new_server(const std::string& given) {
+std::optional<configuration::loaded>
+load_new_server(const std::string& given, configuration::load_options options) {
     configuration::loaded read;
     if (!is_file(given) && !given.ends_with(".cfg")) {
         read.values.data_directory = read.values.log_directory = given;
         return read;
     }
-    read = configuration::load(given);
+    read = configuration::load(given, options);
     if (read.usable()) {
         return read;
     }

@@ -11,7 +11,8 @@ namespace conclave {
 
 /// Loads the configuration file `given`; for a directory, returns the defaults with that dataDir.
 /// @return nothing if the file has errors, which were printed
-[[nodiscard]] std::optional<configuration::loaded> load_new_server(const std::string& given);
+[[nodiscard]] std::optional<configuration::loaded>
+load_new_server(const std::string& given, configuration::load_options options = {});
 
 /// The directories that the zoo.cfg `given` names, or `given` itself. Keys that Conclave would
 /// refuse do not matter in ZooKeeper's file.

@@ -66,6 +66,7 @@ class NewServer(harness.Node):
     """With `follow_arguments` it runs as `conclaved follow`, else as a server."""
 
     follow_arguments = None
+    options = ()
     configuration = OldServer.configuration
 
     def __init__(self, scratch, settings=None, port=None):
@@ -75,7 +76,7 @@ class NewServer(harness.Node):
 
     def command(self, configuration):
         if self.follow_arguments is None:
-            return super().command(configuration)
+            return super().command(configuration) + list(self.options)
         return [self.binary, "follow", "--admin", self.admin, *self.follow_arguments]
 
     def follow(self, *source):

@@ -247,6 +247,7 @@ class StandaloneTest(TakeoverCase):
         self.expect(1, ["follow", "--check", self.old.connect_string], "standalone.*--files")
         self.expect(1, ["follow", "--check", "--files", self.old.data_directory], "no transaction log.*dataLogDir")
         new = self.new_server({**NODE_SETTINGS, "takeover.files": self.old.configuration}, self.old.port)
+        new.options = ["-DmaxSessionTimeout=77777"]
         new.launch()
         new.await_ready()
         write_everything(self.client)
@@ -258,6 +259,7 @@ class StandaloneTest(TakeoverCase):
 
         self.session(new, resume=self.client)
         self.assert_has_tree(new, expected)
+        self.assertIn("maxSessionTimeout=77777", harness.four_letter_word(new, b"conf"))
 
     @unittest.skipUnless(browser.is_installed(), "there is no chromium")
     def test_the_console_shows_the_readiness_and_becomes_the_usual_one(self):
