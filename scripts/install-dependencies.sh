@@ -31,6 +31,7 @@ test_packages=(
     curl libzookeeper-mt-dev openssl pkg-config prometheus python3 python3-etcd3 python3-etcd3gw
     python3-kazoo python3-kubernetes python3-lmdb
     krb5-admin-server krb5-kdc krb5-user python3-gssapi python3-kerberos python3-pure-sasl
+    mold
     spin
     tmux
     zktop zookeeper zookeeper-bin

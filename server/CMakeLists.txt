@@ -1,10 +1,8 @@
 # One folder, one target; the arrows are those of docs/architecture.md and scripts/check-layers.py checks them.
 
-# An optimized build is for use, not for changes: one compilation for each module takes half the time of several, as most
-# of it is spent on the same headers and templates.
-if(CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo")
-    set(CMAKE_UNITY_BUILD_BATCH_SIZE 0)
-endif()
+# A unity build is for use or for tests, not for changes: one compilation for each module takes half the time of several, as
+# most of it is spent on the same headers and templates.
+set(CMAKE_UNITY_BUILD_BATCH_SIZE 0)
 
 # Conclave::testing, the server inside other people's tests, consists of these.
 add_subdirectory(zab)

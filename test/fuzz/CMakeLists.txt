@@ -59,7 +59,7 @@ target_sources(fuzz-log_reader PRIVATE ../support/memory_file_system.cpp)
 conclave_fuzz_target(client USES conclave-client)
 
 # The templates of Asio, Beast and JSON take most of the time that it takes to build all of this, optimised.
-foreach(heavy IN ITEMS conclave-admin conclave-client conclave-etcd conclave-maintenance)
+foreach(heavy IN ITEMS conclave-admin conclave-client conclave-etcd conclave-maintenance conclave-migration)
     target_compile_options(${heavy} PRIVATE -O0)
 endforeach()
 # clang 14 cannot compile coroutines with this check.

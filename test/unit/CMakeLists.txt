@@ -15,6 +15,8 @@ conclave_compile_alone(
     log/log_thread_test.cpp
     log/log_writer_test.cpp
     log/memory_file_system_test.cpp
+    maintenance/zookeeper_log_test.cpp
+    maintenance/zookeeper_snapshot_test.cpp
     net/peer_addresses_test.cpp
     replica/requests_test.cpp
     session/watch_table_test.cpp
@@ -46,7 +48,6 @@ conclave_unit_test(sasl USES conclave-sasl conclave-test-support)
 conclave_unit_test(migration USES conclave-migration conclave-archive conclave-test-support)
 conclave_unit_test(maintenance USES conclave-maintenance ZLIB::ZLIB)
 target_sources(unit-maintenance PRIVATE maintenance/written_history.cpp)
-set_target_properties(unit-maintenance PROPERTIES UNITY_BUILD OFF)
 conclave_unit_test(takeover USES conclave-takeover ZLIB::ZLIB)
 conclave_unit_test(history USES conclave-history)
 target_sources(unit-history PRIVATE history/simulated_clients.cpp)

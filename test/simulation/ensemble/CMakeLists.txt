@@ -11,6 +11,7 @@ conclave_apply_mutants(replica replica_sources)
 add_library(conclave-ensemble-replica STATIC
     ${replica_sources}
     ${PROJECT_SOURCE_DIR}/test/support/memory_tables.cpp ${PROJECT_SOURCE_DIR}/test/support/wire_client.cpp)
+set_target_properties(conclave-ensemble-replica PROPERTIES UNITY_BUILD_BATCH_SIZE 24)
 target_include_directories(conclave-ensemble-replica PUBLIC ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_BINARY_DIR})
 target_link_libraries(conclave-ensemble-replica PUBLIC conclave-tree conclave-session conclave-common PRIVATE XXHASH)
 
