@@ -224,8 +224,8 @@ class PasswordTest(SaslTest, EachMechanism):
         server = self.node().start()
         client = self.kazoo(server.connect_string)
         client.start_async()
-        await_that(lambda: client.client_state == "AUTH_FAILED", "kazoo gives up")
         server.await_log("SASL is not configured on this server")
+        await_that(lambda: client.client_state == "CLOSED", "kazoo gives up")
         self.assertNotIn("krb5", Path(f"/proc/{server.process.pid}/maps").read_text())
 
     def test_the_super_password_replaces_that_of_the_file_and_is_never_shown(self):
