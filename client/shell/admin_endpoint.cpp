@@ -143,7 +143,7 @@ outcome<admin_endpoint> parse_admin_endpoint(const std::string& text, std::uint1
     const std::size_t colon = address.rfind(':');
     const bool has_port = colon != std::string_view::npos && !address.ends_with(']');
     const auto port = has_port ? text::to_number<std::uint16_t>(address.substr(colon + 1))
-                               : std::optional{usual_admin_port};
+                               : std::optional{usual_port};
     const std::string_view host = has_port ? address.substr(0, colon) : address;
     if (!port || *port == 0 || host.empty()) {
         return misused(

@@ -11,8 +11,6 @@
 
 namespace conclave::shell {
 
-inline constexpr std::uint16_t usual_admin_port = 2180;
-
 struct admin_endpoint {
     client::server_address at;
     bool is_encrypted = false; ///< it accepts only HTTPS

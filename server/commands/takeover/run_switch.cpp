@@ -17,11 +17,11 @@ namespace {
 result<takeover::status, std::string> download_status(admin_client& from, const std::string& name) {
     constexpr std::size_t size_max = std::size_t{1} << 20;
     std::string body;
-    const auto answer = from.download("/v1/takeover", [&](bytes_view part) {
+    const auto reply = from.download("/v1/takeover", [&](bytes_view part) {
         return body.append(part).size() < size_max;
     });
-    if (!answer) {
-        return unexpected{answer.error()};
+    if (!reply) {
+        return unexpected{reply.error()};
     }
     if (auto parsed = takeover::parse_status(body)) {
         return std::move(*parsed);
@@ -33,13 +33,13 @@ result<takeover::status, std::string> download_status(admin_client& from, const 
 takeover::switched_server remote_server(const admin_address& address) {
     const std::string name = to_string(address);
     const auto ask = [client = admin_client{{address}}, name, has_followed = false]() mutable {
-        auto answer = download_status(client, name);
-        has_followed = has_followed || answer;
-        if (!answer && has_followed) {
+        auto reply = download_status(client, name);
+        has_followed = has_followed || reply;
+        if (!reply && has_followed) {
             const auto ready = client.download("/readyz", [](bytes_view) { return true; });
-            answer = ready && ready->status == 200 ? takeover::finished_status() : answer;
+            reply = ready && ready->status == 200 ? takeover::finished_status() : reply;
         }
-        return answer;
+        return reply;
     };
     return {name, address.host, ask};
 }

@@ -24,8 +24,8 @@ struct maintained_server {
         return server->log_of(id).end;
     }
 
-    auto put(bytes_view key, bytes_view value = {}, std::int64_t lease = 0) {
-        return end_of(method::put, kv::put_request{key, value, lease});
+    auto put(bytes_view key, bytes_view value = {}, std::int64_t lease_id = 0) {
+        return end_of(method::put, kv::put_request{key, value, lease_id});
     }
 
     auto set_alarm(kv::alarm_action action, kv::alarm_type type, std::uint64_t member = 1) {
