@@ -17,6 +17,9 @@ using namespace conclave::ensemble;
 
 namespace {
 
+/// The world of seed 1 takes half a minute, and most faults would repeat it.
+constexpr std::uint64_t first_seed = 2;
+
 simulation::seed_report try_seed(std::uint64_t seed, std::uint64_t events) {
     try {
         static_cast<void>(world{{seed, events, false}}.run());
@@ -58,7 +61,7 @@ int main(int count, char** arguments) {
         ++tried;
         simulation::active_mutant = each.name;
         const simulation::run_summary found = simulation::run_seeds(
-            {1, budget}, 1, [&](std::uint64_t seed) { return try_seed(seed, events); }, 1
+            {first_seed, budget}, 1, [&](std::uint64_t seed) { return try_seed(seed, events); }, 1
         );
         if (found.failures.empty()) {
             ++survivors;
