@@ -34,6 +34,7 @@ bytes framed(bytes_view records) {
 
 } // namespace
 
+// NOLINTNEXTLINE(readability-identifier-naming): libFuzzer calls this name
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     const bytes_view input{reinterpret_cast<const char*>(data), size};
     const bytes_view file = input.substr(0, 4096);

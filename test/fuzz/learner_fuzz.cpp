@@ -42,6 +42,7 @@ private:
 
 } // namespace
 
+// NOLINTNEXTLINE(readability-identifier-naming): libFuzzer calls this name
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     test::text_source source{bytes(reinterpret_cast<const char*>(data), size), size};
     maintenance::archive_reader in{source};

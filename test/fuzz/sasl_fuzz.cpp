@@ -62,6 +62,7 @@ void try_as_credentials(bytes_view input) {
 
 } // namespace
 
+// NOLINTNEXTLINE(readability-identifier-naming): libFuzzer calls this name
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     const bytes_view input(reinterpret_cast<const char*>(data), size);
     try_as_jaas_file(input);
