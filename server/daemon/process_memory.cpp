@@ -17,12 +17,13 @@ namespace conclave {
 
 namespace {
 
-/// Code alone: it is never written to, so what its file holds is all there is.
+/// Releases code, constants and the tables of the loader. They are never written to, so the kernel
+/// can read them from their files again.
 int release_code_of(dl_phdr_info* object, std::size_t, void*) {
     const auto page = static_cast<std::uintptr_t>(::getpagesize());
     for (std::size_t index = 0; index < object->dlpi_phnum; ++index) {
         const ElfW(Phdr)& part = object->dlpi_phdr[index];
-        if (part.p_type != PT_LOAD || (part.p_flags & (PF_X | PF_W)) != PF_X) {
+        if (part.p_type != PT_LOAD || (part.p_flags & PF_W) != 0) {
             continue;
         }
         const std::uintptr_t begin = object->dlpi_addr + part.p_vaddr;
