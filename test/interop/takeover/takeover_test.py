@@ -248,6 +248,7 @@ class StandaloneTest(TakeoverCase):
         self.expect(1, ["follow", "--check", "--files", self.old.data_directory], "no transaction log.*dataLogDir")
         new = self.new_server({**NODE_SETTINGS, "takeover.files": self.old.configuration}, self.old.port)
         new.options = ["-DmaxSessionTimeout=77777"]
+        new.settings["4lw.commands.whitelist"] = "conf"
         new.launch()
         new.await_ready()
         write_everything(self.client)
