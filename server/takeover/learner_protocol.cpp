@@ -155,7 +155,7 @@ private:
         if (is_caught_up_) {
             return port_.on_committed(std::move(transaction));
         }
-        held_size_ += sizeof transaction + transaction.size();
+        held_size_ += sizeof(bytes) + transaction.size();
         if (held_size_ > backlog_size_max) {
             return in_.fail("too many transactions to catch up with; begin again with --fresh");
         }
