@@ -65,6 +65,8 @@ void add_cpu(report& to, const meter& before, const meter& after, std::uint64_t 
     const auto machine_us = static_cast<double>((after.machine_cpu - before.machine_cpu).count());
     to.add("server_cpu_us_per_operation", server_us / count);
     to.add("server_cpu_cores", server_us / wall_us);
+    const std::int64_t switches = after.servers.context_switches - before.servers.context_switches;
+    to.add("server_context_switches_per_operation", static_cast<double>(switches) / count);
     to.add("client_cpu_us_per_operation", client_us / count);
     to.add("other_cpu_cores", std::max(0.0, machine_us - server_us - client_us) / wall_us);
 }

@@ -40,6 +40,7 @@ bench::report run(const bench::options& asked) {
     case bench::operation::create:
     case bench::operation::exists:
     case bench::operation::mixed:
+    case bench::operation::watch:
     case bench::operation::load:
         break;
     }

@@ -15,6 +15,7 @@ const std::map<std::string, operation> operations_by_name{
     {"create", operation::create},
     {"exists", operation::exists},
     {"mixed", operation::mixed},
+    {"watch", operation::watch},
     {"load", operation::load},
     {"connect-idle", operation::connect_idle},
     {"etcd-put", operation::etcd_put},
@@ -46,7 +47,7 @@ void declare_workload(CLI::App& app, options& to) {
     app.add_option(
            "--operation",
            to.operation,
-           "get set create exists mixed load connect-idle start; over etcd's API: etcd-put "
+           "get set create exists mixed watch load connect-idle start; over etcd's API: etcd-put "
            "etcd-range etcd-load etcd-watch etcd-lock etcd-range-all etcd-delete-all; default get"
     )
         ->transform(CLI::CheckedTransformer(operations_by_name).description(""));

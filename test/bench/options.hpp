@@ -14,6 +14,7 @@ enum class operation {
     create,          ///< create of sequential znodes
     exists,          ///< exists of random znodes
     mixed,           ///< getData and setData
+    watch,           ///< events of one znode, after which each session sets its watch again
     load,            ///< only create the znodes
     connect_idle,    ///< open sessions and keep them alive with pings
     etcd_put,        ///< over etcd's API: Put of random keys

@@ -4,6 +4,7 @@
 
 #include <fmt/core.h>
 
+#include <filesystem>
 #include <fstream>
 #include <sstream>
 #include <string>
@@ -45,6 +46,18 @@ std::chrono::microseconds cpu_time_of(pid_t pid) {
     return from_ticks(user_ticks + system_ticks);
 }
 
+/// The third field of `schedstat` counts how often a thread got a CPU.
+std::int64_t context_switches_of(pid_t pid) {
+    std::int64_t sum = 0;
+    for (const auto& task : std::filesystem::directory_iterator{fmt::format("/proc/{}/task", pid)}) {
+        std::int64_t field = 0;
+        if (std::ifstream{task.path() / "schedstat"} >> field >> field >> field) {
+            sum += field;
+        }
+    }
+    return sum;
+}
+
 void add_memory_of(pid_t pid, process_sample& sample) {
     std::ifstream file = open_proc(fmt::format("/proc/{}/status", pid));
     std::string line;
@@ -69,6 +82,7 @@ process_sample sample_processes(std::span<const pid_t> pids) {
     process_sample sample;
     for (const pid_t pid : pids) {
         sample.cpu_time += cpu_time_of(pid);
+        sample.context_switches += context_switches_of(pid);
         add_memory_of(pid, sample);
     }
     return sample;

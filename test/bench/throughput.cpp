@@ -4,6 +4,7 @@
 #include "test/bench/driver.hpp"
 #include "test/bench/failure.hpp"
 #include "test/bench/load.hpp"
+#include "test/bench/watch_load.hpp"
 #include "test/bench/workload.hpp"
 
 #include <fmt/core.h>
@@ -137,8 +138,13 @@ report measure_throughput(const options& asked) {
         auto sessions = open_sessions(
             servers, asked.connections, std::chrono::milliseconds{asked.session_timeout_ms}
         );
-        session_load driven{sessions, asked.pipeline, requests_of(asked, where, data)};
-        measure(asked, driven, result);
+        if (asked.operation == operation::watch) {
+            watch_load driven{sessions, where.node_path(0), data};
+            measure(asked, driven, result);
+        } else {
+            session_load driven{sessions, asked.pipeline, requests_of(asked, where, data)};
+            measure(asked, driven, result);
+        }
         close_sessions(sessions);
     }
     add_memory(result, asked);
