@@ -1,5 +1,7 @@
 #include "server/net/ensemble_links.hpp"
 
+#include "server/net/provisional_cluster.hpp"
+
 #include <utility>
 
 namespace conclave::net {
@@ -56,7 +58,9 @@ void ensemble_links::adopt_cluster() {
     }
     if (const std::optional<cluster_id> cluster = replica_.cluster()) {
         is_cluster_known_ = true;
-        network_.set_cluster(*cluster);
+        network_.set_cluster(*cluster, replica_.origin());
+    } else if (replica_.last_applied() > zxid{}) {
+        network_.set_cluster(provisional_cluster(replica_.last_applied().in_epoch()));
     }
 }
 

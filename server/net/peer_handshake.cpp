@@ -1,5 +1,7 @@
 #include "server/net/peer_handshake.hpp"
 
+#include "server/net/provisional_cluster.hpp"
+
 #include <fmt/format.h>
 
 #include <utility>
@@ -90,7 +92,8 @@ peer_refusal refusal_of_copy(server_id one, server_id other) {
 
 std::optional<peer_refusal>
 objection_to_cluster(const std::optional<unique_id>& own, const peer_hello& from) {
-    if (!own || !from.cluster || *own == *from.cluster) {
+    if (!own || !from.cluster || *own == *from.cluster || epoch_of_copy(own) ||
+        epoch_of_copy(from.cluster)) {
         return std::nullopt;
     }
     return peer_refusal{

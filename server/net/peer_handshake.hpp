@@ -11,7 +11,7 @@
 namespace conclave::net {
 
 /// Servers of two clusters have nothing to say to each other; one that belongs to none may talk to
-/// any.
+/// any. A provisional id counts as none here.
 [[nodiscard]] std::optional<peer_refusal>
 objection_to_cluster(const std::optional<unique_id>& own, const peer_hello& from);
 

@@ -1,5 +1,6 @@
 #include "server/net/peer_links.hpp"
 
+#include "server/net/provisional_cluster.hpp"
 #include "server/net/resolve.hpp"
 
 #include <conclave/assert.hpp>
@@ -29,8 +30,26 @@ peer_hello peer_links::introduction_to(server_id addressee) const {
     return own;
 }
 
+/// A copy that is late for the first election of its cluster is older than all that the cluster has
+/// written. It cannot win an election, so it may join.
+std::optional<peer_refusal> peer_links::objection_to_data(const peer_hello& from) const {
+    const std::optional<epoch> copy = epoch_of_copy(from.cluster);
+    const bool is_founded = cluster_ && !epoch_of_copy(cluster_);
+    if (copy && is_founded && (!origin_ || *copy > *origin_)) {
+        return peer_refusal{
+            refusal_code::other_cluster,
+            fmt::format(
+                "server {} has taken over a ZooKeeper, but server {} belongs to an ensemble with "
+                "other data: correct the server.N lines",
+                from.server.value,
+                own_.value
+            )};
+    }
+    return objection_to_cluster(cluster_, from);
+}
+
 std::optional<peer_refusal> peer_links::objection_to(const peer_hello& from) const {
-    if (std::optional<peer_refusal> why = objection_to_cluster(cluster_, from)) {
+    if (std::optional<peer_refusal> why = objection_to_data(from)) {
         return why;
     }
     if (from.version_max < version_min_) {

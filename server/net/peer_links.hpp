@@ -28,7 +28,14 @@ class peer_links final : public peer_registry {
 public:
     peer_links(server_id own, const unique_id& storage, std::uint64_t boot, const peer_limits&);
 
-    void set_cluster(const unique_id& cluster) { cluster_ = cluster; }
+    /// @param origin  the epoch in which the data ended that the cluster began with, if any
+    void set_cluster(const unique_id& cluster, std::optional<epoch> origin = std::nullopt) {
+        cluster_ = cluster;
+        origin_ = origin;
+    }
+
+    /// Refuses a server whose data does not belong to this cluster.
+    [[nodiscard]] std::optional<peer_refusal> objection_to_data(const peer_hello& from) const;
 
     [[nodiscard]] const std::optional<unique_id>& cluster() const { return cluster_; }
 
@@ -72,6 +79,7 @@ private:
     std::uint64_t boot_;
     std::size_t stranger_count_max_;
     std::optional<unique_id> cluster_;
+    std::optional<epoch> origin_;
     std::uint16_t version_min_ = peer_version_min;
     std::map<server_id, std::vector<std::string>> known_; ///< and their hosts
     std::map<server_id, peer_link> links_;

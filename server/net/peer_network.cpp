@@ -1,5 +1,6 @@
 #include "server/net/peer_network.hpp"
 
+#include "server/net/provisional_cluster.hpp"
 #include "server/net/resolve.hpp"
 
 #include <conclave/assert.hpp>
@@ -92,11 +93,13 @@ void peer_network::set_peers(const std::vector<peer_endpoint>& peers) {
     }
 }
 
-void peer_network::set_cluster(const unique_id& cluster) {
-    CONCLAVE_ASSERT(!links_.cluster() || *links_.cluster() == cluster);
-    links_.set_cluster(cluster);
+void peer_network::set_cluster(const unique_id& cluster, std::optional<epoch> origin) {
+    CONCLAVE_ASSERT(
+        !links_.cluster() || *links_.cluster() == cluster || epoch_of_copy(links_.cluster())
+    );
+    links_.set_cluster(cluster, origin);
     for (const auto& [id, link] : links_.all()) {
-        if (const std::optional<peer_refusal> why = objection_to_cluster(cluster, link.peer)) {
+        if (const std::optional<peer_refusal> why = links_.objection_to_data(link.peer)) {
             link.connection->fail({peer_failure::kind::given_up, link_loss::dropped, why->sentence}
             );
         }

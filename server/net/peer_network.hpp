@@ -58,8 +58,9 @@ public:
     /// See `peer_links::require_version`. Links that exist stay.
     void require_version(std::uint16_t version) { links_.require_version(version); }
 
-    /// Ends links with servers of another cluster. Once set, it may not be changed.
-    void set_cluster(const unique_id& cluster);
+    /// Ends links with servers of another cluster. Only a provisional id may be changed.
+    /// @param origin  see `peer_links::set_cluster`
+    void set_cluster(const unique_id& cluster, std::optional<epoch> origin = std::nullopt);
 
     /// Queues a frame, whose pieces may be shared with other links; it leaves together with what
     /// else is sent before the executor comes round. False, and nothing is sent, if the link is

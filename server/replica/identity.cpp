@@ -15,6 +15,14 @@ std::optional<cluster_id> replica::cluster() const {
                                  : std::nullopt;
 }
 
+std::optional<epoch> replica::origin() const {
+    const zab::base_state& reached = state_.reached();
+    if (!reached.epochs_are_cut || reached.epochs.size() < 2) {
+        return std::nullopt;
+    }
+    return reached.epochs.front().at.in_epoch();
+}
+
 /// The data of a standalone server may continue under another server id, because no other server
 /// can hold a vote or an acknowledgement of it. The server bootstraps an ensemble again, as with
 /// imported data, and so waits for the other voters: one of them may run on a copy.

@@ -334,6 +334,10 @@ public:
     /// To which ensemble this server belongs: known once its first EpochStart is applied.
     [[nodiscard]] std::optional<cluster_id> cluster() const;
 
+    /// Returns the oldest known epoch, if the history reaches further back and has a later one.
+    /// After a takeover, this is ZooKeeper's last epoch.
+    [[nodiscard]] std::optional<epoch> origin() const;
+
     [[nodiscard]] zxid last_applied() const { return state_.last_applied().at; }
 
     /// True once there is anything in the history, committed or not; while it recovers.

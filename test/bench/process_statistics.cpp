@@ -49,7 +49,8 @@ std::chrono::microseconds cpu_time_of(pid_t pid) {
 /// The third field of `schedstat` counts how often a thread got a CPU.
 std::int64_t context_switches_of(pid_t pid) {
     std::int64_t sum = 0;
-    for (const auto& task : std::filesystem::directory_iterator{fmt::format("/proc/{}/task", pid)}) {
+    for (const auto& task :
+         std::filesystem::directory_iterator{fmt::format("/proc/{}/task", pid)}) {
         std::int64_t field = 0;
         if (std::ifstream{task.path() / "schedstat"} >> field >> field >> field) {
             sum += field;

@@ -13,9 +13,9 @@ namespace conclave::bench {
 struct process_sample {
     std::chrono::microseconds cpu_time{};
     std::int64_t context_switches = 0; ///< of the threads that exist now
-    std::int64_t rss_kb = 0;      ///< everything resident
-    std::int64_t rss_anon_kb = 0; ///< heap and stacks
-    std::int64_t rss_file_kb = 0; ///< code and mapped files, which the kernel can drop again
+    std::int64_t rss_kb = 0;           ///< everything resident
+    std::int64_t rss_anon_kb = 0;      ///< heap and stacks
+    std::int64_t rss_file_kb = 0;      ///< code and mapped files, which the kernel can drop again
 };
 
 /// Throws `failure` when a process is gone: its server has crashed.

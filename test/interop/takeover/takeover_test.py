@@ -12,7 +12,7 @@ import urllib.request
 import zlib
 from pathlib import Path
 
-from moves import JavaWriter, KazooWriter, Move, NewServer, OldServer, conclaved, serves
+from moves import JavaWriter, KazooWriter, Move, NewServer, OldServer, conclaved, give_id, server_lines, serves
 
 import browser
 import harness
@@ -140,7 +140,10 @@ class SwitchTest(TakeoverCase):
             self.expect(0, [*finish, "--old-data", old.configuration], "took over", "logs of a majority")
         for server in move.new:
             server.await_exit()
+        for server in move.new[1:]:
             server.serve()
+        await_that(lambda: all(map(serves, move.new[1:])), "two copies elect a leader")
+        move.new[0].serve()
 
         move.await_new_serving()
         move.await_writes()
@@ -261,6 +264,24 @@ class StandaloneTest(TakeoverCase):
         self.session(new, resume=self.client)
         self.assert_has_tree(new, expected)
         self.assertIn("maxSessionTimeout=77777", harness.four_letter_word(new, b"conf"))
+
+    def test_an_existing_ensemble_refuses_a_copy_with_its_server_lines(self):
+        lines = server_lines(3)
+        existing = [give_id(self.new_server(lines), number) for number in (1, 2, 3)]
+        for server in existing:
+            server.launch()
+        await_that(lambda: all(map(serves, existing)), "the ensemble serves")
+        self.session(existing[0]).must("create", path="/kept", data=b"")
+        existing[2].kill()
+        copy = give_id(self.new_server({**lines, "takeover.files": self.old.configuration}), 3)
+        copy.launch()
+        copy.await_ready()
+
+        self.old.kill()
+
+        await_that(lambda: "an ensemble with other data" in copy.log(), "the copy is refused")
+        self.assertFalse(serves(copy))
+        self.assertIn("/kept", self.tree(existing[0]))
 
     @unittest.skipUnless(browser.is_installed(), "there is no chromium")
     def test_the_console_shows_the_readiness_and_becomes_the_usual_one(self):

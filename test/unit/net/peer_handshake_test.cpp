@@ -1,5 +1,6 @@
 #include "server/net/peer_handshake.hpp"
 #include "server/net/peer_links.hpp"
+#include "server/net/provisional_cluster.hpp"
 #include "test/unit/net/peer_fixture.hpp"
 
 #include <catch2/catch.hpp>
@@ -123,6 +124,29 @@ TEST_CASE("peer handshake: clusters must not differ", "[net][peer]") {
         converse(dialer, acceptor);
         CHECK(dialer.result == outcome::open);
     }
+}
+
+TEST_CASE(
+    "peer handshake: a copy of ZooKeeper joins no cluster that it could replace", "[net][peer]"
+) {
+    registry_of one{1};
+    registry_of two{2};
+    const bool copy_dials = GENERATE(true, false);
+    (copy_dials ? one : two).links.set_cluster(net::provisional_cluster(epoch{7}));
+    net::peer_links& other = (copy_dials ? two : one).links;
+    const auto links_with = [&](const net::unique_id& cluster, std::optional<epoch> origin) {
+        other.set_cluster(cluster, origin);
+        end dialer{side::dialer, 1, 2, one.links};
+        end acceptor{side::acceptor, 2, 0, two.links};
+        converse(dialer, acceptor);
+        return dialer.result == outcome::open;
+    };
+
+    CHECK(links_with(net::provisional_cluster(epoch{6}), std::nullopt));
+    CHECK(links_with(id_of(0xaa), epoch{7}));
+    CHECK(links_with(id_of(0xaa), epoch{8}));
+    CHECK_FALSE(links_with(id_of(0xaa), epoch{6}));
+    CHECK_FALSE(links_with(id_of(0xaa), std::nullopt));
 }
 
 TEST_CASE("peer handshake: the acceptor refuses who is wrong here", "[net][peer]") {
