@@ -69,8 +69,6 @@ endfunction()
 
 if(CONCLAVE_SERVER)
     conclave_compile_once(conclave-asio asio.cpp BOOST_ASIO_SEPARATE_COMPILATION BOOST_ASIO_NO_DEPRECATED)
-    conclave_compile_once(conclave-beast beast.cpp BOOST_BEAST_SEPARATE_COMPILATION)
-    target_link_libraries(conclave-beast PUBLIC conclave-asio)
 endif()
 
 # The same for the client library and the server for tests. Programs that link them use Asio in their own way, so only the

@@ -28,6 +28,16 @@ function(conclave_compile_alone)
     set_source_files_properties(${ARGN} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 endfunction()
 
+# conclave_optimize_for_size(NAME [EXCEPT file...])
+# For code that is not on the path of a client's request: with -Os, a release compiles it in two thirds of the time.
+function(conclave_optimize_for_size name)
+    cmake_parse_arguments(arg "" "" "EXCEPT" ${ARGN})
+    target_compile_options(${name} PRIVATE $<$<CONFIG:Release,RelWithDebInfo>:-Os>)
+    if(arg_EXCEPT)
+        set_source_files_properties(${arg_EXCEPT} PROPERTIES COMPILE_OPTIONS $<$<CONFIG:Release,RelWithDebInfo>:-O2>)
+    endif()
+endfunction()
+
 # conclave_public_headers(NAME)
 # The headers that installed programs include: everything in the include/ of the current folder.
 function(conclave_public_headers name)

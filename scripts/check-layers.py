@@ -118,7 +118,7 @@ LIBRARY_TARGETS = {
     "XXHASH": "xxhash", "LMDB": "lmdb", "NGHTTP2": "nghttp2", "ZLIB::ZLIB": "zlib", "SNAPPY": "snappy",
     "CRYPT": "crypt",
     "Boost::headers": "boost", "Boost::boost": "boost", "conclave-asio": "boost",
-    "conclave-client-asio": "boost", "conclave-client-asio-ssl": "boost", "conclave-beast": "boost",
+    "conclave-client-asio": "boost", "conclave-client-asio-ssl": "boost",
     "nlohmann_json::nlohmann_json": "json",
     "spdlog::spdlog": "spdlog", "spdlog::spdlog_header_only": "spdlog",
     "CLI11::CLI11": "cli11",

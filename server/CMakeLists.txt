@@ -16,15 +16,16 @@ if(NOT CONCLAVE_SERVER)
     return()
 endif()
 
+# Ninja compiles in this order. The largest modules come first, so that no processor is idle at the end.
+add_subdirectory(admin)
+add_subdirectory(daemon)
+add_subdirectory(net)
+add_subdirectory(etcd)
 add_subdirectory(ownership)
 add_subdirectory(log)
 add_subdirectory(store)
 add_subdirectory(tls)
 add_subdirectory(addresses)
-add_subdirectory(net)
-add_subdirectory(admin)
-set_target_properties(conclave-admin PROPERTIES UNITY_BUILD_BATCH_SIZE 8) # the largest: several processors share it
-add_subdirectory(etcd)
 add_subdirectory(configuration)
 add_subdirectory(sasl)
 add_subdirectory(archive)
@@ -40,13 +41,16 @@ configure_file(${PROJECT_SOURCE_DIR}/cmake/version.hpp.in ${PROJECT_BINARY_DIR}/
 add_library(conclave-version INTERFACE)
 target_include_directories(conclave-version INTERFACE ${PROJECT_BINARY_DIR}/generated)
 
-add_subdirectory(daemon)
 add_subdirectory(command_line)
 add_subdirectory(commands)
 
 add_executable(conclaved main.cpp)
 target_link_libraries(conclaved PRIVATE conclave-daemon conclave-command-line conclave-fence conclave-version conclave-warnings)
 conclave_use_jemalloc(conclaved)
+# The linker keeps the first copy of each inline function. That must be one from a module that is optimized for speed.
+foreach(module IN ITEMS replica tree rows session zab kv net etcd log store)
+    target_sources(conclaved PRIVATE $<TARGET_OBJECTS:conclave-${module}>)
+endforeach()
 
 if(CONCLAVE_INSTALL)
     conclave_install_server()

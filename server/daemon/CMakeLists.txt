@@ -2,4 +2,3 @@ conclave_library(conclave-daemon
     USES conclave-configuration conclave-etcd conclave-log conclave-net conclave-replica conclave-sasl conclave-store
         conclave-fence
     PRIVATE_USES conclave-admin conclave-archive conclave-ownership conclave-version spdlog::spdlog)
-conclave_compile_alone(backup_service.cpp)

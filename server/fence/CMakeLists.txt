@@ -1,1 +1,2 @@
 conclave_library(conclave-fence USES conclave-common Threads::Threads)
+conclave_optimize_for_size(conclave-fence)

@@ -2,7 +2,8 @@
 # optimised whatever the preset says, because a debug build would see a fraction of the seeds in the same time, and with
 # known faults that the gate can switch on.
 if(NOT CMAKE_CXX_FLAGS_DEBUG MATCHES "sanitize")
-    set(CMAKE_CXX_FLAGS_DEBUG "-O2 -g1")
+    string(REGEX MATCH "-g[0-9]?" debug_information "${CMAKE_CXX_FLAGS_DEBUG}")
+    set(CMAKE_CXX_FLAGS_DEBUG "-O2 ${debug_information}")
 endif()
 
 file(GLOB replica_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/server/zab/*.cpp ${PROJECT_SOURCE_DIR}/server/kv/*.cpp
