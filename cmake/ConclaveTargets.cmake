@@ -28,6 +28,18 @@ function(conclave_compile_alone)
     set_source_files_properties(${ARGN} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 endfunction()
 
+# conclave_compile_coroutines_together(NAME...)
+# In a unity build, each of these programs is one compilation: most of its time goes into the same templates of Asio.
+# g++ takes the files for headers then, in which a coroutine with local types would be a mistake.
+function(conclave_compile_coroutines_together)
+    foreach(name IN LISTS ARGN)
+        # After a file with `using namespace conclave`, the name `stat` would be ambiguous in this header.
+        set_target_properties(${name} PROPERTIES
+            UNITY_BUILD_BATCH_SIZE 0 UNITY_BUILD_CODE_BEFORE_INCLUDE "#include <sys/stat.h>")
+        target_compile_options(${name} PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
+    endforeach()
+endfunction()
+
 # conclave_optimize_for_size(NAME [EXCEPT file...])
 # For code that is not on the path of a client's request: with -Os, a release compiles it in two thirds of the time.
 function(conclave_optimize_for_size name)

@@ -20,6 +20,8 @@ conclave_compile_alone(
     net/peer_addresses_test.cpp
     replica/requests_test.cpp
     session/watch_table_test.cpp
+    shell/invocation_test.cpp
+    shell/subtree_file_test.cpp
     store/power_loss_test.cpp
     store/snapshot_test.cpp
     tree/acl_validation_test.cpp
@@ -53,10 +55,9 @@ conclave_unit_test(history USES conclave-history)
 target_sources(unit-history PRIVATE history/simulated_clients.cpp)
 if(TARGET conclave-shell)
     conclave_unit_test(shell USES conclave-shell nlohmann_json::nlohmann_json)
-    set_target_properties(unit-shell PROPERTIES UNITY_BUILD OFF) # ::stat and conclave::stat
 endif()
 conclave_unit_test(client USES conclave-client)
 target_sources(unit-client PRIVATE client/machine_driver.cpp)
 conclave_unit_test(recipes USES conclave-client-recipes conclave-testing)
 target_sources(unit-recipes PRIVATE recipes/fixture.cpp ${PROJECT_SOURCE_DIR}/test/support/coroutines.cpp)
-set_target_properties(unit-recipes PROPERTIES UNITY_BUILD OFF) # each file says which lock it means
+conclave_compile_coroutines_together(unit-recipes)

@@ -3,7 +3,7 @@
 
 file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cpp)
 add_executable(client-integration ${sources} ${PROJECT_SOURCE_DIR}/test/support/coroutines.cpp)
-set_target_properties(client-integration PROPERTIES UNITY_BUILD OFF) # says `stat` for conclave::stat
+conclave_compile_coroutines_together(client-integration)
 target_link_libraries(client-integration PRIVATE Conclave::client conclave-test-main conclave-warnings)
 
 # conclave_client_test(NAME SERVER): SERVER is a program or the word zookeeper

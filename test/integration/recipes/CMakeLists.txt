@@ -6,15 +6,14 @@ add_executable(recipes-integration ${sources}
     ${CMAKE_CURRENT_SOURCE_DIR}/../client/fixture.cpp ${CMAKE_CURRENT_SOURCE_DIR}/../client/proxy.cpp
     ${PROJECT_SOURCE_DIR}/test/support/coroutines.cpp)
 target_link_libraries(recipes-integration PRIVATE Conclave::recipes conclave-test-main conclave-warnings)
-set_target_properties(recipes-integration PROPERTIES UNITY_BUILD OFF) # each file says which lock it means
 
 add_executable(recipes-contender contender.cpp turns.cpp)
 target_link_libraries(recipes-contender PRIVATE Conclave::recipes conclave-warnings)
-set_target_properties(recipes-contender PROPERTIES UNITY_BUILD OFF)
 
 add_executable(recipes-partner partner_main.cpp partner.cpp)
 target_link_libraries(recipes-partner PRIVATE Conclave::recipes conclave-warnings)
-set_target_properties(recipes-partner PROPERTIES UNITY_BUILD OFF)
+
+conclave_compile_coroutines_together(recipes-integration recipes-contender recipes-partner)
 
 # conclave_recipes_test(NAME SERVER): SERVER is a program or the word zookeeper
 function(conclave_recipes_test name server)
