@@ -13,9 +13,9 @@ namespace {
 /// sixty times what the disk sees.
 constexpr std::uint64_t write_size = 4096;
 
-/// Zeros are synced in portions: one sync of a whole segment would hold up the log's own syncs for
-/// as long as the device needs for 64 MiB.
-constexpr std::uint64_t sync_size = std::uint64_t{2} << 20;
+/// Zeros are synced in small portions, because the log's own sync waits until the device has
+/// written the current one. At 300 MB/s that takes less than a millisecond.
+constexpr std::uint64_t sync_size = std::uint64_t{256} << 10;
 
 std::error_code
 fill_with_zeros(file& target, std::uint64_t size, function_ref<void()> on_reserved) {
