@@ -204,10 +204,15 @@ void storage::start_log(const txnlog::recovery_report& report, storage_reports r
     );
 }
 
-/// On the log thread, but for the first time.
-void storage::tell_room(std::uint64_t room) const {
+/// On the log thread, but for the first time. The room is rounded down, because it shrinks with
+/// every write, and each report wakes the core thread.
+void storage::tell_room(std::uint64_t room) {
+    constexpr std::uint64_t step = 64 * kibibyte;
     const std::uint64_t reserve = transaction_reserve(configured_);
-    reports_.log_room(room > reserve ? room - reserve : 0);
+    const std::uint64_t usable = room > reserve ? (room - reserve) / step * step : 0;
+    if (std::exchange(reported_room_, usable) != usable) {
+        reports_.log_room(usable);
+    }
 }
 
 /// On the log thread.

@@ -17,6 +17,7 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 
 namespace conclave {
@@ -135,7 +136,7 @@ private:
     void open_checkpoint();
     [[nodiscard]] txnlog::recovery_report read_log(replica::replica& server);
     void keep_newer_promise(bytes_view payload);
-    void tell_room(std::uint64_t room) const;
+    void tell_room(std::uint64_t room);
     void
     check_completeness(const txnlog::recovery_report& report, const replica::replica& server) const;
     void
@@ -156,6 +157,7 @@ private:
     bytes scratch_;        ///< for encoding
     std::deque<waiting_batch> backlog_; ///< not accepted by the log thread yet
     zab::operation_id appended_operation_;
+    std::optional<std::uint64_t> reported_room_; ///< belongs to the log thread once that runs
     std::atomic<bool> has_backlog_ = false;
     std::atomic<bool> wants_larger_map_ = false;
     mutable std::mutex

@@ -34,7 +34,7 @@ std::error_code log_thread::submit(record_batch&& records, completion&& done) {
     if (records.body_size() > body_size_max_) {
         return std::make_error_code(std::errc::message_size);
     }
-    const std::lock_guard lock{mutex_};
+    std::unique_lock lock{mutex_};
     if (failure_) {
         return failure_;
     }
@@ -49,6 +49,7 @@ std::error_code log_thread::submit(record_batch&& records, completion&& done) {
     }
     queue_size_ += records.body_size();
     queue_.push_back({std::move(records), std::move(done)});
+    lock.unlock(); // or the log thread might wake up only to wait for the mutex
     work_.notify_one();
     return {};
 }
