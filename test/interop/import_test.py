@@ -259,6 +259,8 @@ class ImportTest(harness.TestCase):
         by_zxid = lambda name: int(name.split(".")[1], 16)  # noqa: E731
         snapshots = sorted((name for name in os.listdir(folder) if name.startswith("snapshot.")), key=by_zxid)
         logs = sorted((name for name in os.listdir(folder) if name.startswith("log.")), key=by_zxid)
+        if by_zxid(snapshots[-1]) >= by_zxid(logs[-1]):     # perhaps no log follows it, and none could be missing
+            os.remove(os.path.join(folder, snapshots.pop()))
         self.assertGreater(len(snapshots), 1)
         with open(os.path.join(folder, snapshots[-1]), "r+b") as file:
             file.truncate(os.path.getsize(file.name) // 2)

@@ -140,14 +140,41 @@ class SwitchTest(TakeoverCase):
             self.expect(0, [*finish, "--old-data", old.configuration], "took over", "logs of a majority")
         for server in move.new:
             server.await_exit()
-        for server in move.new[1:]:
             server.serve()
-        await_that(lambda: all(map(serves, move.new[1:])), "two copies elect a leader")
-        move.new[0].serve()
 
         move.await_new_serving()
         move.await_writes()
         self.assertEqual(move.losses(move.new[0]), [])
+
+    def test_a_late_copy_gives_up_a_write_that_only_the_old_leader_had_logged(self):
+        move = self.move()
+        move.add_elsewhere()
+        move.await_ready()
+        leader = move.old_leader()
+        client = self.session(leader)
+        client.must("create", path="/acknowledged", data=b"")
+        for server in move.old:
+            if server is not leader:
+                server.process.send_signal(signal.SIGSTOP)
+        client.start("create", path="/unacknowledged", data=b"")
+        logs = Path(leader.data_directory, "version-2")
+        await_that(lambda: any(b"/unacknowledged" in each.read_bytes() for each in logs.glob("log.*")), "the leader logs it")
+        for server in move.old:
+            server.kill()
+        for new, old in zip(move.new, move.old):
+            self.expect(0, ["follow", "--finish", new.data_directory, "--old-data", old.configuration], "took over")
+            new.await_exit()
+
+        late = move.new[move.old.index(leader)]
+        early = [each for each in move.new if each is not late]
+        for server in early:
+            server.serve()
+        await_that(lambda: all(map(serves, early)), "two copies elect a leader")
+        late.serve()
+
+        move.await_new_serving()
+        for server in move.new:
+            self.assertEqual(set(self.tree(server)) & {"/acknowledged", "/unacknowledged"}, {"/acknowledged"})
 
 
 class FollowTest(TakeoverCase):
