@@ -50,7 +50,7 @@ jute::reader call(bench::connection& on, opcode type, const auto&... fields) {
 }
 
 void log_in(bench::connection& on, sasl::exchange&& login) {
-    std::optional<bytes_view> token;
+    std::optional<bytes_view> token = "";
     while (true) {
         const sasl::outcome made = login.next(token.value_or(""));
         if (!made) {
