@@ -103,6 +103,7 @@ struct settings {
     /// A connection may stay silent for so long at first.
     std::chrono::milliseconds sessionless_timeout{10'000};
     std::int32_t io_threads = -1; ///< -1: by the number of cores; 0: the core's own thread
+    bool uses_io_uring = true;
 
     // Sessions.
     std::chrono::milliseconds tick_time{3'000};

@@ -102,6 +102,7 @@ constexpr key_rule table[] = {
     java_property(limit<&settings::connection_count_max>("maxCnxns")),
     java_number<&settings::sessionless_timeout, 1, int_max>("nio.sessionlessCnxnTimeout"),
     number<&settings::io_threads, -1, 256>("ioThreads"),
+    flag<&settings::uses_io_uring>("ioUring"),
 
     // Limits of requests.
     java_number<&settings::outstanding_count_max, 1, int_max>("globalOutstandingLimit"),

@@ -21,6 +21,7 @@ net::network_settings make_network_settings(const configuration::settings& confi
     made.connection_count_max = configured.connection_count_max;
     made.connection_count_max_per_address = configured.connection_count_max_per_address;
     made.io_threads = configured.io_threads;
+    made.uses_io_uring = configured.uses_io_uring;
     made.limits.frame_size_max = configured.jute_buffer_size_bytes_max;
     return made;
 }

@@ -27,27 +27,27 @@ replica::peer_address client_connection::peer() const {
     return {peer_.address().to_string(), peer_.port()};
 }
 
-void client_connection::apply(delivery&& what) {
+void client_connection::apply(
+    const connection_pointer& self, delivery::next_step next, bool tells_room
+) {
     using step = delivery::next_step;
-    const connection_pointer& self = what.to;
     if (phase_ != phase::open) {
-        if (what.next == step::close_at_once) {
+        if (next == step::close_at_once) {
             close(self);
         }
         return;
     }
-    if (!what.frames.empty()) {
-        push(std::move(what.frames));
+    if (!output_.empty()) {
         send(self);
     }
-    tells_room_ = tells_room_ || what.tells_room;
+    tells_room_ = tells_room_ || tells_room;
     tell_room(self);
-    switch (what.next) {
+    switch (next) {
     case step::none:
         return;
     case step::read:
     case step::ask_again:
-        turn_ = what.next;
+        turn_ = next;
         return take_turn(self);
     case step::close:
         return close_after_output(self);
@@ -168,12 +168,17 @@ void client_connection::tell_room(const connection_pointer& self) {
 
 /// A single reply may be of any size (zookeeper-protocol 1.2), so what is larger than all that may
 /// be unsent is not held against a client that had read what came before.
-void client_connection::push(bytes frames) {
+bool client_connection::enqueue(bytes frames) {
+    if (phase_ != phase::open || frames.empty()) {
+        return false;
+    }
+    const bool is_first = output_.empty();
     const connection_limits& limits = shard_.limits();
     if (output_.size() <= limits.output_pause_size) {
         oversize_ = frames.size() > limits.output_size_max ? frames.size() : 0;
     }
     output_.push(std::move(frames));
+    return is_first && socket_.plain_descriptor();
 }
 
 void client_connection::send(const connection_pointer& self) {

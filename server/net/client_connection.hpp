@@ -5,6 +5,7 @@
 #include "server/net/client_input.hpp"
 #include "server/net/client_service.hpp"
 #include "server/net/output_queue.hpp"
+#include "server/net/send_ring.hpp"
 #include "server/net/stream_socket.hpp"
 #include "server/net/timed_connection.hpp"
 #include "server/replica/connection.hpp"
@@ -40,8 +41,20 @@ public:
     /// Reports the connection to the core and starts to read.
     void start();
 
-    /// Does what the core asks for. Does nothing once closed.
-    void apply(delivery&& what);
+    /// Queues frames that the next `apply` is to send.
+    /// @return true if `unsent` may be sent first: the socket is plain, and nothing was queued
+    [[nodiscard]] bool enqueue(bytes frames);
+
+    /// Precondition: `enqueue` has returned true. Valid until the next non-const call.
+    [[nodiscard]] send_ring::message unsent() const {
+        return {*socket_.plain_descriptor(), output_.front()};
+    }
+
+    /// Takes the first `size` bytes of `unsent` out of the queue.
+    void on_sent(std::size_t size) { output_.consume(size); }
+
+    /// Sends what is queued, then does what the core asks for. Does nothing once closed.
+    void apply(const connection_pointer& self, delivery::next_step next, bool tells_room);
 
     [[nodiscard]] bool on_sweep(time_point now) override;
 
@@ -86,7 +99,6 @@ private:
     void tell_room(const connection_pointer& self);
 
     // Output.
-    void push(bytes frames);
     void send(const connection_pointer& self);
     void wait_writable(connection_pointer self);
     void note_backlog(const connection_pointer& self, bool made_progress);

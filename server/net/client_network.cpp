@@ -10,18 +10,6 @@
 
 namespace conclave::net {
 
-namespace {
-
-void apply_all(std::vector<delivery>& what) {
-    for (delivery& each : what) {
-        client_connection& to = *each.to;
-        to.apply(std::move(each));
-    }
-    what.clear();
-}
-
-} // namespace
-
 client_network::client_network(
     network_settings configured, client_service& core, event_loops& loops
 )
@@ -34,6 +22,7 @@ client_network::client_network(
         added.shard = std::make_unique<io_shard>(
             loops.io(index), loops.core(), settings_.limits, counters_, on_closed
         );
+        added.writer = std::make_unique<delivery_writer>(settings_.uses_io_uring);
         lanes_.push_back(std::move(added));
     }
     const connection_starter start =
@@ -59,6 +48,10 @@ std::vector<io_shard*> client_network::shards() const {
 }
 
 void client_network::start_accepting() {
+    log(log_level::info,
+        "network started threads={} io_uring={}",
+        lanes_.front().shard->is_core_thread() ? 0 : lanes_.size(),
+        lanes_.front().writer->uses_io_uring() ? "yes" : "no");
     asio::post(listener_context(), [this] { listener_->start(); });
 }
 
@@ -90,11 +83,14 @@ void client_network::flush() {
         if (each.shard->is_core_thread()) {
             // What this causes may gather again.
             delivering_.swap(each.gathered);
-            apply_all(delivering_);
+            each.writer->apply(delivering_);
         } else {
-            asio::post(each.shard->context(), [batch = std::exchange(each.gathered, {})]() mutable {
-                apply_all(batch);
-            });
+            asio::post(
+                each.shard->context(),
+                [&writer = *each.writer, batch = std::exchange(each.gathered, {})]() mutable {
+                    writer.apply(batch);
+                }
+            );
         }
     }
 }

@@ -4,6 +4,7 @@
 #include "server/net/asio.hpp"
 #include "server/net/client_listener.hpp"
 #include "server/net/client_service.hpp"
+#include "server/net/delivery_writer.hpp"
 #include "server/net/event_loops.hpp"
 #include "server/net/io_shard.hpp"
 #include "server/net/settings.hpp"
@@ -53,6 +54,7 @@ private:
     /// A shard and what is to be handed to it.
     struct lane {
         std::unique_ptr<io_shard> shard;
+        std::unique_ptr<delivery_writer> writer; ///< for the thread of the shard
         std::vector<delivery> gathered;
     };
 

@@ -31,6 +31,7 @@ core_loop::core_loop(
     word_port words
 )
     : loops_(io_thread_count(configured.io_threads, std::thread::hardware_concurrency()))
+    , poller_(socket_poller::of(loops_.core()))
     , replica_(server)
     , log_(log)
     , checkpoints_(checkpoints)
@@ -72,7 +73,7 @@ void core_loop::open_batch() {
     is_batch_open_ = true;
     now_ = read_clocks();
     reply_size_at_open_ = replica_.statistics().response_bytes;
-    asio::post(context(), [this] { close_batch(); });
+    poller_.run_after_ready([this] { close_batch(); });
 }
 
 void core_loop::close_batch() {

@@ -6,6 +6,7 @@
 #include "server/net/ensemble_links.hpp"
 #include "server/net/event_loops.hpp"
 #include "server/net/settings.hpp"
+#include "server/net/socket_poller.hpp"
 #include "server/replica/ports.hpp"
 #include "server/replica/replica.hpp"
 
@@ -181,6 +182,7 @@ private:
     void on_stop_limit();
 
     event_loops loops_;
+    socket_poller& poller_; ///< of the core thread
     replica::replica& replica_;
     replica::log_port& log_;
     replica::checkpoint_port& checkpoints_;

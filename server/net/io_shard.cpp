@@ -1,5 +1,7 @@
 #include "server/net/io_shard.hpp"
 
+#include "server/net/socket_poller.hpp"
+
 #include <utility>
 
 namespace conclave::net {
@@ -16,7 +18,10 @@ io_shard::io_shard(
     , limits_(limits)
     , counters_(counters)
     , on_closed_(std::move(on_closed))
-    , sweep_timer_(own) {}
+    , sweep_timer_(own) {
+    // The first connection may come when no descriptor is left for the poller.
+    static_cast<void>(socket_poller::of(own));
+}
 
 void io_shard::watch_deadline_of(std::shared_ptr<timed_connection> which) {
     watched_.push_back(std::move(which));

@@ -57,7 +57,8 @@ struct network_settings {
     bool tcp_keep_alive = false;
     std::uint32_t connection_count_max = 0;              ///< 0: no limit
     std::uint32_t connection_count_max_per_address = 60; ///< 0: no limit
-    int io_threads = -1; ///< -1: by the number of cores; 0: the core's own thread
+    int io_threads = -1;       ///< -1: by the number of cores; 0: the core's own thread
+    bool uses_io_uring = true; ///< if the kernel allows it
     std::chrono::milliseconds accept_retry_interval{
         100}; ///< pause when there are no descriptors left
     connection_limits limits;

@@ -450,12 +450,13 @@ TEST_CASE("load: the whitelist knows every four-letter word of the table", "[loa
 
 TEST_CASE("load: words of Conclave's own keys are read", "[load]") {
     const settings values = values_of("tornTail=strict\nreadMode=sequential\nlogLevel=DEBUG\n"
-                                      "ioThreads=0\ncheckpointSizeInKb=1024\n"
+                                      "ioThreads=0\nioUring=false\ncheckpointSizeInKb=1024\n"
                                       "checkpointIntervalMs=500\nlogRetentionInKb=0\n");
     CHECK(values.tail_policy == torn_tail::strict);
     CHECK(values.reads == read_mode::sequential);
     CHECK(values.log_level_lowest == conclave::log_level::debug);
     CHECK(values.io_threads == 0);
+    CHECK_FALSE(values.uses_io_uring);
     CHECK(values.checkpoint_size_kib == 1'024);
     CHECK(values.checkpoint_interval == 500ms);
     CHECK(values.log_retention_kib == 0);
