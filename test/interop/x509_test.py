@@ -5,12 +5,13 @@ PROGRAM is the path of conclaved. Every answer must be that of ZooKeeper (zookee
 """
 
 import os
+import socket
 import sys
 import tempfile
 import unittest
 
 from certificates import Authority
-from servers import Conclave, ZooKeeper, free_port, java_class_path
+from servers import LOOPBACK, Conclave, ZooKeeper, await_that, free_port, java_class_path
 from tls_test import TlsConnection, class_path, secure_settings
 
 PROGRAM, SCRATCH = None, None
@@ -47,7 +48,12 @@ class Certificates(unittest.TestCase):
         self.secure_port = free_port()
         settings = secure_settings(self.authority, self.own, self.secure_port, **more)
         with make(settings):
+            await_that(self.is_listening, "the secure port is open")    # ZooKeeper opens it after the plain one
             return ask()
+
+    def is_listening(self):
+        with socket.socket() as probe:
+            return probe.connect_ex((LOOPBACK, self.secure_port)) == 0
 
     def check_same(self, ask, **more):
         ours = self.answers(lambda settings: Conclave(PROGRAM, SCRATCH, settings), ask, **more)

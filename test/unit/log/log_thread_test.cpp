@@ -79,6 +79,13 @@ log_thread_options quick() {
     return options;
 }
 
+/// A floor takes a block of the segment whenever the thread of the test is late.
+log_thread_options without_floors() {
+    log_thread_options options = quick();
+    options.idle_floor_delay = 1h;
+    return options;
+}
+
 /// A log thread over small segments in memory.
 struct running_log {
     explicit running_log(log_thread_options options = quick())
@@ -92,7 +99,7 @@ struct running_log {
         return thread.submit(entry(id, bytes(size, 'x')), heard.expect(id));
     }
 
-    /// Fills the first segment, so that the next batch needs another one.
+    /// Fills the first segment, so that the next batch needs another one. Needs `without_floors`.
     void fill_segment() {
         for (std::int64_t id = 1; id <= 16; ++id) {
             REQUIRE_FALSE(submit(id));
@@ -138,8 +145,7 @@ TEST_CASE("log thread: everything that waits becomes durable with one sync", "[l
     std::atomic<int> syncs = 0;
     std::mutex mutex;
     std::vector<commit_sample> samples;
-    log_thread_options options = quick();
-    options.idle_floor_delay = 1h;
+    log_thread_options options = without_floors();
     std::atomic<std::thread::id> writer; // another thread prepares the next segment meanwhile
     options.on_commit = [&](const commit_sample& sample) {
         writer = std::this_thread::get_id();
@@ -406,7 +412,7 @@ TEST_CASE("log thread: a failing floor is told although nobody waits", "[log][th
 TEST_CASE("log thread: a full disk is told and passes when there is room again", "[log][thread]") {
     event full;
     event passed;
-    log_thread_options options = quick();
+    log_thread_options options = without_floors();
     options.on_nearly_full = [&](bool is_full) {
         (is_full ? full : passed).set();
     };
@@ -563,8 +569,7 @@ TEST_CASE(
 
 TEST_CASE("log thread: the room is told before the completions that change it", "[log][thread]") {
     std::uint64_t told = 0; // the log thread's own, as are the completions
-    log_thread_options options = quick();
-    options.idle_floor_delay = 1h;
+    log_thread_options options = without_floors();
     options.on_room = [&](std::uint64_t room) {
         told = room;
     };
@@ -593,7 +598,7 @@ TEST_CASE("log thread: a server that hardly writes needs one segment alone", "[l
 
 TEST_CASE("log thread: purging makes the room that a waiting group needs", "[log][thread]") {
     event full;
-    log_thread_options options = quick();
+    log_thread_options options = without_floors();
     options.prepare_retry_interval = 1h; // only the purge can end the wait
     options.on_nearly_full = [&](bool is_full) {
         if (is_full) {
@@ -622,8 +627,7 @@ TEST_CASE(
     "[log][thread]"
 ) {
     event full;
-    log_thread_options options = quick();
-    options.idle_floor_delay = 1h;
+    log_thread_options options = without_floors();
     options.on_nearly_full = [&](bool) {
         full.set();
     };
