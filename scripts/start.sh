@@ -26,7 +26,7 @@ build_shell() {
 cd "$root" # presets are looked up in the working directory
 cmake --preset release >/dev/null
 if [ ! -e "$programs/conclaved" ]; then
-    echo "Building the server. On two cores this takes about 4 minutes, the first time only"
+    echo "Building the server. On two cores this takes 2 to 5 minutes, the first time only"
 fi
 cmake --build --preset release --target conclaved
 if [ ! -e "$programs/conclave" ]; then
