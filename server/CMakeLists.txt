@@ -16,7 +16,6 @@ if(NOT CONCLAVE_SERVER)
     return()
 endif()
 
-# Ninja compiles in this order. The largest modules come first, so that no processor is idle at the end.
 add_subdirectory(admin)
 add_subdirectory(daemon)
 add_subdirectory(net)

@@ -6,7 +6,6 @@ conclave_library(conclave-commands
     PRIVATE_USES conclave-configuration conclave-log conclave-maintenance conclave-version CLI11::CLI11 CURL::libcurl
         conclave-admin conclave-daemon conclave-migration conclave-takeover nlohmann_json::nlohmann_json)
 conclave_compile_alone(admin_download.cpp)
-conclave_optimize_for_size(conclave-commands)
 
 # The program that conclaved runs for these commands. A server needs it neither to be built nor to run.
 add_executable(conclaved-tools program/main.cpp)
