@@ -155,6 +155,9 @@ result<bytes, bytes> parse(bytes_view text, function_ref<bytes(json&)> use) {
         return unexpected{found.text};
     } catch (const json::parse_error& found) {
         return unexpected{fmt::format("the request is not valid JSON at byte {}", found.byte)};
+    } catch (const json::exception&) {
+        // The parser's only other failure is `out_of_range`, for a number that no double can hold.
+        return unexpected{bytes{"the request has a number that is too large"}};
     }
 }
 

@@ -113,6 +113,17 @@ TEST_CASE("json_reader: a syntax error gives its place", "[etcd][json]") {
     CHECK(read<kv::range_request>("{\"\xff\":1}").starts_with("error: the request is not valid"));
 }
 
+TEST_CASE("json_reader: a number beyond the range of double is an error", "[etcd][json]") {
+    const bytes json = GENERATE(
+        as<bytes>{},
+        R"({"limit": 1e999})",
+        R"({"limit": -1e999})",
+        R"({"unknown": [1E400]})",
+        "1" + bytes(400, '0')
+    );
+    CHECK(read<kv::range_request>(json) == "error: the request has a number that is too large");
+}
+
 TEST_CASE("json_reader: nesting is bounded", "[etcd][json]") {
     const auto nested = [](int depth) {
         bytes json;
