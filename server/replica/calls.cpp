@@ -99,23 +99,30 @@ bool replica::lacks_version(server_id member, std::uint16_t version) const {
 
 // ---- work in parts ----
 
+/// One small order can change millions of rows, which stay in memory until a checkpoint has them.
+bool replica::has_room_for_long_work() const {
+    return rows_.active_size() <= settings_.limits.long_work_backlog_max();
+}
+
 bool replica::has_work() const {
-    return core_ != nullptr &&
-           (!unfinished_orders_.empty() || state_.keys().has_to_sweep() || calls_.has_work());
+    const bool has_long_work = !unfinished_orders_.empty() || state_.keys().has_to_sweep();
+    return core_ != nullptr && ((has_long_work && has_room_for_long_work()) || calls_.has_work());
 }
 
 void replica::on_idle(instant now) {
     now_ = now;
-    continue_orders();
+    const bool has_room = has_room_for_long_work();
+    if (has_room) {
+        continue_orders();
+    }
     calls_.work(now.monotonic);
-    if (state_.keys().has_to_sweep()) {
+    if (has_room && state_.keys().has_to_sweep()) {
         std::size_t steps = settings_.limits.steps_at_once;
         if (!state_.sweep_keys(steps)) {
             calls_.on_swept();
         }
     }
     pump();
-    start_checkpoint_if_due();
 }
 
 } // namespace conclave::replica

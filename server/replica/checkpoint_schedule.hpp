@@ -31,12 +31,15 @@ public:
     /// Asks for a checkpoint as soon as none is being written.
     void request() { is_requested_ = true; }
 
-    /// `unsaved_size`: bytes of changes that no checkpoint holds.
+    /// `unsaved_size`: bytes of changes that no checkpoint holds. After a failure, only a request
+    /// or `next_deadline` makes the next one due.
     [[nodiscard]] bool is_due(std::size_t unsaved_size, time_point now) const;
 
     /// Begins a checkpoint of the state at `at`. Precondition: none is being written.
+    /// The zxid alone does not identify a state: deletions and compactions continue to change rows
+    /// after their entry is applied.
     /// @return false if the last one holds that state already: then nothing begins
-    [[nodiscard]] bool begin(zxid at, time_point now);
+    [[nodiscard]] bool begin(zxid at, std::size_t unsaved_size, time_point now);
 
     /// The checkpoint is durable, or was abandoned. Precondition: one is being written.
     void end(bool succeeded, instant now);
@@ -59,6 +62,7 @@ private:
     checkpoint_point newest_;
     std::uint64_t transaction_count_ = 0; ///< since the last one began
     time_point due_{};
+    std::chrono::milliseconds retry_delay_{}; ///< 0: the last one did not fail
 };
 
 } // namespace conclave::replica

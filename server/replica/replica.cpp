@@ -23,6 +23,13 @@ settings with_members(settings configured) {
     return configured;
 }
 
+/// Long work and input wait for a checkpoint, so one must be due before they do.
+checkpoint_settings checkpoint_settings_of(const settings& configured) {
+    checkpoint_settings made = configured.checkpoint;
+    made.dirty_size_max = std::min(made.dirty_size_max, configured.limits.long_work_backlog_max());
+    return made;
+}
+
 } // namespace
 
 replica::replica(settings configured, rows::table_reader& base)
@@ -30,7 +37,7 @@ replica::replica(settings configured, rows::table_reader& base)
     , settings_(with_members(std::move(configured)))
     , rows_(base, settings_.fresh_hash_seed)
     , state_(rows_, settings_.fresh_hash_seed, settings_.started_wall_ms)
-    , checkpoints_(settings_.checkpoint, last_applied())
+    , checkpoints_(checkpoint_settings_of(settings_), last_applied())
     , divergence_(settings_.self)
     , throttle_(settings_.connection_throttle, settings_.boot)
     , sessions_({settings_.tick})
@@ -181,7 +188,6 @@ void replica::on_persisted(zab::operation_id operation, instant now) {
     core_->persisted(operation);
     writes_.note_durable(core_->durable(), now.monotonic);
     pump();
-    start_checkpoint_if_due();
 }
 
 void replica::refuse_writes(bool refused) {
@@ -245,8 +251,9 @@ bool replica::begin_hand_over(server_id to) {
 }
 
 void replica::start_checkpoint_if_due() {
-    if (!checkpoints_.is_due(rows_.active_size(), now_.monotonic) ||
-        !checkpoints_.begin(last_applied(), now_.monotonic)) {
+    const std::size_t unsaved_size = rows_.active_size();
+    if (!checkpoints_.is_due(unsaved_size, now_.monotonic) || needs_restart() ||
+        !checkpoints_.begin(last_applied(), unsaved_size, now_.monotonic)) {
         return;
     }
     pending_.checkpoint = state_.freeze();
@@ -265,9 +272,8 @@ void replica::on_checkpoint(bool succeeded, instant now) {
         ++counters_.checkpoints;
         pending_.written = rows_.release_frozen();
         pending_.log_needed_from = snapshots_.log_kept_above(checkpoints_.newest().at);
-        start_checkpoint_if_due();
     } else {
-        // The log still holds everything; the next interval tries again, with later changes too.
+        // The log still holds everything; the next attempt includes later changes too.
         rows_.restore_frozen();
     }
 }
@@ -281,6 +287,7 @@ void replica::take_outputs(outputs& into, instant now) {
     divergence_.stop_if_undecided();
     compare_digests();
     resume_stalled();
+    start_checkpoint_if_due();
     note_handed_over();
     clients_.take_output(into.clients);
     zab::core_outputs wanted;

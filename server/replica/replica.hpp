@@ -457,6 +457,7 @@ private:
     [[nodiscard]] std::int64_t wall_ms() const override;
     [[nodiscard]] bool has_version(server_id member, std::uint16_t version) const;
     [[nodiscard]] bool lacks_version(server_id member, std::uint16_t version) const;
+    [[nodiscard]] bool has_room_for_long_work() const;
 
     // orders.cpp
     void

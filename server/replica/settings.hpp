@@ -81,6 +81,10 @@ struct limit_settings {
     /// Steps of work on the keys of etcd clients in one go. One takes about a microsecond, and
     /// other clients wait meanwhile.
     std::size_t steps_at_once = 100;
+
+    /// Unsaved bytes from which on long deletions and compactions wait for a checkpoint. They never
+    /// reach the limit at which the server stops reading from its clients.
+    [[nodiscard]] std::size_t long_work_backlog_max() const { return dirty_backlog_max / 2; }
 };
 
 /// Of the API for etcd clients.

@@ -35,7 +35,6 @@ void replica::on_tick(instant now) {
         calls_.propose_due(expiry_, now.monotonic);
         reap();
     }
-    start_checkpoint_if_due();
 }
 
 /// A proposal of the leader itself must not overtake a request that waits, such as a
@@ -99,9 +98,7 @@ void replica::reap() {
 
 time_point replica::next_deadline() const {
     time_point next = core_->next_deadline();
-    if (is_serving()) {
-        next = std::min(next, checkpoints_.next_deadline().value_or(next));
-    }
+    next = std::min(next, checkpoints_.next_deadline().value_or(next));
     if (may_propose_own()) {
         next = std::min(next, reap_due_);
         next = std::min(next, expiry_.next_deadline(sessions_).value_or(next));

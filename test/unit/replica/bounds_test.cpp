@@ -340,6 +340,7 @@ TEST_CASE("bounds: nobody is over while the server itself does not listen", "[bo
     configured.limits.dirty_backlog_max = 0; // until each checkpoint nobody is read
     configured.session_timeout_ms_min = 1000;
     one_client test{configured};
+    test.server.hold_checkpoints = true;
     const auto silent = test.server.open(4000);
     const auto gone = test.server.open(4000);
     test.server.disconnect(gone);
@@ -347,7 +348,7 @@ TEST_CASE("bounds: nobody is over while the server itself does not listen", "[bo
     REQUIRE_FALSE(test.server.server().wants_input(silent));
     test.server.advance(seconds{20});
     CHECK(test.server.server().sessions().count() == 3);
-    test.server.server().request_checkpoint(test.server.now());
+    test.server.hold_checkpoints = false;
     test.server.settle();
     REQUIRE(test.server.server().wants_input(silent));
     test.server.advance(seconds{8}); // it listens, but not for long

@@ -38,7 +38,7 @@ TEST_CASE(
     "checkpoint schedule: a request is due as soon as none is written", "[replica][checkpoint]"
 ) {
     checkpoint_schedule schedule = started_schedule();
-    REQUIRE(schedule.begin(zxid{8}, 6s));
+    REQUIRE(schedule.begin(zxid{8}, little, 6s));
     schedule.request();
     CHECK_FALSE(schedule.is_due(little, 6s));
     CHECK_FALSE(schedule.next_deadline());
@@ -48,20 +48,49 @@ TEST_CASE(
 
 TEST_CASE("checkpoint schedule: a state is not written twice", "[replica][checkpoint]") {
     checkpoint_schedule schedule = started_schedule();
-    REQUIRE(schedule.begin(zxid{8}, 6s));
+    REQUIRE(schedule.begin(zxid{8}, little, 6s));
     schedule.end(true, {7s, 1'700'000'002'000});
-    CHECK_FALSE(schedule.begin(zxid{8}, 16s));
+    CHECK_FALSE(schedule.begin(zxid{8}, 0, 16s));
     CHECK_FALSE(schedule.is_running());
     CHECK(schedule.next_deadline() == time_point{26s});
 }
 
 TEST_CASE("checkpoint schedule: a failed one leaves the newest", "[replica][checkpoint]") {
     checkpoint_schedule schedule = started_schedule();
-    REQUIRE(schedule.begin(zxid{8}, 6s));
+    REQUIRE(schedule.begin(zxid{8}, little, 6s));
     schedule.end(false, {7s, 1'700'000'002'000});
     CHECK(schedule.newest().at == zxid{7});
-    REQUIRE(schedule.begin(zxid{8}, 16s)); // the same state again
+    REQUIRE(schedule.begin(zxid{8}, 0, 16s)); // the same state again
     schedule.end(true, {17s, 1'700'000'012'000});
     CHECK(schedule.newest().at == zxid{8});
     CHECK(schedule.newest().wall_ms == 1'700'000'012'000);
+}
+
+TEST_CASE(
+    "checkpoint schedule: rows that change at one zxid are written", "[replica][checkpoint]"
+) {
+    checkpoint_schedule schedule = started_schedule();
+    REQUIRE(schedule.begin(zxid{8}, little, 6s));
+    schedule.end(true, {7s, 1'700'000'002'000});
+    CHECK(schedule.begin(zxid{8}, 1, 8s));
+}
+
+TEST_CASE("checkpoint schedule: none is written before the first entry", "[replica][checkpoint]") {
+    checkpoint_schedule schedule{{1000, 3, 10s}, zxid{}};
+    CHECK_FALSE(schedule.begin(zxid{}, little, 6s));
+}
+
+TEST_CASE("checkpoint schedule: each failure doubles the pause", "[replica][checkpoint]") {
+    checkpoint_schedule schedule = started_schedule();
+    time_point now = 6s;
+    for (const auto pause : {100ms, 200ms, 400ms, 800ms, 1600ms, 3200ms, 6400ms, 10'000ms}) {
+        REQUIRE(schedule.begin(zxid{8}, 1000, now));
+        schedule.end(false, {now, 0});
+        now += pause;
+        CHECK_FALSE(schedule.is_due(1000, now - 1ms));
+        CHECK(schedule.is_due(1000, now));
+    }
+    REQUIRE(schedule.begin(zxid{8}, 1000, now));
+    schedule.end(true, {now, 0});
+    CHECK(schedule.is_due(1000, now));
 }

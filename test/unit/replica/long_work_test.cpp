@@ -1,0 +1,117 @@
+/// Deletions and compactions that change more rows than may be unsaved.
+#include "server/kv/kv_messages.hpp"
+#include "server/kv/lease_messages.hpp"
+#include "test/support/replica_driver.hpp"
+
+#include <catch2/catch.hpp>
+#include <fmt/format.h>
+
+namespace conclave::replica {
+
+namespace {
+
+/// A standalone server with a thousand keys on one lease, each written twice. All are saved.
+struct filled_server {
+    static constexpr std::size_t backlog_max = 20'000;
+    static constexpr std::int64_t lease = 7;
+
+    filled_server() {
+        kv::lease_grant_request grant;
+        grant.ttl = 1000;
+        grant.id = lease;
+        server.ask<kv::lease_grant_response>(kv::method::lease_grant, grant);
+        for (int number = 0; number < 2000; ++number) {
+            const bytes key = fmt::format("key-{}", number % 1000);
+            kv::put_request put;
+            put.key = key;
+            put.lease = lease;
+            server.ask<kv::put_response>(kv::method::put, put);
+        }
+        server.server().request_checkpoint(server.now());
+        server.settle();
+    }
+
+    static settings small_limits() {
+        settings made;
+        made.limits.dirty_backlog_max = backlog_max;
+        made.limits.steps_at_once = 5;
+        return made;
+    }
+
+    /// Begins a call of that method that concerns all keys.
+    kv::call_id begin_long_work(kv::method what) {
+        if (what == kv::method::lease_revoke) {
+            kv::lease_request revocation;
+            revocation.id = lease;
+            return server.begin(what, revocation);
+        }
+        if (what == kv::method::compact) {
+            kv::compaction_request compaction;
+            compaction.revision = server.server().keys().revision();
+            compaction.physical = true;
+            return server.begin(what, compaction);
+        }
+        kv::delete_range_request deletion;
+        deletion.key = "key-";
+        deletion.range_end = "key.";
+        return server.begin(what, deletion);
+    }
+
+    [[nodiscard]] std::size_t unsaved_size() {
+        return server.server().current_ensemble_status().unsaved_size;
+    }
+
+    test::replica_disk disk;
+    test::replica_driver server{disk, small_limits()};
+};
+
+kv::method any_long_work() {
+    return GENERATE(kv::method::delete_range, kv::method::lease_revoke, kv::method::compact);
+}
+
+} // namespace
+
+TEST_CASE("long work: it ends without further input and is saved", "[replica][checkpoint]") {
+    filled_server filled;
+    const std::int64_t checkpoints_before = filled.server.server().statistics().checkpoints;
+
+    const kv::call_id call = filled.begin_long_work(any_long_work());
+    filled.server.settle();
+
+    CHECK(filled.server.log_of(call).end == kv::error::none);
+    CHECK(filled.server.server().statistics().checkpoints > checkpoints_before + 1);
+    CHECK(filled.unsaved_size() < filled_server::backlog_max);
+    CHECK(filled.server.server().wants_calls());
+}
+
+TEST_CASE("long work: it waits for a slow checkpoint and clients do not", "[replica][checkpoint]") {
+    filled_server filled;
+    filled.server.hold_checkpoints = true;
+
+    const kv::call_id call = filled.begin_long_work(any_long_work());
+    filled.server.settle();
+
+    CHECK_FALSE(filled.server.log_of(call).end);
+    CHECK(filled.unsaved_size() < filled_server::backlog_max);
+    CHECK(filled.server.server().wants_calls());
+    CHECK(filled.server.server().wants_input(filled.server.open()));
+
+    filled.server.hold_checkpoints = false;
+    filled.server.settle();
+    CHECK(filled.server.log_of(call).end == kv::error::none);
+}
+
+TEST_CASE("long work: it continues after a checkpoint has failed", "[replica][checkpoint]") {
+    filled_server filled;
+    filled.server.hold_checkpoints = true;
+    const kv::call_id call = filled.begin_long_work(any_long_work());
+    filled.server.settle();
+
+    filled.server.complete_checkpoint(false);
+    filled.server.hold_checkpoints = false;
+    filled.server.advance(std::chrono::milliseconds{100});
+
+    CHECK(filled.server.log_of(call).end == kv::error::none);
+}
+
+} // namespace conclave::replica
