@@ -71,10 +71,6 @@ key_facts server_view::keys_now() const {
         .calls = calls_.totals()};
 }
 
-bool server_view::protects_keys() const {
-    return settings_.etcd_needs_certificates || replica_.keys().access().is_enabled();
-}
-
 std::vector<link_facts> server_view::links() const {
     return settings_.links ? settings_.links() : std::vector<link_facts>{};
 }

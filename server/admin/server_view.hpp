@@ -66,9 +66,6 @@ public:
 
     [[nodiscard]] const call_observer& calls() const { return calls_; }
 
-    /// True while etcd clients need a login or a certificate.
-    [[nodiscard]] bool protects_keys() const;
-
     /// Where the client of a session is; nothing if no server has told of it lately.
     [[nodiscard]] std::optional<client_place>
     place_of(session_id session, replica::instant now) const;

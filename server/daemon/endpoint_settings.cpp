@@ -2,6 +2,7 @@
 
 #include "server/daemon/log_output.hpp"
 #include "server/daemon/operator_token.hpp"
+#include "server/daemon/replica_settings.hpp"
 #include "server/daemon/tls_settings.hpp"
 
 #include <conclave/log_line.hpp>
@@ -42,6 +43,14 @@ std::vector<std::string> warnings_of(const configuration::loaded& read) {
     return warnings;
 }
 
+/// A certificate counts as required if no port admits ZooKeeper clients without one.
+std::vector<bytes> client_schemes(const configuration::settings& configured) {
+    const bool needs_certificate =
+        configured.listeners.empty() && !configured.secure_listeners.empty() &&
+        configured.client_tls.authentication == configuration::client_auth::need;
+    return needs_certificate ? std::vector<bytes>{"x509"} : enforced_schemes(configured);
+}
+
 /// The lines of a file that sets nothing; defaults that follow from other keys follow from those in
 /// effect.
 std::vector<std::string> default_configuration(const configuration::settings& configured) {
@@ -72,7 +81,10 @@ admin::endpoint_settings make_endpoint_settings(const configuration::loaded& rea
     made.limits.connection_count_max = configured.admin_connection_count_max;
     made.limits.idle_timeout = configured.admin_idle_timeout;
     made.command_url = configured.admin_command_url;
-    made.access = {configured.admin_writes_enabled, configured.admin_authorization_required};
+    made.access = {
+        configured.admin_writes_enabled,
+        configured.admin_authorization_required,
+        client_schemes(configured)};
     if (made.door && !configured.admin_token_file.empty()) {
         operator_token chosen = read_operator_token(configured.admin_token_file);
         made.credentials.token = std::move(chosen.text);

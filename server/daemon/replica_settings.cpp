@@ -44,13 +44,6 @@ std::size_t transaction_size_max(const configuration::settings& configured) {
     return std::max(least, twice - std::min(twice, overhead));
 }
 
-std::vector<bytes> enforced_schemes(const configuration::settings& configured) {
-    if (configured.session_requires_sasl) {
-        return {"sasl"};
-    }
-    return configured.enforce_auth_enabled ? configured.enforce_auth_schemes : std::vector<bytes>{};
-}
-
 replica::key_settings key_settings_of(const configuration::etcd_options& configured) {
     replica::key_settings made;
     made.client_urls.assign(configured.advertised_urls.begin(), configured.advertised_urls.end());
@@ -69,6 +62,13 @@ replica::key_settings key_settings_of(const configuration::etcd_options& configu
 }
 
 } // namespace
+
+std::vector<bytes> enforced_schemes(const configuration::settings& configured) {
+    if (configured.session_requires_sasl) {
+        return {"sasl"};
+    }
+    return configured.enforce_auth_enabled ? configured.enforce_auth_schemes : std::vector<bytes>{};
+}
 
 replica::settings
 make_replica_settings(const configuration::settings& configured, std::int64_t wall_ms) {

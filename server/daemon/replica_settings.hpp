@@ -7,6 +7,9 @@
 
 namespace conclave {
 
+/// A ZooKeeper client needs an identity of one of these schemes; empty if it needs none.
+[[nodiscard]] std::vector<bytes> enforced_schemes(const configuration::settings& configured);
+
 /// `wall_ms` is the time of this start; the session ids of this incarnation count on from it.
 [[nodiscard]] replica::settings
 make_replica_settings(const configuration::settings& configured, std::int64_t wall_ms);

@@ -92,7 +92,7 @@ void replica::authenticate(
 
 bool replica::satisfies_enforced_authentication(const connection& from) const {
     const std::vector<bytes>& schemes = settings_.authentication.enforced_schemes;
-    return schemes.empty() ||
+    return schemes.empty() || from.is_of_operator ||
            std::any_of(from.who.begin(), from.who.end(), [&](const identity& has) {
                return std::find(schemes.begin(), schemes.end(), has.scheme) != schemes.end();
            });

@@ -136,6 +136,7 @@ struct connection {
     bool close_after_output = false; ///< after what stands in the outbox; nothing is added any more
     bool has_output_pending = false; ///< is on the list of connections to flush
     bool has_login_ended = false;    ///< its SASL login was accepted or rejected
+    bool is_of_operator = false;     ///< the owner of the replica has granted it `super`
     std::uint16_t token_count = 0;   ///< of its sasl requests
     peer_address peer;
     session_id session;

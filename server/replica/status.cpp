@@ -27,6 +27,7 @@ bytes_view name(zab::role role) {
 
 void replica::grant(connection_id to, identity proved) {
     if (connection* const granted = clients_.find(to)) {
+        granted->is_of_operator = granted->is_of_operator || proved.scheme == "super";
         granted->who.push_back(std::move(proved));
     }
 }

@@ -1,5 +1,7 @@
 #include "server/admin/api/authorization.hpp"
 
+#include "server/admin/server_view.hpp"
+
 #include <conclave/identity.hpp>
 #include <conclave/path.hpp>
 #include <conclave/protocol.hpp>
@@ -115,6 +117,14 @@ bytes_view name_of(operation what) {
     return "operate";
 }
 
+bool may_see_nodes(const access_policy& policy, const caller& by) {
+    const auto is_accepted = [&](const identity& each) {
+        return std::ranges::find(policy.client_schemes, each.scheme) != policy.client_schemes.end();
+    };
+    return policy.client_schemes.empty() || by.is == role::operator_ ||
+           std::ranges::any_of(by.who, is_accepted);
+}
+
 verdict authorize(const access_policy& policy, const caller& by, operation what) {
     if (by.from == provenance::cross_origin ||
         (by.from == provenance::cross_site_navigation && !is_reading(what))) {
@@ -123,7 +133,8 @@ verdict authorize(const access_policy& policy, const caller& by, operation what)
     if (what == operation::write_node && !policy.writes_enabled) {
         return verdict::writes_disabled;
     }
-    if (by.is < needed_for(what, policy)) {
+    const bool is_about_nodes = what == operation::read_node || what == operation::write_node;
+    if (by.is < needed_for(what, policy) || (is_about_nodes && !may_see_nodes(policy, by))) {
         return by.is == role::anybody ? verdict::not_authenticated : verdict::not_permitted;
     }
     return verdict::allowed;
@@ -187,8 +198,10 @@ http_response refusal_of_backup() {
     );
 }
 
-bool may_see_keys(const caller& by, bool are_keys_protected) {
-    return !are_keys_protected || by.is == role::operator_;
+bool may_see_keys(const server_view& view, const caller& by) {
+    const bool are_protected =
+        view.settings().etcd_needs_certificates || view.server().keys().access().is_enabled();
+    return !are_protected || by.is == role::operator_;
 }
 
 http_response refusal_of_keys() {

@@ -8,8 +8,11 @@
 
 #include <array>
 #include <optional>
+#include <vector>
 
 namespace conclave::admin {
+
+class server_view;
 
 enum class operation {
     probe,       ///< is it alive, is it ready
@@ -61,6 +64,8 @@ struct caller {
 struct access_policy {
     bool writes_enabled = false;
     bool authorization_required = false; ///< operators only, also for reading
+    /// ZooKeeper clients need an identity of one of these schemes; empty: they need none.
+    std::vector<bytes> client_schemes{};
 };
 
 enum class verdict {
@@ -70,6 +75,10 @@ enum class verdict {
     not_authenticated, ///< proving who one is might help
     not_permitted,
 };
+
+/// The guard of znodes: a caller reaches data, children and ACLs only with an identity that a
+/// ZooKeeper client would need too, or as an operator. The ACL of each node applies in addition.
+[[nodiscard]] bool may_see_nodes(const access_policy& policy, const caller& by);
 
 /// The only place where this is decided.
 [[nodiscard]] verdict authorize(const access_policy& policy, const caller& by, operation what);
@@ -97,9 +106,9 @@ may_back_up(const caller& by, bytes_view root_acl, const tree::access_settings& 
 
 [[nodiscard]] http_response refusal_of_backup();
 
-/// While etcd clients must prove who they are, only operators see keys and values here: ACLs of
-/// nodes say nothing about keys.
-[[nodiscard]] bool may_see_keys(const caller& by, bool are_keys_protected);
+/// The guard of keys: while etcd clients need a login or a certificate, only operators see keys and
+/// values, in backups too. ACLs of nodes say nothing about keys. Core thread only.
+[[nodiscard]] bool may_see_keys(const server_view& view, const caller& by);
 
 [[nodiscard]] http_response refusal_of_keys();
 

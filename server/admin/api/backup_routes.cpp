@@ -80,7 +80,7 @@ public:
                 const auto root = view.server().nodes().find("/");
                 return permission_facts{
                     root && may_back_up(by, root->acl, access),
-                    may_see_keys(by, view.server().keys().access().is_enabled()),
+                    may_see_keys(view, by),
                     view.server().last_applied(),
                     view.server().keys().is_active(),
                     text_of(view.server().cluster()),

@@ -74,13 +74,20 @@ lock_page page_of(const lock_finder& search, const bytes& after, std::size_t lim
     return page;
 }
 
+/// `by`: nothing if the caller may not see the data of nodes.
 lock_page with_holders(
-    lock_page page, const replica::node_reader& by, server_view& view, replica::instant now
+    lock_page page,
+    const std::optional<replica::node_reader>& by,
+    server_view& view,
+    replica::instant now
 ) {
     for (lock_page::row& each : page.rows) {
         each.place = view.place_of(each.found.session, now);
+        if (!by) {
+            continue;
+        }
         const bytes holder = (each.path == "/" ? bytes{} : each.path) + "/" + each.found.holder;
-        if (const auto node = replica::read_node(view.server().nodes(), by, holder)) {
+        if (const auto node = replica::read_node(view.server().nodes(), *by, holder)) {
             each.identifier = identifier_in(node->data);
         }
     }
@@ -127,10 +134,14 @@ void get_locks(const route_context& context, const routed_request& asked) {
             if (!asked.asked().has_flag("details")) {
                 return respond_json(asked, locks_json(page, false));
             }
+            std::optional<replica::node_reader> by;
+            if (may_see_nodes(context.policy, asked.by)) {
+                by = {asked.by.who, context.access};
+            }
             context.core.ask(
-                [page = std::move(page), by = replica::node_reader{asked.by.who, context.access}](
-                    server_view& view, replica::instant now
-                ) mutable { return with_holders(std::move(page), by, view, now); },
+                [page = std::move(page), by](server_view& view, replica::instant now) mutable {
+                    return with_holders(std::move(page), by, view, now);
+                },
                 [asked](const lock_page& whole) { respond_json(asked, locks_json(whole, true)); }
             );
         }

@@ -35,6 +35,7 @@ struct route_context {
     std::function<void(std::chrono::milliseconds, std::function<void()>)> call_after;
     audit_port audit{};
     std::vector<std::string> default_configuration{}; ///< as the effective one, of an empty file
+    access_policy policy{};
 };
 
 /// Puts into the audit log what was asked, by whom, and whether it was done. `operation` is a

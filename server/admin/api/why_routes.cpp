@@ -173,7 +173,7 @@ void why_slow(const route_context& context, const routed_request& asked) {
                 {seen.slow().rbegin(), seen.slow().rend()},
                 seen.slow_threshold(),
                 seen.slow_count(),
-                call_report{view.calls(), may_see_keys(by, view.protects_keys())}};
+                call_report{view.calls(), may_see_keys(view, by)}};
         },
         [asked](const slow_facts& facts) {
             json requests = json::array();
@@ -292,8 +292,7 @@ json busiest(std::vector<connection_facts> connections) {
 void get_top(const route_context& context, const routed_request& asked) {
     context.core.ask(
         [by = asked.by](server_view& view, replica::instant) {
-            return std::pair{
-                view.talk_now(), call_report{view.calls(), may_see_keys(by, view.protects_keys())}};
+            return std::pair{view.talk_now(), call_report{view.calls(), may_see_keys(view, by)}};
         },
         [&context, asked](const std::pair<talk_facts, call_report>& facts) {
             json top = talk_json(facts.first);

@@ -72,7 +72,7 @@ struct guarded_question {
     bool is_refused = false;
 
     bool step(server_view& view, replica::instant now) {
-        is_refused = !may_see_keys(by, view.protects_keys());
+        is_refused = !may_see_keys(view, by);
         return is_refused || question->step(view, now);
     }
 };
@@ -106,7 +106,7 @@ void add_key_routes(route_table& to, const route_context& context) {
         to.add(
             {"GET",
              bytes{each.path},
-             operation::read_node,
+             operation::read_status,
              [&context, at = &each](const routed_request& asked) {
                  answer_about_keys(context, *at, asked);
              }}

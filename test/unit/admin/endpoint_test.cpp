@@ -153,7 +153,7 @@ TEST_CASE("endpoint: every route and every role", "[admin][authorization]") {
         {role::anybody, ""},
         {role::user, "Authorization: Basic " + base64("bob:pass") + "\r\n"},
         {role::operator_, "Authorization: Bearer " + token + "\r\n"}};
-    for (const access_policy policy :
+    for (const access_policy& policy :
          {access_policy{}, access_policy{true, false}, access_policy{true, true}}) {
         endpoint_settings configured;
         configured.access = policy;
