@@ -149,6 +149,18 @@ bool replica::lacks_log_room() const {
     return !writes_refused_ && writes_.size() + forwarded_.size() + count * overhead >= log_room_;
 }
 
+/// Writes in flight also wait while there is no leader, which the health checks report as such.
+std::optional<stall_cause> replica::cause_of_stall() const {
+    if (rows_.active_size() > settings_.limits.dirty_backlog_max ||
+        (!unfinished_orders_.empty() && !has_room_for_long_work())) {
+        return stall_cause::unsaved_changes;
+    }
+    if (!is_serving() || !has_too_much_in_flight()) {
+        return std::nullopt;
+    }
+    return lacks_log_room() ? stall_cause::log_room : stall_cause::writes_in_flight;
+}
+
 /// Continues with the connections whose next request was a write that had to wait for room in the
 /// log.
 void replica::resume_stalled() {
@@ -288,6 +300,7 @@ void replica::take_outputs(outputs& into, instant now) {
     compare_digests();
     resume_stalled();
     start_checkpoint_if_due();
+    input_stall_.note(cause_of_stall(), last_applied(), now.monotonic);
     note_handed_over();
     clients_.take_output(into.clients);
     zab::core_outputs wanted;

@@ -26,6 +26,7 @@
 #include "server/replica/divergence_detector.hpp"
 #include "server/replica/forwarded_writes.hpp"
 #include "server/replica/handshake_queue.hpp"
+#include "server/replica/input_stall.hpp"
 #include "server/replica/keys/key_calls.hpp"
 #include "server/replica/observations.hpp"
 #include "server/replica/outputs.hpp"
@@ -385,6 +386,7 @@ private:
     void start_checkpoint_if_due();
     [[nodiscard]] bool has_too_much_in_flight() const;
     [[nodiscard]] bool lacks_log_room() const;
+    [[nodiscard]] std::optional<stall_cause> cause_of_stall() const;
     void resume_stalled();
 
     // timers.cpp
@@ -653,6 +655,7 @@ private:
     // Statistics.
     counters counters_;
     observations observations_;
+    input_stall input_stall_;
     std::vector<written_reply> unsent_replies_;
     std::map<server_id, heard_disk> disks_;
     std::vector<heard_report> reports_;

@@ -98,6 +98,7 @@ status replica::current_status(instant now) const {
     status current;
     current.serving = is_serving();
     current.writes_refused = writes_refused_;
+    current.input_stall = input_stall_.describe(now.monotonic);
     current.last_applied = last_applied();
     current.uptime_ms = (now.monotonic - started_.monotonic) / std::chrono::milliseconds{1};
     current.node_count = state_.nodes().node_count();

@@ -63,6 +63,7 @@ struct counters {
 struct status {
     bool serving = false;
     bool writes_refused = false; ///< the disk is full
+    bytes input_stall;           ///< why requests have waited for long; empty if they have not
     zxid last_applied;
     std::int64_t uptime_ms = 0;
     std::int64_t node_count = 0;

@@ -47,9 +47,18 @@ bytes why_not_serving(const replica::ensemble_status& ensemble) {
                  );
 }
 
+/// The reasons to restart this server; empty if there is none.
+json reasons_to_restart(const health_facts& facts) {
+    json reasons = json::array();
+    if (!facts.status.input_stall.empty()) {
+        reasons.push_back({{"reason", "input_stalled"}, {"detail", facts.status.input_stall}});
+    }
+    return reasons;
+}
+
 /// The reasons to send no clients to this server; empty if it serves them.
 json reasons_against(const health_facts& facts) {
-    json reasons = json::array();
+    json reasons = reasons_to_restart(facts);
     const auto add = [&](bytes_view what, bytes detail) {
         reasons.push_back({{"reason", what}, {"detail", std::move(detail)}});
     };
@@ -129,8 +138,12 @@ void answer_soon(
     });
 }
 
-void tell_live(const routed_request& asked, const health_facts&, health_state&) {
-    respond_json(asked, {{"status", "ok"}, {"reasons", json::array()}});
+void tell_live(const routed_request& asked, const health_facts& facts, health_state& /*state*/) {
+    const json reasons = reasons_to_restart(facts);
+    const bool is_live = reasons.empty();
+    respond_json(
+        asked, {{"status", is_live ? "ok" : "failing"}, {"reasons", reasons}}, is_live ? 200 : 503
+    );
 }
 
 void tell_ready(const routed_request& asked, const health_facts& facts, health_state& state) {

@@ -1,0 +1,63 @@
+/// The report of a server that has taken no requests for a long time.
+#include "server/replica/input_stall.hpp"
+#include "test/support/log_capture.hpp"
+#include "test/support/replica_driver.hpp"
+
+#include <catch2/catch.hpp>
+
+namespace conclave::replica {
+
+using namespace std::chrono_literals;
+
+TEST_CASE("input stall: it is reported after ten seconds and logged once", "[replica][stall]") {
+    const test::log_capture captured;
+    input_stall stall;
+    stall.note(stall_cause::log_room, zxid{1}, 5s);
+    CHECK(stall.describe(14'999ms).empty());
+    stall.note(stall_cause::log_room, zxid{1}, 15s);
+    stall.note(stall_cause::log_room, zxid{1}, 16s);
+    CHECK_THAT(stall.describe(16s), Catch::Contains("11 s") && Catch::Contains("dataLogDir"));
+    CHECK(captured.count("input stalled: requests of clients have waited for 10 s") == 1);
+
+    stall.note(std::nullopt, zxid{1}, 17s);
+    CHECK(stall.describe(60s).empty());
+    CHECK(captured.count("input resumed stalled_ms=12000") == 1);
+}
+
+TEST_CASE("input stall: commits are progress unless a checkpoint is missing", "[replica][stall]") {
+    const stall_cause cause = GENERATE(
+        stall_cause::writes_in_flight, stall_cause::log_room, stall_cause::unsaved_changes
+    );
+    input_stall stall;
+    stall.note(cause, zxid{1}, 5s);
+    stall.note(cause, zxid{2}, 15s);
+    CHECK(stall.describe(15s).empty() == (cause != stall_cause::unsaved_changes));
+}
+
+TEST_CASE("input stall: a server reports a disk that does not finish", "[replica][stall]") {
+    const bool is_log = GENERATE(true, false);
+    settings configured;
+    (is_log ? configured.limits.uncommitted_size_max : configured.limits.dirty_backlog_max) = 5000;
+    test::replica_disk disk;
+    test::replica_driver server{disk, configured};
+    const auto client = server.open();
+    (is_log ? server.hold_log : server.hold_checkpoints) = true;
+    for (const bytes_view path : {"/a", "/b"}) {
+        server.send(client, test::create_frame(1, path, bytes(6000, 'x')));
+        server.settle();
+    }
+    const auto report = [&] {
+        return server.server().current_status(server.now()).input_stall;
+    };
+
+    server.advance(9s);
+    CHECK(report().empty());
+    server.advance(1s);
+    CHECK_THAT(report(), Catch::Contains(is_log ? "to be committed" : "for a checkpoint"));
+
+    server.hold_log = server.hold_checkpoints = false;
+    server.settle();
+    CHECK(report().empty());
+}
+
+} // namespace conclave::replica
