@@ -55,6 +55,7 @@ void replica::apply(const zab::entry& committed) {
     if (core_ != nullptr) {
         core_->applied(committed.at);
         complete_syncs();
+        release_resumed_sessions();
         calls_.on_applied(now_.monotonic);
     }
 }
@@ -179,6 +180,9 @@ void replica::complete(const own_write& request, const write_result& outcome, zx
     const waiting_request* waiting = from->waiting.find(request.sequence);
     if (waiting == nullptr) {
         return;
+    }
+    if (request.is_resumption) {
+        return end_wait_for_earlier_writes(*from);
     }
     if (waiting != &from->waiting.front()) {
         bytes reply;

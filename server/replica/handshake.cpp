@@ -165,8 +165,13 @@ void replica::resume_session_for(
         return clients_.close_after_output(from); // not decided yet, or not here: it comes again
     }
     take_session(request.session, {settings_.self, from.id.value}, timeout_ms);
-    replace_connection_of(request.session);
-    establish(from, request.session, core_->last().at);
+    resume(from, request.session, core_->last().at);
+}
+
+void replica::resume(connection& with, session_id session, zxid owned_since) {
+    replace_connection_of(session);
+    establish(with, session, owned_since);
+    await_earlier_writes(with);
 }
 
 void replica::replace_connection_of(session_id session) {
@@ -184,8 +189,7 @@ void replica::ask_leader_about_session(const connection& from) {
 void replica::begin_session(connection& with, zxid owned_since) {
     const std::chrono::milliseconds timeout{with.timeout_ms};
     sessions_.renegotiate(with.session, timeout, now_.monotonic);
-    replace_connection_of(with.session);
-    establish(with, with.session, owned_since);
+    resume(with, with.session, owned_since);
     drain(with);
 }
 

@@ -410,6 +410,7 @@ private:
     void resume_awaited_sessions();
     void establish(connection& with, session_id session, zxid owned_since);
     void replace_connection_of(session_id session);
+    void resume(connection& with, session_id session, zxid owned_since);
     void refuse_session(connection& from);
     void close_silent_handshakes();
     void ask_leader_about_session(const connection& from);
@@ -536,6 +537,9 @@ private:
     void close_sessions();
 
     // session_moves.cpp
+    void await_earlier_writes(connection& of);
+    void end_wait_for_earlier_writes(connection& of);
+    void release_resumed_sessions();
     void ask_again_about_sessions();
     void touch_all_sessions();
     void note_activity(connection& at);
@@ -621,6 +625,8 @@ private:
     std::optional<own_write> awaiting_activation_; ///< a reconfig that is applied but not in force
     bool writes_refused_ = false;                  ///< the disk is full
     std::uint64_t log_room_ = std::numeric_limits<std::uint64_t>::max();
+    /// Resumed sessions whose requests wait until that zxid is applied.
+    std::multimap<zxid, connection_id> resumed_;
     std::vector<connection_id> stalled_; ///< the write whose turn it is waits for room in the log
 
     // Calls of etcd clients, and their writes.

@@ -7,6 +7,14 @@
 
 namespace conclave::replica {
 
+namespace {
+
+/// This request is first in the queue of a resumed session until the writes of its earlier
+/// connections are decided. No client has sent it, so it gets no reply.
+constexpr request_header resumption_header{xid{0}, opcode::create_session};
+
+} // namespace
+
 void replica::note_activity(connection& at) {
     if (at.is_local) {
         return local_sessions_.touch(at.session, now_.monotonic);
@@ -119,6 +127,43 @@ void replica::on_revalidated(const revalidate_answer& what) {
     }
     sessions_.find(what.session) == nullptr ? await_session(*at, what.newest)
                                             : begin_session(*at, what.newest);
+}
+
+/// A client that has lost a reply finds out by a read whether its write took effect (decision 14).
+/// So no request of a resumed session is answered while an earlier write is undecided.
+///
+/// In an ensemble, an empty multi is committed first. It follows everything that the leader has
+/// proposed, and it makes a server that was cut off drop what it still holds of the session, before
+/// that server can forward it to a later leader. A standalone server only has to apply its own
+/// proposals. A server with a full disk can do no more than that.
+void replica::await_earlier_writes(connection& of) {
+    using state = waiting_request::state;
+    const turn first{now_.monotonic, {}, true};
+    if (!is_alone() && !writes_refused_) {
+        bytes no_operations;
+        jute::writer{no_operations}(multi_header{-1, true, -1});
+        const std::uint64_t sequence = submit(of, opcode::multi, no_operations, first);
+        writes_.newest().is_resumption = true;
+        enqueue(of, {state::in_flight, resumption_header, first.arrived, {}, sequence, {}}, first);
+    } else if (of.owned_since > last_applied()) {
+        resumed_.emplace(of.owned_since, of.id);
+        enqueue(of, {state::barrier, resumption_header, first.arrived, {}, 0, {}}, first);
+    }
+}
+
+void replica::end_wait_for_earlier_writes(connection& of) {
+    static_cast<void>(of.waiting.pop()); // it has no reply
+    --waiting_count_;
+    drain(of);
+}
+
+void replica::release_resumed_sessions() {
+    while (!resumed_.empty() && resumed_.begin()->first <= last_applied()) {
+        if (connection* const waiting =
+                clients_.find(resumed_.extract(resumed_.begin()).mapped())) {
+            end_wait_for_earlier_writes(*waiting);
+        }
+    }
 }
 
 /// The connection that a session was given to has ended: the session is where it was before, and

@@ -174,6 +174,9 @@ void replica::note_lease_expiry(bytes_view revocation) {
 }
 
 void replica::audit(own_write& request, const write_result& outcome) {
+    if (request.is_resumption) {
+        return;
+    }
     for (audit_event& each :
          audit_of_outcome(std::move(request.audited), request.request.type, outcome)) {
         each.session = request.request.session;

@@ -34,6 +34,7 @@ struct own_write {
     transaction what;               ///< if it was prepared here
     std::vector<opcode> operations; ///< of a multi that was prepared here
     std::vector<audit_event> audited;
+    bool is_resumption = false; ///< the empty write of a resumed session; no client has sent it
     bool is_prepared = false;
     epoch sent_in;              ///< the epoch whose leader has received it
     bool may_be_logged = false; ///< it was sent to a leader, perhaps an earlier one
@@ -54,6 +55,9 @@ public:
     /// Adds an empty write that no leader has yet, to be filled in. Valid until the next call that
     /// is not const.
     own_write& add();
+
+    /// The write that was added last. Precondition: there is one.
+    [[nodiscard]] own_write& newest() { return writes_.back(); }
 
     /// The write takes that many bytes now.
     void resize(own_write& which, std::size_t size);
