@@ -160,14 +160,17 @@ public:
         endpoint_.reset();
     }
 
-    /// etcd clients first: their calls need a replica that still serves.
+    /// Clients of both protocols get the same time for the answers to their writes.
     void stop() {
-        constexpr std::chrono::seconds limit{2};
+        const net::stop_limits limits;
         if (etcd_) {
-            etcd_->stop(limit, [this] { loop_.stop(); });
-        } else {
-            loop_.stop();
+            has_etcd_clients_ = true;
+            etcd_->stop(limits.clients, [this] {
+                has_etcd_clients_ = false;
+                static_cast<void>(loop_.begin_input()); // the end of the batch continues the stop
+            });
         }
+        loop_.stop(limits);
     }
 
     [[nodiscard]] bool needs_restart() const { return replica_.needs_restart(); }
@@ -303,6 +306,7 @@ private:
         passwords_.emplace(loop_.context(), options.bcrypt_cost, [this](const auto& done) {
             replica_.on_password_result(done, loop_.begin_input());
         });
+        loop_.set_other_clients([this] { return has_etcd_clients_; });
         loop_.set_call_receiver([this](std::vector<kv::call_output> answers) {
             etcd_snapshots_.after_batch(answers);
             passwords_->run(replica_.take_password_tasks());
@@ -486,6 +490,7 @@ private:
     boost::asio::signal_set signals_;
     boost::asio::steady_timer storage_timer_;
     bool has_started_ = false;
+    bool has_etcd_clients_ = false; ///< during a stop: not all of their connections are closed
     std::chrono::steady_clock::time_point disk_report_due_;
     std::uint64_t disk_reported_count_ = 0;
     std::uint64_t disk_reported_sum_ = 0;

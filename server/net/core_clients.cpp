@@ -158,10 +158,10 @@ void core_loop::give_turns() {
     });
 }
 
-void core_loop::close_all(delivery::next_step how) {
+void core_loop::close_all_at_once() {
     for (const auto& [id, each] : clients_) {
         each->notes_of_core().is_closing = true;
-        network_.deliver({each, {}, how});
+        network_.deliver({each, {}, delivery::next_step::close_at_once});
     }
 }
 

@@ -302,15 +302,19 @@ void core_loop::begin_stop(stop_limits limits) {
     stopping_ = stop_phase::closing_clients;
     stop_limits_ = limits;
     open_batch();
-    replica_.resign(now_);
-    close_clients(limits.clients, delivery::next_step::close);
+    network_.stop_accepting();
+    replica_.begin_stop(now_);
+    limit_stop(limits.clients);
 }
 
-void core_loop::close_clients(std::chrono::milliseconds limit, delivery::next_step how) {
-    network_.stop_accepting();
+void core_loop::cut_off_clients() {
     close_all_local();
-    close_all(how);
-    limit_stop(limit);
+    close_all_at_once();
+}
+
+bool core_loop::has_clients() const {
+    return !clients_.empty() || !local_clients_.empty() ||
+           (has_other_clients_ && has_other_clients_());
 }
 
 /// What the replica holds is not the state any more, so there is nothing to finish.
@@ -318,13 +322,15 @@ void core_loop::begin_restart() {
     if (stopping_ == stop_phase::running) {
         constexpr std::chrono::milliseconds patience{500};
         stopping_ = stop_phase::closing_for_restart;
-        close_clients(patience, delivery::next_step::close_at_once);
+        network_.stop_accepting();
+        cut_off_clients();
+        limit_stop(patience);
     }
 }
 
 /// Called at the end of each batch: the next step, once its condition holds.
 void core_loop::continue_stop() {
-    if (stopping_ == stop_phase::closing_clients && clients_.empty()) {
+    if (stopping_ == stop_phase::closing_clients && !has_clients()) {
         stopping_ = stop_phase::waiting_for_checkpoint;
         limit_stop(stop_limits_.checkpoint);
         open_batch();
@@ -354,7 +360,8 @@ void core_loop::on_stop_limit() {
     if (stopping_ == stop_phase::closing_clients) {
         log(log_level::warning, "clients cut off at stop connections={}", clients_.size());
         open_batch();
-        close_all(delivery::next_step::close_at_once);
+        has_other_clients_ = nullptr;
+        cut_off_clients();
     } else if (stopping_ == stop_phase::closing_for_restart) {
         stopping_ = stop_phase::stopped;
         context().stop();

@@ -31,7 +31,8 @@ struct word_port {
 
 /// How long an orderly stop may take.
 struct stop_limits {
-    std::chrono::milliseconds clients{5'000};     ///< for output to leave and connections to close
+    std::chrono::milliseconds clients{
+        5'000}; ///< for writes to be answered and connections to close
     std::chrono::milliseconds checkpoint{30'000}; ///< for the last checkpoint
 };
 
@@ -87,6 +88,12 @@ public:
         calls_ = std::move(to);
     }
 
+    /// An orderly stop also waits while `has_clients` is true, within the same limit. It is asked
+    /// at the end of each batch. Before `run`.
+    void set_other_clients(std::function<bool()> has_clients) {
+        has_other_clients_ = std::move(has_clients);
+    }
+
     /// Required if the replica has SASL. Before `run`; the port must outlive the last batch.
     void set_login_port(replica::login_port& logins) { logins_ = &logins; }
 
@@ -105,8 +112,8 @@ public:
     void on_snapshot_refused(zab::attachment number);
     void on_login(replica::connection_id of, sasl::outcome checked);
 
-    /// Begins an orderly stop: accepts nobody, closes all connections, asks for a last checkpoint
-    /// and waits for it. A second call changes nothing.
+    /// Begins an orderly stop: accepts no client, answers the accepted writes, closes all
+    /// connections, asks for a last checkpoint and waits for it. A second call changes nothing.
     void stop(stop_limits limits = {});
 
     void on_persisted(zab::operation_id operation);
@@ -163,7 +170,7 @@ private:
     void give_turns();
     void deliver_to_local(replica::client_output output);
     void close_all_local();
-    void close_all(delivery::next_step how);
+    void close_all_at_once();
 
     // core_loop.cpp
     void open_batch();
@@ -176,7 +183,8 @@ private:
     void on_timer();
     void begin_stop(stop_limits limits);
     void begin_restart();
-    void close_clients(std::chrono::milliseconds limit, delivery::next_step how);
+    void cut_off_clients();
+    [[nodiscard]] bool has_clients() const;
     void continue_stop();
     void limit_stop(std::chrono::milliseconds from_now);
     void on_stop_limit();
@@ -208,6 +216,7 @@ private:
     stop_phase stopping_ = stop_phase::running;
     stop_limits stop_limits_;
     timer stop_timer_;
+    std::function<bool()> has_other_clients_;
 
     std::unordered_map<replica::connection_id, connection_pointer> clients_;
     std::unordered_map<replica::connection_id, local_receiver> local_clients_;

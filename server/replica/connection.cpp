@@ -102,6 +102,16 @@ void request_queue::answer(std::uint64_t sequence, bytes reply) {
     count(*request, true);
 }
 
+std::size_t request_queue::count_up_to_last_write() const {
+    for (std::size_t count = size(); count > 0; --count) {
+        const waiting_request& last = requests_[head_ + count - 1];
+        if (is_write(last.header.type) && last.is != waiting_request::state::deferred) {
+            return count;
+        }
+    }
+    return 0;
+}
+
 const waiting_request* request_queue::find(std::uint64_t sequence) const {
     for (std::size_t index = head_; index < requests_.size(); ++index) {
         const waiting_request& request = requests_[index];

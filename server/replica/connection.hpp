@@ -104,6 +104,9 @@ public:
     /// The request that waits under that sequence number, or null.
     [[nodiscard]] const waiting_request* find(std::uint64_t sequence) const;
 
+    /// The number of requests up to and including the last write that was passed on; 0 if none was.
+    [[nodiscard]] std::size_t count_up_to_last_write() const;
+
     /// Octets of held requests and replies.
     [[nodiscard]] std::size_t content_size() const { return content_size_; }
 

@@ -11,6 +11,14 @@
 
 namespace conclave::replica {
 
+namespace {
+
+bool is_of_ensemble(const connection& which) {
+    return which.phase != connection_phase::awaiting_handshake && !which.is_local;
+}
+
+} // namespace
+
 // ---- inputs from peers ----
 
 void replica::on_link_up(server_id peer, instant now, std::uint16_t version) {
@@ -210,7 +218,11 @@ void replica::begin_serving() {
         ask_again_about_sessions();
     }
     if (!serves_clients()) {
-        close_sessions();
+        clients_.for_each([&](connection& each) {
+            if (is_of_ensemble(each)) {
+                close_after_accepted_writes(each);
+            }
+        });
     }
     if (is_following()) {
         touch_all_sessions();
@@ -269,7 +281,7 @@ void replica::close_abandoned_connections() {
 /// Ends every connection that takes part in the ensemble; the sessions live on elsewhere.
 void replica::close_sessions() {
     clients_.for_each([&](connection& each) {
-        if (each.phase != connection_phase::awaiting_handshake && !each.is_local) {
+        if (is_of_ensemble(each)) {
             clients_.close_after_output(each);
         }
     });
@@ -281,6 +293,23 @@ void replica::resign(instant now) {
     now_ = now;
     core_->set_impaired(true);
     static_cast<void>(core_->transfer_leadership({}));
+}
+
+void replica::begin_stop(instant now) {
+    resign(now);
+    for (const connection_id id : clients_.ids()) {
+        close_after_accepted_writes(*clients_.find(id));
+    }
+}
+
+/// Only reads wait before an accepted write. Nothing after the last one has had an effect.
+void replica::close_after_accepted_writes(connection& which) {
+    const std::size_t kept = which.waiting.count_up_to_last_write();
+    if (kept == 0) {
+        return clients_.close_after_output(which);
+    }
+    drop_waiting(which, kept);
+    clients_.close_when_answered(which);
 }
 
 // ---- what the shell brings for the core ----

@@ -227,6 +227,10 @@ public:
     /// If it leads, hands over to the follower with the newest history; it does not campaign again.
     void resign(instant now);
 
+    /// Resigns, and closes each connection after the reply to its last accepted write. Requests
+    /// that get no reply were not executed. The owner must not give it new connections.
+    void begin_stop(instant now);
+
     // ---- what operators ask for ----
 
     /// Ends a session as if its client had closed it; a leader alone can. @return false if there is
@@ -535,6 +539,7 @@ private:
     void replay_held_frames();
     void close_abandoned_connections();
     void close_sessions();
+    void close_after_accepted_writes(connection& which);
 
     // session_moves.cpp
     void await_earlier_writes(connection& of);
