@@ -141,10 +141,14 @@ bool replica::begin_keys() {
     if (!do_all_members_know(method::begin)) {
         return false;
     }
-    keys_begun_in_ = core_->current_epoch();
     log(log_level::info, "etcd API in use: earlier versions cannot join this ensemble any more");
-    propose_order(method::begin, {});
+    propose_beginning_of_keys();
     return true;
+}
+
+void replica::propose_beginning_of_keys() {
+    keys_begun_in_ = core_->current_epoch();
+    propose_order(method::begin, {});
 }
 
 /// An order of the server itself. No call waits for it, so it needs no place among the own writes.

@@ -230,6 +230,9 @@ inline constexpr std::uint16_t peer_version_of_keys = 3;
 /// The first version with their users and roles.
 inline constexpr std::uint16_t peer_version_of_access = 4;
 
+/// The first version whose releases read the record of a session with ZooKeeper's password.
+inline constexpr std::uint16_t peer_version_of_way_back = 4;
+
 /// The order is part of the type's number on the wire: new ones go to the end.
 using peer_message = std::variant<
     zab::message,

@@ -38,6 +38,37 @@ bool replica::may_forward_more() const {
     return writes_.size() < window || writes_.sent_size() < window;
 }
 
+/// Release 0.1.0 cannot read the record of a session with ZooKeeper's password. So the first one
+/// needs all members to be upgraded, and follows the order that begins the keys of etcd clients.
+/// That order raises the versions of the data and of the protocol, which makes the earlier release
+/// refuse the data and the ensemble with a clear message.
+bool replica::may_keep_way_back() {
+    if (!settings_.keeps_way_back) {
+        return false;
+    }
+    const bool has_begun_keys =
+        state_.keys().is_active() || keys_begun_in_ == core_->current_epoch();
+    // No earlier release takes part in a takeover, so its absent members need not be awaited.
+    const bool awaits_all = !has_begun_keys && !settings_.bootstraps_at_once;
+    for (const server_id each : core_->members().servers()) {
+        if (awaits_all ? !has_version(each, peer_version_of_way_back)
+                       : lacks_version(each, peer_version_of_way_back)) {
+            complain(
+                "session opened without a way back to ZooKeeper member={} "
+                "reason=\"takeover.wayBack "
+                "needs all members to be connected and to run a version that knows it\"",
+                each.value
+            );
+            return false;
+        }
+    }
+    if (!has_begun_keys) {
+        log(log_level::info, "takeover.wayBack in use: release 0.1.0 cannot join any more");
+        propose_beginning_of_keys();
+    }
+    return true;
+}
+
 errc replica::check_session(server_id asker, const forwarded_request& request) {
     // Its client may know that it is open before this server's own disk has it.
     const session::session_state* session = sessions_.find(request.session);
@@ -71,7 +102,7 @@ replica::prepare_transaction(server_id asker, const forwarded_request& request, 
             !directory_.begin_opening(request.session, {asker, request.connection})) {
             return {failure{errc::session_expired, {}}, {}};
         }
-        return {open_session{request.session, timeout_ms, settings_.keeps_way_back}, {}};
+        return {open_session{request.session, timeout_ms, may_keep_way_back()}, {}};
     }
     if (is_order(request.type)) {
         return prepare_order(request, body);

@@ -474,6 +474,7 @@ private:
     [[nodiscard]] prepared_write prepare_order(const forwarded_request& request, bytes_view body);
     [[nodiscard]] bool do_all_members_know(kv::method what);
     [[nodiscard]] bool begin_keys();
+    void propose_beginning_of_keys();
     void propose_order(kv::method what, bytes_view request) override;
     void apply_order(const zab::entry& committed, const kv::order& what, kv::call_id from);
     void complete_order(const own_write& request, const zab::entry& committed);
@@ -485,6 +486,7 @@ private:
     void propose_unrequested(action what, session_id on_behalf_of = {});
     [[nodiscard]] bool may_forward_more() const;
     void send_unsent();
+    [[nodiscard]] bool may_keep_way_back();
     [[nodiscard]] errc check_session(server_id asker, const forwarded_request& request);
     [[nodiscard]] prepared_write
     prepare_transaction(server_id asker, const forwarded_request& request, bytes_view body);
