@@ -79,9 +79,11 @@ errc replica::check_session(server_id asker, const forwarded_request& request) {
     }
     // A client that has moved may still end its session where it was (zookeeper-protocol 2.4).
     const session_place here{asker, request.connection};
-    const bool is_allowed =
-        directory_.is_at(request.session, here) || request.type == opcode::close_session;
-    return is_allowed ? errc::ok : errc::session_moved;
+    if (directory_.is_at(request.session, here)) {
+        directory_.note_write(request.session);
+        return errc::ok;
+    }
+    return request.type == opcode::close_session ? errc::ok : errc::session_moved;
 }
 
 write_rules replica::rules() const {

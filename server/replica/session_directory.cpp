@@ -18,12 +18,12 @@ bool session_directory::begin_opening(session_id which, session_place by) {
     if (!opening_.insert(which).second) {
         return false;
     }
-    owners_[which] = {by, {}};
+    owners_[which] = {by, {}, {}};
     return true;
 }
 
 bool session_directory::is_at(session_id which, session_place place) {
-    return owners_.emplace(which, ownership{place, {}}).first->second.now == place;
+    return owners_.emplace(which, ownership{place, {}, {}}).first->second.now == place;
 }
 
 bool session_directory::may_be_at(session_id which, server_id server) const {
@@ -33,8 +33,13 @@ bool session_directory::may_be_at(session_id which, server_id server) const {
 
 void session_directory::move(session_id which, session_place to) {
     if (ownership& known = owners_[which]; known.now != to) {
-        known = {to, known.now};
+        known = {to, known.now, known.writer};
     }
+}
+
+void session_directory::note_write(session_id which) {
+    ownership& known = owners_.at(which);
+    known.writer = known.now;
 }
 
 std::optional<session_place> session_directory::give_back(session_id which, session_place gone) {
@@ -46,10 +51,10 @@ std::optional<session_place> session_directory::give_back(session_id which, sess
     if (known.before == gone) {
         known.before = {};
     }
-    if (known.now != gone) {
+    if (known.now != gone || known.writer == gone) {
         return std::nullopt;
     }
-    known = {known.before, {}};
+    known = {known.before == session_place{} ? known.writer : known.before, {}, known.writer};
     if (known.now.server == server_id{}) {
         owners_.erase(owner);
         return std::nullopt;

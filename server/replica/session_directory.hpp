@@ -62,6 +62,9 @@ public:
     /// The session lives there from now on.
     void move(session_id which, session_place to);
 
+    /// A write from the present place was accepted, so the session never returns to an earlier one.
+    void note_write(session_id which);
+
     /// The connection at `gone` has ended before the session reached it: the session is where it
     /// was before. @return that place, if the session returns to one
     std::optional<session_place> give_back(session_id which, session_place gone);
@@ -86,6 +89,7 @@ private:
     struct ownership {
         session_place now;
         session_place before; ///< in case the connection at `now` has ended
+        session_place writer; ///< of the newest accepted write
     };
 
     std::unordered_map<session_id, ownership> owners_;

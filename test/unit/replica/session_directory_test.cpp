@@ -60,6 +60,21 @@ TEST_CASE(
     CHECK(places.is_at(travelling, {server_id{3}, 30})); // its place is not known any more
 }
 
+TEST_CASE("session directory: a session never returns past a write", "[replica][sessions]") {
+    constexpr session_place third{server_id{3}, 30};
+    session_directory places;
+    places.move(travelling, at_home);
+    places.move(travelling, abroad);
+    places.note_write(travelling);
+    CHECK_FALSE(places.give_back(travelling, abroad));
+    CHECK_FALSE(places.is_at(travelling, at_home));
+
+    places.move(travelling, third);
+    CHECK_FALSE(places.give_back(travelling, abroad));
+    CHECK(places.give_back(travelling, third) == abroad);
+    CHECK_FALSE(places.is_at(travelling, at_home));
+}
+
 TEST_CASE("session directory: questions wait for what decides them", "[replica][sessions]") {
     session_directory places;
     const revalidate_message about_it{epoch{1}, travelling, 20, 4000};
