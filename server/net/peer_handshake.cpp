@@ -99,9 +99,11 @@ objection_to_cluster(const std::optional<unique_id>& own, const peer_hello& from
     return peer_refusal{
         refusal_code::other_cluster,
         fmt::format(
-            "server {} belongs to cluster {}, not to {}: check the addresses. To let it join this "
-            "ensemble, move its data directory away and keep it: the ensemble does not have that "
-            "data",
+            "server {} belongs to cluster {}, not to {}: check the addresses. The two hold "
+            "different data, so decide which to keep. If one side has imported or restored data "
+            "and the other began empty without it, stop all servers, move the data directories of "
+            "the side that began empty away, and start the filled server first. Otherwise move "
+            "away the directory of the server that is to join, and keep it",
             from.server.value,
             text_of(*from.cluster),
             text_of(*own)

@@ -50,6 +50,12 @@ void core::campaign(std::string_view reason, bool is_transfer) {
         return; // no epoch is left; a leader continues until its counter is used up
     }
     ++counters_.campaigns;
+    if (history_.last().at == zxid{} && !all_voters_answered()) {
+        log(log_level::warning,
+            "beginning an empty ensemble although a voter has not answered. If that server has "
+            "imported or restored data, stop all servers, move the data directories of the others "
+            "away, and start the filled server first");
+    }
     if (is_leading(role_)) {
         // Barriers of this server are confirmed in the next epoch. Followers fail theirs
         // themselves.
