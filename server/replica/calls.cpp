@@ -43,8 +43,8 @@ void replica::on_password_result(const kv::password_result& done, instant now) {
 }
 
 bool replica::wants_calls() const {
-    constexpr std::size_t unfinished_size_max = std::size_t{16} << 20U;
-    return !has_too_much_in_flight() && state_.keys().unfinished_size() < unfinished_size_max &&
+    return !has_too_much_in_flight() &&
+           state_.keys().unfinished_size() < settings_.limits.unfinished_size_max &&
            calls_.waiting_size() < settings_.limits.uncommitted_size_max;
 }
 

@@ -48,6 +48,8 @@ struct limit_settings {
     std::size_t waiting_content_max = std::size_t{4} << 20U;   ///< octets held for one connection
     std::size_t uncommitted_size_max = std::size_t{64} << 20U; ///< octets of proposals in flight
     std::size_t dirty_backlog_max = std::size_t{256} << 20U;   ///< octets not yet in a checkpoint
+    /// Bytes of orders that wait for a long one, from which on no more calls are begun.
+    std::size_t unfinished_size_max = std::size_t{16} << 20U;
     std::chrono::milliseconds handshake_timeout{10'000};
     /// How long connections wait for the next leader when one is lost.
     std::chrono::milliseconds parking_time{3000};

@@ -18,7 +18,7 @@ constexpr std::string_view log_directory = "/log";
 constexpr std::size_t client_count = 4;
 constexpr std::uint64_t segment_size = 64 * 1024;
 
-replica::settings make_settings(std::uint64_t boot, generator& random) {
+replica::settings make_settings(std::uint64_t boot, const drawn_limits& drawn, generator& random) {
     replica::settings made;
     made.boot = boot;
     made.first_session =
@@ -26,7 +26,8 @@ replica::settings make_settings(std::uint64_t boot, generator& random) {
     made.fresh_password_key.fill(static_cast<char>(random()));
     made.fresh_hash_seed = random();
     made.tick = std::chrono::milliseconds{1000};
-    made.checkpoint.dirty_size_max = 64 * 1024;
+    made.limits = drawn.limits;
+    made.checkpoint.dirty_size_max = std::min(drawn.dirty_size_max, std::size_t{64} << 10U);
     made.checkpoint.interval = std::chrono::milliseconds{20'000};
     return made;
 }
@@ -47,6 +48,8 @@ void coverage::add(const coverage& other) {
     segments_rolled += other.segments_rolled;
     segments_purged += other.segments_purged;
     sessions_resumed += other.sessions_resumed;
+    resumed_with_writes_in_flight += other.resumed_with_writes_in_flight;
+    input_held_back += other.input_held_back;
     sessions_expired += other.sessions_expired;
     writes_lost_unacknowledged += other.writes_lost_unacknowledged;
 }
@@ -66,12 +69,17 @@ std::vector<std::pair<std::string, std::uint64_t>> coverage::rows() const {
         {"segments rolled", segments_rolled},
         {"segments purged", segments_purged},
         {"sessions resumed", sessions_resumed},
+        {"sessions resumed with writes in flight", resumed_with_writes_in_flight},
+        {"input held back", input_held_back},
         {"sessions expired", sessions_expired},
         {"unacknowledged writes lost", writes_lost_unacknowledged},
     };
 }
 
 world::world(std::uint64_t seed, bool trace) : random_(seed), trace_(trace) {
+    if (below(random_, 2) == 0) {
+        drawn_ = draw_small_limits([this](std::uint64_t bound) { return below(random_, bound); });
+    }
     files_.make_directory(std::string{log_directory});
     files_.sync_directory("/");
     for (std::size_t number = 0; number < client_count; ++number) {
@@ -95,6 +103,7 @@ void world::run(std::size_t steps) {
         step();
     }
     settle();
+    check_new_client();
     compare_everything();
 }
 
@@ -121,11 +130,19 @@ void world::connect(client& who) {
     by_connection_[id] = &who;
     if (who.session() != session_id{}) {
         ++coverage_.sessions_resumed;
+        const auto newest = std::find_if(made_.rbegin(), made_.rend(), [&](const auto& each) {
+            return each.second.what && each.second.what->session == who.session();
+        });
+        if (newest != made_.rend() && newest->first > server_->last_applied()) {
+            ++coverage_.resumed_with_writes_in_flight;
+            resumed_after_[who.session()] = newest->first;
+        }
     }
 }
 
 void world::client_step(client& of) {
     if (!of.connection()) {
+        take_outputs(); // so that all entries of its session are known
         connect(of);
         note(fmt::format("connect session=0x{:x}", of.session().value));
         server_->on_frame(*of.connection(), of.next_frame(), now_);
@@ -134,13 +151,17 @@ void world::client_step(client& of) {
     if (!of.is_established()) {
         return take_outputs();
     }
-    if (below(random_, 200) == 0) {
+    if (below(random_, 50) == 0) {
         note("a client breaks its connection");
         server_->on_disconnect(*of.connection());
         by_connection_.erase(*of.connection());
         return of.disconnected();
     }
     for (std::uint64_t burst = 1 + below(random_, 6); burst != 0; --burst) {
+        if (!server_->wants_input(*of.connection())) {
+            ++coverage_.input_held_back;
+            break;
+        }
         const bytes frame = of.next_frame();
         request_header header;
         jute::reader{frame}(header);
@@ -239,6 +260,10 @@ void world::judge_frames() {
             at.value,
             next->oldest()->header.id.value
         ));
+        const auto resumed = resumed_after_.find(next->session());
+        if (resumed != resumed_after_.end() && at < resumed->second) {
+            violated("a resumed session is answered before its earlier write (D1)");
+        }
         seen_by_clients_ = std::max(seen_by_clients_, at);
         advance_model(at);
         const auto made = made_.find(at);
@@ -380,6 +405,7 @@ void world::crash() {
         each->disconnected();
     }
     by_connection_.clear();
+    resumed_after_.clear();
     closing_.clear();
     writes_.clear();
     checkpoint_ = nullptr;
@@ -392,7 +418,8 @@ void world::crash() {
 void world::start() {
     tables_.reopen();
     ++boots_;
-    server_ = std::make_unique<replica::replica>(make_settings(boots_, random_), tables_);
+    server_ = std::make_unique<replica::replica>(make_settings(boots_, drawn_, random_), tables_);
+    server_->limit_log_room(drawn_.log_room);
     zab::log_record next;
     bytes promise;
     txnlog::recovery_options options;
@@ -500,6 +527,32 @@ void world::settle() {
         writes_.clear();
         server_->on_persisted(done, now_);
         take_outputs();
+    }
+}
+
+/// No limit stays reached once the disk has finished its work (I44).
+void world::check_new_client() {
+    constexpr std::chrono::seconds longest_retry_delay{20};
+    const auto finish_disk_work = [this] {
+        for (settle(); checkpoint_ != nullptr; settle()) {
+            tables_.commit(*std::exchange(checkpoint_, nullptr));
+            server_->on_checkpoint(true, now_);
+        }
+    };
+    now_.monotonic += longest_retry_delay;
+    server_->on_tick(now_);
+    client& added = *clients_.emplace_back(std::make_unique<client>(clients_.size(), random_()));
+    connect(added);
+    for (int frame = 0; frame < 2; ++frame) { // the handshake and a request
+        finish_disk_work();
+        if (!added.connection() || !server_->wants_input(*added.connection())) {
+            violated("the server takes no input although all is well (I44)");
+        }
+        server_->on_frame(*added.connection(), added.next_frame(), now_);
+    }
+    finish_disk_work();
+    if (added.judged_count() == 0) {
+        violated("a new client gets no reply although all is well (I44)");
     }
 }
 

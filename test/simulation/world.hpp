@@ -8,6 +8,7 @@
 #include "server/log/log_writer.hpp"
 #include "server/replica/replica.hpp"
 #include "test/simulation/client.hpp"
+#include "test/simulation/small_limits.hpp"
 #include "test/support/memory_file_system.hpp"
 #include "test/support/memory_tables.hpp"
 
@@ -34,6 +35,8 @@ struct coverage {
     std::uint64_t segments_rolled = 0;
     std::uint64_t segments_purged = 0;
     std::uint64_t sessions_resumed = 0;
+    std::uint64_t resumed_with_writes_in_flight = 0;
+    std::uint64_t input_held_back = 0;
     std::uint64_t sessions_expired = 0;
     std::uint64_t writes_lost_unacknowledged = 0;
 
@@ -87,12 +90,14 @@ private:
     void judge_frames();
     void advance_model(zxid to);
     void check_recovered();
+    void check_new_client();
     void compare_everything();
     void note(const std::string& event);
 
     [[nodiscard]] replica::instant now() const { return now_; }
 
     generator random_;
+    drawn_limits drawn_;
     bool trace_;
     coverage coverage_;
     std::uint64_t fingerprint_ = 0;
@@ -109,6 +114,8 @@ private:
 
     std::vector<std::unique_ptr<client>> clients_;
     std::map<replica::connection_id, client*> by_connection_;
+    /// For each resumed session, its newest entry then: no reply may show an earlier state (D1).
+    std::map<session_id, zxid> resumed_after_;
     std::vector<replica::connection_id> closing_;
     std::vector<replica::connection_id> has_more_; ///< replies, as soon as it is told to go on
 

@@ -237,6 +237,12 @@ void chronicle::take_tag(const std::optional<bytes>& data) {
         );
     }
     newest = tag->second;
+    effects_.emplace(*tag, at_);
+}
+
+zxid chronicle::effect_of(std::uint32_t owner, std::uint64_t number) const {
+    const auto found = effects_.find({owner, number});
+    return found == effects_.end() ? zxid{} : found->second;
 }
 
 void chronicle::apply(const tree::create_node& what, session_id by) {

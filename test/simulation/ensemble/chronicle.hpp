@@ -94,6 +94,9 @@ public:
 
     [[nodiscard]] std::size_t open_session_count() const { return open_count_; }
 
+    /// Where the write with that tag took effect; zero if it did not.
+    [[nodiscard]] zxid effect_of(std::uint32_t owner, std::uint64_t number) const;
+
     /// Every path that ever was.
     [[nodiscard]] const std::map<bytes, std::vector<node_version>>& nodes() const { return nodes_; }
 
@@ -133,7 +136,8 @@ private:
     std::map<session_id, session_life> sessions_;
     std::map<session_id, std::set<bytes>> ephemerals_;
     std::set<std::tuple<std::uint32_t, std::uint64_t, std::uint64_t>> origins_;
-    std::map<std::uint32_t, std::uint64_t> newest_tag_; ///< of each client
+    std::map<std::uint32_t, std::uint64_t> newest_tag_;               ///< of each client
+    std::map<std::pair<std::uint32_t, std::uint64_t>, zxid> effects_; ///< by tag
     std::size_t open_count_ = 0;
     std::size_t node_count_ = 0;
     zab::membership_state members_;

@@ -33,6 +33,7 @@ void client::connect(nanoseconds now) {
     login_ = {};
     is_handshake_done_ = false;
     is_closing_ = false;
+    is_resumption_open_ = has_session();
     heard_at_ = now;
     asked_at_ = now;
     const auto timeout_ms = static_cast<std::int32_t>(plan_.session_timeout / milliseconds{1});
@@ -53,7 +54,8 @@ void client::on_closed(nanoseconds) {
         return;
     }
     reached_.outcomes_unknown += waiting_.size();
-    has_left_requests_ = has_left_requests_ || !waiting_.empty();
+    has_left_requests_ = has_left_requests_ || !waiting_.empty() || is_resumption_open_;
+    note_unanswered_writes();
     reached_.handshakes_closed += is_handshake_done_ ? 0 : 1;
     connection_.reset();
     waiting_.clear();
@@ -73,8 +75,16 @@ void client::forget_session() {
     last_seen_ = {};
     last_write_ = {};
     has_left_requests_ = false;
+    in_doubt_.clear(); // the end of the session decides them
     watches_.forget();
     ++session_count_;
+}
+
+void client::write_once_at(std::uint32_t server) {
+    server_ = server;
+    behave();
+    stop_asking();
+    owes_write_ = true;
 }
 
 void client::on_octets(bytes_view data, nanoseconds now) {
@@ -162,13 +172,16 @@ void client::send(asked_request request, bytes frame, nanoseconds now) {
 
 bool client::is_settled() const {
     return connection_ && is_handshake_done_ && session_ != session_id{} && !is_local_ &&
-           waiting_.empty() && !is_closing_ && !expects_rejection();
+           waiting_.empty() && !is_closing_ && !expects_rejection() && !owes_write_;
 }
 
 nanoseconds client::act(nanoseconds now) {
     const nanoseconds think = random_.between(plan_.think / 2, plan_.think * 3 / 2);
     if (now < silent_until_ && !is_behaving_) {
         return std::min(silent_until_ - now, plan_.session_timeout / 4) + nanoseconds{1};
+    }
+    if (std::exchange(leaves_soon_, false) && connection_) {
+        leave(now);
     }
     if (!connection_) {
         connect(now);
@@ -206,6 +219,12 @@ nanoseconds client::act(nanoseconds now) {
         for (std::uint64_t count = 1 + random_.below(plan_.burst_max); count > 0; --count) {
             ask_something(now);
         }
+        if (!is_behaving_ && random_.chance(plan_.impatient)) {
+            leaves_soon_ = true;
+            return random_.between(nanoseconds{1}, std::chrono::microseconds{500});
+        }
+    } else if (std::exchange(owes_write_, false)) {
+        ask_create(now);
     } else if (now - asked_at_ > plan_.session_timeout / 3) {
         ask_ping(now);
     }

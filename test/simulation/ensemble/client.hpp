@@ -81,6 +81,15 @@ public:
 
     void stop_asking() { is_asking_ = false; }
 
+    /// A client that has just been made only opens a session at that server, and writes once.
+    void write_once_at(std::uint32_t server);
+
+    /// Its server has stopped in order. To be called before `on_closed`.
+    void on_orderly_stop();
+
+    /// At the end of a run: no write without a reply took effect later than it may (D1, D2).
+    void check_unanswered_writes() const;
+
     void on_octets(bytes_view data, nanoseconds now);
     void on_closed(nanoseconds now);
 
@@ -124,6 +133,17 @@ private:
         bool is_rejected = false;
     };
 
+    /// A write that got no reply.
+    struct unanswered_write {
+        std::uint32_t owner{};
+        std::uint64_t tag{};
+        zxid latest_effect; ///< zero: it must not take effect at all
+    };
+
+    // client_doubts.cpp
+    void note_unanswered_writes();
+    void decide_unanswered_writes(zxid answered_at);
+
     // client_logins.cpp
     [[nodiscard]] bytes login_name() const;
     void ask_to_log_in(nanoseconds now);
@@ -152,6 +172,9 @@ private:
     void ask_for_watches(nanoseconds now);
     void ask_ping(nanoseconds now);
     [[nodiscard]] bytes some_path();
+
+    [[nodiscard]] std::uint32_t tag_owner() const { return number_ * 1000 + session_count_; }
+
     [[nodiscard]] bytes tagged_data(std::uint64_t& tag);
 
     // client_judgement.cpp
@@ -191,6 +214,8 @@ private:
     bool is_local_ = false; ///< its session is one server's alone: it may read
     bool is_behaving_ = false;
     bool is_asking_ = true;
+    bool owes_write_ = false;
+    bool leaves_soon_ = false;
     std::uint32_t server_ = 0;      ///< the one that it is connected to, or tries next
     std::uint32_t last_server_ = 0; ///< where its session was last
     std::optional<connection_number> connection_;
@@ -199,6 +224,8 @@ private:
     bool is_handshake_done_ = false;
     bool is_closing_ = false;
     bool has_left_requests_ = false;
+    bool is_resumption_open_ =
+        false; ///< no reply has shown that the move of its session is decided
     nanoseconds heard_at_{};
     nanoseconds asked_at_{};
     nanoseconds silent_until_{};
@@ -211,6 +238,8 @@ private:
     std::int32_t next_id_ = 1;
     std::uint64_t next_tag_ = 1;
     std::deque<asked_request> waiting_;
+    std::vector<unanswered_write> in_doubt_; ///< until the next reply in their session
+    std::vector<unanswered_write> decided_;
     watch_book watches_;
     std::deque<told_event> caught_up_; ///< events that came with the answer to setWatches
     std::vector<history::operation> record_;

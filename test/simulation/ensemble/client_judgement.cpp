@@ -80,6 +80,8 @@ void client::judge(const test::received_frame& frame, nanoseconds now) {
     if (is_local_) {
         return judge_in_read_only_mode(frame, request);
     }
+    is_resumption_open_ = false;
+    decide_unanswered_writes(at);
     const session_life* const life = history_.session(session_);
     if (life->closed != zxid{} && at >= life->closed && request.type != opcode::close_session) {
         violated("I31: {} is answered at 0x{:x}, behind its session's end", name(), at.value);

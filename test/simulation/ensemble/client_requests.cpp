@@ -26,7 +26,7 @@ bytes client::some_path() {
 /// Told apart from everything that any other request writes.
 bytes client::tagged_data(std::uint64_t& tag) {
     tag = next_tag_++;
-    bytes data = fmt::format("{}.{} ", number_ * 1000 + session_count_, tag);
+    bytes data = fmt::format("{}.{} ", tag_owner(), tag);
     if (random_.chance(0.03)) {
         data.resize(data.size() + random_.below(4000), 'x');
     }

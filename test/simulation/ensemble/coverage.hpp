@@ -19,6 +19,9 @@ struct coverage {
     std::uint64_t leader_pauses{};
     std::uint64_t two_leaders_at_once{};
     std::uint64_t transfers{};
+    std::uint64_t writes_refused_by_stop{};
+    std::uint64_t writes_left_for_resumption{};
+    std::uint64_t checkpoints_at_one_zxid{};
     std::uint64_t link_resets{};
     std::uint64_t frames_held_by_partition{};
     std::uint64_t full_disks{};
@@ -110,6 +113,9 @@ struct coverage {
         visit("pauses of a leader", of.leader_pauses);
         visit("two leaders at once", of.two_leaders_at_once);
         visit("transfers of leadership", of.transfers);
+        visit("writes that an orderly stop did not accept", of.writes_refused_by_stop);
+        visit("unanswered writes of resumed sessions", of.writes_left_for_resumption);
+        visit("checkpoints inside one long order", of.checkpoints_at_one_zxid);
         visit("link resets", of.link_resets);
         visit("frames held by a partition", of.frames_held_by_partition);
         visit("full disks", of.full_disks);

@@ -60,6 +60,12 @@ fault_plan draw_plan(random_source random) {
     plan.session_timeout = random.between(seconds{2}, seconds{6});
     plan.is_tight = random.chance(0.3);
     plan.logins = up_to(0.3, 0.3);
+    plan.impatient = up_to(0.5, 0.1);
+    plan.orderly_stop_every = maybe(0.3, seconds{1}, seconds{8});
+    if (random.chance(0.4)) {
+        plan.drawn =
+            simulation::draw_small_limits([&](std::uint64_t bound) { return random.below(bound); });
+    }
     return plan;
 }
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "test/simulation/ensemble/random.hpp"
+#include "test/simulation/small_limits.hpp"
 
 namespace conclave::ensemble {
 
@@ -19,6 +20,7 @@ struct fault_plan {
     nanoseconds partition_every{};
     nanoseconds pause_every{};
     nanoseconds transfer_every{};
+    nanoseconds orderly_stop_every{};
     nanoseconds full_disk_every{};
     nanoseconds client_cut_every{};
     nanoseconds checkpoint_every{};
@@ -45,6 +47,7 @@ struct fault_plan {
     double silence = 0;      ///< per burst: the client is not heard for a while
     double close = 0;        ///< per burst: it closes its session
     double hasty = 0;        ///< per session: the client goes elsewhere as soon as it has it
+    double impatient = 0;    ///< per burst: it resumes its session without awaiting the replies
     double reconfigure = 0;  ///< per write: it is a change of the membership
     double logins = 0;       ///< per request, until the connection has sent its last SASL token
     bool is_reaping = false; ///< containers and nodes with a time to live come and go
@@ -54,6 +57,7 @@ struct fault_plan {
     nanoseconds session_timeout{};
     /// Little fits in one message or one reply, so that what is split by size is split here.
     bool is_tight = false;
+    simulation::drawn_limits drawn; ///< the limits that stop input
 
     [[nodiscard]] std::uint32_t server_count() const { return voters + observers + spares; }
 };

@@ -230,7 +230,9 @@ bool key_world::is_settled() {
         return each.second.exists() && each.second.ttl < short_ttl;
     });
     const auto is_idle = [](const auto& each) {
-        return each.second->is_running() && !each.second->running->has_work();
+        const replica::replica* const one = each.second->running.get();
+        return one != nullptr && !one->has_work() && !one->keys().has_unfinished() &&
+               !one->keys().has_to_sweep();
     };
     return all_expired && std::ranges::all_of(servers_, is_idle) &&
            std::ranges::all_of(clients_, [](const auto& each) { return each->is_settled(); });

@@ -79,6 +79,7 @@ world_result world::run() {
     every(plan_.partition_every, &world::partition);
     every(plan_.pause_every, &world::pause_one);
     every(plan_.transfer_every, &world::transfer_one);
+    every(plan_.orderly_stop_every, &world::stop_one);
     every(plan_.full_disk_every, &world::fill_disk);
     every(plan_.client_cut_every, &world::cut_client);
     every(plan_.checkpoint_every, &world::checkpoint_one);
@@ -89,6 +90,7 @@ world_result world::run() {
     }
     heal_everything();
     settle_down();
+    check_new_clients();
     check_quiet();
     check_final_state();
     if (plan_.is_plain) {
@@ -198,7 +200,29 @@ void world::check_quiet() {
     }
 }
 
+/// I44: no limit stays reached once the load has ended. Each server in turn must give a new client
+/// a session and carry out its write.
+void world::check_new_clients() {
+    for (const auto& [id, each] : servers_) {
+        const auto number = static_cast<std::uint32_t>(clients_.size());
+        clients_.push_back(std::make_unique<client>(
+            number, plan_, random_.split(), *this, history_, order_, reached_
+        ));
+        clients_.back()->write_once_at(id.value);
+        act(number);
+        const nanoseconds patience = events_.now() + seconds{5};
+        while (!is_level()) {
+            if (events_.now() > patience || !events_.step()) {
+                violated("I44: server {} does not serve a new client:{}", id.value, describe());
+            }
+        }
+    }
+}
+
 void world::check_final_state() {
+    for (const auto& each : clients_) {
+        each->check_unanswered_writes();
+    }
     const auto leaders = std::count_if(servers_.begin(), servers_.end(), [](const auto& each) {
         return each.second->running->is_leading();
     });
@@ -232,6 +256,9 @@ void world::check_server_state(const server& of) {
     }
     if (of.running->sessions().count() != history_.open_session_count()) {
         violated("server {} has another number of sessions than the model", of.id.value);
+    }
+    if (!of.running->wants_calls()) {
+        violated("I44: server {} takes no calls although all is well", of.id.value);
     }
     keys_.check_final_state(of);
     const replica::status status = of.running->current_status(clock_of(of));

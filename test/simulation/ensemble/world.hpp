@@ -67,6 +67,8 @@ private:
         bool was_established = false;
         bool is_early = false; ///< its session is not applied at the server yet
         bool saw_leader_change = false;
+        bool is_closed_in_order =
+            false;                      ///< by a server that stops and has answered all it accepted
         epoch began_in;                 ///< of its server, when it was established
         bool has_left_requests = false; ///< its client had asked elsewhere, and left unanswered
         session_id session;
@@ -83,6 +85,7 @@ private:
     void settle_down();
     void check_final_state();
     void check_quiet();
+    void check_new_clients();
     void check_server_state(const server& of);
     void search_linearization();
     [[nodiscard]] bool is_level();
@@ -173,6 +176,8 @@ private:
     void heal();
     void pause_one();
     void transfer_one();
+    void stop_one();
+    void stop_in_order(server& victim);
     void fill_disk();
     void cut_client();
     void checkpoint_one();

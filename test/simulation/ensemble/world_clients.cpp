@@ -134,6 +134,10 @@ void world::feed(server& at, connection_number which) {
         return;
     }
     connection& via = known->second;
+    if (!via.is_known && at.is_stopping) {
+        via.server_is_there = false;
+        return carry(which, &connection::to_client, [this, which] { client_lost(which); });
+    }
     if (!via.is_known) {
         via.is_known = true;
         via.at_server = at.running->on_connect({"127.0.0.1", 1}, clock_of(at));
@@ -185,6 +189,9 @@ void world::deliver(server& from, replica::client_output output) {
     const connection_number which = known->second;
     connection& via = connections_.at(which);
     if (!output.frames.empty()) {
+        if (via.seen > from.running->last_applied()) {
+            violated("I25: server {} admits a client that has seen a newer state", from.id.value);
+        }
         if (!via.was_established && from.running->is_serving()) {
             via.was_established = true;
             via.began_in = from.running->current_ensemble_status().current_epoch;
@@ -219,6 +226,7 @@ void world::deliver(server& from, replica::client_output output) {
     if (output.close) {
         note_closing(from, via);
         check_closing(from, via);
+        via.is_closed_in_order = from.is_stopping && !is_out_of_patience(from);
         journal_.note('s', from.id.value, "closes #{}", which);
         via.server_is_there = false;
         via.inbox.clear();
@@ -259,7 +267,7 @@ void world::check_closing(const server& by, const connection& closed) const {
     if (life == nullptr || life->closed != zxid{}) {
         return;
     }
-    if (is_out_of_patience(by)) {
+    if (is_out_of_patience(by) || by.is_stopping) {
         return;
     }
     // A leader that was deposed, or whom the next one did not hear of, may have given the session
@@ -298,6 +306,9 @@ void world::client_lost(connection_number which) {
     if (at->second.client_is_there) {
         journal_.note('c', at->second.client, "loses #{}", which);
         at->second.client_is_there = false;
+        if (at->second.is_closed_in_order) {
+            of.on_orderly_stop();
+        }
         of.on_closed(events_.now());
     }
     connections_.erase(which);

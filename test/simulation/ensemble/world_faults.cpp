@@ -156,11 +156,23 @@ void world::transfer_one() {
     if (leader == nullptr || servers_.size() < 2) {
         return;
     }
-    // An operator stops it in good order.
     ++reached_.transfers;
-    journal_.note('s', leader->id.value, "resigns");
-    server& victim = *leader;
-    input(victim, [this, &victim](replica::replica& here) { here.resign(clock_of(victim)); });
+    stop_in_order(*leader);
+}
+
+void world::stop_one() {
+    if (server& victim = any_server(); victim.is_running()) {
+        stop_in_order(victim);
+    }
+}
+
+/// As by SIGTERM. Clients that still wait after a while are cut off.
+void world::stop_in_order(server& victim) {
+    journal_.note('s', victim.id.value, "begins to stop");
+    input(victim, [this, &victim](replica::replica& here) {
+        victim.is_stopping = true;
+        here.begin_stop(clock_of(victim));
+    });
     events_.after(
         fault_random_.between(milliseconds{50}, seconds{1}),
         [this, &victim, boot = victim.boot] {

@@ -47,6 +47,8 @@ replica::settings world::settings_of(const server& of) {
     made.preparation.extended_types = plan_.is_reaping;
     made.reaper.check_interval = milliseconds{500};
     made.reaper.container_never_used = container_never_used;
+    made.limits = plan_.drawn.limits;
+    made.checkpoint.dirty_size_max = plan_.drawn.dirty_size_max;
     if (plan_.is_tight) {
         made.limits.named_ephemerals_size_max = 16;
         made.limits.replies_at_once_max = 300;
@@ -62,6 +64,8 @@ void world::start(server& of) {
     install_snapshot(of);
     of.tables.reopen();
     of.running = std::make_unique<replica::replica>(settings_of(of), of.tables);
+    of.running->limit_log_room(plan_.drawn.log_room);
+    of.is_stopping = false;
     of.armed_for = nanoseconds::max();
     of.was_leading = false;
     of.was_serving = false;
@@ -221,6 +225,9 @@ void world::flush(server& of) {
         write(of, out.operation, std::move(out.records));
     }
     if (out.checkpoint != nullptr) {
+        const bool repeats_zxid = of.running->newest_checkpoint().at == of.running->last_applied();
+        reached_.checkpoints_at_one_zxid +=
+            repeats_zxid && of.running->keys().has_unfinished() ? 1 : 0;
         write_checkpoint(of, std::move(out.checkpoint));
     }
     if (out.log_needed_from) {
@@ -488,7 +495,8 @@ void world::write_checkpoint(server& of, std::shared_ptr<const rows::change_set>
     of.checkpoint = std::move(changes);
     const std::uint64_t boot = of.boot;
     const bool fails = !is_healing_ && disk_random_.chance(plan_.failed_checkpoint);
-    events_.after(disk_random_.between(milliseconds{1}, milliseconds{200}), [=, this, &of] {
+    const milliseconds time_max{is_healing_ ? 5 : 200};
+    events_.after(disk_random_.between(milliseconds{1}, time_max), [=, this, &of] {
         if (of.boot != boot) {
             return;
         }

@@ -1,0 +1,40 @@
+/// Limits that simulated clients reach with kilobytes, for all simulators of whole servers.
+#pragma once
+
+#include "server/replica/settings.hpp"
+
+#include <cstdint>
+#include <limits>
+
+#include "conclave/function_ref.hpp"
+
+namespace conclave::simulation {
+
+struct drawn_limits {
+    replica::limit_settings limits;
+    std::size_t dirty_size_max = replica::checkpoint_settings{}.dirty_size_max;
+    std::uint64_t log_room = std::numeric_limits<std::uint64_t>::max();
+};
+
+/// Each limit that stops input is small in about half of the draws, so that no limit hides another.
+/// `below(n)` draws a number in [0, n).
+inline drawn_limits draw_small_limits(function_ref<std::uint64_t(std::uint64_t)> below) {
+    const auto draw = [&](auto& limit, std::uint64_t least, std::uint64_t most) {
+        const std::uint64_t small = least + below(most - least + 1);
+        limit = below(2) == 0 ? small : limit;
+    };
+    drawn_limits drawn;
+    replica::limit_settings& limits = drawn.limits;
+    draw(drawn.dirty_size_max, 500, 20'000);
+    draw(limits.dirty_backlog_max, 2000, 40'000);
+    draw(limits.unfinished_size_max, 100, 5000);
+    draw(limits.uncommitted_size_max, 500, 10'000);
+    draw(limits.outstanding_max, 1, 20);
+    draw(limits.waiting_per_connection_max, 1, 20);
+    draw(limits.deferred_per_connection_max, 1, 10);
+    draw(limits.waiting_content_max, 100, 5000);
+    draw(drawn.log_room, 1, 50'000);
+    return drawn;
+}
+
+} // namespace conclave::simulation
