@@ -36,23 +36,35 @@ std::uint64_t fnv1a(bytes_view of) {
     return hash;
 }
 
-meta_page read_meta(bytes_view content, std::uint64_t offset) {
+/// Returns nothing if the page is missing or has a wrong checksum.
+std::optional<meta_page> read_meta(bytes_view content, std::uint64_t offset) {
     constexpr std::uint64_t checked_size = 56;
     if (content.size() < offset + page_size_min) {
-        refuse<damage>("it is truncated after {} bytes", content.size());
+        return std::nullopt;
     }
     const bytes_view meta = content.substr(offset + page_header_size);
     if (fnv1a(meta.substr(0, checked_size)) != little_endian<std::uint64_t>(meta, checked_size)) {
-        refuse<damage>("the meta page at offset {} has a wrong checksum", offset);
+        return std::nullopt;
     }
     if (const auto version = little_endian<std::uint32_t>(meta, 4); version != bolt_version) {
         refuse<damage>("it has version {} of bbolt's format instead of {}", version, bolt_version);
     }
-    return {
+    return meta_page{
         .page_size = little_endian<std::uint32_t>(meta, 8),
         .root = little_endian<std::uint64_t>(meta, 16),
         .page_count = little_endian<std::uint64_t>(meta, 40),
         .transaction = little_endian<std::uint64_t>(meta, 48)};
+}
+
+/// Without the first page the page size is unknown, so each possible one is tried.
+std::optional<meta_page> find_second_meta(bytes_view content) {
+    constexpr std::uint64_t page_size_max = std::uint64_t{16} << 20U;
+    for (std::uint64_t size = page_size_min; size <= page_size_max; size *= 2) {
+        if (const auto found = read_meta(content, size); found && found->page_size == size) {
+            return found;
+        }
+    }
+    return std::nullopt;
 }
 
 } // namespace
@@ -63,16 +75,23 @@ bool bolt_file::has_signature(bytes_view beginning) {
 }
 
 bolt_file::bolt_file(bytes_view content) : content_(content) {
-    if (!has_signature(content)) {
-        refuse<damage>("it does not begin like a database of etcd");
+    const std::optional<meta_page> first = read_meta(content, 0);
+    const std::optional<meta_page> second =
+        first ? read_meta(content, first->page_size) : find_second_meta(content);
+    if (!first && !second) {
+        refuse<damage>(
+            "{}",
+            has_signature(content) ? "it has no meta page with a correct checksum"
+                                   : "it does not begin like a database of etcd"
+        );
     }
-    const meta_page first = read_meta(content, 0);
-    page_size_ = first.page_size;
+    has_torn_commit_ = !first || !second;
+    const bool is_first_newer = !second || (first && first->transaction > second->transaction);
+    const meta_page& newest = is_first_newer ? *first : *second;
+    page_size_ = newest.page_size;
     if (page_size_ < page_size_min) {
         refuse<damage>("its page size is {}", page_size_);
     }
-    const meta_page second = read_meta(content, page_size_);
-    const meta_page& newest = first.transaction > second.transaction ? first : second;
     page_count_ = newest.page_count;
     root_ = newest.root;
     if (const std::uint64_t present = content.size() / page_size_; present < page_count_) {

@@ -22,6 +22,10 @@ public:
 
     explicit bolt_file(bytes_view content);
 
+    /// True if only one of pages 0 and 1 is valid. A crash during a commit leaves that, and the
+    /// valid page then names the state before the commit.
+    [[nodiscard]] bool has_torn_commit() const { return has_torn_commit_; }
+
     [[nodiscard]] bool has_bucket(bytes_view name) const { return find_bucket(name).has_value(); }
 
     /// Visits the rows of a bucket in ascending order; none if the bucket does not exist.
@@ -47,6 +51,7 @@ private:
     std::uint64_t page_size_ = 0;
     std::uint64_t page_count_ = 0;
     std::uint64_t root_ = 0;
+    bool has_torn_commit_ = false;
 };
 
 } // namespace conclave::migration

@@ -91,6 +91,9 @@ void copy_user(const stored_user& user, key_copy& to) {
 } // namespace
 
 etcd_database::etcd_database(bytes_view file) : file_(file) {
+    if (file_.has_torn_commit() && archive::has_checksum(file)) {
+        refuse<damage>("a meta page has a wrong checksum"); // no crash tears a snapshot
+    }
     if (file.size() % archive::snapshot_block_size != 0 && !archive::has_valid_checksum(file)) {
         refuse<damage>("its SHA-256 checksum does not match");
     }

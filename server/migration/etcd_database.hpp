@@ -25,6 +25,8 @@ public:
     [[nodiscard]] lease_times leases() const;
     [[nodiscard]] std::vector<kv::alarm_member> alarms() const;
 
+    [[nodiscard]] bool has_torn_commit() const { return file_.has_torn_commit(); }
+
     /// The last entry of the write-ahead log that the database contains.
     [[nodiscard]] std::uint64_t applied_index() const { return number("meta", "consistent_index"); }
 

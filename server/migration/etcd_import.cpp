@@ -7,6 +7,9 @@
 #include "server/migration/log_replay.hpp"
 #include "server/migration/mapped_file.hpp"
 #include "server/migration/new_directory.hpp"
+#include "server/migration/v2_keys.hpp"
+
+#include <conclave/text.hpp>
 
 #include <set>
 
@@ -23,21 +26,28 @@ auto reading(const fs::path& file, auto read) {
     } catch (const damage& found) {
         refuse(
             "{} is damaged: {}. Take a new snapshot with etcdctl snapshot save, or use the files "
-            "of another member",
+            "of another member. After a crash, let etcd repair its files: start it, and stop it",
             file.string(),
             found.what()
         );
     }
 }
 
-etcd_log read_log(const fs::path& directory, std::uint64_t applied_index) {
-    std::set<fs::path> files; // their names begin with a number of fixed width
-    std::error_code failed;
+/// The names begin with a number of fixed width, so the newest file comes last.
+std::set<fs::path>
+files_in(const fs::path& directory, std::string_view extension, std::error_code& failed) {
+    std::set<fs::path> files;
     for (const fs::directory_entry& each : fs::directory_iterator{directory, failed}) {
-        if (each.path().extension() == ".wal") {
+        if (each.path().extension() == extension) {
             files.insert(each.path());
         }
     }
+    return files;
+}
+
+etcd_log read_log(const fs::path& directory, std::uint64_t applied_index) {
+    std::error_code failed;
+    const std::set<fs::path> files = files_in(directory, ".wal", failed);
     if (files.empty()) {
         refuse(
             "cannot read the write-ahead log of etcd in {}: {}. If etcd ran with --wal-dir, name "
@@ -52,6 +62,26 @@ etcd_log read_log(const fs::path& directory, std::uint64_t applied_index) {
         reading(each, [&] { log.read(mapped_file{each}.content(), each == *files.rbegin()); });
     }
     return log;
+}
+
+/// @param logged_key  see `etcd_log::v2_key`
+void note_v2_keys(const etcd_files& from, const bytes& logged_key, key_copy& to) {
+    const fs::path folder = from.database.parent_path();
+    std::error_code ignored; // the database in that folder was read
+    const std::set<fs::path> snapshots =
+        folder.filename() == "snap" ? files_in(folder, ".snap", ignored) : std::set<fs::path>{};
+    const bytes key = logged_key.empty() && !snapshots.empty()
+                          ? v2_key_in_snapshot(mapped_file{*snapshots.rbegin()}.content())
+                          : logged_key;
+    if (!key.empty()) {
+        to.note(fmt::format(
+            "clients have written keys through the v2 API, such as {}. Those keys were not "
+            "imported, and Conclave does not serve that API: move such clients to v3 first",
+            text::printable(key)
+        ));
+    } else if (from.log.empty() && to.state().key_count() == 0) {
+        to.note(std::string{no_v3_keys_note});
+    }
 }
 
 } // namespace
@@ -85,12 +115,19 @@ std::string import_etcd(const etcd_files& from, const maintenance::data_place& i
         database.copy_keys(copy);
         copy.add_leases(database.leases());
         database.copy_users(copy);
+        if (database.has_torn_commit()) {
+            copy.note("one of the two meta pages of the database is damaged, as after a power "
+                      "failure. Like etcd, the import has used the other one");
+        }
+        bytes logged_v2_key;
         if (!from.log.empty()) {
             const etcd_log log = read_log(from.log, database.applied_index());
             reading(from.log, [&] { replay(log, database, copy); });
+            logged_v2_key = log.v2_key();
         } else if (!archive::has_checksum(file.content())) {
             copy.note("the write-ahead log was not read: the last writes may be missing");
         }
+        note_v2_keys(from, logged_v2_key, copy);
         if (!database.alarms().empty()) {
             copy.note("etcd had raised an alarm, which was not imported");
         }

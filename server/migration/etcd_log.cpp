@@ -1,6 +1,7 @@
 #include "server/migration/etcd_log.hpp"
 
 #include "server/migration/stored_fields.hpp"
+#include "server/migration/v2_keys.hpp"
 
 #include <conclave/checksum.hpp>
 
@@ -55,28 +56,37 @@ bool is_zero(bytes_view part) {
     return part.find_first_not_of('\0') == bytes_view::npos;
 }
 
-/// Files are filled with zeros in advance, and a disk writes whole sectors. So a write was cut off
-/// if the file ends in the record, or has only zeros from the record's last sector on.
+/// Files are filled with zeros in advance, and a disk writes whole sectors in any order. As in
+/// etcd, a write was cut off if the file ends in the record, or its part of any sector is all
+/// zeros.
 bool is_torn(bytes_view file, std::uint64_t begin, std::uint64_t size) {
     constexpr std::uint64_t sector_size = 512;
     constexpr std::uint64_t plausible_size_max = std::uint64_t{16} << 20U;
     const std::uint64_t end = begin + size;
-    if (size > plausible_size_max) {
-        return false;
+    if (end > file.size()) {
+        return size <= plausible_size_max;
     }
-    return end > file.size() ||
-           is_zero(file.substr(std::max(begin, (end - 1) / sector_size * sector_size)));
+    for (std::uint64_t at = begin; at < end; at += sector_size - at % sector_size) {
+        if (is_zero(file.substr(at, std::min(end - at, sector_size - at % sector_size)))) {
+            return true;
+        }
+    }
+    return false;
 }
 
 } // namespace
 
 void etcd_log::read(bytes_view file, bool is_last) {
     std::uint64_t offset = 0;
-    while (offset + frame_size <= file.size() && !is_zero(file.substr(offset))) {
+    while (offset + frame_size <= file.size()) {
         const std::uint64_t size = little_endian<std::uint64_t>(file, offset) << 8U >> 8U;
         const std::uint64_t begin = offset + frame_size;
+        if (size == 0 && is_zero(file.substr(offset))) {
+            return;
+        }
         if (size == 0 || size > file.size() - begin || !take_record(file.substr(begin, size))) {
-            if (is_last && is_torn(file, begin, size)) {
+            if (is_last && (size == 0 || is_torn(file, begin, size))) {
+                torn_offset_ = offset;
                 return;
             }
             refuse<damage>("the record at offset {} has a wrong size or checksum", offset);
@@ -117,6 +127,9 @@ bool etcd_log::take_record(bytes_view encoded) {
 /// An entry replaces those from its index on, which an earlier leader has proposed in vain.
 void etcd_log::take_entry(bytes_view encoded) {
     const auto entry = decoded<raft_entry>(encoded, "an entry");
+    if (v2_key_.empty() && !entry.changes_members) {
+        v2_key_ = v2_key_written_by(entry.content);
+    }
     if (entry.index <= applied_index_) {
         return requests_.clear();
     }

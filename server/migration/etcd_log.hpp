@@ -26,6 +26,12 @@ public:
     /// The number of entries at the end that the log does not mark as committed.
     [[nodiscard]] std::size_t unconfirmed_count() const;
 
+    /// The offset in the last file of a write that a crash has left incomplete, if there is one.
+    [[nodiscard]] std::optional<std::uint64_t> torn_offset() const { return torn_offset_; }
+
+    /// A key that a client has written through the v2 API; empty if there is none.
+    [[nodiscard]] const bytes& v2_key() const { return v2_key_; }
+
 private:
     /// @return false if the record cannot be decoded, or has a wrong checksum
     [[nodiscard]] bool take_record(bytes_view encoded);
@@ -38,6 +44,8 @@ private:
     std::uint64_t committed_index_ = 0;
     std::optional<std::uint32_t> checksum_; ///< of all records so far; nothing before the first
     std::vector<bytes> requests_;
+    std::optional<std::uint64_t> torn_offset_;
+    bytes v2_key_;
 };
 
 } // namespace conclave::migration

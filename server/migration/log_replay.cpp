@@ -4,6 +4,7 @@
 #include "server/kv/access_table.hpp"
 #include "server/kv/auth_messages.hpp"
 #include "server/kv/examination.hpp"
+#include "server/kv/key_table.hpp"
 #include "server/kv/lease_messages.hpp"
 #include "server/migration/stored_fields.hpp"
 
@@ -89,6 +90,57 @@ bytes repeatable_bcrypt(bytes_view password, bytes_view seed) {
     return hash;
 }
 
+/// Returns true for errors that follow from the request and the state by etcd's own rules. Any
+/// other comes from a limit or a check that etcd may not have, so etcd may have acknowledged the
+/// write.
+bool fails_in_etcd_too(method what, kv::error failed) {
+    using kv::error;
+    switch (failed) {
+    case error::no_space: // of users and roles, or the alarm
+        return !kv::changes_access(what);
+    case error::invalid_auth_management: // old versions grant any range
+        return what != method::role_grant;
+    case error::corrupt:
+    case error::key_not_found:
+    case error::compacted:
+    case error::future_revision:
+    case error::lease_not_found:
+    case error::lease_exists:
+    case error::empty_user:
+    case error::empty_role:
+    case error::no_root_user:
+    case error::no_root_role:
+    case error::user_exists:
+    case error::user_not_found:
+    case error::role_exists:
+    case error::role_not_found:
+    case error::role_not_granted:
+    case error::permission_not_granted:
+    case error::permission_not_given:
+    case error::permission_denied:
+    case error::invalid_password:
+    case error::invalid_token:
+        return true;
+    default:
+        return false;
+    }
+}
+
+[[noreturn]] void refuse_logged_write(method what, kv::error failed) {
+    const bool is_of_keys = what == method::put || what == method::txn;
+    refuse(
+        "a write that is only in the write-ahead log cannot be copied, and etcd may have "
+        "acknowledged it: {}",
+        is_of_keys && failed == kv::error::request_too_large
+            ? fmt::format(
+                  "too many keys begin with the same {} bytes. Start etcd, delete some of them, "
+                  "and compact it",
+                  kv::key_table::long_key_size
+              )
+            : fmt::format("{}. Start etcd, and import a snapshot of it", kv::status_of(failed).text)
+    );
+}
+
 class log_replay {
 public:
     log_replay(const etcd_database& from, key_copy& to)
@@ -107,6 +159,9 @@ public:
                                                                    : bytes{kv::server_caller};
         const std::uint64_t revision_before = access.revision();
         const kv::error failed = copy_.try_apply(what, as_order(what, request), user);
+        if (failed != kv::error::none && !fails_in_etcd_too(what, failed)) {
+            refuse_logged_write(what, failed);
+        }
         auth_revision_ += what == method::auth_enable ? 0 : access.revision() - revision_before;
         denied_txn_count_ += what == method::txn && failed == kv::error::permission_denied ? 1 : 0;
     }
@@ -190,6 +245,13 @@ void replay(const etcd_log& log, const etcd_database& database, key_copy& to) {
     set_alarms(to, kv::alarm_action::deactivate, std::vector(to.state().alarms()));
     if (const std::int64_t count = to.state().revision() - revision_before; count > 0) {
         to.note(fmt::format("{} revisions were only in the write-ahead log", count));
+    }
+    if (const std::optional<std::uint64_t> offset = log.torn_offset()) {
+        to.note(fmt::format(
+            "the last file of the log has an incomplete write at offset {}, as after a power "
+            "failure. Like etcd, the import has ended the log there",
+            *offset
+        ));
     }
     if (log.unconfirmed_count() > 0) {
         to.note(fmt::format(

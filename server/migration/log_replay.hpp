@@ -8,7 +8,7 @@
 namespace conclave::migration {
 
 /// The log holds requests, also those that etcd has refused because of rights or of an alarm. They
-/// are refused here too.
+/// are refused here too. A write that only a limit of Conclave refuses ends the import.
 ///
 /// Entries that are not marked as committed are applied as well: etcd acknowledges a write before
 /// that mark is on disk.

@@ -4,6 +4,7 @@
 #include "server/migration/etcd_database.hpp"
 #include "server/migration/mapped_file.hpp"
 #include "server/migration/stored_fields.hpp"
+#include "server/migration/v2_keys.hpp"
 
 #include <conclave/text.hpp>
 
@@ -168,6 +169,9 @@ std::string mirror::finish(finish_mode how) {
         key_copy& copy = directory_.keys();
         copy.add_leases(leases);
         database.copy_users(copy);
+        if (copy.state().key_count() == 0) {
+            copy.note(std::string{no_v3_keys_note});
+        }
         copy.note(
             stops_writes ? "etcd refuses all writes now. Stop it and start Conclave; to return to "
                            "etcd instead, run etcdctl alarm disarm"

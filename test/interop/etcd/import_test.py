@@ -5,10 +5,11 @@ import json
 import os
 import shutil
 import tarfile
+import urllib.request
 from pathlib import Path
 
 from etcd_data import Client, observe, run, write_keys
-from etcd_servers import ask, await_that, make_etcd_cluster
+from etcd_servers import Etcd, ask, await_that, make_etcd_cluster
 from server_case import ServerCase, main
 
 VERSIONS = ("3.4", "3.5", "3.6")
@@ -71,6 +72,41 @@ class Import(ServerCase):
         server = self.make_conclave()
         self.assertIn("only in the write-ahead log", self.succeeds(self.import_into(server, etcd.data_directory)))
         self.assertEqual(observe(Client(server.start()), seen["compacted"]), seen)
+
+    def test_a_logged_write_that_passes_a_limit_of_conclave_is_not_dropped(self):
+        def put_long_keys(client):
+            for number in range(40):
+                client.put(b"k" * 480 + b"%02d" % number + b"x" * 10000)
+
+        for write, text in ((put_long_keys, "too many keys begin with the same 480 bytes"),
+                            (lambda client: client.must("auth/role/add", name="r" * 5000), "etcd may have acknowledged it")):
+            etcd = self.start_etcd("--backend-batch-interval=1h")
+            database = Path(etcd.data_directory, "member/snap/db")
+            before = database.read_bytes()
+            write(Client(etcd))
+            etcd.kill()
+            database.write_bytes(before)
+            self.check_refusal(etcd.data_directory, text)
+
+    def test_a_database_with_one_torn_meta_page_is_completed_from_the_log(self):
+        database = self.scratch / "3.6/data/member/snap/db"
+        whole = database.read_bytes()
+        for content in (flipped(whole, 40), flipped(whole, 4096 + 40), bytes(4096) + whole[4096:]):
+            database.write_bytes(content)
+            self.assertIn("meta pages", self.check_copy("3.6", self.scratch / "3.6/data"))
+        database.write_bytes(flipped(flipped(whole, 40), 4096 + 40))
+        self.check_refusal(self.scratch / "3.6/data", "no meta page")
+
+    def test_keys_of_the_v2_api_are_named(self):
+        self.assertNotIn("v2", self.check_copy("3.4", self.scratch / "3.4/data"))
+        etcd = self.own(Etcd(self.scratch, ("--enable-v2=true", "--snapshot-count=5"))).start()
+        for _ in range(12):
+            urllib.request.urlopen(urllib.request.Request(f"{etcd.url}/v2/keys/service/leader", b"value=a", method="PUT")).close()
+        Client(etcd).put(b"/v3")
+        etcd.stop()
+        for options in ((), ("--snapshot-only",)):
+            report = self.succeeds(self.import_into(self.make_conclave(), *options, etcd.data_directory))
+            self.assertIn("v2 API, such as /service", report)
 
     def test_a_log_in_another_directory_must_be_named(self):
         data = self.scratch / "3.6/data"

@@ -84,7 +84,21 @@ TEST_CASE("etcd_log: only the last record of the last file may be torn", "[migra
     CHECK(requests_in(torn) == requests{"a"});
     CHECK(requests_in(whole.substr(0, 1024)) == requests{"a"});
     CHECK_THROWS_AS(requests_in(torn, false), damage);
-    CHECK_THROWS_AS(requests_in(bytes{whole}.replace(512, 512, 512, '\0')), damage);
+    CHECK_THROWS_AS(requests_in(bytes{whole}.replace(600, 100, 100, '\0')), damage);
+}
+
+TEST_CASE("etcd_log: the sectors of the last write may be missing in any order", "[migration]") {
+    const bytes synced = log_file{}.entry(1, "a").content;
+    const bytes whole = log_file{}.entry(1, "a").entry(2, bytes(2000, 'b')).entry(3, "c").content;
+    const std::size_t sector = GENERATE(0U, 1U, 2U, 3U);
+    const std::size_t begin = std::max(synced.size(), sector * 512);
+    const std::size_t size = (sector + 1) * 512 - begin;
+    const bytes torn = bytes{whole}.replace(begin, size, size, '\0');
+    etcd_log log{0};
+    log.read(torn, true);
+    CHECK(log.requests() == requests{"a"});
+    CHECK(log.torn_offset() == synced.size());
+    CHECK_THROWS_AS(requests_in(torn, false), damage);
 }
 
 } // namespace conclave::migration
