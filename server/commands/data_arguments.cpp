@@ -1,6 +1,5 @@
 #include "server/commands/data_arguments.hpp"
 
-#include "server/configuration/load.hpp"
 #include "server/maintenance/zookeeper_files.hpp"
 
 #include <fmt/format.h>
@@ -16,17 +15,32 @@ void add_log_directory(CLI::App& to, std::string& directory, const std::string& 
         ->option_text("DIRECTORY");
 }
 
+std::optional<configuration::loaded>
+load_named_configuration(const std::string& file, configuration::load_options options) {
+    configuration::loaded read = configuration::load(file, options);
+    if (read.usable()) {
+        return read;
+    }
+    if (read.values.data_directory.empty()) { // each line of another kind of file would be an error
+        fmt::print(
+            stderr, "{} sets no dataDir, so it is not the configuration file of a server\n", file
+        );
+        return std::nullopt;
+    }
+    for (const configuration::diagnostic& each : read.diagnostics) {
+        fmt::print(stderr, "{}\n", to_string(each));
+    }
+    return std::nullopt;
+}
+
 std::optional<maintenance::data_place> find_data(const std::string& given, std::string log) {
     std::error_code failed;
     if (fs::is_regular_file(given, failed)) {
-        const configuration::loaded read = configuration::load(given);
-        if (!read.usable()) {
-            for (const configuration::diagnostic& each : read.diagnostics) {
-                fmt::print(stderr, "{}\n", to_string(each));
-            }
+        const auto read = load_named_configuration(given);
+        if (!read) {
             return std::nullopt;
         }
-        return maintenance::data_place{read.values.data_directory, read.values.log_directory};
+        return maintenance::data_place{read->values.data_directory, read->values.log_directory};
     }
     fs::path directory = fs::path{given}.lexically_normal();
     if (!directory.has_filename()) {

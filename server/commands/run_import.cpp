@@ -2,8 +2,11 @@
 #include "server/commands/command_parser.hpp"
 #include "server/commands/data_arguments.hpp"
 #include "server/commands/progress_display.hpp"
+#include "server/configuration/binary_file.hpp"
+#include "server/configuration/data_directory.hpp"
 #include "server/log/posix_file_system.hpp"
 #include "server/maintenance/import.hpp"
+#include "server/maintenance/zookeeper_files.hpp"
 #include "server/migration/etcd_import.hpp"
 #include "server/migration/key_restore.hpp"
 
@@ -62,11 +65,26 @@ int import_from_etcd(migration::etcd_files from, const import_order& order) {
     return EXIT_SUCCESS;
 }
 
+/// Only ZooKeeper compresses its snapshots itself.
+std::string objection_to_packing(const std::string& source) {
+    constexpr std::size_t beginning_size = 512;
+    std::error_code ignored;
+    if (!std::filesystem::is_regular_file(source, ignored) ||
+        maintenance::is_zookeeper_snapshot(source)) {
+        return {};
+    }
+    const auto beginning = configuration::read_file(source, beginning_size);
+    return beginning ? configuration::objection_to_packed_file(*beginning) : "";
+}
+
 int import_source(const import_order& order) {
     if (migration::is_key_snapshot(order.source)) {
         return usage_error(
             fmt::format("{} is a snapshot of Conclave: use conclaved restore", order.source)
         );
+    }
+    if (const std::string packed = objection_to_packing(order.source); !packed.empty()) {
+        return usage_error(fmt::format("cannot import {}: {}", order.source, packed));
     }
     const auto of_etcd = migration::find_etcd_files(order.source);
     return of_etcd ? import_from_etcd(*of_etcd, order) : import_from_zookeeper(order);

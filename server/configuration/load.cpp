@@ -1,5 +1,6 @@
 #include "server/configuration/load.hpp"
 
+#include "server/configuration/binary_file.hpp"
 #include "server/configuration/data_directory.hpp"
 #include "server/configuration/entry_reader.hpp"
 #include "server/configuration/properties.hpp"
@@ -44,6 +45,15 @@ void read_version(std::string_view text, const place& at, draft& into, report& o
     into.values.members.version = *version;
 }
 
+result<bytes, std::string> read_text_file(const std::string& path) {
+    auto content = read_file(path, properties_size_bytes_max + 1);
+    if (std::string objection = content ? objection_to_binary_file(*content) : "";
+        !objection.empty()) {
+        return unexpected{"cannot be used: " + objection};
+    }
+    return content;
+}
+
 /// The file that `dynamicConfigFile` names: membership and its version, nothing else.
 void read_dynamic_file(draft& into, report& out, load_options options) {
     const std::string file = into.values.dynamic_configuration_file;
@@ -58,7 +68,7 @@ void read_dynamic_file(draft& into, report& out, load_options options) {
             "there"
         );
     }
-    const auto text = read_file(file, properties_size_bytes_max + 1);
+    const auto text = read_text_file(file);
     if (!text) {
         out.error(named_at, fmt::format("dynamicConfigFile={} {}", printable(file), text.error()));
         return;
@@ -106,7 +116,7 @@ loaded parse(bytes_view text, const std::string& file, load_options options) {
 loaded load(const std::string& path, load_options options) {
     report out;
     draft into(path);
-    const auto text = read_file(path, properties_size_bytes_max + 1);
+    const auto text = read_text_file(path);
     if (!text) {
         // Nothing else is worth saying about a file that nobody has read.
         out.error({path, 0}, text.error());
