@@ -1,6 +1,7 @@
 #include "server/maintenance/founding.hpp"
 
 #include "server/log/log_writer.hpp"
+#include "server/maintenance/unused_data.hpp"
 #include "server/ownership/inherited_owner.hpp"
 #include "server/store/durable_directory.hpp"
 
@@ -76,6 +77,7 @@ founding::~founding() {
 
 result<std::unique_ptr<founding>, std::string>
 founding::begin(txnlog::file_system& files, const data_place& where) {
+    remove_unused_data(where);
     for (const std::string& each : {where.data_directory, where.log_directory}) {
         if (const std::string objection = each.empty() ? std::string{} : objection_to(each);
             !objection.empty()) {
