@@ -79,6 +79,7 @@ void replica::start(instant now) {
     core.boot = settings_.boot;
     core.seed = settings_.boot;
     core.may_found = settings_.may_found;
+    core.may_begin_empty = settings_.may_begin_empty;
     if (settings_.bootstraps_at_once) {
         core.times.bootstrap = {};
     }

@@ -126,6 +126,7 @@ struct settings {
     bool read_only_enabled = false; ///< serve clients that ask for it also without a leader
     /// It has no data because it never had any: it may help to found an ensemble.
     bool may_found = true;
+    bool may_begin_empty = true; ///< see `zab::core_settings`
     /// Every quorum has the data that the ensemble begins with, so its first election need not wait
     /// for the other voters.
     bool bootstraps_at_once = false;

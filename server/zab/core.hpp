@@ -101,6 +101,8 @@ struct core_settings {
     std::uint8_t priority = 0; ///< decides between equal histories
     /// With an empty log it may help to bootstrap an ensemble; else it only joins an existing one.
     bool may_found = true;
+    /// If false, it helps to bootstrap an ensemble only with a candidate that has data.
+    bool may_begin_empty = true;
     timing times;
     core_limits limits;
 };

@@ -110,7 +110,8 @@ void core::announce_candidacy() {
 /// existing one if the candidate knows its storage id, because then its log was empty before too
 /// (2.4.4).
 bool core::may_vote_for(const campaign_message& what) const {
-    const bool is_founding = what.members_version == zxid{} && settings_.may_found;
+    const bool is_founding = what.members_version == zxid{} && settings_.may_found &&
+                             (settings_.may_begin_empty || what.last.at > zxid{});
     return history_.last().at > zxid{} || is_founding || what.voter_storage == settings_.storage;
 }
 

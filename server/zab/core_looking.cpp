@@ -151,7 +151,7 @@ bool core::should_campaign() {
         std::any_of(looking_.statuses.begin(), looking_.statuses.end(), [](const auto& each) {
             return each.second.what.last.at > zxid{};
         });
-    if (history_.last().at == zxid{} && others_have_data) {
+    if (history_.last().at == zxid{} && (others_have_data || !settings_.may_begin_empty)) {
         return false;
     }
     const bool has_quorum = quorum_is_looking();
