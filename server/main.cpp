@@ -4,7 +4,9 @@
 #include "server/daemon/daemon.hpp"
 #include "server/daemon/file_check.hpp"
 #include "server/daemon/log_output.hpp"
+#include "server/daemon/old_data.hpp"
 #include "server/daemon/standard_streams.hpp"
+#include "server/daemon/takeover_guard.hpp"
 #include "server/fence/old_server_guard.hpp"
 #include "server/sasl/mechanism.hpp"
 #include "server/version.hpp"
@@ -56,6 +58,13 @@ int check(const configuration::loaded& read) {
         problems = problems_in_files(read);
     }
     const std::string& file = read.values.configuration_file;
+    if (const auto old = find_old_data_before_first_start(read.values); old && read.usable()) {
+        if (old->prevents_start) {
+            problems.push_back(old->text);
+        } else {
+            fmt::print(stderr, "{}: warning: {}\n", file, old->text);
+        }
+    }
     for (const std::string& each : problems) {
         fmt::print(stderr, "{}{}error: {}\n", file, file.empty() ? "" : ": ", each);
     }
@@ -88,8 +97,14 @@ int serve(const configuration::loaded& read, const arguments& given) {
         log(log_level::debug, "configuration {}", line);
     }
     const fence::takeover_folder takeover{read.values.data_directory};
-    if (takeover.must_follow(read.values.takeover.has_source())) {
+    if (takeover.must_follow(read.values.takeover.has_source()) ||
+        takeover.needs_review(takeover_source_text(read.values.takeover))) {
         return follow_zookeeper(read.values.configuration_file, given.properties);
+    }
+    const auto old = find_old_data_before_first_start(read.values);
+    if (old && old->prevents_start) {
+        log(log_level::error, "not started: {}", old->text);
+        return exit_bad_configuration;
     }
     conclave::daemon server{read};
     const std::jthread guard = fence::guard_old_servers(takeover);

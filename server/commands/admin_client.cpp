@@ -114,11 +114,7 @@ admin_client::download(const std::string& target, function_ref<bool(bytes_view)>
     }
     if (!answer) {
         return unexpected{
-            answer.error().text +
-            (answer.error().is_unreached
-                 ? ". Name the endpoint of a running server with --admin; its port is "
-                   "admin.serverPort"
-                 : "")};
+            answer.error().text + (answer.error().is_unreached ? ". " + advice_ : "")};
     }
     if (answer->status == status_unauthorized || answer->status == status_forbidden) {
         return unexpected{refusal(server, *answer)};

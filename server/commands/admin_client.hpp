@@ -14,7 +14,13 @@ namespace conclave {
 class admin_client {
 public:
     /// `servers` must not be empty.
-    explicit admin_client(std::vector<admin_address> servers) : servers_(std::move(servers)) {}
+    /// @param advice  what the operator should do if no server is reached
+    explicit admin_client(
+        std::vector<admin_address> servers,
+        std::string advice =
+            "Name the endpoint of a running server with --admin; its port is admin.serverPort"
+    )
+        : servers_(std::move(servers)), advice_(std::move(advice)) {}
 
     /// As the function `download`. A refusal (status 401 or 403) is an error message that says what
     /// to do.
@@ -26,6 +32,7 @@ private:
     reach(const std::string& target, function_ref<bool(bytes_view)> sink);
 
     std::vector<admin_address> servers_; ///< those before the first were not reached
+    std::string advice_;
 };
 
 /// The authorization with the token in `file`, which a server at `from` has named. Reads nothing

@@ -15,11 +15,13 @@
 #include "server/daemon/history_service.hpp"
 #include "server/daemon/membership_file.hpp"
 #include "server/daemon/network_settings.hpp"
+#include "server/daemon/old_data.hpp"
 #include "server/daemon/operator_token.hpp"
 #include "server/daemon/process_memory.hpp"
 #include "server/daemon/replica_settings.hpp"
 #include "server/daemon/snapshot_service.hpp"
 #include "server/daemon/storage.hpp"
+#include "server/daemon/takeover_guard.hpp"
 #include "server/daemon/tls_settings.hpp"
 #include "server/daemon/wall_clock.hpp"
 #include "server/etcd/password_workers.hpp"
@@ -54,6 +56,7 @@ make_settings(const configuration::settings& configured, const storage& disk, bo
     jute::reader{octets}(made.storage);
     // What was set aside may have belonged to an ensemble.
     made.may_found = made.may_found && !disk.has_lost_history();
+    made.may_begin_empty = !find_old_data(configured);
     // After a takeover, only servers with a finished copy vote, and clients are waiting.
     if (configuration::is_ensemble(configured) &&
         fence::takeover_folder{configured.data_directory}.read_record()) {
@@ -114,6 +117,7 @@ public:
                  loop_.limit_log_room(size);
              }}
         );
+        report_old_data(configured);
         if (configuration::is_ensemble(configured)) {
             join_ensemble(configured);
         }
@@ -178,7 +182,41 @@ public:
     /// Why the state must not be used any more; empty if it may.
     [[nodiscard]] const std::string& quarantine() const { return replica_.quarantine(); }
 
+    /// A proved copy that differs from its leader's history is right, so it is not set aside.
+    void keep_proved_copy(const fence::takeover_folder& folder) const {
+        if (!quarantine().empty() && has_proved_copy()) {
+            throw std::runtime_error{foreign_leader_text(folder, replica_.last_applied())};
+        }
+    }
+
 private:
+    void report_old_data(const configuration::settings& configured) const {
+        const auto found = replica_.has_history() ? std::nullopt : find_old_data(configured);
+        if (found && found->prevents_start) {
+            throw std::runtime_error{found->text};
+        }
+        if (found) {
+            log_line(log_level::warning, found->text);
+        }
+    }
+
+    /// Ends the loop instead of replacing a proved copy of ZooKeeper's data with other data.
+    bool may_replace_state(const fence::takeover_folder& folder, const zab::base_state& with) {
+        const zxid copy = replica_.last_applied();
+        if (!has_proved_copy() || may_continue_copy(with, copy)) {
+            return true;
+        }
+        boost::asio::post(loop_.context(), [text = foreign_leader_text(folder, copy)] {
+            throw std::runtime_error{text};
+        });
+        return false;
+    }
+
+    /// Returns true from a takeover with a proof until the server joins its first leader.
+    [[nodiscard]] bool has_proved_copy() const {
+        return is_takeover_proved_ && replica_.last_applied() > zxid{} && !replica_.cluster();
+    }
+
     void join_ensemble(const configuration::settings& configured) {
         links_ = std::make_unique<net::ensemble_links>(
             loop_.context(),
@@ -198,14 +236,17 @@ private:
             ) { loop_.on_history(request, std::move(read)); }
         );
         snapshots_ = std::make_unique<snapshot_service>(
-            storage_.checkpoint(), storage_.incoming_path(), make_snapshot_reports()
+            storage_.checkpoint(), storage_.incoming_path(), make_snapshot_reports(configured)
         );
         loop_.join_ensemble(*links_, *history_, *snapshots_, [this](const bytes& text) {
             membership_file_.keep(text);
         });
     }
 
-    snapshot_reports make_snapshot_reports() {
+    snapshot_reports make_snapshot_reports(const configuration::settings& configured) {
+        const fence::takeover_folder folder{configured.data_directory};
+        const auto record = folder.read_record();
+        is_takeover_proved_ = record && record->ending == fence::takeover_ending::proved;
         return {
             [this](const zab::snapshot_request& request, zab::base_state of) {
                 loop_.on_snapshot_opened(request, std::move(of));
@@ -220,8 +261,9 @@ private:
                 loop_.on_snapshot_stored(number, offset);
             },
             [this](zab::attachment number) { loop_.on_snapshot_refused(number); },
-            [this](const std::string& problem) {
-                on_damaged(problem);
+            [this](const std::string& problem) { on_damaged(problem); },
+            [this, folder](const zab::base_state& with) {
+                return may_replace_state(folder, with);
             }};
     }
 
@@ -491,6 +533,7 @@ private:
     boost::asio::steady_timer storage_timer_;
     bool has_started_ = false;
     bool has_etcd_clients_ = false; ///< during a stop: not all of their connections are closed
+    bool is_takeover_proved_ = false;
     std::chrono::steady_clock::time_point disk_report_due_;
     std::uint64_t disk_reported_count_ = 0;
     std::uint64_t disk_reported_sum_ = 0;
@@ -550,6 +593,7 @@ void daemon::run() {
             if (!parts_->needs_restart()) {
                 return;
             }
+            parts_->keep_proved_copy({configured_.data_directory});
             reason = parts_->quarantine();
         } catch (const damaged_state& problem) {
             reason = problem.what();

@@ -86,6 +86,9 @@ void snapshot_service::close(server_id peer) {
 }
 
 void snapshot_service::store(zab::snapshot_piece piece) {
+    if (piece.offset == 0 && !reports_.may_replace(piece.of)) {
+        return;
+    }
     submit(std::move(piece));
 }
 

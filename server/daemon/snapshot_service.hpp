@@ -28,6 +28,8 @@ struct snapshot_reports {
     std::function<void(zab::attachment)> refused;
     /// The checkpoint turned out to be damaged; any thread. `failed` follows.
     std::function<void(const std::string& problem)> damaged;
+    /// Asks on the core thread whether an arriving snapshot may replace the state.
+    std::function<bool(const zab::base_state&)> may_replace;
 };
 
 /// One job after the other, on a thread of its own, whose priority is low: clients go first.

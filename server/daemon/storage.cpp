@@ -3,6 +3,7 @@
 #include "server/daemon/damaged_state.hpp"
 #include "server/daemon/remote_files.hpp"
 #include "server/daemon/snapshot_installation.hpp"
+#include "server/daemon/storage_size.hpp"
 #include "server/log/quarantine.hpp"
 #include "server/log/read_only_files.hpp"
 #include "server/log/segment_files.hpp"
@@ -105,6 +106,10 @@ txnlog::data_directory_options directory_options(const configuration::settings& 
 }
 
 } // namespace
+
+std::uint64_t log_size_at_first_start(const configuration::settings& configured) {
+    return first_segment_size_for(configured) + segment_size_for(configured);
+}
 
 void set_state_aside(const configuration::settings& configured, const std::string& reason) {
     txnlog::posix_file_system files;

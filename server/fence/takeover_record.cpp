@@ -5,8 +5,10 @@
 
 #include <fmt/format.h>
 
+#include <cstdlib>
 #include <fstream>
 #include <stdexcept>
+#include <unistd.h>
 
 namespace conclave::fence {
 
@@ -14,13 +16,37 @@ namespace {
 
 constexpr std::string_view switched_line = "switched";
 constexpr std::string_view switched_back_line = "switched back";
+constexpr std::string_view proved_line = "proved";
+constexpr std::string_view rehearsal_line = "rehearsal";
+constexpr const char* review_variable = "CONCLAVE_TAKEOVER_REVIEWED";
 
 bool is_present(const std::filesystem::path& path) {
     std::error_code ignored; // the start of the server reports a directory that it cannot use
     return std::filesystem::exists(path, ignored);
 }
 
+void read_ending(const std::filesystem::path& path, takeover_record& into) {
+    std::ifstream file{path};
+    std::string line;
+    std::getline(file, line);
+    into.ending = line == proved_line      ? takeover_ending::proved
+                  : line == rehearsal_line ? takeover_ending::rehearsal
+                                           : takeover_ending::unknown;
+    std::getline(file, into.source);
+}
+
 } // namespace
+
+std::string ending_text(const takeover_record& record) {
+    const std::string_view line = record.ending == takeover_ending::proved      ? proved_line
+                                  : record.ending == takeover_ending::rehearsal ? rehearsal_line
+                                                                                : "unknown";
+    return fmt::format("{}\n{}\n", line, record.source);
+}
+
+std::string review_mark() {
+    return fmt::format("{}={}", review_variable, ::getpid());
+}
 
 std::string to_text(const takeover_record& record) {
     std::string text{record.is_switched_back ? switched_back_line : switched_line};
@@ -59,6 +85,7 @@ std::optional<takeover_record> takeover_folder::read_record() const {
             record_file().string()
         )};
     }
+    read_ending(ending_file(), record);
     return record;
 }
 
@@ -82,6 +109,16 @@ bool takeover_folder::must_follow(bool is_configured) const {
         )};
     }
     return is_configured && !record;
+}
+
+bool takeover_folder::needs_review(const std::string& source) const {
+    const char* const reviewed_by = std::getenv(review_variable);
+    if (source.empty() || (reviewed_by != nullptr && reviewed_by == std::to_string(::getpid()))) {
+        return false;
+    }
+    const std::optional<takeover_record> record = read_record();
+    return record && (record->ending != takeover_ending::proved || record->source != source ||
+                      !has_server_data());
 }
 
 } // namespace conclave::fence

@@ -4,6 +4,7 @@
 
 #include <conclave/server_list.hpp>
 
+#include <cstdint>
 #include <filesystem>
 #include <optional>
 #include <string>
@@ -11,13 +12,31 @@
 
 namespace conclave::fence {
 
+/// Says what was known about ZooKeeper when the copy became the data of a server.
+enum class takeover_ending : std::uint8_t {
+    unknown,   ///< it was stopped, but there is no proof; or an earlier release wrote the record
+    proved,    ///< the copy has every acknowledged write
+    rehearsal, ///< it could still accept writes
+};
+
 /// Records that the clients have moved between ZooKeeper and this server.
 struct takeover_record {
     bool is_switched_back = false;     ///< ZooKeeper has the data again
     std::vector<endpoint> old_servers; ///< ports on which they listen as long as they run
+    takeover_ending ending = takeover_ending::unknown;
+    std::string source{}; ///< the addresses or files that were followed
 };
 
+/// Returns the content of the file `record`.
 [[nodiscard]] std::string to_text(const takeover_record& record);
+
+/// Returns the content of the file `ending`. It is a file of its own, because earlier releases
+/// refuse a record with more lines.
+[[nodiscard]] std::string ending_text(const takeover_record& record);
+
+/// Returns the entry of the environment with which the follower tells the server that replaces it
+/// in this process that it has reviewed the data directory.
+[[nodiscard]] std::string review_mark();
 
 /// Names the files of a takeover in a data directory.
 struct takeover_folder {
@@ -28,6 +47,8 @@ struct takeover_folder {
     [[nodiscard]] std::filesystem::path copy() const { return path() / "checkpoint"; }
 
     [[nodiscard]] std::filesystem::path record_file() const { return path() / "record"; }
+
+    [[nodiscard]] std::filesystem::path ending_file() const { return path() / "ending"; }
 
     /// The folder that a server runs on.
     [[nodiscard]] std::filesystem::path server_data() const { return data_directory / "conclave"; }
@@ -45,6 +66,11 @@ struct takeover_folder {
     /// @param is_configured  the configuration asks for a takeover
     /// @throws std::runtime_error if it may do neither
     [[nodiscard]] bool must_follow(bool is_configured) const;
+
+    /// Decides whether the follower must make sure that the data is not left from a rehearsal,
+    /// before a server starts on a directory with a record.
+    /// @param source  the ZooKeeper that the configuration names; empty if it names none
+    [[nodiscard]] bool needs_review(const std::string& source) const;
 };
 
 } // namespace conclave::fence

@@ -14,9 +14,7 @@ namespace {
 
 constexpr std::int64_t default_request_size_max = 1'048'575;
 
-std::set<bytes> schemes_in(bytes_view acl) {
-    std::vector<acl_record> entries;
-    jute::reader{acl}(entries);
+std::set<bytes> schemes_in(const std::vector<acl_record>& entries) {
     std::set<bytes> found;
     for (const acl_record& each : entries) {
         found.emplace(each.scheme.value_or(bytes_view{}));
@@ -26,12 +24,17 @@ std::set<bytes> schemes_in(bytes_view acl) {
 
 std::string_view advice_for_scheme(bytes_view scheme) {
     if (scheme == "sasl") {
-        return "the new servers need the JAAS file (java.security.auth.login.config)";
+        return "the new servers need ZooKeeper's JAAS file with its section Server. Set "
+               "java.security.auth.login.config, which ZooKeeper has as a Java flag";
     }
     if (scheme == "x509") {
         return "the new servers need a secureClientPort that asks clients for certificates";
     }
-    return "clients cannot authenticate with it at the new servers, so these entries grant nothing";
+    if (scheme == "digest") {
+        return "the new servers need DigestAuthenticationProvider.enabled=true";
+    }
+    return "clients cannot authenticate with it at the new servers, so these entries grant "
+           "nothing. Replace them with setAcl";
 }
 
 } // namespace
@@ -49,10 +52,14 @@ void census::count(bytes_view path, const maintenance::zookeeper_node& node, int
     } else if (sign < 0 && path == largest_path) {
         largest_size = 0;
     }
+    traces.count_quota(path, node.data ? bytes_view{*node.data} : bytes_view{}, sign);
     if (node.acl == nullptr || node.acl->empty()) {
         return;
     }
-    for (const bytes& scheme : schemes_in(*node.acl)) {
+    std::vector<acl_record> entries;
+    jute::reader{*node.acl}(entries);
+    traces.count_entries(entries, sign);
+    for (const bytes& scheme : schemes_in(entries)) {
         const auto known = std::find_if(schemes.begin(), schemes.end(), [&](const auto& each) {
             return each.scheme == scheme;
         });
@@ -84,14 +91,18 @@ findings census::review(const std::optional<new_server>& server) const {
         server ? server->acl_schemes : std::set<std::string>{"world", "ip", "digest"};
     for (const scheme_use& each : schemes) {
         if (!usable.contains(each.scheme)) {
-            found.notes.push_back(fmt::format(
-                "nodes with the scheme {} in their ACL ({}): {}",
-                text::printable(each.scheme),
-                each.node_count,
-                advice_for_scheme(each.scheme)
-            ));
+            // A client that tries to log in with SASL fails even where ACLs are not checked.
+            const bool is_harmless = server && server->skips_acls && each.scheme != "sasl";
+            (is_harmless ? found.notes : settings_needed)
+                .push_back(fmt::format(
+                    "nodes with the scheme {} in their ACL ({}): {}",
+                    text::printable(each.scheme),
+                    each.node_count,
+                    advice_for_scheme(each.scheme)
+                ));
         }
     }
+    traces.review(server, found);
     return found;
 }
 

@@ -2,18 +2,13 @@
 #pragma once
 
 #include "server/maintenance/zookeeper_database.hpp"
+#include "server/takeover/setting_traces.hpp"
 #include "server/takeover/settings.hpp"
 
 #include <string>
 #include <vector>
 
 namespace conclave::takeover {
-
-/// Lists what an operator should know before the switch, in sentences.
-struct findings {
-    std::vector<std::string> objections; ///< must be mended before
-    std::vector<std::string> notes;
-};
 
 struct census {
     struct scheme_use {
@@ -32,6 +27,7 @@ struct census {
     std::int64_t largest_size = 0; ///< forgotten when that node is removed
     bytes largest_path;
     std::vector<scheme_use> schemes; ///< of ACLs
+    setting_traces traces;           ///< not stored; a copy that is opened counts them again
 
     static void fields(auto& archive, auto& record) {
         archive(record.node_count, record.data_size, record.ephemeral_count, record.ttl_count);

@@ -128,7 +128,11 @@ result<status, std::string> read_status(const fence::takeover_folder& folder) {
         }
     }
     if (is_switched(folder)) {
-        return finished_status();
+        status finished = finished_status();
+        if (folder.read_record()->ending == fence::takeover_ending::rehearsal) {
+            finished.objections.emplace_back(rehearsal_text);
+        }
+        return finished;
     }
     const bool is_denied = !follower && follower.error() == std::errc::permission_denied;
     return unexpected{fmt::format(

@@ -8,6 +8,8 @@
 #include <conclave/protocol.hpp>
 #include <conclave/text.hpp>
 
+#include <future>
+
 namespace conclave::takeover {
 
 namespace {
@@ -94,6 +96,22 @@ std::string value_in(std::string_view answer, std::string_view name) {
 
 bool is_from_conclave(std::string_view answer) {
     return value_in(answer, "Zookeeper version:").find("-conclave-") != std::string::npos;
+}
+
+std::optional<endpoint> find_serving_zookeeper(const std::vector<endpoint>& servers) {
+    std::vector<std::future<result<std::string, std::string>>> answers;
+    answers.reserve(servers.size());
+    for (const endpoint& each : servers) {
+        answers.push_back(std::async(std::launch::async, ask_word, each, "srvr"));
+    }
+    for (std::size_t index = 0; index < servers.size(); ++index) {
+        const auto answer = answers[index].get();
+        const std::string mode = answer ? value_in(*answer, "Mode:") : "";
+        if (!mode.empty() && mode != "read-only" && !is_from_conclave(*answer)) {
+            return servers[index];
+        }
+    }
+    return std::nullopt;
 }
 
 result<server_list, std::string> discover_members(const std::vector<endpoint>& servers) {

@@ -19,6 +19,9 @@ ask_word(const endpoint& server, std::string_view word);
 /// True if the answer to `srvr` is that of a serving Conclave server.
 [[nodiscard]] bool is_from_conclave(std::string_view answer);
 
+/// Returns one of these addresses at which a ZooKeeper server serves clients. Asks all at once.
+[[nodiscard]] std::optional<endpoint> find_serving_zookeeper(const std::vector<endpoint>& servers);
+
 /// Reads /zookeeper/config from each server, in a session that is closed at once.
 /// @return an error if no server answers; a later attempt may succeed
 /// @throws refusal if a server is standalone, or the servers belong to different ensembles

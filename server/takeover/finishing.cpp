@@ -3,6 +3,7 @@
 #include "server/log/posix_file_system.hpp"
 #include "server/maintenance/durable_file.hpp"
 #include "server/maintenance/founding.hpp"
+#include "server/maintenance/unused_data.hpp"
 #include "server/ownership/inherited_owner.hpp"
 #include "server/takeover/log_tail.hpp"
 #include "server/takeover/member_watch.hpp"
@@ -75,6 +76,10 @@ bool covers_every_quorum(
     });
 }
 
+maintenance::data_place place_of(const follower_settings& settings) {
+    return {settings.folder.data_directory, settings.log_directory};
+}
+
 void make_folder(const fs::path& path) {
     std::error_code failed;
     ownership::make_directories(path, failed);
@@ -85,8 +90,12 @@ void make_folder(const fs::path& path) {
 
 } // namespace
 
-void require_unused(const fence::takeover_folder& folder) {
+void require_unused(const follower_settings& settings) {
+    const fence::takeover_folder& folder = settings.folder;
     const bool is_switched = !folder.must_follow(true);
+    if (!is_switched && maintenance::has_only_unused_data(place_of(settings))) {
+        return;
+    }
     if (is_switched || folder.has_server_data()) {
         refuse(
             "{} holds data of a server already. Name an empty directory, or move the {} away first",
@@ -94,10 +103,22 @@ void require_unused(const fence::takeover_folder& folder) {
             is_switched ? "folders conclave and takeover" : "folder conclave"
         );
     }
+    if (!settings.log_directory.empty() &&
+        fs::exists(settings.log_directory / "conclave" / "log")) {
+        refuse(
+            "{} holds data of a server already. Name an empty dataLogDir, or move the folder "
+            "conclave away first",
+            settings.log_directory.string()
+        );
+    }
 }
 
-txnlog::directory_lock claim(const fence::takeover_folder& folder) {
-    require_unused(folder);
+txnlog::directory_lock claim(const follower_settings& settings) {
+    const fence::takeover_folder& folder = settings.folder;
+    if (folder.must_follow(true)) {
+        maintenance::remove_unused_data(place_of(settings));
+    }
+    require_unused(settings);
     make_folder(folder.path());
     // The folder holds all data of the ensemble, and a socket that finishes the takeover.
     fs::permissions(folder.path(), fs::perms::owner_all);
@@ -109,6 +130,7 @@ txnlog::directory_lock claim(const fence::takeover_folder& folder) {
 
 void write_record(const fence::takeover_folder& folder, const fence::takeover_record& record) {
     make_folder(folder.path());
+    or_refuse(maintenance::write_text_durably(folder.ending_file(), ending_text(record)));
     or_refuse(maintenance::write_text_durably(folder.record_file(), to_text(record)));
 }
 
@@ -157,13 +179,13 @@ std::string apply_old_logs(
 std::string install(
     const fence::takeover_folder& folder,
     std::unique_ptr<stored_copy> copy,
-    std::vector<endpoint> old_servers
+    const fence::takeover_record& record
 ) {
     const fence::takeover_folder staging{folder.path() / "staging"};
     fs::remove_all(staging.data_directory);
     txnlog::posix_file_system files;
     auto founding = or_refuse(maintenance::founding::begin(files, {staging.data_directory, {}}));
-    write_record(folder, {false, std::move(old_servers)});
+    write_record(folder, record);
 
     copy->seal();
     const state_mark end = copy->current_mark();
@@ -187,16 +209,19 @@ std::string install(
     }
     fs::remove_all(folder.copy());
     fs::remove_all(staging.data_directory);
+    if (record.ending == fence::takeover_ending::rehearsal) {
+        report += fmt::format("\nnote: {}", rehearsal_text);
+    }
     return report;
 }
 
 std::string finish_idle_copy(const follower_settings& settings, const finish_order& order) {
     const fence::takeover_folder& folder = settings.folder;
-    require_unused(folder);
+    require_unused(settings);
     std::optional<txnlog::directory_lock> lock;
     std::unique_ptr<stored_copy> copy;
     if (folder.is_unfinished()) {
-        lock = claim(folder);
+        lock = claim(settings);
         copy = stored_copy::open(folder.copy());
     }
     if (copy == nullptr) {
@@ -220,10 +245,11 @@ std::string finish_idle_copy(const follower_settings& settings, const finish_ord
         order.old_data.empty()
             ? ""
             : apply_old_logs(*copy, order.old_data, settings.source.verifies_digests);
-    return read +
-           install(
-               folder, std::move(copy), election_addresses(may_write ? server_list{} : members)
-           );
+    const fence::takeover_record record{
+        false,
+        election_addresses(may_write ? server_list{} : members),
+        may_write ? fence::takeover_ending::rehearsal : fence::takeover_ending::unknown};
+    return read + install(folder, std::move(copy), record);
 }
 
 } // namespace conclave::takeover

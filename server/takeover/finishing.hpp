@@ -15,11 +15,17 @@ inline constexpr std::string_view no_proof_text =
     "servers "
     "again and repeat the switch, or read their logs: conclaved follow --finish --old-data";
 
-/// @throws refusal if the directory holds the data of a server, or has been switched
-void require_unused(const fence::takeover_folder& folder);
+inline constexpr std::string_view rehearsal_text =
+    "this data is a rehearsal: it was finished with --force while ZooKeeper could still accept "
+    "writes. Before the real move, remove the folders conclave and takeover from the dataDir. To "
+    "serve this data, start the server without the keys takeover.*";
 
-/// Creates and locks the folder. @throws std::runtime_error if that fails, or as `require_unused`
-[[nodiscard]] txnlog::directory_lock claim(const fence::takeover_folder& folder);
+/// @throws refusal if dataDir or dataLogDir holds the data of a server, or has been switched
+void require_unused(const follower_settings& settings);
+
+/// Creates and locks the folder `takeover`, and removes the files of a server that never had data.
+/// @throws std::runtime_error if that fails, or as `require_unused`
+[[nodiscard]] txnlog::directory_lock claim(const follower_settings& settings);
 
 void write_record(const fence::takeover_folder& folder, const fence::takeover_record& record);
 
@@ -34,12 +40,11 @@ void write_record(const fence::takeover_folder& folder, const fence::takeover_re
 
 /// Seals the copy and gives it the place of the server's data, in one rename. After a crash the
 /// directory holds the finished data or none, and ZooKeeper can be followed again.
-/// @param old_servers  see `fence::takeover_record`
 /// @return a sentence for the operator
 std::string install(
     const fence::takeover_folder& folder,
     std::unique_ptr<stored_copy> copy,
-    std::vector<endpoint> old_servers
+    const fence::takeover_record& record
 );
 
 /// Finishes a copy whose follower does not run. ZooKeeper may have run since the follower ended, so

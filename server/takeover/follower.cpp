@@ -4,6 +4,7 @@
 #include "server/maintenance/progress.hpp"
 #include "server/takeover/disk_space.hpp"
 #include "server/takeover/old_members.hpp"
+#include "server/takeover/readiness.hpp"
 #include "server/takeover/refusal.hpp"
 
 #include <conclave/log_line.hpp>
@@ -13,7 +14,7 @@ namespace conclave::takeover {
 using namespace std::chrono_literals;
 
 follower::follower(follower_settings settings)
-    : settings_(std::move(settings)), lock_(claim(settings_.folder)) {
+    : settings_(std::move(settings)), lock_(claim(settings_)) {
     if (settings_.discards_copy) {
         std::filesystem::remove_all(settings_.folder.copy());
     }
@@ -32,7 +33,7 @@ follower::follower(follower_settings settings)
     publish();
     start_threads();
     if (settings_.server) {
-        new_server_watch_ = watch_new_servers(*settings_.server, hints_, inbox_);
+        new_server_watch_ = watch_new_servers(settings_, hints_, inbox_);
     }
     commands_ = serve_commands(
         settings_.folder,
@@ -147,6 +148,8 @@ void follower::on(const event::members& what, instant at) {
     member_watches_.clear();
     member_watches_ = watch_members(what.list, settings_.source, hints_, inbox_);
     is_in_place_ = settings_.server && is_replaced_in_place(what.list, settings_.server->members);
+    hints_.shares_hosts = settings_.server && share_a_server(what.list, settings_.server->members);
+    members_problem_ = objection_to_members(what.list, settings_);
     if (proof_.is_linked()) {
         copy_->set_origin(origin());
     }
@@ -160,6 +163,8 @@ void follower::on(const event::pinged& what, instant at) {
 
 void follower::on(const event::echoed& what, instant) {
     proof_.on_echo(what.requested_at);
+    has_early_servers_ =
+        hints_.running_new_server >= 0 && (has_early_servers_ || proof_.may_have_quorum());
     current_at_ = std::chrono::steady_clock::now();
     echo_time_ = current_at_ - what.requested_at;
 }

@@ -59,7 +59,7 @@ private:
     [[nodiscard]] std::string objection_to(const finish_order& order) const;
     [[nodiscard]] result<void, std::string> hold_ports();
     void finish_with(const finish_order& order);
-    [[nodiscard]] std::vector<endpoint> old_servers() const;
+    [[nodiscard]] fence::takeover_record make_record(fence::takeover_ending ending) const;
 
     // follower_status.cpp
     void publish();
@@ -75,7 +75,9 @@ private:
     bool is_copying_ = false;
     bool has_discarded_copy_ = false;
     bool is_finished_ = false;
+    bool has_early_servers_ = false; ///< other new servers ran while ZooKeeper accepted writes
     std::string link_problem_;
+    std::string members_problem_; ///< see `objection_to_members`
     std::string port_problem_;
     std::optional<instant> first_link_due_;
     std::optional<instant> mismatch_since_;

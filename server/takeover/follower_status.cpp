@@ -61,6 +61,13 @@ void follower::describe_copy(status& to) {
     to.verified_count = copy_->verified_count();
     findings found = counted.review(settings_.server);
     review_network(proof_, settings_, found);
+    review_start(settings_, 0, found);
+    if (!members_problem_.empty()) {
+        found.objections.push_back(members_problem_);
+    }
+    if (const std::int64_t id = hints_.running_new_server; id >= 0 && proof_.may_have_quorum()) {
+        found.objections.push_back(early_server_text(id));
+    }
     to.objections = std::move(found.objections);
     to.notes = std::move(found.notes);
     if (!copy_->mismatch().empty()) {
@@ -142,6 +149,12 @@ void follower::publish() {
             next.summary,
             has_step ? "; " : "",
             next.next_step);
+    }
+    // Figures in the objections change all the time, so only an additional one is logged.
+    if (next.state == "following" && next.objections.size() > before->objections.size()) {
+        for (const std::string& each : next.objections) {
+            log(log_level::warning, "problem: {}", each);
+        }
     }
     published_ = std::make_shared<const status>(std::move(next));
 }

@@ -23,9 +23,13 @@ bool follower::is_old_ensemble_gone() const {
 }
 
 /// After a rehearsal the old servers are meant to run.
-std::vector<endpoint> follower::old_servers() const {
+fence::takeover_record follower::make_record(fence::takeover_ending ending) const {
     const bool has_none = settings_.source.files || proof_.may_have_quorum();
-    return has_none ? std::vector<endpoint>{} : election_addresses(proof_.members());
+    return {
+        false,
+        has_none ? std::vector<endpoint>{} : election_addresses(proof_.members()),
+        ending,
+        settings_.source.name};
 }
 
 /// The ports are taken before the copy is sealed: an old server that started in between could
@@ -119,6 +123,11 @@ void follower::advance_switch(instant now) {
 }
 
 void follower::finish_with(const finish_order& order) {
+    using fence::takeover_ending;
+    const bool is_rehearsal = order.is_forced && proof_.may_have_quorum();
+    const takeover_ending ending = is_copy_final() ? takeover_ending::proved
+                                   : is_rehearsal  ? takeover_ending::rehearsal
+                                                   : takeover_ending::unknown;
     std::string report;
     // With a proof the logs could only add writes that no client knows of, and that differ between
     // the new servers.
@@ -135,7 +144,7 @@ void follower::finish_with(const finish_order& order) {
         }
     }
     source_.request_stop(); // it would dial the new servers
-    const std::string installed = install(settings_.folder, std::move(copy_), old_servers());
+    const std::string installed = install(settings_.folder, std::move(copy_), make_record(ending));
     log_line(log_level::info, installed);
     is_finished_ = true;
     if (request_) {
@@ -144,13 +153,14 @@ void follower::finish_with(const finish_order& order) {
 }
 
 /// A server without data and with a record never helps to bootstrap an ensemble, so this is safe
-/// whatever the copy lacks.
+/// whatever the copy lacks. But servers that ran before ZooKeeper stopped have other data.
 void follower::on(const event::left_behind&, instant) {
-    if (proof_.is_linked() || proof_.holds() || is_copying_ || !hold_ports()) {
+    if (has_early_servers_ || proof_.is_linked() || proof_.holds() || is_copying_ ||
+        !hold_ports()) {
         return;
     }
     log(log_level::info, "the other servers have switched; this one gets its data from them");
-    write_record(settings_.folder, {false, old_servers()});
+    write_record(settings_.folder, make_record(fence::takeover_ending::unknown));
     copy_.reset();
     std::filesystem::remove_all(settings_.folder.copy());
     is_finished_ = true;

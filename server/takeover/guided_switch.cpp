@@ -52,6 +52,19 @@ public:
     }
 
     void run() {
+        const auto is_leftover = [](const status& each) {
+            return each.state == "finished" && !each.objections.empty();
+        };
+        // Only a follower whose ZooKeeper still has a quorum names a next step when it is ready.
+        const auto sees_writes = [](const status& each) {
+            return each.is_ready && !each.next_step.empty();
+        };
+        if (count(is_leftover) > 0 || (!none_is("finished") && count(sees_writes) > 0)) {
+            refuse(
+                "nothing was switched: a new server has data of an earlier takeover\n{}",
+                describe_servers()
+            );
+        }
         if (all_are("finished")) {
             return say("the takeover is finished already");
         }

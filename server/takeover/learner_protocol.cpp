@@ -71,7 +71,8 @@ public:
         const bool is_behind =
             method.type == packet_type::snapshot && copy && method.at < copy->last;
         if (in_.ok() && (method.type == packet_type::truncate || is_behind)) {
-            return learner_end::truncated;
+            const bool is_its_own = copy && copy->last.in_epoch() == received_.of_leader;
+            return is_its_own ? learner_end::behind : learner_end::truncated;
         }
         if (method.type == packet_type::snapshot) {
             read_snapshot(method.at);

@@ -52,6 +52,9 @@ enum class learner_end {
     input_failed, ///< the reader says why
     older_epoch,  ///< the leader has been deposed, or belongs to another history
     truncated,    ///< the leader lacks transactions that the copy has
+    /// The leader that has sent the newest transactions of the copy says that it lacks them. It
+    /// informs observers before it applies a transaction, so that may pass.
+    behind,
 };
 
 /// Follows a leader until the input fails. Asks for a snapshot if there is no copy to continue.

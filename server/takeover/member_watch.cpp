@@ -1,6 +1,7 @@
 #include "server/takeover/member_watch.hpp"
 
 #include "server/takeover/connection.hpp"
+#include "server/takeover/leftovers.hpp"
 #include "server/takeover/old_members.hpp"
 
 #include <algorithm>
@@ -108,13 +109,30 @@ std::vector<std::jthread> watch_members(
     return threads;
 }
 
-std::jthread watch_new_servers(const new_server& own, const link_hints& hints, inbox& to) {
+std::set<server_id> running_new_servers(const new_server& own) {
+    std::set<server_id> running;
+    for (const auto& [id, server] : own.members.servers) {
+        if (id != own.id && runs_conclave(server)) {
+            running.insert(id);
+        }
+    }
+    return running;
+}
+
+std::jthread watch_new_servers(const follower_settings& settings, link_hints& hints, inbox& to) {
     return std::jthread{[&](const std::stop_token& stop) {
-        const auto has_switched = [&](server_id id) {
-            return id != own.id && runs_conclave(own.members.servers.at(id));
-        };
-        while (fence::pause_for(1s, stop)) {
-            if (hints.leader.load() == server_id{} && is_quorum(own.members, has_switched)) {
+        const new_server& own = *settings.server;
+        // The first round comes before the first link, so it says nothing about ZooKeeper.
+        for (auto pause = 0s; fence::pause_for(pause, stop); pause = 1s) {
+            const bool is_linked = hints.leader.load() != server_id{};
+            const std::set<server_id> running =
+                is_linked && hints.shares_hosts ? std::set<server_id>{} : running_new_servers(own);
+            hints.running_new_server = running.empty() ? -1 : std::int64_t{running.begin()->value};
+            const auto has_switched = [&](server_id id) {
+                return running.contains(id);
+            };
+            if (pause > 0s && !is_linked && is_quorum(own.members, has_switched) &&
+                objection_to_running_source(settings).empty()) {
                 to.post({event::left_behind{}});
             }
         }

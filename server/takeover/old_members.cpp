@@ -22,7 +22,57 @@ find_same(const server_list& list, const std::pair<const server_id, ensemble_ser
     return is_same ? &found->second : nullptr;
 }
 
+/// A server may call itself 0.0.0.0 in its own file, and may have its client port in another key.
+bool is_same_line(const ensemble_server& left, const ensemble_server& right) {
+    const peer_address& one = left.addresses.front();
+    const peer_address& other = right.addresses.front();
+    const bool is_same_host = fence::is_wildcard(one.host) || fence::is_wildcard(other.host) ||
+                              fence::is_same_endpoint({one.host, 0}, {other.host, 0});
+    const bool is_same_client =
+        !left.client || !right.client || left.client->port == right.client->port;
+    return is_same_host && is_same_client && one.quorum_port == other.quorum_port &&
+           one.election_port == other.election_port && left.role == right.role;
+}
+
+/// ZooKeeper lists the servers of a group in any order, and all weights once there are groups.
+auto votes_of(const server_list& members) {
+    std::map<server_id, std::pair<std::uint32_t, std::uint32_t>> group_and_weight;
+    for (const auto& [group, ids] : members.groups) {
+        for (const server_id id : ids) {
+            const auto given = members.weights.find(id);
+            group_and_weight[id] = {group, given == members.weights.end() ? 1 : given->second};
+        }
+    }
+    return group_and_weight;
+}
+
 } // namespace
+
+std::string describe_difference(
+    const server_list& wanted, const server_list& configured, const std::set<server_id>& ignored
+) {
+    if (!share_a_server(wanted, configured)) {
+        return {};
+    }
+    std::vector<std::string> steps;
+    for (const auto& [id, server] : wanted.servers) {
+        const auto found = configured.servers.find(id);
+        const bool agrees =
+            found != configured.servers.end() && is_same_line(server, found->second);
+        if (!agrees && !ignored.contains(id)) {
+            steps.push_back(fmt::format("write server.{}={}", id.value, to_string(server)));
+        }
+    }
+    for (const auto& [id, server] : configured.servers) {
+        if (!wanted.servers.contains(id) && !ignored.contains(id)) {
+            steps.push_back(fmt::format("remove server.{}", id.value));
+        }
+    }
+    if (ignored.empty() && votes_of(wanted) != votes_of(configured)) {
+        steps.emplace_back("copy the lines group.N and weight.N from /zookeeper/config");
+    }
+    return fmt::format("{}", fmt::join(steps, ", "));
+}
 
 result<server_list, std::string> parse_members(std::string_view text, const std::string& sender) {
     server_list members;

@@ -5,6 +5,7 @@
 #include <conclave/result.hpp>
 #include <conclave/server_list.hpp>
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -44,5 +45,15 @@ parse_members(std::string_view text, const std::string& sender);
 /// True if the new servers have the ids, addresses and votes of the old ones. Then a quorum of the
 /// new servers occupies the ports that each quorum of the old ones needs. Resolves names.
 [[nodiscard]] bool is_replaced_in_place(const server_list& old, const server_list& replacement);
+
+/// Lists the lines of `wanted` that `configured` lacks or has otherwise, and the lines that only it
+/// has. Resolves names.
+/// @param ignored  servers that may be missing or have another address
+/// @return an empty text if they agree, or have no server in common, as on other hosts
+[[nodiscard]] std::string describe_difference(
+    const server_list& wanted,
+    const server_list& configured,
+    const std::set<server_id>& ignored = {}
+);
 
 } // namespace conclave::takeover

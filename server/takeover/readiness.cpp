@@ -102,6 +102,14 @@ void review_members(const sample& taken, const follower_settings& settings, find
         }
     }
     review_network(view, settings, found);
+    if (std::string differs = objection_to_members(taken.members, settings); !differs.empty()) {
+        found.objections.push_back(std::move(differs));
+    }
+    if (settings.server && !share_a_server(taken.members, settings.server->members)) {
+        for (const server_id id : running_new_servers(*settings.server)) {
+            found.objections.push_back(early_server_text(id.value));
+        }
+    }
 }
 
 bool are_loopback(const std::vector<endpoint>& addresses) {
@@ -158,18 +166,52 @@ std::string review_servers(const source_settings& source, findings& found) {
     return version;
 }
 
-void review_directory(
-    const fence::takeover_folder& folder, const census& counted, findings& found
-) {
+void review_directory(const follower_settings& settings, const census& counted, findings& found) {
     try {
-        require_unused(folder);
-        require_space(folder.data_directory, folder.is_unfinished() ? 0 : copy_size_of(counted));
+        require_unused(settings);
     } catch (const std::runtime_error& problem) {
         found.objections.emplace_back(problem.what());
     }
+    review_start(settings, settings.folder.is_unfinished() ? 0 : copy_size_of(counted), found);
 }
 
 } // namespace
+
+std::string objection_to_members(const server_list& old, const follower_settings& settings) {
+    const std::string steps =
+        settings.server && !settings.source.files
+            ? describe_difference(old, settings.server->members, settings.source.dead_servers)
+            : "";
+    return steps.empty() ? steps
+                         : fmt::format(
+                               "the server lines of the new server differ from ZooKeeper's present "
+                               "members, so the switch would undo a reconfig. On each new server, "
+                               "{}, and restart it. Change the members after the move",
+                               steps
+                           );
+}
+
+std::string early_server_text(std::int64_t id) {
+    return fmt::format(
+        "the new server {} runs with other data instead of following ZooKeeper. If that is left "
+        "from a rehearsal, stop the server, remove the folders conclave and takeover from its "
+        "dataDir, and let it follow. Otherwise correct the server.N lines",
+        id
+    );
+}
+
+void review_start(const follower_settings& settings, std::int64_t copy_size, findings& found) {
+    const findings& known = settings.of_configuration;
+    found.notes.insert(found.notes.end(), known.notes.begin(), known.notes.end());
+    found.objections.insert(
+        found.objections.end(), known.objections.begin(), known.objections.end()
+    );
+    try {
+        require_space_to_start(settings, copy_size);
+    } catch (const refusal& problem) {
+        found.objections.emplace_back(problem.what());
+    }
+}
 
 void review_network(const switch_proof& view, const follower_settings& settings, findings& found) {
     for (const auto& [id, server] : view.members().servers) {
@@ -212,12 +254,12 @@ readiness_report check_readiness(const follower_settings& settings) {
     review_sessions(taken, found);
     const std::string version = review_servers(settings.source, found);
     if (!settings.folder.data_directory.empty()) {
-        review_directory(settings.folder, counted, found);
+        review_directory(settings, counted, found);
     }
     std::string text = fmt::format(
         "ZooKeeper{}{}, {}\n"
         "{} nodes ({} ephemeral) with {:.1f} MiB, {} sessions; read in {} ms\n"
-        "each new server needs up to {:.0f} MiB of disk for its copy\n"
+        "each new server needs up to {:.0f} MiB of disk for its copy, and {:.0f} MiB for its log\n"
         "expected pause: under 1 s, plus the time that it takes to stop the leader\n",
         version.empty() ? "" : " ",
         version,
@@ -233,7 +275,8 @@ readiness_report check_readiness(const follower_settings& settings) {
         static_cast<double>(counted.data_size) / mebibyte,
         taken.snapshot.sessions.size(),
         taken.duration.count(),
-        std::ceil(static_cast<double>(copy_size_of(counted)) / mebibyte)
+        std::ceil(static_cast<double>(copy_size_of(counted)) / mebibyte),
+        std::ceil(static_cast<double>(settings.log_size) / mebibyte)
     );
     for (const std::string& each : found.notes) {
         text += fmt::format("note: {}\n", each);

@@ -11,6 +11,17 @@ namespace conclave::takeover {
 /// Adds what would prevent a proof at the switch, or keep clients from the new server.
 void review_network(const switch_proof& view, const follower_settings& settings, findings& found);
 
+/// Returns an objection if the switch would undo a change of ZooKeeper's members; else an empty
+/// text. Resolves names.
+[[nodiscard]] std::string
+objection_to_members(const server_list& old, const follower_settings& settings);
+
+/// Returns the objection to a new server that serves before the switch.
+[[nodiscard]] std::string early_server_text(std::int64_t id);
+
+/// Adds what the new server lacks for its start, once it has a copy of `copy_size` more bytes.
+void review_start(const follower_settings& settings, std::int64_t copy_size, findings& found);
+
 struct readiness_report {
     std::string text;
     bool is_ready = false;

@@ -28,12 +28,25 @@ struct credentials {
 };
 
 struct source_settings {
+    std::string name; ///< see `fence::takeover_record::source`
     std::vector<endpoint> client_addresses;
     std::vector<endpoint> quorum_addresses; ///< if empty, they are read from /zookeeper/config
     std::optional<maintenance::data_place> files; ///< of a standalone server on this machine
     credentials own;
     std::set<server_id> dead_servers; ///< they count as stopped although their hosts do not answer
     bool verifies_digests = true;
+};
+
+/// Lists what an operator should know before the switch, in sentences.
+struct findings {
+    std::vector<std::string> objections; ///< must be mended before
+    std::vector<std::string> notes;
+};
+
+/// Says which parts of a Kerberos principal are left out of the id in an ACL.
+struct principal_rules {
+    bool removes_host = false;
+    bool removes_realm = false;
 };
 
 /// Holds what the configuration of the new server says.
@@ -45,12 +58,19 @@ struct new_server {
     std::set<std::string> acl_schemes; ///< for which its clients can authenticate
     std::int64_t request_size_max = 0;
     bool has_ttl_nodes = false;
+    bool skips_acls = false;
+    bool enforces_quotas = false;
+    std::size_t digest_size = 0;               ///< of the hash in an id of the scheme digest
+    std::optional<principal_rules> principals; ///< set if clients log in with Kerberos
 };
 
 struct follower_settings {
     source_settings source;
     fence::takeover_folder folder;
-    std::optional<new_server> server; ///< unknown if the operator has named only a directory
+    std::filesystem::path log_directory; ///< the dataLogDir of the new server
+    std::int64_t log_size = 0;           ///< bytes that its first start allocates there
+    findings of_configuration;           ///< about its keys and ports
+    std::optional<new_server> server;    ///< unknown if the operator has named only a directory
     /// The follower waits for a ZooKeeper that it cannot reach, and finishes without a command once
     /// ZooKeeper is stopped.
     bool is_automatic = false;

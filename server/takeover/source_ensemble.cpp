@@ -247,7 +247,8 @@ private:
         const learner_end end = follow_leader(leader.in(), link, own.observer_id, task_.copy);
         task_.hints.leader = server_id{};
         leader.fail(leader.in().problem());
-        if (end == learner_end::older_epoch || end == learner_end::truncated) {
+        if (end == learner_end::older_epoch || end == learner_end::truncated ||
+            end == learner_end::behind) {
             return unexpected{reject_history(address, end)};
         }
         if (end == learner_end::not_greeted) {
@@ -264,9 +265,12 @@ private:
         return {};
     }
 
-    /// A deposed leader steps down within syncLimit ticks. One that stays has another history.
+    /// A deposed leader steps down within syncLimit ticks, and a busy one applies what it has sent.
+    /// One that stays as it is has another history.
     std::string reject_history(const endpoint& leader, learner_end end) {
-        advice_ = "If the ensemble was restored or replaced, discard the copy with --fresh";
+        constexpr std::string_view remedy =
+            "If the ensemble was restored or replaced, discard the copy with --fresh";
+        advice_ = end == learner_end::behind ? "Trying again for a minute" : remedy;
         const instant now = std::chrono::steady_clock::now();
         older_epoch_since_ = older_epoch_since_.value_or(now);
         if (end == learner_end::truncated || now > *older_epoch_since_ + 60s) {
@@ -275,8 +279,11 @@ private:
                 to_string(leader),
                 task_.copy ? task_.copy->last.value : 0,
                 task_.spool.string(),
-                advice_
+                remedy
             );
+        }
+        if (end == learner_end::behind) {
+            return fmt::format("it has not applied zxid 0x{:x} yet", task_.copy->last.value);
         }
         return fmt::format(
             "it was deposed, for its epoch is older than epoch {} of the copy",

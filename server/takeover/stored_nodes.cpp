@@ -11,6 +11,8 @@
 
 #include <xxhash.h>
 
+#include <algorithm>
+
 namespace conclave::takeover {
 
 namespace {
@@ -50,6 +52,22 @@ stored_nodes::stored_nodes(
         return true;
     });
     count_all_quotas();
+    count_traces();
+}
+
+/// Only a tree with such ACLs is read whole.
+void stored_nodes::count_traces() {
+    census& counted = totals_.counted;
+    const bool has_ids = std::ranges::any_of(counted.schemes, [](const census::scheme_use& each) {
+        return each.scheme == "sasl" || each.scheme == "digest";
+    });
+    census again;
+    const auto visit = [&](bytes_view path, const tree::node_view& node) {
+        again.count(path, maintenance::node_of(node, intern(node.acl)), 1);
+        forget_acls();
+    };
+    rows_.for_each_in_subtree(has_ids ? tree::root_path : tree::quota_path, visit);
+    counted.traces = again.traces;
 }
 
 bool stored_nodes::has_node(bytes_view path) const {

@@ -66,6 +66,7 @@ private:
     void count(bytes_view path, const maintenance::zookeeper_node& node, int sign);
     void count_quota(bytes_view statistics_path);
     void count_all_quotas();
+    void count_traces();
     void flush_child_counts();
 
     maintenance::checkpoint_builder& checkpoint_;

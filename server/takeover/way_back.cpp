@@ -5,8 +5,10 @@
 #include "server/maintenance/durable_file.hpp"
 #include "server/maintenance/stopped_server.hpp"
 #include "server/ownership/inherited_owner.hpp"
+#include "server/replica/membership_text.hpp"
 #include "server/takeover/finishing.hpp"
 #include "server/takeover/log_tail.hpp"
+#include "server/takeover/old_members.hpp"
 #include "server/takeover/refusal.hpp"
 
 namespace conclave::takeover {
@@ -85,6 +87,29 @@ void check_target(const maintenance::data_place& to, zxid last) {
     }
 }
 
+/// ZooKeeper takes its members from its files, not from the snapshot.
+/// @return a note, if they may not be those of this server
+std::string
+review_members(const replica::applied_state& state, const server_list& old, bool is_forced) {
+    const zab::membership& present = state.members().stable;
+    const server_list own = or_refuse(parse_members(replica::config_text(present), "0.0.0.0"));
+    const std::string steps = describe_difference(own, old);
+    if (!steps.empty() && !is_forced) {
+        refuse(
+            "the server lines of ZooKeeper differ from the present members, so it would undo a "
+            "reconfig. In its zoo.cfg or dynamic file, {}; then run this command again. If this "
+            "server has missed the last reconfig, use --force",
+            steps
+        );
+    }
+    // Members that come from configuration files have the first zxid of an epoch as their version.
+    const bool is_unchecked = old.servers.empty() && present.version.counter() != 0;
+    return steps.empty() && !is_unchecked
+               ? ""
+               : "note: ZooKeeper takes its members from its own files. This server had:\n" +
+                     members_text(own);
+}
+
 std::string describe_sessions(const replica::applied_state& state) {
     std::int64_t lost_count = 0;
     state.for_each_session([&](session_id id, std::int32_t /*timeout_ms*/) {
@@ -101,18 +126,22 @@ std::string describe_sessions(const replica::applied_state& state) {
 } // namespace
 
 std::string switch_back(
-    const maintenance::data_place& from, const maintenance::data_place& to, bool drops_keys
+    const maintenance::data_place& from,
+    const maintenance::data_place& to,
+    const server_list& old_members,
+    bool is_forced
 ) {
     const fence::takeover_folder folder{from.data_directory};
     const auto server = or_refuse(maintenance::stopped_server::open(from));
     const replica::applied_state& state = server->state();
-    if (state.keys().key_count() > 0 && !drops_keys) {
+    if (state.keys().key_count() > 0 && !is_forced) {
         refuse(
             "{} holds keys of etcd clients, which ZooKeeper cannot store; --force leaves them "
             "behind",
             from.data_directory
         );
     }
+    const std::string members_note = review_members(state, old_members, is_forced);
     check_target(to, state.last_applied().at);
     const fs::path replacement = make_replacement(to.data_directory);
     try {
@@ -128,12 +157,13 @@ std::string switch_back(
         report += replace_zookeeper_folder(to.log_directory, make_replacement(to.log_directory));
     }
     return fmt::format(
-        "{}wrote {} nodes as of zxid 0x{:x} to {}\n{}",
+        "{}wrote {} nodes as of zxid 0x{:x} to {}\n{}{}",
         report,
         state.nodes().node_count() - 1, // that count has the root twice
         state.last_applied().at.value,
         (fs::path{to.data_directory} / zookeeper_folder).string(),
-        describe_sessions(state)
+        describe_sessions(state),
+        members_note
     );
 }
 

@@ -3,6 +3,8 @@
 
 #include "server/maintenance/data_place.hpp"
 
+#include <conclave/server_list.hpp>
+
 #include <string>
 
 namespace conclave::takeover {
@@ -12,11 +14,16 @@ namespace conclave::takeover {
 /// picks the newest state, which has every acknowledged write.
 ///
 /// ZooKeeper's earlier files are moved aside. Conclave's stay, and no server starts on them.
-/// @param drops_keys  continue although ZooKeeper cannot hold the keys of etcd clients
+/// @param old_members  those in ZooKeeper's files; empty if they are unknown
+/// @param is_forced  continue although ZooKeeper cannot hold the keys of etcd clients, or would
+///   start with other members
 /// @return sentences for the operator
 /// @throws std::runtime_error
 [[nodiscard]] std::string switch_back(
-    const maintenance::data_place& from, const maintenance::data_place& to, bool drops_keys
+    const maintenance::data_place& from,
+    const maintenance::data_place& to,
+    const server_list& old_members,
+    bool is_forced
 );
 
 } // namespace conclave::takeover

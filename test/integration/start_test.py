@@ -93,12 +93,13 @@ class DataDirectory(TestCase):
         self.assert_says(node.refuses_to_start(), rf'no directory "{path}"')
         self.assertFalse(os.path.exists(path))
 
-    def test_data_of_zookeeper_is_left_alone_with_a_warning(self):
+    def test_data_of_zookeeper_is_left_alone_by_a_server_that_may_begin_empty(self):
         node = self.node()
         theirs = os.path.join(node.data_directory, "version-2")
         os.makedirs(theirs)
         with open(os.path.join(theirs, "log.1"), "wb") as file:
             file.write(b"theirs")
+        open(os.path.join(node.data_directory, "initialize"), "wb").close()
         node.start()
         self.assert_says(node.log(), "warning .*holds data of Apache ZooKeeper")
         self.assertEqual(os.listdir(theirs), ["log.1"])

@@ -24,6 +24,7 @@ if(TARGET conclaved AND CONCLAVE_PYTHON3)
         conclave_interop_test(interop-zookeeper-scripts 300
             zookeeper_scripts_test.py ${CMAKE_COMMAND} ${CMAKE_BINARY_DIR} ${scratch}/zookeeper-scripts)
         conclave_interop_test(interop-takeover 900 takeover/takeover_test.py $<TARGET_FILE:conclaved>)
+        conclave_interop_test(interop-takeover-readiness 600 takeover/readiness_test.py $<TARGET_FILE:conclaved>)
         set_tests_properties(interop-shell-zookeeper interop-zookeeper-scripts PROPERTIES SKIP_RETURN_CODE 77)
     endif()
     conclave_interop_test(interop-tls 600 tls_test.py $<TARGET_FILE:conclaved> ${scratch}/tls)

@@ -1,6 +1,7 @@
 #include "server/commands/all_commands.hpp"
 #include "server/commands/command_parser.hpp"
 #include "server/commands/progress_display.hpp"
+#include "server/commands/takeover/configuration_review.hpp"
 #include "server/commands/takeover/follower_endpoint.hpp"
 #include "server/commands/takeover/takeover_settings.hpp"
 #include "server/daemon/file_check.hpp"
@@ -9,6 +10,7 @@
 #include "server/maintenance/progress.hpp"
 #include "server/takeover/disk_space.hpp"
 #include "server/takeover/follower.hpp"
+#include "server/takeover/leftovers.hpp"
 #include "server/takeover/readiness.hpp"
 #include "server/takeover/refusal.hpp"
 
@@ -160,12 +162,20 @@ void override_keys(
     }
 }
 
-int show_status(const fence::takeover_folder& folder, bool is_json) {
+int show_status(const configuration::settings& configured, bool is_json) {
+    const fence::takeover_folder folder{configured.data_directory};
     takeover::status shown = takeover::or_refuse(takeover::read_status(folder));
     const fence::takeover_record record = folder.read_record().value_or(fence::takeover_record{});
     for (const endpoint& each : record.old_servers) {
         if (fence::dial(each)) {
             shown.objections.push_back(fence::running_again_text(each));
+        }
+    }
+    if (shown.state == "finished" && shown.objections.empty()) {
+        const std::string running =
+            takeover::objection_to_running_source(make_review_settings(configured));
+        if (!running.empty()) {
+            shown.objections.push_back(running);
         }
     }
     fmt::print("{}", is_json ? to_json_text(shown) + '\n' : to_text(shown));
@@ -203,7 +213,6 @@ void require_startable(const configuration::loaded& read) {
     if (log_directory == read.values.data_directory) {
         return;
     }
-    takeover::require_unused({log_directory});
     if (::access(takeover::nearest_existing(log_directory).c_str(), W_OK | X_OK) != 0) {
         takeover::refuse(
             "cannot write to dataLogDir {}: {}. Give the new server a directory of its own",
@@ -227,8 +236,26 @@ become_server(std::string program, std::string configuration, std::vector<std::s
             ::fcntl(number, F_SETFD, FD_CLOEXEC);
         }
     }
-    ::execv(program.c_str(), words.data());
+    std::string mark = fence::review_mark();
+    std::vector<char*> environment{mark.data()};
+    for (char** each = environ; *each != nullptr; ++each) {
+        environment.push_back(*each);
+    }
+    environment.push_back(nullptr);
+    ::execve(program.c_str(), words.data(), environment.data());
     takeover::refuse("cannot run {}: {}", program, std::strerror(errno));
+}
+
+/// A server whose configuration names a ZooKeeper comes here if its data may be a leftover.
+int serve_after_review(const follow_arguments& given, const configuration::settings& configured) {
+    print_log_lines(configured.log_level_lowest);
+    try {
+        takeover::require_real_takeover(make_review_settings(configured));
+        become_server(server_program(), configured.configuration_file, given.properties);
+    } catch (const takeover::refusal& problem) {
+        log(log_level::error, "not started: {}", problem.what());
+        return exit_bad_usage;
+    }
 }
 
 int follow(
@@ -284,10 +311,20 @@ int carry_out(const follow_arguments& given) {
         ));
     }
     if (given.shows_status) {
-        return show_status({read->values.data_directory}, given.is_json);
+        return show_status(read->values, given.is_json);
+    }
+    const bool is_automatic = !has_servers && !has_option;
+    if (is_automatic && needs_source && !given.checks) {
+        const auto record = fence::takeover_folder{read->values.data_directory}.read_record();
+        if (record && !record->is_switched_back) {
+            return serve_after_review(given, read->values);
+        }
     }
     takeover::follower_settings settings = make_follower_settings(read->values);
-    settings.is_automatic = !has_servers && !has_option;
+    if (needs_source) {
+        settings.of_configuration = review_configuration(read->values, given.properties, settings);
+    }
+    settings.is_automatic = is_automatic;
     settings.discards_copy = given.discards_copy;
     if (given.checks) {
         require_startable(*read);

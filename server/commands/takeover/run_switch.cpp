@@ -32,7 +32,12 @@ result<takeover::status, std::string> download_status(admin_client& from, const 
 /// A follower becomes a server at the end, and a server has no such route.
 takeover::switched_server remote_server(const admin_address& address) {
     const std::string name = to_string(address);
-    const auto ask = [client = admin_client{{address}}, name, has_followed = false]() mutable {
+    const admin_client reaching{
+        {address},
+        "The new server needs admin.enableServer=true, an admin.serverPort that ZooKeeper does not "
+        "use, and admin.serverAddress=* for other machines. On its own machine, name its "
+        "configuration file instead"};
+    const auto ask = [client = reaching, name, has_followed = false]() mutable {
         auto reply = download_status(client, name);
         has_followed = has_followed || reply;
         if (!reply && has_followed) {
@@ -147,7 +152,11 @@ int run_switch_back(int count, char** values) {
     )
         ->required();
     add_log_directory(command, log_directory, "Default: where Conclave's log was last");
-    command.add_flag("--force", is_forced, "Leave the keys of etcd clients behind");
+    command.add_flag(
+        "--force",
+        is_forced,
+        "Leave the keys of etcd clients behind, and accept other members in ZooKeeper's files"
+    );
     command.footer(
         "Examples:\n"
         "  conclaved switch-back /etc/conclave/conclave.cfg /etc/zookeeper/conf/zoo.cfg\n\n"
@@ -162,7 +171,7 @@ int run_switch_back(int count, char** values) {
     }
     fmt::print(
         "{}start first the ZooKeeper server that got the highest zxid\n",
-        takeover::switch_back(*place, zookeeper_place(to), is_forced)
+        takeover::switch_back(*place, zookeeper_place(to), zookeeper_members(to), is_forced)
     );
     return EXIT_SUCCESS;
 }

@@ -1,12 +1,16 @@
 #include "server/commands/takeover/takeover_settings.hpp"
 
+#include "server/commands/data_arguments.hpp"
 #include "server/configuration/data_directory.hpp"
+#include "server/daemon/storage_size.hpp"
+#include "server/daemon/takeover_guard.hpp"
 #include "server/daemon/tls_settings.hpp"
 #include "server/fence/sockets.hpp"
 #include "server/maintenance/founding.hpp"
 #include "server/takeover/refusal.hpp"
 #include "server/tls/context.hpp"
 
+#include <conclave/identity.hpp>
 #include <conclave/jaas_file.hpp>
 
 #include <filesystem>
@@ -63,7 +67,7 @@ takeover::source_settings source_of(const configuration::settings& configured) {
     takeover::source_settings made;
     made.client_addresses = options.from;
     made.quorum_addresses = options.quorum;
-    made.own = credentials_of(configured);
+    made.name = takeover_source_text(options);
     made.dead_servers = {options.dead_servers.begin(), options.dead_servers.end()};
     made.verifies_digests = options.verifies_digests;
     if (!options.files.empty()) {
@@ -79,6 +83,14 @@ takeover::source_settings source_of(const configuration::settings& configured) {
     return made;
 }
 
+/// `problems_in_files` reports a JAAS file that cannot be read.
+std::vector<jaas::login_module> client_logins(const configuration::sasl_options& options) {
+    const auto content =
+        configuration::read_file(jaas::path_of(options.jaas_file), jaas::file_size_max + 1);
+    auto modules = jaas::read_section(content ? *content : bytes{}, options.jaas_section);
+    return modules ? std::move(*modules) : std::vector<jaas::login_module>{};
+}
+
 takeover::new_server server_of(const configuration::settings& configured) {
     takeover::new_server made;
     made.id = configured.server;
@@ -92,9 +104,17 @@ takeover::new_server server_of(const configuration::settings& configured) {
     if (configuration::shows_certificates(configured)) {
         made.acl_schemes.insert("x509");
     }
-    if (!configured.sasl.jaas_file.empty()) {
+    const std::vector<jaas::login_module> logins = client_logins(configured.sasl);
+    if (!logins.empty()) {
         made.acl_schemes.insert("sasl");
     }
+    if (!logins.empty() && logins.front().uses_kerberos()) {
+        made.principals = {configured.sasl.removes_host, configured.sasl.removes_realm};
+    }
+    const bytes sample_id = digest_id("user:password", configured.digest_algorithm.c_str());
+    made.digest_size = sample_id.size() - sample_id.find(':') - 1;
+    made.skips_acls = configured.skip_acl;
+    made.enforces_quotas = configured.enforce_quota;
     made.request_size_max = configured.jute_buffer_size_bytes_max;
     made.has_ttl_nodes = configured.extended_types_enabled;
     return made;
@@ -109,14 +129,7 @@ load_new_server(const std::string& given, configuration::load_options options) {
         read.values.data_directory = read.values.log_directory = given;
         return read;
     }
-    read = configuration::load(given, options);
-    if (read.usable()) {
-        return read;
-    }
-    for (const configuration::diagnostic& each : read.diagnostics) {
-        fmt::print(stderr, "{}\n", to_string(each));
-    }
-    return std::nullopt;
+    return load_named_configuration(given, options);
 }
 
 maintenance::data_place zookeeper_place(const std::string& given) {
@@ -133,11 +146,29 @@ maintenance::data_place zookeeper_place(const std::string& given) {
 takeover::follower_settings make_follower_settings(const configuration::settings& configured) {
     takeover::follower_settings made;
     made.source = source_of(configured);
+    made.source.own = credentials_of(configured);
     made.folder = {configured.data_directory};
+    made.log_directory = configured.log_directory;
+    made.log_size = static_cast<std::int64_t>(log_size_at_first_start(configured));
     if (!configured.configuration_file.empty()) {
         made.server = server_of(configured);
     }
     return made;
+}
+
+takeover::follower_settings make_review_settings(configuration::settings configured) {
+    if (!is_file(configured.takeover.files) && configured.takeover.files.ends_with(".cfg")) {
+        configured.takeover.files.clear(); // ZooKeeper has been removed since
+    }
+    takeover::follower_settings made;
+    made.source = source_of(configured);
+    made.folder = {configured.data_directory};
+    made.server.emplace().members = configured.members;
+    return made;
+}
+
+server_list zookeeper_members(const std::string& given) {
+    return is_file(given) ? configuration::load(given).values.members : server_list{};
 }
 
 } // namespace conclave

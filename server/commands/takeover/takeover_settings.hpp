@@ -23,4 +23,11 @@ load_new_server(const std::string& given, configuration::load_options options = 
 [[nodiscard]] takeover::follower_settings
 make_follower_settings(const configuration::settings& configured);
 
+/// Fills only what server/takeover/leftovers.hpp needs. Keys and passwords for ZooKeeper may be
+/// gone after a takeover.
+[[nodiscard]] takeover::follower_settings make_review_settings(configuration::settings configured);
+
+/// Returns the members in a zoo.cfg and its dynamic file; none if `given` is a directory.
+[[nodiscard]] server_list zookeeper_members(const std::string& given);
+
 } // namespace conclave

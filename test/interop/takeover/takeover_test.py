@@ -302,7 +302,7 @@ class StandaloneTest(TakeoverCase):
         existing[2].kill()
         copy = give_id(self.new_server({**lines, "takeover.files": self.old.configuration}), 3)
         copy.launch()
-        copy.await_ready()
+        copy.await_status(lambda status: "runs with other data" in str(status["objections"]), "it is not ready")
 
         self.old.kill()
 

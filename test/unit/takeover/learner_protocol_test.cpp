@@ -112,8 +112,14 @@ TEST_CASE("learner: nothing counts if the leader dies at any byte of the catch-u
 TEST_CASE("learner: it does not follow a leader that is behind the copy") {
     const copy_position later{known_position.last, epoch{3}};
     CHECK(played_leader{greeting + difference, later}.end == learner_end::older_epoch);
-    CHECK(played_leader{greeting + leader_packet(14, 4)}.end == learner_end::truncated);
-    CHECK(played_leader{greeting + snapshot_at(4)}.end == learner_end::truncated);
+    const copy_position of_earlier_leader{zxid{epoch{1}, 5}, epoch{1}};
+    const bytes truncation = greeting + leader_packet(14, 4);
+    CHECK(played_leader{truncation, of_earlier_leader}.end == learner_end::truncated);
+}
+
+TEST_CASE("learner: a leader may still be applying a transaction that it has sent") {
+    CHECK(played_leader{greeting + leader_packet(14, 4)}.end == learner_end::behind);
+    CHECK(played_leader{greeting + snapshot_at(4)}.end == learner_end::behind);
 }
 
 TEST_CASE("learner: a packet that breaks the protocol ends the link") {

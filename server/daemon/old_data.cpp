@@ -1,0 +1,120 @@
+#include "server/daemon/old_data.hpp"
+
+#include "server/fence/takeover_record.hpp"
+
+#include <conclave/text.hpp>
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <set>
+
+namespace conclave {
+
+namespace {
+
+struct found_data {
+    std::string_view system;
+    std::filesystem::path path;
+    std::string import_source; ///< the first arguments of `conclaved import`
+};
+
+/// Returns nothing for a directory that cannot be read: ZooKeeper or etcd may own it.
+std::set<std::string> names_in(const std::filesystem::path& directory) {
+    std::set<std::string> names;
+    std::error_code ignored;
+    for (const auto& each : std::filesystem::directory_iterator{directory, ignored}) {
+        names.insert(each.path().filename());
+    }
+    return names;
+}
+
+/// The folders of the old system are often closed to the user of this server.
+bool is_closed(const std::filesystem::path& directory) {
+    std::error_code failed;
+    const std::filesystem::directory_iterator opened{directory, failed};
+    return failed == std::errc::permission_denied &&
+           std::filesystem::is_directory(directory, failed);
+}
+
+/// ZooKeeper writes snapshot.0 at its first start, before it has any data.
+bool is_zookeeper_file(std::string_view name) {
+    const std::vector<std::string_view> parts = text::split(name, '.');
+    return parts.size() >= 2 && (parts[0] == "log" || parts[0] == "snapshot") &&
+           text::to_number<std::uint64_t>(parts[1], 16).value_or(0) != 0;
+}
+
+bool has_zookeeper_files(const std::filesystem::path& folder) {
+    const std::set<std::string> names = names_in(folder);
+    return is_closed(folder) || std::any_of(names.begin(), names.end(), is_zookeeper_file);
+}
+
+bool has_etcd_files(const std::filesystem::path& member) {
+    std::error_code ignored;
+    return std::filesystem::exists(member / "snap" / "db", ignored) || is_closed(member / "snap");
+}
+
+std::optional<std::filesystem::path> find_etcd_member(const std::filesystem::path& directory) {
+    if (has_etcd_files(directory)) {
+        return directory;
+    }
+    // Without --data-dir, etcd uses NAME.etcd. Debian's package uses /var/lib/etcd/default.
+    for (const std::string& name : names_in(directory)) {
+        const bool is_data_directory = name.ends_with(".etcd") || name == "default";
+        const std::filesystem::path member = directory / name / (is_data_directory ? "member" : "");
+        if ((is_data_directory || name == "member") &&
+            (has_etcd_files(member) || is_closed(member))) {
+            return directory / name;
+        }
+    }
+    return std::nullopt;
+}
+
+std::optional<found_data> find_in_directories(const configuration::settings& configured) {
+    const std::string& data = configured.data_directory;
+    const std::string& log = configured.log_directory;
+    for (const std::filesystem::path each : {data, log}) {
+        const bool is_version_folder = (each / "").parent_path().filename() == "version-2";
+        const std::filesystem::path folder = is_version_folder ? each : each / "version-2";
+        if (has_zookeeper_files(folder)) {
+            return found_data{"ZooKeeper", folder, data == log ? data : data + ' ' + log};
+        }
+        if (const auto member = find_etcd_member(each)) {
+            return found_data{"etcd", *member, member->string()};
+        }
+    }
+    return std::nullopt;
+}
+
+} // namespace
+
+std::optional<old_data_warning> find_old_data(const configuration::settings& configured) {
+    const std::optional<found_data> found = find_in_directories(configured);
+    if (!found || configured.initialize_file_present) {
+        return std::nullopt;
+    }
+    const bool is_alone = configured.members.servers.size() <= 1;
+    const std::string& file = configured.configuration_file;
+    std::string text = fmt::format(
+        "{} holds data of {}, and this server has no data of its own{}. To keep that data, run "
+        "\"conclaved import {} {}\" while the server is stopped. To begin without data, create "
+        "the file {}/initialize",
+        found->path.string(),
+        found->system,
+        is_alone ? "" : ", so it waits for a member that has data",
+        found->import_source,
+        file.empty() ? configured.data_directory : file,
+        configured.log_directory
+    );
+    return old_data_warning{std::move(text), is_alone};
+}
+
+std::optional<old_data_warning>
+find_old_data_before_first_start(const configuration::settings& configured) {
+    const fence::takeover_folder folder{configured.data_directory};
+    const bool is_first_start = !folder.has_server_data() && !configured.takeover.has_source();
+    return is_first_start ? find_old_data(configured) : std::nullopt;
+}
+
+} // namespace conclave

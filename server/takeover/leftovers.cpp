@@ -1,0 +1,76 @@
+#include "server/takeover/leftovers.hpp"
+
+#include "server/fence/sockets.hpp"
+#include "server/takeover/discovery.hpp"
+#include "server/takeover/finishing.hpp"
+#include "server/takeover/log_tail.hpp"
+#include "server/takeover/old_members.hpp"
+#include "server/takeover/refusal.hpp"
+
+namespace conclave::takeover {
+
+namespace {
+
+/// @return the address or directory of a ZooKeeper server that works; empty if there is none
+std::string find_running_source(const follower_settings& settings) {
+    const source_settings& source = settings.source;
+    if (const std::optional<endpoint> found = find_serving_zookeeper(source.client_addresses)) {
+        return to_string(*found);
+    }
+    if (const auto& place = source.files) {
+        const auto files =
+            maintenance::list_zookeeper_files(place->data_directory, place->log_directory);
+        return is_log_in_use(files).value_or(false) ? place->data_directory : "";
+    }
+    // Conclave has the same quorum ports on the same hosts, but only ZooKeeper has election ports.
+    const server_list members = settings.server ? settings.server->members : server_list{};
+    for (const endpoint& each : source.quorum_addresses) {
+        bool runs = fence::dial(each).has_value();
+        for (const auto& [id, server] : members.servers) {
+            if (runs && fence::is_same_endpoint(quorum_address(server), each)) {
+                runs = fence::dial(election_address(server)).has_value();
+            }
+        }
+        if (runs) {
+            return to_string(each);
+        }
+    }
+    return {};
+}
+
+} // namespace
+
+std::string objection_to_running_source(const follower_settings& settings) {
+    const std::string running = find_running_source(settings);
+    return running.empty()
+               ? running
+               : fmt::format(
+                     "the data is that of an earlier takeover, but ZooKeeper still serves at {}. "
+                     "To follow it, remove the folders conclave and takeover from the dataDir. If "
+                     "the clients have moved already, stop ZooKeeper and mask its units",
+                     running
+                 );
+}
+
+void require_real_takeover(const follower_settings& settings) {
+    const fence::takeover_folder& folder = settings.folder;
+    const bool is_alone = !settings.server || settings.server->members.servers.size() <= 1;
+    if (is_alone && !folder.has_server_data()) {
+        refuse(
+            "{} records a finished takeover, but its data in {} is missing. Put that back; or, to "
+            "follow ZooKeeper again, remove {}",
+            folder.record_file().string(),
+            folder.server_data().string(),
+            folder.path().string()
+        );
+    }
+    const fence::takeover_record record = folder.read_record().value_or(fence::takeover_record{});
+    const std::string objection = record.ending == fence::takeover_ending::rehearsal
+                                      ? std::string{rehearsal_text}
+                                      : objection_to_running_source(settings);
+    if (!objection.empty()) {
+        refuse("{} holds data of a server already: {}", folder.data_directory.string(), objection);
+    }
+}
+
+} // namespace conclave::takeover
