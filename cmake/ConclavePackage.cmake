@@ -27,4 +27,7 @@ function(conclave_install_server)
         ${PROJECT_SOURCE_DIR}/conf/prometheus-alerts.yml
         DESTINATION ${CMAKE_INSTALL_DATADIR}/conclave COMPONENT server)
     install(FILES ${PROJECT_SOURCE_DIR}/conf/conclave.service DESTINATION lib/systemd/system COMPONENT server)
+    # The configuration file, the unit and messages refer to these pages.
+    install(FILES ${PROJECT_SOURCE_DIR}/README.md ${PROJECT_SOURCE_DIR}/CHANGELOG.md TYPE DOC COMPONENT server)
+    install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs TYPE DOC COMPONENT server FILES_MATCHING PATTERN "*.md")
 endfunction()

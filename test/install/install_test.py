@@ -108,6 +108,22 @@ class InstallTest(unittest.TestCase):
         run(clang, CONSUMER / "own_asio.cpp", "-o", program, *self.pkg_config_flags())
         self.assertEqual(run(program), OWN_ASIO_OUTPUT)
 
+    def test_each_file_of_a_release_is_still_installed(self):
+        if not (Path(BUILD) / "bin" / "conclave").exists():
+            self.skipTest("the shell was not built")
+        for component in ("server", "shell", "zookeeper"):
+            run(CMAKE, "--install", BUILD, "--prefix", self.prefix, "--component", component)
+        released = Path(__file__).with_name("released_files.txt").read_text().splitlines()[1:]
+        self.assertEqual([name for name in released if not (self.prefix / name).is_file()], [])
+
+    def test_the_flags_and_archives_of_the_first_release_link(self):
+        program = SCRATCH / "first-release-consumer"
+        archives = ("testing", "replica", "session", "tree", "zab", "client-recipes", "client", "asio-ssl", "asio", "common")
+        run(COMPILER, CONSUMER / "tested.cpp", "-o", program, "-std=c++20", "-pthread", "-DBOOST_ASIO_SEPARATE_COMPILATION",
+            "-DBOOST_ASIO_NO_DEPRECATED", f"-I{self.prefix}/include", f"-L{self.prefix}/lib",
+            *(f"-lconclave-{name}" for name in archives), "-lfmt", "-lssl", "-lcrypto", "-lxxhash")
+        self.assertEqual(run(program), "held\nlost\n")
+
     def test_the_examples_are_installed(self):
         examples = self.prefix / "share" / "doc" / "conclave" / "examples"
         self.assertIn("find_package(Conclave", (examples / "CMakeLists.txt").read_text())
@@ -116,4 +132,4 @@ class InstallTest(unittest.TestCase):
 
 if __name__ == "__main__":
     CMAKE, BUILD, COMPILER, SCRATCH = sys.argv[1], sys.argv[2], sys.argv[3], Path(sys.argv[4])
-    unittest.main(argv=sys.argv[:1])
+    unittest.main(argv=sys.argv[:1] + sys.argv[5:])
