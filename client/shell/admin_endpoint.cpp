@@ -3,6 +3,7 @@
 #include "client/shell/text_input.hpp"
 #include "client/shell/word_probe.hpp"
 
+#include <conclave/client/tls.hpp>
 #include <conclave/server_list.hpp>
 #include <conclave/text.hpp>
 
@@ -33,8 +34,21 @@ struct search {
     bool was_answered = false;
 };
 
-/// As it is seen from here: a server that listens everywhere is reached where its clients reach it.
-void take_endpoint(search& to, const client::server_address& server, const word_answer& said) {
+/// Whether the endpoint is best reached under the name that the user has given for its server. That
+/// holds if it listens everywhere, and for HTTPS at the same address: certificates carry names.
+bool shares_host(
+    const admin_endpoint& named, const client::server_address& server, const word_answer& said
+) {
+    const std::string same_address = to_string(endpoint{named.at.host, server.port});
+    return named.at.host == "0.0.0.0" || named.at.host == "::" ||
+           (named.is_encrypted && std::ranges::count(said.addresses, same_address) != 0);
+}
+
+/// Adds the endpoint as it is seen from here.
+/// @param wants_tls  then an answer without TLS must not decide who gets the token
+void take_endpoint(
+    search& to, const client::server_address& server, const word_answer& said, bool wants_tls
+) {
     const server_identity identity = identity_in(said.text);
     if (said.failed || identity.id.empty()) {
         return;
@@ -47,7 +61,12 @@ void take_endpoint(search& to, const client::server_address& server, const word_
             "{} has no admin endpoint (admin.enableServer=false, or its port was taken)",
             server.host
         );
-    } else if (endpoint->at.host == "0.0.0.0" || endpoint->at.host == "::") {
+    } else if (wants_tls && !said.is_encrypted && !endpoint->is_encrypted) {
+        obstacle = fmt::format(
+            "{} uses TLS neither on this port nor for its admin endpoint: omit the options for TLS",
+            server.host
+        );
+    } else if (shares_host(*endpoint, server, said)) {
         endpoint->at.host = server.host;
     } else if (is_loopback(endpoint->at.host) && !said.is_this_machine) {
         obstacle = fmt::format(
@@ -56,6 +75,8 @@ void take_endpoint(search& to, const client::server_address& server, const word_
             server.host,
             identity.admin
         );
+    } else if (wants_tls && !said.is_encrypted && !is_loopback(endpoint->at.host)) {
+        endpoint->at.host = server.host;
     }
     if (obstacle.empty()) {
         to.found.push_back(*endpoint);
@@ -66,13 +87,10 @@ void take_endpoint(search& to, const client::server_address& server, const word_
 
 search search_endpoints(shell& in) {
     search result;
-    if (in.chosen().session.tls) { // the ports are encrypted, and the question is not
-        return result;
-    }
     const std::vector<client::server_address> servers = named_servers(in);
-    const std::vector<word_answer> said = ask_servers(in.loop(), servers, "admn", identity_limit);
+    const std::vector<word_answer> said = ask_client_ports(in, servers, "admn", identity_limit);
     for (std::size_t at = 0; at < servers.size(); ++at) {
-        take_endpoint(result, servers[at], said[at]);
+        take_endpoint(result, servers[at], said[at], in.chosen().session.tls != nullptr);
         if (said[at].failed && result.obstacle.empty() && !result.was_answered) {
             result.obstacle = fmt::format(
                 "cannot reach {}: {}",
@@ -107,15 +125,44 @@ outcome<answer_json> body_of(const std::string& response) {
     answer_json body =
         is_http ? answer_json::parse(response.substr(head_end + 4), nullptr, false) : answer_json{};
     if (!is_http || !body.is_object()) {
-        return failed_because("there is no admin endpoint of Conclave at this address");
+        return failed_because(
+            "there is no admin endpoint of Conclave at this address, or it needs https:// before it"
+        );
     }
-    const bool is_answer = response.substr(response.find(' ') + 1, 3) == "200";
-    if (!is_answer) {
+    const std::string status = response.substr(response.find(' ') + 1, 3);
+    if (status == "401") {
+        return failed_because(
+            "authentication required: the admin endpoint needs the token of operators. Name a file "
+            "that contains it with --token-file; on the server, that is admin.tokenFile, or "
+            "admin-token in dataDir"
+        );
+    }
+    if (status != "200") {
         const auto detail = body.find("detail");
         const bool is_text = detail != body.end() && detail->is_string();
         return failed_because(is_text ? detail->get<std::string>() : "it was refused");
     }
     return body;
+}
+
+/// Without options for TLS, HTTPS trusts the authorities of the system.
+client::settings security_for(const shell& in, const admin_endpoint& at) {
+    if (!at.is_encrypted) {
+        return {};
+    }
+    client::settings security = in.chosen().session;
+    if (!security.tls) {
+        security.tls = client::make_tls_context({});
+    }
+    return security;
+}
+
+std::string_view remedy_for(const word_answer& said) {
+    if (said.is_encrypted && said.is_connected) {
+        return "for HTTPS, --tls-ca names the authority of its certificate, which must carry this "
+               "host name (or use --tls-any-host), and --tls-certificate names yours";
+    }
+    return "-a says where it is";
 }
 
 } // namespace
@@ -189,29 +236,27 @@ std::vector<admin_endpoint> find_admin_endpoints(shell& in) {
 outcome<answer_json> ask_admin(
     shell& in, const admin_endpoint& at, std::string_view target, const std::string& token_file
 ) {
-    if (at.is_encrypted) {
-        return failed_because(fmt::format(
-            "{0} accepts only HTTPS, which this command does not support; open {0}{1} with a "
-            "browser or curl",
-            to_string(at),
-            target
-        ));
-    }
     const auto proof = proof_in(token_file);
     if (!proof) {
         return unexpected{proof.error()};
     }
-    const std::string request =
-        fmt::format("GET {} HTTP/1.0\r\nHost: {}\r\n{}\r\n", target, to_string(at), *proof);
-    const word_answer said = ask_servers(in.loop(), {at.at}, request, answer_limit).front();
+    const std::string request = fmt::format(
+        "GET {} HTTP/1.0\r\nHost: {}\r\n{}\r\n",
+        target,
+        to_string(endpoint{at.at.host, at.at.port}),
+        *proof
+    );
+    const word_answer said =
+        ask_servers(in.loop(), {at.at}, request, answer_limit, security_for(in, at)).front();
     if (said.failed) {
         return unexpected{failure{
             said.failed == std::errc::interrupted ? exit_code::interrupted
                                                   : exit_code::not_connected,
             fmt::format(
-                "the admin endpoint {} does not answer: {}; -a says where it is",
+                "the admin endpoint {} does not answer: {}; {}",
                 to_string(at),
-                said.failed.message()
+                said.failed.message(),
+                remedy_for(said)
             ),
             {},
             {}}};

@@ -46,7 +46,8 @@ struct server_identity {
 /// can be reached from here.
 [[nodiscard]] std::vector<admin_endpoint> find_admin_endpoints(shell& in);
 
-/// Gets a JSON object, with the token of the first line of `token_file` ("": none).
+/// Gets a JSON object, with the token of the first line of `token_file` ("": none). HTTPS uses
+/// the shell's options for TLS.
 [[nodiscard]] outcome<nlohmann::ordered_json> ask_admin(
     shell& in, const admin_endpoint& at, std::string_view target, const std::string& token_file
 );

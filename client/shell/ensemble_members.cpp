@@ -98,6 +98,11 @@ std::vector<ensemble_member> parse_members(std::string_view configuration) {
 
 std::vector<ensemble_member> find_members(shell& in) {
     std::vector<ensemble_member> members = parse_members(configuration_of(in));
+    if (in.chosen().session.tls) { // the lines name the ports without TLS, which may be closed
+        for (ensemble_member& each : members) {
+            each.client_address.reset();
+        }
+    }
     const bool is_whole = std::all_of(members.begin(), members.end(), [](const auto& each) {
         return each.client_address.has_value();
     });

@@ -164,14 +164,14 @@ std::string prompt::greeting() {
 
 void prompt::look_around() {
     role_.clear();
-    if (of_.is_zkcli() || of_.chosen().session.tls || !can_ask(of_)) {
+    if (of_.is_zkcli() || !can_ask(of_)) {
         return;
     }
     const auto at = of_.server().session().server();
     if (!at) {
         return;
     }
-    const word_answer said = ask_servers(of_.loop(), {*at}, "srvr", role_limit).front();
+    const word_answer said = ask_client_ports(of_, {*at}, "srvr", role_limit).front();
     role_ = line_value(said.text, "Mode");
 }
 

@@ -14,6 +14,8 @@ namespace conclave::shell {
 namespace {
 
 constexpr std::chrono::milliseconds usual_connect_timeout{5000};
+constexpr std::size_t jute_buffer_max = std::size_t{1} << 30U;
+constexpr std::size_t reply_overhead_max = 1024;
 
 bool wants_colour(colour_choice chosen, int descriptor) {
     if (chosen != colour_choice::automatic) {
@@ -40,6 +42,10 @@ outcome<client::settings> session_settings(const invocation& called) {
     settings.connect_timeout = std::chrono::milliseconds{0}; // the shell counts by itself
     settings.is_read_only_allowed = called.is_read_only;
     settings.verifies_host_name = called.verifies_host_name;
+    // Only the server knows its limit, so the shell allows all that any server may.
+    settings.request_size_max = jute_buffer_max;
+    settings.reply_size_max = jute_buffer_max + reply_overhead_max;
+    settings.queued_bytes_max += jute_buffer_max;
     for (const std::string& identity : called.identities) {
         const std::size_t colon = identity.find(':');
         if (colon == std::string::npos) {
@@ -98,6 +104,7 @@ outcome<> prepare(invocation& called, program_session& program) {
     chosen.is_production = called.is_production;
     chosen.admin = called.admin;
     chosen.token_file = called.token_file;
+    chosen.tls = called.tls;
     chosen.etcd = called.etcd;
     chosen.etcd_user = called.etcd_user;
     program.commands = std::make_unique<shell>(program.loop, program.output, std::move(chosen));

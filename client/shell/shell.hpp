@@ -7,6 +7,7 @@
 #include "client/shell/watch_board.hpp"
 
 #include <conclave/client/settings.hpp>
+#include <conclave/client/tls.hpp>
 
 #include <memory>
 #include <string>
@@ -31,6 +32,7 @@ struct shell_settings {
     std::string token_file; ///< for the admin endpoint; "": none
     std::string etcd;       ///< ports for etcd clients; "": the servers name them
     std::string etcd_user;  ///< "name:password"; "": none
+    client::tls_files tls;  ///< of `session`, for the programs that the shell runs
 
     /// The servers, as the user knows them.
     [[nodiscard]] const std::string& servers() const { return session.servers; }

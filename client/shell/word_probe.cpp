@@ -1,14 +1,16 @@
 #include "client/shell/word_probe.hpp"
 
+#include "client/src/stream.hpp"
+
 #include <conclave/text.hpp>
 
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/connect.hpp>
 #include <boost/asio/ip/tcp.hpp>
-#include <boost/asio/read.hpp>
-#include <boost/asio/write.hpp>
+#include <boost/asio/ssl/error.hpp>
 
 #include <algorithm>
+#include <array>
 #include <memory>
 #include <sstream>
 
@@ -20,14 +22,16 @@ using boost::system::error_code;
 namespace {
 
 constexpr std::size_t answer_size_max = std::size_t{64} << 20U;
+constexpr std::size_t piece_size = std::size_t{16} << 10U;
 
 /// One question to one server. Its handlers keep it alive; after `stop` they do nothing more.
 class word_probe : public std::enable_shared_from_this<word_probe> {
 public:
-    word_probe(asio::io_context& context, std::string_view word)
-        : resolver_(context), socket_(context), word_(word) {}
+    word_probe(asio::io_context& context, std::string_view word, client::settings security)
+        : resolver_(context), socket_(context), word_(word), security_(std::move(security)) {}
 
     void start(const client::server_address& server) {
+        host_ = server.host;
         resolver_.async_resolve(
             server.host,
             std::to_string(server.port),
@@ -41,14 +45,21 @@ public:
         resolver_.cancel();
         error_code ignored; // it may not be open
         socket_.close(ignored);
+        if (stream_) {
+            stream_->close();
+        }
     }
 
     [[nodiscard]] bool is_done() const { return is_done_; }
 
     [[nodiscard]] word_answer result() const {
-        return is_done_
-                   ? word_answer{failed_, text_, is_this_machine_, addresses_}
-                   : word_answer{std::make_error_code(std::errc::timed_out), {}, false, addresses_};
+        return {
+            is_done_ ? failed_ : std::make_error_code(std::errc::timed_out),
+            is_done_ ? text_ : std::string{},
+            is_this_machine_,
+            addresses_,
+            stream_ != nullptr,
+            security_.tls != nullptr};
     }
 
 private:
@@ -77,28 +88,46 @@ private:
         error_code unknown; // then it counts as another machine
         const auto here = socket_.local_endpoint(unknown).address();
         is_this_machine_ = !unknown && here == socket_.remote_endpoint(unknown).address();
-        asio::async_write(
-            socket_,
+        stream_ = client::make_stream(std::move(socket_), security_, host_);
+        if (!stream_) {
+            return finish(asio::error::invalid_argument);
+        }
+        stream_->async_open([self = shared_from_this()](error_code refused) {
+            self->on_opened(refused);
+        });
+    }
+
+    void on_opened(error_code failed) {
+        if (failed) {
+            return finish(failed);
+        }
+        // A server may refuse a certificate after the handshake. Only a read reports its reason.
+        stream_->async_write(
             asio::buffer(word_),
-            [self = shared_from_this()](error_code broken, std::size_t) {
-                self->on_written(broken);
+            [self = shared_from_this()](error_code, std::size_t) { self->read(); }
+        );
+    }
+
+    void read() {
+        stream_->async_read_some(
+            asio::buffer(piece_),
+            [self = shared_from_this()](error_code ended, std::size_t size) {
+                self->on_read(ended, size);
             }
         );
     }
 
-    void on_written(error_code failed) {
-        if (failed) {
-            return finish(failed);
+    void on_read(error_code ended, std::size_t size) {
+        text_.append(piece_.data(), size);
+        if (ended == asio::error::eof || ended == asio::ssl::error::stream_truncated) {
+            finish({});
+        } else if (ended) {
+            finish(ended);
+        } else if (text_.size() >= answer_size_max) {
+            finish(asio::error::message_size);
+        } else {
+            read();
         }
-        asio::async_read(
-            socket_,
-            asio::dynamic_buffer(text_, answer_size_max),
-            [self = shared_from_this()](error_code ended, std::size_t) {
-                // A buffer that is full ends it without an error.
-                const error_code cut_off = asio::error::message_size;
-                self->finish(ended == asio::error::eof ? error_code{} : ended ? ended : cut_off);
-            }
-        );
     }
 
     void finish(error_code failed) {
@@ -108,7 +137,11 @@ private:
 
     asio::ip::tcp::resolver resolver_;
     asio::ip::tcp::socket socket_;
+    std::unique_ptr<client::stream> stream_; ///< takes the socket once it is connected
     std::string word_;
+    client::settings security_;
+    std::string host_;
+    std::array<char, piece_size> piece_{};
     std::string text_;
     bool is_this_machine_ = false;
     std::vector<std::string> addresses_;
@@ -122,11 +155,12 @@ std::vector<word_answer> ask_servers(
     event_loop& loop,
     const std::vector<client::server_address>& servers,
     std::string_view word,
-    std::chrono::milliseconds limit
+    std::chrono::milliseconds limit,
+    const client::settings& security
 ) {
     std::vector<std::shared_ptr<word_probe>> probes;
     for (const client::server_address& server : servers) {
-        probes.push_back(std::make_shared<word_probe>(loop.context(), word));
+        probes.push_back(std::make_shared<word_probe>(loop.context(), word, security));
         probes.back()->start(server);
     }
     const auto end = loop.run_for(limit, [&] {
@@ -141,6 +175,29 @@ std::vector<word_answer> ask_servers(
             answers.back().failed = std::make_error_code(std::errc::interrupted);
         }
         probe->stop();
+    }
+    return answers;
+}
+
+std::vector<word_answer> ask_client_ports(
+    shell& in,
+    const std::vector<client::server_address>& servers,
+    std::string_view word,
+    std::chrono::milliseconds limit
+) {
+    auto answers = ask_servers(in.loop(), servers, word, limit, in.chosen().session);
+    for (std::size_t at = 0; at < servers.size(); ++at) {
+        const word_answer& first = answers[at];
+        const bool is_refused = first.failed && first.failed != std::errc::timed_out &&
+                                first.failed != std::errc::interrupted;
+        if (!first.is_encrypted || !first.is_connected || !is_refused) {
+            continue;
+        }
+        word_answer second = ask_servers(in.loop(), {servers[at]}, word, limit).front();
+        // A port for TLS sends no lines, and the first error tells more about it.
+        if (!second.failed && second.text.ends_with('\n')) {
+            answers[at] = std::move(second);
+        }
     }
     return answers;
 }

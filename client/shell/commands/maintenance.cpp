@@ -48,6 +48,17 @@ bool has_option(
     });
 }
 
+/// Passes the shell's files for TLS on, unless the user names others.
+void add_tls_files(std::vector<std::string>& words, const client::tls_files& files) {
+    if (!files.trusted.empty() && !has_option(words, {"--ca"})) {
+        words.insert(words.end(), {"--ca", files.trusted});
+    }
+    if (!files.certificate.empty() && !has_option(words, {"--certificate", "--key"})) {
+        const std::string& key = files.private_key.empty() ? files.certificate : files.private_key;
+        words.insert(words.end(), {"--certificate", files.certificate, "--key", key});
+    }
+}
+
 } // namespace
 
 /// Tells it where the admin endpoint is, unless the user does.
@@ -67,6 +78,9 @@ outcome<> backup(shell& in, const arguments& given) {
         !has_option(words, {"--token-file", "--credentials-file"})) {
         words.push_back("--token-file");
         words.push_back(token_file);
+    }
+    if (!needs_none) {
+        add_tls_files(words, in.chosen().tls);
     }
     return run_server_program(in, "backup", words);
 }

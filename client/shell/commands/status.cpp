@@ -47,18 +47,19 @@ std::pair<std::string, std::string> versions_in(std::string_view text) {
         at == std::string_view::npos ? "" : std::string{whole.substr(at + mark.size())}};
 }
 
-/// Programs find ZooKeeper's version in `version`, and Conclave's in a column of its own.
-void add_version(table_row& to, std::string_view text, bool is_for_programs) {
+/// Programs find ZooKeeper's version in `version`, and with JSON Conclave's in a column of its own.
+void add_version(table_row& to, std::string_view text, const screen& output) {
     const auto [zookeeper, conclave] = versions_in(text);
-    if (is_for_programs) {
+    if (output.chosen_look() == look::json) {
         to.push_back(zookeeper);
         to.push_back(conclave);
     } else {
-        to.push_back(conclave.empty() ? zookeeper : "Conclave " + conclave);
+        const bool names_conclave = output.is_terminal() && !conclave.empty();
+        to.push_back(names_conclave ? "Conclave " + conclave : zookeeper);
     }
 }
 
-table_row row_of(const asked_server& server, bool is_for_programs) {
+table_row row_of(const asked_server& server, const screen& output) {
     const word_answer& said = server.said;
     if (said.failed) {
         return {address_text(server.at), fmt::format("down: {}", said.failed.message())};
@@ -77,7 +78,7 @@ table_row row_of(const asked_server& server, bool is_for_programs) {
         line_value(said.text, "Outstanding"),
         line_value(said.text, "Latency min/avg/max"),
         line_value(said.text, "Zxid")};
-    add_version(made, line_value(said.text, "Zookeeper version"), is_for_programs);
+    add_version(made, line_value(said.text, "Zookeeper version"), output);
     return made;
 }
 
@@ -91,7 +92,7 @@ void ask_more(
         });
     });
     more.resize(std::min(more.size(), servers_max - std::min(servers_max, asked.size())));
-    std::vector<word_answer> said = ask_servers(in.loop(), more, "srvr", answer_limit);
+    std::vector<word_answer> said = ask_client_ports(in, more, "srvr", answer_limit);
     for (std::size_t at = 0; at < more.size(); ++at) {
         const std::vector<std::string>& addresses = said[at].addresses;
         const bool is_known = std::any_of(asked.begin(), asked.end(), [&](const asked_server& one) {
@@ -115,13 +116,14 @@ struct hidden_members {
     std::size_t down_count = 0;
 };
 
-table_row row_of(const ensemble_member& member) {
+/// @param obstacle  why the member was not asked
+table_row row_of(const ensemble_member& member, const std::string& obstacle) {
     const std::string name = fmt::format("server {} ({})", member.id, member.peer_address);
     if (!member.is_linked) {
-        return {name, "unknown: its server line has no ;CLIENTPORT"};
+        return {name, "unknown: " + obstacle};
     }
     if (*member.is_linked) {
-        return {name, "running; its server line has no ;CLIENTPORT"};
+        return {name, "running; " + obstacle};
     }
     return {name, "down" + (member.last_error.empty() ? "" : ": " + member.last_error)};
 }
@@ -133,6 +135,9 @@ hidden_members find_hidden(
     if (members.empty()) {
         return {};
     }
+    const bool uses_tls = in.chosen().session.tls != nullptr;
+    const std::string obstacle =
+        uses_tls ? "name its port for TLS with -s" : "its server line has no ;CLIENTPORT";
     std::vector<client::server_address> running; // perhaps without a quorum
     for (const asked_server& each : asked) {
         if (!each.said.failed) {
@@ -140,7 +145,7 @@ hidden_members find_hidden(
         }
     }
     std::set<std::string> ids;
-    for (const word_answer& each : ask_servers(in.loop(), running, "admn", answer_limit)) {
+    for (const word_answer& each : ask_client_ports(in, running, "admn", answer_limit)) {
         ids.insert(identity_in(each.text).id);
     }
     const bool is_each_identified = !ids.contains("") && ids.size() == running.size();
@@ -152,7 +157,8 @@ hidden_members find_hidden(
     if (!is_each_identified) { // these servers do not say which of the members they are
         return {
             {{fmt::format("{} more members", members.size() - other_count),
-              "unknown: their server lines have no ;CLIENTPORT"}},
+              uses_tls ? "unknown: name their ports for TLS with -s"
+                       : "unknown: their server lines have no ;CLIENTPORT"}},
             0};
     }
     // The servers that were asked and are down are among the members that are down.
@@ -164,7 +170,7 @@ hidden_members find_hidden(
     }
     hidden_members found;
     for (const ensemble_member& each : members) {
-        found.rows.push_back(row_of(each));
+        found.rows.push_back(row_of(each, obstacle));
         found.down_count += each.is_linked.value_or(true) ? 0 : 1;
     }
     return found;
@@ -223,11 +229,6 @@ void add_takeovers(shell& in, const std::vector<asked_server>& asked, answer::ta
 } // namespace
 
 outcome<> status(shell& in, const arguments&) {
-    if (in.chosen().session.tls) {
-        return misused(
-            "status uses four-letter words, which servers answer only on ports without TLS"
-        );
-    }
     std::vector<asked_server> servers;
     if (auto named = client::parse_connect_string(in.chosen().servers())) {
         ask_more(in, servers, std::move(named->servers));
@@ -250,7 +251,7 @@ outcome<> status(shell& in, const arguments&) {
     }
     std::size_t down_count = 0;
     for (const asked_server& each : servers) {
-        table.rows.push_back(row_of(each, is_for_programs));
+        table.rows.push_back(row_of(each, in.output()));
         down_count += each.is_serving() ? 0 : 1;
     }
     hidden_members hidden = find_hidden(in, servers, members);

@@ -103,6 +103,17 @@ int run_switch(int count, char** values) {
         "The token of the admin endpoints, if they require one"
     );
     add_option(command, "--ca", "FILE", keys.trusted, "For https: trusted certificates (PEM)");
+    CLI::Option* const certificate = add_option(
+        command,
+        "--certificate",
+        "FILE",
+        keys.certificate,
+        "For https: the client certificate (PEM)"
+    );
+    add_option(
+        command, "--key", "FILE", keys.private_key, "With --certificate: its private key (PEM)"
+    )
+        ->needs(certificate);
     command.footer("Examples:\n"
                    "  conclaved switch /etc/conclave/conclave.cfg\n"
                    "  conclaved switch zk1:2180 zk2:2180 zk3:2180 --stop 'ssh {host} systemctl "
