@@ -118,7 +118,8 @@ class ShellTerminal(harness.TestCase):
         terminal.enter("watch -r /w")
         terminal.await_line("watching /w; Ctrl-C ends that")
         self.make("/w/seen")
-        terminal.await_screen(lambda lines: any("/w/seen" in line for line in lines), "the event")
+        terminal.await_screen(lambda lines: any("/w/seen" in line and line.endswith("  data") for line in lines),
+                              "the event with its data")
         terminal.press("C-c")
         terminal.await_last(self.prompt)
         terminal.enter("get /w")

@@ -81,7 +81,9 @@ outcome<> watch(shell& in, const arguments& given) {
         if (next->failed) {
             return failed_with(next->failed, path);
         }
-        const bool is_for_people = in.output().chosen_look() == look::text;
+        // Scripts take the last word of a line for the zxid.
+        const bool is_for_people =
+            in.output().chosen_look() == look::text && in.output().is_terminal();
         in.print(answer::event{next->what, is_for_people ? remark_on(in, next->what) : ""});
         in.output().flush();
         --left;
