@@ -21,6 +21,7 @@ using text::split;
 using text::trim;
 
 constexpr std::int64_t number_max = std::numeric_limits<std::int32_t>::max();
+constexpr std::string_view any_host = "0.0.0.0";
 
 /// Splits as Java does, without the empty parts at the end: "a:b:" has two. Never returns nothing.
 std::vector<std::string_view> split_as_java(std::string_view text, char separator) {
@@ -108,11 +109,11 @@ parsed<address_and_role> parse_peer_address(std::string_view text) {
     return peer;
 }
 
-/// What follows the semicolon: [host:]port, or nothing, as templates leave it whose port is not
-/// set.
-result<void, std::string> parse_client_part(std::string_view text, ensemble_server& into) {
+/// Reads the part after a semicolon: [host:]port, or nothing, as in templates whose port is not
+/// set. The host of the result is empty if the text has none.
+parsed<std::optional<endpoint>> parse_client_part(std::string_view text) {
     if (text.empty()) {
-        return {};
+        return std::optional<endpoint>{};
     }
     const std::vector<std::string_view> parts = split_address(text);
     if (parts.size() > 2) {
@@ -124,14 +125,29 @@ result<void, std::string> parse_client_part(std::string_view text, ensemble_serv
     if (!port) {
         return unexpected{port.error()};
     }
-    into.client = endpoint{"0.0.0.0", *port};
+    endpoint found{{}, *port};
     if (parts.size() == 2 && !parts[0].empty()) {
-        auto host = parse_host(parts[0] == "*" ? into.client->host : parts[0]);
+        auto host = parse_host(parts[0] == "*" ? any_host : parts[0]);
         if (!host) {
             return unexpected{host.error()};
         }
-        into.client->host = std::move(*host);
-        into.client_host_is_given = true;
+        found.host = std::move(*host);
+    }
+    return std::optional{std::move(found)};
+}
+
+result<void, std::string>
+add_client_parts(std::string_view plain, std::string_view secure, ensemble_server& to) {
+    auto client = parse_client_part(plain);
+    auto secure_client = parse_client_part(secure);
+    if (!client || !secure_client) {
+        return unexpected{client ? secure_client.error() : client.error()};
+    }
+    to.client = *std::move(client);
+    to.secure_client = *std::move(secure_client);
+    to.client_host_is_given = to.client && !to.client->host.empty();
+    if (to.client && !to.client_host_is_given) {
+        to.client->host = any_host;
     }
     return {};
 }
@@ -173,12 +189,13 @@ result<server_id, std::string> parse_server_id(std::string_view text) {
 }
 
 result<ensemble_server, std::string> parse_server(std::string_view text) {
-    const std::vector<std::string_view> halves = split_as_java(text, ';');
-    if (halves.size() > 2) {
-        return unexpected{fmt::format("\"{}\" has more than one semicolon", printable(text))};
+    std::vector<std::string_view> parts = split_as_java(text, ';');
+    if (parts.size() > 3) {
+        return unexpected{fmt::format("\"{}\" has more than two semicolons", printable(text))};
     }
+    parts.resize(3);
     ensemble_server server;
-    for (const std::string_view part : split_as_java(halves[0], '|')) {
+    for (const std::string_view part : split_as_java(parts[0], '|')) {
         auto peer = parse_peer_address(part);
         if (!peer) {
             return unexpected{peer.error()};
@@ -189,10 +206,8 @@ result<ensemble_server, std::string> parse_server(std::string_view text) {
         server.role = peer->role;
         server.addresses.push_back(std::move(peer->address));
     }
-    if (halves.size() == 2) {
-        if (auto client = parse_client_part(halves[1], server); !client) {
-            return unexpected{client.error()};
-        }
+    if (auto added = add_client_parts(parts[1], parts[2], server); !added) {
+        return unexpected{added.error()};
     }
     return server;
 }

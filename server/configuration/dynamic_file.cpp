@@ -14,6 +14,7 @@
 #include <fstream>
 #include <iterator>
 #include <system_error>
+#include <utility>
 
 namespace conclave::configuration {
 
@@ -83,6 +84,16 @@ bool was_opened_to_all(const ensemble& configured, server_id id) {
            at->second.client->host == any_address;
 }
 
+/// Returns ";[host:]port" or nothing. The replicated lines lack it, so it is kept from the files.
+std::string secure_part(const ensemble& configured, server_id id) {
+    const auto at = configured.servers.find(id);
+    const auto secure = at == configured.servers.end() ? std::nullopt : at->second.secure_client;
+    if (!secure) {
+        return {};
+    }
+    return ';' + (secure->host.empty() ? std::to_string(secure->port) : to_string(*secure));
+}
+
 std::string escaped(std::string text) {
     for (std::size_t at = text.find('\\'); at != std::string::npos; at = text.find('\\', at + 2)) {
         text.insert(at, 1, '\\');
@@ -120,17 +131,20 @@ std::string lines_for_file(std::string_view text, const ensemble& configured) {
     std::string lines;
     for_each_line(text, "\n", [&](std::string_view line) {
         auto member = parse_member(line);
-        const bool is_left_open = member && member->server.client &&
-                                  member->server.client->host == any_address &&
-                                  !was_opened_to_all(configured, member->id);
-        if (!is_left_open) {
+        const std::string secure = member ? secure_part(configured, member->id) : "";
+        if (!member || (!member->server.client && secure.empty())) {
             lines += line;
             return;
         }
-        const std::uint16_t port = member->server.client->port;
-        member->server.client.reset();
+        const std::optional<endpoint> client = std::exchange(member->server.client, std::nullopt);
+        std::string plain;
+        if (client) {
+            const bool is_left_open =
+                client->host == any_address && !was_opened_to_all(configured, member->id);
+            plain = is_left_open ? std::to_string(client->port) : to_string(*client);
+        }
         lines += fmt::format(
-            "{}{}={};{}\n", server_key, member->id.value, to_string(member->server), port
+            "{}{}={};{}{}\n", server_key, member->id.value, to_string(member->server), plain, secure
         );
     });
     return lines;

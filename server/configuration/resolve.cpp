@@ -193,6 +193,9 @@ private:
         if (line_has_client) {
             take_client_part(*own, listener);
         }
+        if (own != nullptr && own->secure_client) {
+            take_secure_part(*own->secure_client);
+        }
         const bool port_is_given = from_.client_port.has_value() || line_has_client;
         if (port_is_given || !from_.secure_client_port) {
             settle_host(listener, "clientPort", port_is_given);
@@ -260,6 +263,33 @@ private:
             );
         }
         listener.host = own.client->host;
+    }
+
+    void take_secure_part(const endpoint& of_line) {
+        const auto contradicts = [this](std::string_view key, const auto& given, const auto& said) {
+            out_.error(
+                at(key),
+                fmt::format(
+                    "{0}={1} contradicts the server line, which says {2}; correct one of them, or "
+                    "remove {0}",
+                    key,
+                    given,
+                    said
+                )
+            );
+        };
+        if (from_.secure_client_port && *from_.secure_client_port != of_line.port) {
+            contradicts("secureClientPort", *from_.secure_client_port, of_line.port);
+        }
+        from_.secure_client_port = of_line.port;
+        if (of_line.host.empty()) {
+            return;
+        }
+        std::string& host = from_.secure_client_port_address;
+        if (!host.empty() && host != of_line.host) {
+            contradicts("secureClientPortAddress", printable(host), printable(of_line.host));
+        }
+        host = of_line.host;
     }
 
     void check_security() {

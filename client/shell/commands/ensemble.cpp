@@ -27,8 +27,9 @@ std::string client_part(std::string_view configuration) {
         if (line.starts_with("version=")) {
             version = value;
         } else if (line.starts_with("server.")) {
+            const std::string_view ports = value.substr(value.find(';') + 1);
             addresses +=
-                (addresses.empty() ? "" : ",") + std::string{value.substr(value.find(';') + 1)};
+                (addresses.empty() ? "" : ",") + std::string{ports.substr(0, ports.find(';'))};
         }
     }
     return fmt::format("{} {}", version, addresses);

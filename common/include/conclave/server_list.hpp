@@ -43,12 +43,15 @@ struct ensemble_server {
     std::optional<endpoint> client; ///< the host is 0.0.0.0 if the line contains only the port
     /// True if the line contains the host. Otherwise the server chooses the address itself.
     bool client_host_is_given = false;
+    /// The port for TLS after a second semicolon. The host is empty if the line contains none.
+    std::optional<endpoint> secure_client{};
 
     friend bool operator==(const ensemble_server&, const ensemble_server&) = default;
 };
 
 /// Returns the value of a `server.N` line, always with the role:
-/// "h1:2888:3888:participant;0.0.0.0:2181".
+/// "h1:2888:3888:participant;0.0.0.0:2181". It omits `secure_client`: the text is replicated, and
+/// earlier releases and clients cannot read that part.
 [[nodiscard]] std::string to_string(const ensemble_server& server);
 
 struct server_list {

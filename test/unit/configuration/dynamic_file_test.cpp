@@ -11,6 +11,17 @@
 using namespace conclave::configuration;
 using namespace conclave::configuration::testing;
 
+TEST_CASE("dynamic file: ports for TLS are kept from the earlier file", "[dynamic file]") {
+    ensemble configured;
+    REQUIRE(add_line(configured, "server.1", "a:1:2;2181;2281"));
+    REQUIRE(add_line(configured, "server.2", "b:1:2;;b:2281"));
+    CHECK(
+        lines_for_file(
+            "server.1=a:1:2:participant;0.0.0.0:2181\nserver.2=b:1:2:observer\n", configured
+        ) == "server.1=a:1:2:participant;2181;2281\nserver.2=b:1:2:observer;;b:2281\n"
+    );
+}
+
 TEST_CASE("dynamic file: the version at the end of a name goes", "[configuration]") {
     CHECK(without_version("/etc/zoo.cfg.dynamic.10000000a") == "/etc/zoo.cfg.dynamic");
     CHECK(without_version("/etc/zoo.cfg.dynamic") == "/etc/zoo.cfg.dynamic");

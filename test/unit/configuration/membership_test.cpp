@@ -76,12 +76,27 @@ TEST_CASE("membership: a malformed server line is refused", "[membership]") {
           "h:2888:3888;x",
           "h:2888:3888;a:b:2181",
           "h:2888:3888;a b:2181",
-          "h:2888:3888;2181;2182",
+          "h:2888:3888;2181;x",
+          "h:2888:3888;2181;2281;2381",
           "a:2888:3888:observer|b:2888:3888"}) {
         CAPTURE(text);
         const auto parsed = parse_server(text);
         CHECK_FALSE(parsed);
     }
+}
+
+TEST_CASE("membership: a port for TLS may follow the client port", "[membership]") {
+    const auto both = parse_server("h:2888:3888;2181;[::1]:2281");
+    REQUIRE(both);
+    CHECK(both->client == endpoint{"0.0.0.0", 2181});
+    CHECK(both->secure_client == endpoint{"::1", 2281});
+    // Members that run an earlier release read this text.
+    CHECK(to_string(*both) == "h:2888:3888:participant;0.0.0.0:2181");
+
+    const auto secure_only = parse_server("h:2888:3888;;2281");
+    REQUIRE(secure_only);
+    CHECK_FALSE(secure_only->client);
+    CHECK(secure_only->secure_client == endpoint{"", 2281});
 }
 
 TEST_CASE("membership: the id of a server is 0 to 255", "[membership]") {

@@ -118,7 +118,7 @@ TEST_CASE("reconfig: lists that cannot be understood are refused", "[membership]
           "server.4=h4:1:2:boss;3",
           "server.4=h4:1:1;3",
           "server.-1=h4:1:2;3",
-          "server.4=h4:1:2;3;4"}) {
+          "server.4=h4:1:2;3;4;5"}) {
         CAPTURE(joining);
         CHECK(after(by_lists(joining, std::nullopt)) == refused);
     }
