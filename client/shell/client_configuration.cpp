@@ -100,6 +100,15 @@ void apply_sasl(const properties& from, login_options& to) {
     to.kerberos_file = value_of(from, "java.security.krb5.conf");
 }
 
+/// As in Java, a space also ends the key if no `=` or `:` follows it.
+std::size_t separator_in(std::string_view line) {
+    const std::size_t end = line.find_first_of("=: \t");
+    const std::size_t sign = line.find_first_of("=:");
+    const bool has_sign =
+        sign != std::string_view::npos && without_spaces(line.substr(end, sign - end)).empty();
+    return has_sign ? sign : end;
+}
+
 } // namespace
 
 properties parse_properties(std::string_view text) {
@@ -114,14 +123,14 @@ properties parse_properties(std::string_view text) {
             }
             line += text::trim(next);
         }
-        const std::string_view trimmed = text::trim(line);
-        const std::size_t sign = trimmed.find_first_of("=:");
+        const std::string_view trimmed = without_spaces(line);
+        const std::size_t sign = separator_in(trimmed);
         if (trimmed.empty() || trimmed.front() == '#' || trimmed.front() == '!' ||
             sign == std::string_view::npos) {
             continue;
         }
-        found[std::string{text::trim(trimmed.substr(0, sign))}] =
-            text::trim(trimmed.substr(sign + 1));
+        found[std::string{without_spaces(trimmed.substr(0, sign))}] =
+            without_spaces(trimmed.substr(sign + 1));
     }
     return found;
 }

@@ -13,9 +13,20 @@ using boost::system::error_code;
 namespace {
 
 constexpr std::chrono::milliseconds slow_time{1000};
+constexpr std::size_t usual_data_size_max = std::size_t{1023} << 10U; // path and ACL need the rest
 
 std::error_code interrupted() {
     return std::make_error_code(std::errc::interrupted);
+}
+
+/// Whether the request may exceed the default of jute.maxbuffer.
+template <class Operation>
+bool is_large(const Operation& what) {
+    if constexpr (requires { what.data->size(); }) {
+        return what.data && what.data->size() > usual_data_size_max;
+    } else {
+        return false;
+    }
 }
 
 } // namespace
@@ -30,6 +41,7 @@ struct connection::pending_replies {
     std::vector<asio::cancellation_signal> cancels;
     std::size_t missing;
     bool is_abandoned = false; ///< by the call that waited
+    bool has_large_request = false;
 };
 
 connection::connection(
@@ -95,6 +107,7 @@ template <class Operation>
 std::shared_ptr<connection::pending_replies<Operation>>
 connection::start_all(std::vector<Operation> what, std::optional<std::chrono::milliseconds> limit) {
     const auto pending = std::make_shared<pending_replies<Operation>>(what.size());
+    pending->has_large_request = std::ranges::any_of(what, is_large<Operation>);
     const client::session limited = session_.within(limit.value_or(limit_));
     for (std::size_t at = 0; at < what.size(); ++at) {
         limited.async_execute(
@@ -107,6 +120,11 @@ connection::start_all(std::vector<Operation> what, std::optional<std::chrono::mi
                     --pending->missing;
                     if (pending->is_abandoned || alive.expired()) {
                         return;
+                    }
+                    // A server closes the connection on a request above its limit.
+                    if (pending->has_large_request &&
+                        std::error_code{failed} == errc::connection_loss) {
+                        failed = client::error::request_too_large;
                     }
                     if (failed) {
                         pending->replies[at].emplace(unexpected{explained(failed)});

@@ -25,8 +25,9 @@ std::string_view bare_value(std::string_view text) {
     }
     for (std::size_t at = text.find('#'); at != std::string_view::npos;
          at = text.find('#', at + 1)) {
-        if (at == 0 || text[at - 1] == ' ' || text[at - 1] == '\t') {
-            return text::trim(text.substr(0, at));
+        const std::string_view before = without_spaces(text.substr(0, at));
+        if (at == 0 || before.size() < at) {
+            return before;
         }
     }
     return text;
@@ -45,7 +46,8 @@ public:
     }
 
     outcome<ensemble_file> parse(std::string_view text) {
-        for (const std::string_view line : text::split(text, '\n')) {
+        for (const std::string_view written : text::split(text, '\n')) {
+            const std::string_view line = without_spaces(written);
             ++line_;
             if (line.empty() || line.front() == '#' || line.front() == ';') {
                 continue;
@@ -65,7 +67,7 @@ private:
 
     outcome<> begin_ensemble(std::string_view line) {
         const std::size_t end = line.find(']');
-        std::string_view name = text::trim(line.substr(1, std::min(end, line.size()) - 1));
+        std::string_view name = without_spaces(line.substr(1, std::min(end, line.size()) - 1));
         name.remove_prefix(name.starts_with('@') ? 1 : 0);
         if (end == std::string_view::npos || name.empty()) {
             return wrong("expected the name of an ensemble in brackets: [prod]");
@@ -85,8 +87,8 @@ private:
         if (file_.ensembles.empty()) {
             return wrong("this line belongs to no ensemble; put a line such as [prod] before it");
         }
-        std::string key = canonical_key(text::trim(line.substr(0, sign)));
-        std::string value{bare_value(text::trim(line.substr(sign + 1)))};
+        std::string key = canonical_key(without_spaces(line.substr(0, sign)));
+        std::string value{bare_value(without_spaces(line.substr(sign + 1)))};
         if (value.starts_with("~/")) {
             value = home_ + value.substr(1);
         }

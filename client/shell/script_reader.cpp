@@ -75,6 +75,11 @@ std::optional<std::string> script_reader::next() {
         end = buffer_.find('\n', searched);
     }
     const bool is_whole = has_ended_ && !damage_;
+    if (end == std::string::npos && is_whole && line_count_ == 0) {
+        // CR ends lines only in an input without LF. Elsewhere it may be part of the data.
+        std::replace(buffer_.begin(), buffer_.end(), '\r', '\n');
+        end = buffer_.find('\n');
+    }
     if (end == std::string::npos && (buffer_.empty() || !is_whole)) {
         return std::nullopt;
     }

@@ -6,6 +6,8 @@
 #include <conclave/path.hpp>
 #include <conclave/znode_text.hpp>
 
+#include <fmt/format.h>
+
 namespace conclave::shell {
 
 namespace {
@@ -62,6 +64,13 @@ outcome<bytes> parse_data(const json& written) {
     if (!written.is_object() || !written.contains("value")) {
         return failed_because("data is no object with the members encoding and value");
     }
+    if (!written["value"].is_string()) {
+        return failed_because(fmt::format(
+            "the value is of type {}, not a string: put it in double quotes, or write \"data\": "
+            "null for a node without data",
+            written["value"].type_name()
+        ));
+    }
     const std::string encoding = text_of(written, "encoding");
     if (encoding == "utf-8") {
         return text_of(written, "value");
@@ -79,10 +88,14 @@ outcome<client::acl> parse_acl_json(const json& written) {
         return failed_because("acl is no array");
     }
     for (const json& line : written) {
+        const bool has_letters = line.contains("permissions") && line["permissions"].is_string();
         const auto permissions =
-            line.is_object() ? parse_permissions(text_of(line, "permissions")) : std::nullopt;
+            has_letters ? parse_permissions(text_of(line, "permissions")) : std::nullopt;
         if (!permissions) {
             return failed_because("acl has an entry without permissions of the letters cdrwa");
+        }
+        if (text_of(line, "scheme").empty() || (line.contains("id") && !line["id"].is_string())) {
+            return failed_because("acl has an entry whose scheme or id is not a string");
         }
         entries.emplace_back(*permissions, text_of(line, "scheme"), text_of(line, "id"));
     }

@@ -232,6 +232,14 @@ private:
                 fmt::format("{} was not written by export, or its beginning is missing", name_)
             );
         }
+        if (is_wrong(version_, format_version) && !version_.is_number()) {
+            return failed_because(fmt::format(
+                "{}: the version is missing or not a number: write \"version\": {}, without quotes "
+                "around the number",
+                name_,
+                format_version
+            ));
+        }
         if (is_wrong(version_, format_version)) {
             return failed_because(fmt::format(
                 "{} was written by another version of export: import it with that version", name_

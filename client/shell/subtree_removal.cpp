@@ -9,6 +9,9 @@ namespace operation = client::operation;
 namespace {
 
 constexpr std::size_t transactions_under_way = 8;
+/// A server closes the connection on a request above jute.maxbuffer, which is 1 MiB by default.
+constexpr std::size_t transaction_size_max = std::size_t{512} << 10U;
+constexpr std::size_t removal_overhead = 17; // bytes of a delete in a multi, without its path
 
 /// A transaction fails whole, if only because one node has gone: then each node by itself.
 outcome<> remove_one_by_one(connection& at, const std::vector<std::string>& paths) {
@@ -41,7 +44,8 @@ next_groups(const node_source& from, std::size_t batch_count) {
     std::vector<std::vector<std::string>> groups;
     while (groups.size() < transactions_under_way) {
         std::vector<std::string> paths;
-        while (paths.size() < batch_count) {
+        std::size_t size = 0;
+        while (paths.size() < batch_count && size < transaction_size_max) {
             auto node = from();
             if (!node) {
                 return unexpected{node.error()};
@@ -49,6 +53,7 @@ next_groups(const node_source& from, std::size_t batch_count) {
             if (!*node) {
                 break;
             }
+            size += (*node)->path.size() + removal_overhead;
             paths.push_back(std::move((*node)->path));
         }
         if (paths.empty()) {

@@ -1,5 +1,7 @@
 #include "client/shell/text_input.hpp"
 
+#include <conclave/text.hpp>
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -106,10 +108,22 @@ outcome<std::string> read_text_file(const std::string& name) {
     std::string lines;
     for (std::size_t at = 0; at < text->size(); ++at) {
         if (text->compare(at, 2, "\r\n") != 0) {
-            lines += (*text)[at];
+            lines += (*text)[at] == '\r' ? '\n' : (*text)[at];
         }
     }
     return lines;
+}
+
+std::string_view without_spaces(std::string_view text) {
+    constexpr std::string_view no_break_space = "\u00a0";
+    text = text::trim(text);
+    while (text.starts_with(no_break_space)) {
+        text = text::trim(text.substr(no_break_space.size()));
+    }
+    while (text.ends_with(no_break_space)) {
+        text = text::trim(text.substr(0, text.size() - no_break_space.size()));
+    }
+    return text;
 }
 
 std::string first_line(const std::string& text) {

@@ -62,6 +62,10 @@ private:
 /// failure names it and says what is wrong.
 [[nodiscard]] outcome<std::string> read_text_file(const std::string& name);
 
+/// Removes the spaces at both ends, also the no-break spaces of text that was copied from a web
+/// page.
+[[nodiscard]] std::string_view without_spaces(std::string_view text);
+
 /// The first line of a file that holds a single value, such as a password.
 [[nodiscard]] std::string first_line(const std::string& text);
 

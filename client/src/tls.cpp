@@ -6,6 +6,7 @@
 #include <boost/system/error_code.hpp>
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <fstream>
 #include <iterator>
 #include <optional>
@@ -23,8 +24,8 @@ void check(const boost::system::error_code& failed, const std::string& file) {
     }
 }
 
-/// The text of a file that begins with a byte-order mark, as Windows may save it: OpenSSL does not
-/// read that. Nothing for all other files, which it reads itself.
+/// The text of a file that begins with a byte-order mark, as Windows may save it, or has only CR as
+/// line end: OpenSSL does not read that. Nothing for all other files, which it reads itself.
 std::optional<bytes> read_marked_text(const std::string& file) {
     std::ifstream from{file, std::ios::binary};
     const bytes content{std::istreambuf_iterator<char>{from}, {}};
@@ -32,6 +33,9 @@ std::optional<bytes> read_marked_text(const std::string& file) {
     if (!text) {
         throw std::runtime_error{
             fmt::format("cannot use {} for TLS: it {}", file, to_string(text.error()))};
+    }
+    if (text->find('\n') == bytes::npos) {
+        std::replace(text->begin(), text->end(), '\r', '\n');
     }
     return *text == content ? std::nullopt : std::optional{*std::move(text)};
 }

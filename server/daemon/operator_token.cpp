@@ -35,8 +35,8 @@ operator_token read_token(const std::string& path, const std::string& name) {
     if (!text) {
         throw std::runtime_error{fmt::format("{} {}", name, text::to_string(text.error()))};
     }
-    std::string token = text->substr(0, text->find('\n'));
-    token.erase(token.find_last_not_of(" \t\r") + 1);
+    std::string token = text->substr(0, text->find_first_of("\r\n"));
+    token.erase(token.find_last_not_of(" \t") + 1);
     if (token.size() < size_min || token.find_first_of(" \t") != std::string::npos) {
         throw std::runtime_error{fmt::format(
             "{}: the token must have at least {} characters and no spaces", name, size_min

@@ -155,9 +155,10 @@ int give_password(char* into, int size_max, int, void* password) {
 std::string pem_text_of(const store_settings& store, const std::string& content) {
     constexpr std::string_view blanks = " \t\r";
     const std::string text = text_of(file_of(store), content);
+    const char line_end = text.find('\n') == std::string::npos ? '\r' : '\n';
     std::string lines;
     for (std::size_t begin = 0; begin < text.size();) {
-        const std::size_t end = std::min(text.find('\n', begin), text.size());
+        const std::size_t end = std::min(text.find(line_end, begin), text.size());
         std::string_view line = std::string_view{text}.substr(begin, end - begin);
         line.remove_prefix(std::min(line.find_first_not_of(blanks), line.size()));
         line = line.substr(0, line.find_last_not_of(blanks) + 1);

@@ -15,6 +15,7 @@ import harness
 import shells
 from certificates import Authority
 from ensembles import Ensemble
+from realms import DIGEST, section
 
 
 class ShellTest(harness.TestCase):
@@ -640,6 +641,86 @@ class Reconfiguration(harness.TestCase):
         self.assertEqual(done.code, 0, done)
         self.assertTrue(done.output.startswith("Committed new configuration:\n"), done)
         self.assertEqual(done.output.count("server."), 2)
+
+
+class LargeNodes(harness.TestCase):
+    DATA = "x" * 2_000_000
+
+    def test_the_limit_of_the_server_is_the_only_one(self):
+        server = self.node({"jute.maxbuffer": 4 << 20}).start()
+        file = os.path.join(self.scratch, "export.json")
+        done = shells.run(server, stdin=f"create /a {self.DATA}\nset /a y{self.DATA}\ncp /a /b\nmv /b /c\n"
+                                        f"export /c {file}\nimport /d {file}\n")
+        self.assertEqual(done.code, 0, done.errors)
+        self.assertEqual(shells.run(server, "get", "-n", "/d").output, "y" + self.DATA)
+
+    def test_a_server_with_a_lower_limit_is_named_and_the_session_continues(self):
+        done = shells.run(self.node().start(), stdin=f"create -e /mine kept\ncreate /a {self.DATA}\nget /mine\n")
+        self.assertEqual((done.code, done.lines[-1]), (3, "kept"), done)
+        self.assertIn("larger than a server accepts (jute.maxbuffer", done.errors)
+
+    def test_many_long_paths_are_deleted_within_the_usual_limit(self):
+        server = self.node().start()
+        client = self.session(server)
+        client.must("create", path="/a")
+        for number in range(60):
+            client.must("create", path=f"/a/{number}" + "x" * 20000)
+        self.assertEqual(shells.run(server, "rm", "-r", "/a").code, 0)
+        self.assertNotIn("maxbuffer", server.log())
+        self.assertEqual(shells.run(server, "get", "/a").code, 4)
+
+
+class EditedFiles(harness.TestCase):
+    def file(self, name, text):
+        path = os.path.join(self.scratch, name)
+        os.makedirs(os.path.dirname(path), exist_ok=True)
+        with open(path, "w", encoding="utf-8", newline="") as file:
+            file.write(text)
+        return path
+
+    def test_cr_alone_ends_lines_and_no_break_spaces_are_spaces(self):
+        jaas = self.file("jaas", (section("Server", DIGEST, user_bob="secret")
+                                  + section("Client", DIGEST, username="bob", password="secret")).replace("\n", "\r"))
+        token = self.file("token", "0123456789abcdef\ra comment\r")
+        server = self.node({"java.security.auth.login.config": jaas, "admin.enableServer": "true", "admin.serverPort": "0",
+                            "admin.requireAuthorization": "true", "admin.tokenFile": token}).start()
+        for separator in ("=", "\u00a0=\u00a0", " \u00a0= ", " "):
+            properties = self.file("properties", f"# a comment\rjava.security.auth.login.config{separator}{jaas}\r")
+            self.assertIn("bob", shells.run(server, "whoami", options=("--client-configuration", properties)).output)
+        password = ("--login", "bob", "--password-file", self.file("password", "secret\r"))
+        self.assertIn("bob", shells.run(server, "whoami", options=password).output)
+        self.assertEqual(shells.run_bytes(server, b"create /a 1\rget /a\r").lines[-1], "1")
+
+        self.file("conclave/config", f"[prod]\r\u00a0servers =\u00a0{server.connect_string}\u00a0# ours\rtoken-file = {token}\r")
+        done = subprocess.run([shells.program(), "@prod", "why", "no-leader"], capture_output=True, text=True, check=False,
+                              env=dict(os.environ, XDG_CONFIG_HOME=self.scratch))
+        self.assertEqual(done.returncode, 0, done.stderr)
+
+    def test_an_import_rejects_members_of_the_wrong_type(self):
+        server = self.node().start()
+        self.session(server).must("create", path="/a", data=b"7")
+        exported = shells.run(server, "export", "/a").output
+        for right, wrong, complaint in (('"value":"7"', '"value":null', "the value is of type null"),
+                                        ('"value":"7"', '"value":7', "the value is of type number"),
+                                        ('"version": 1', '"version": "1"', "the version is missing or not a number"),
+                                        ('"version": 1', '"version": 2', "another version of export"),
+                                        ('"cdrwa"', "31", "without permissions"),
+                                        ('"anyone"', "null", "scheme or id is not a string")):
+            done = shells.run(server, "import", "/b", "-", stdin=exported.replace(right, wrong))
+            self.assertEqual(done.code, 1, done)
+            self.assertIn(complaint, done.errors)
+        self.assertEqual(shells.run(server, "get", "/b").code, 4)
+
+    def test_an_export_that_cannot_be_synced_keeps_the_earlier_file(self):
+        server = self.node().start()
+        source = self.file("no_sync.c", "#include <errno.h>\nint fsync(int file) { errno = EIO; return -1; }\n")
+        subprocess.run(["cc", "-shared", "-fPIC", "-o", source + ".so", source], check=True)
+        earlier = self.file("export.json", "earlier")
+        done = shells.run(server, "export", "/", earlier,
+                          environment={"LD_PRELOAD": source + ".so", "ASAN_OPTIONS": "verify_asan_link_order=0"})
+        self.assertEqual(done.code, 1, done)
+        with open(earlier, encoding="utf-8") as file:
+            self.assertEqual(file.read(), "earlier")
 
 
 if __name__ == "__main__":

@@ -106,7 +106,10 @@ TEST_CASE("subtree file: other documents are refused", "[shell][subtree-file]") 
     CHECK(complaint(R"({"format": "conclave-subtree", "version": 1})") == other);
     const auto* const newer =
         "app.json was written by another version of export: import it with that version";
-    CHECK(complaint(R"({"format": "conclave-subtree", "version": "1", "nodes": []})") == newer);
+    CHECK_THAT(
+        complaint(R"({"format": "conclave-subtree", "version": "1", "nodes": []})"),
+        Catch::StartsWith("app.json: the version is missing or not a number")
+    );
     CHECK(complaint(R"({"format": "conclave-subtree", "version": 2, "nodes": [{}]})") == newer);
 }
 
