@@ -10,7 +10,16 @@ namespace conclave::kerberos {
 
 namespace {
 
-using shared_credential = std::shared_ptr<const owned<gss_cred_id_t>>;
+/// For a named service, MIT's library uses only the key with the version number of the ticket. Java
+/// falls back to other versions, and keytabs that were made from a password depend on that. Without
+/// a name, the library tries all keys of the keytab.
+struct service_credentials {
+    owned<gss_cred_id_t> named;
+    owned<gss_cred_id_t> unnamed;
+    owned<gss_name_t> name; ///< null: any principal of the keytab, and `named` is all there is
+};
+
+using shared_credential = std::shared_ptr<const service_credentials>;
 
 class server_login final : public sasl::exchange {
 public:
@@ -24,25 +33,16 @@ private:
             return unexpected{
                 "the client sent no Kerberos ticket; it may be set up for a password"};
         }
-        gss_buffer_desc input = as_input(token);
         owned<gss_buffer_desc> proof;
         OM_uint32 flags = 0;
-        status call;
-        call.major = gss().accept_sec_context(
-            &call.minor,
-            &context_.value,
-            keys_->value,
-            &input,
-            GSS_C_NO_CHANNEL_BINDINGS,
-            &client_.value,
-            nullptr,
-            &proof.value,
-            &flags,
-            nullptr,
-            nullptr
-        );
-        if (call.major != GSS_S_COMPLETE) { // plain Kerberos needs no second round
-            return unexpected{call.text()};
+        const status call = accept_with(keys_->named, token, proof, flags);
+        if (call.major != GSS_S_COMPLETE) {   // plain Kerberos needs no second round
+            std::string reason = call.text(); // the next call replaces it
+            if (keys_->name.value == nullptr ||
+                accept_with(keys_->unnamed, token, proof, flags).major != GSS_S_COMPLETE ||
+                !is_for_this_service()) {
+                return unexpected{std::move(reason)};
+            }
         }
         if ((flags & GSS_C_ANON_FLAG) != 0) {
             return unexpected{"an anonymous ticket proves no identity"};
@@ -52,6 +52,57 @@ private:
         }
         next_step_ = &server_login::offer_layers;
         return sasl::step{.token = content_of(proof)};
+    }
+
+    /// Discards what an earlier attempt has left.
+    status accept_with(
+        const owned<gss_cred_id_t>& keys,
+        bytes_view token,
+        owned<gss_buffer_desc>& proof,
+        OM_uint32& flags
+    ) {
+        context_ = {};
+        client_ = {};
+        proof = {};
+        gss_buffer_desc input = as_input(token);
+        status call;
+        call.major = gss().accept_sec_context(
+            &call.minor,
+            &context_.value,
+            keys.value,
+            &input,
+            GSS_C_NO_CHANNEL_BINDINGS,
+            &client_.value,
+            nullptr,
+            &proof.value,
+            &flags,
+            nullptr,
+            nullptr
+        );
+        return call;
+    }
+
+    /// The library names the principal of the key that has decrypted the ticket.
+    [[nodiscard]] bool is_for_this_service() const {
+        owned<gss_name_t> service;
+        status call;
+        call.major = gss().inquire_context(
+            &call.minor,
+            context_.value,
+            nullptr,
+            &service.value,
+            nullptr,
+            nullptr,
+            nullptr,
+            nullptr,
+            nullptr
+        );
+        int is_equal = 0;
+        if (!call.has_failed()) {
+            call.major =
+                gss().compare_name(&call.minor, service.value, keys_->name.value, &is_equal);
+        }
+        return !call.has_failed() && is_equal != 0;
     }
 
     sasl::outcome offer_layers(bytes_view token) {
@@ -104,7 +155,17 @@ result<acceptor, std::string> make_acceptor(const server_settings& chosen) {
     if (!acquired) {
         return unexpected{acquired.error()};
     }
-    const shared_credential keys = std::make_shared<owned<gss_cred_id_t>>(*std::move(acquired));
+    const auto keys = std::make_shared<service_credentials>();
+    keys->named = *std::move(acquired);
+    if (chosen.principal != "*") {
+        auto unnamed = acquire_credential("", GSS_C_ACCEPT, places);
+        auto name = import_name(chosen.principal, *gss().principal_name_type);
+        if (!unnamed || !name) {
+            return unexpected{unnamed ? name.error() : unnamed.error()};
+        }
+        keys->unnamed = *std::move(unnamed);
+        keys->name = *std::move(name);
+    }
     return acceptor{[keys] {
         return std::make_unique<server_login>(keys);
     }};

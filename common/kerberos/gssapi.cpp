@@ -26,11 +26,13 @@ result<library, std::string> open_library() {
     library found{};
     find(found.accept_sec_context, "gss_accept_sec_context");
     find(found.acquire_cred_from, "gss_acquire_cred_from");
+    find(found.compare_name, "gss_compare_name");
     find(found.delete_sec_context, "gss_delete_sec_context");
     find(found.display_name, "gss_display_name");
     find(found.display_status, "gss_display_status");
     find(found.import_name, "gss_import_name");
     find(found.init_sec_context, "gss_init_sec_context");
+    find(found.inquire_context, "gss_inquire_context");
     find(found.release_buffer, "gss_release_buffer");
     find(found.release_cred, "gss_release_cred");
     find(found.release_name, "gss_release_name");

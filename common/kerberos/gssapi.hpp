@@ -15,11 +15,13 @@ namespace conclave::kerberos {
 struct library {
     decltype(&gss_accept_sec_context) accept_sec_context;
     decltype(&gss_acquire_cred_from) acquire_cred_from;
+    decltype(&gss_compare_name) compare_name;
     decltype(&gss_delete_sec_context) delete_sec_context;
     decltype(&gss_display_name) display_name;
     decltype(&gss_display_status) display_status;
     decltype(&gss_import_name) import_name;
     decltype(&gss_init_sec_context) init_sec_context;
+    decltype(&gss_inquire_context) inquire_context;
     decltype(&gss_release_buffer) release_buffer;
     decltype(&gss_release_cred) release_cred;
     decltype(&gss_release_name) release_name;

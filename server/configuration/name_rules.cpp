@@ -1,19 +1,19 @@
 #include "server/configuration/name_rules.hpp"
 
+#include "server/configuration/java_regex.hpp"
+
 #include <conclave/text.hpp>
 
 #include <fmt/format.h>
 
-#include <cctype>
-#include <regex>
+#include <algorithm>
 #include <stdexcept>
 
 namespace conclave::configuration {
 
 namespace {
 
-// std::regex recurses over its pattern and its input.
-constexpr std::size_t pattern_size_max = 1024;
+// std::regex recurses over its input.
 constexpr std::size_t format_size_max = 64;
 constexpr std::size_t formatted_size_max = 2 * principal::size_max;
 
@@ -37,72 +37,27 @@ std::string_view take_until(std::string_view& rest, char end) {
     return taken;
 }
 
-std::string as_literal(std::string_view text) {
-    std::string escaped;
-    for (const char each : text) {
-        escaped += std::ispunct(static_cast<unsigned char>(each)) != 0 ? "\\" : "";
-        escaped += each;
-    }
-    return escaped;
-}
-
-/// Compiles an expression that was written for Java. It rejects the escapes and operators that
-/// std::regex would silently read as plain characters.
-std::regex compile_pattern(std::string_view rest) {
-    if (rest.size() > pattern_size_max) {
-        throw std::runtime_error{fmt::format("an expression exceeds {} bytes", pattern_size_max)};
-    }
-    std::string pattern;
-    while (!rest.empty()) {
-        if (take_prefix(rest, "\\Q")) {
-            const std::string_view quoted = rest.substr(0, rest.find("\\E"));
-            pattern += as_literal(quoted);
-            rest.remove_prefix(quoted.size());
-            take_prefix(rest, "\\E");
-            continue;
-        }
-        const std::string_view next = rest.substr(0, rest.front() == '\\' ? 2 : 1);
-        const bool is_java_escape = next.size() == 2 &&
-                                    std::isalpha(static_cast<unsigned char>(next[1])) != 0 &&
-                                    next.find_first_of("bBdDsSwW") == std::string_view::npos;
-        if (is_java_escape || rest.starts_with("&&")) {
-            throw std::runtime_error{fmt::format("{} is not supported", rest.substr(0, 2))};
-        }
-        pattern += next;
-        rest.remove_prefix(next.size());
-    }
-    return std::regex{pattern};
-}
-
-/// Java escapes with a backslash in a replacement, and std::regex doubles a dollar sign.
-std::string convert_replacement(std::string_view java) {
-    std::string converted;
-    for (std::size_t at = 0; at < java.size(); ++at) {
-        if (java[at] == '\\' && at + 1 < java.size()) {
-            ++at;
-            converted += java[at] == '$' ? "$" : "";
-        }
-        converted += java[at];
-    }
-    return converted;
+/// Line breaks may separate rules too.
+std::string_view skip_spaces(std::string_view text) {
+    return text.substr(std::min(text.find_first_not_of(" \t\r\n"), text.size()));
 }
 
 /// Replaces $0, $1 and $2. Returns nothing if the format names a part that the principal lacks.
 std::optional<std::string> fill_in(std::string_view format, const principal& from) {
     std::string filled;
     while (!format.empty()) {
-        if (take_prefix(format, "$0")) {
-            filled += from.realm;
-        } else if (take_prefix(format, "$1")) {
-            filled += from.user;
-        } else if (from.host && take_prefix(format, "$2")) {
-            filled += *from.host;
-        } else if (format.front() == '$') {
-            return std::nullopt;
-        } else {
+        if (!take_prefix(format, "$")) {
             filled += format.front();
             format.remove_prefix(1);
+            continue;
         }
+        const std::string_view digits = format.substr(0, format.find_first_not_of("0123456789"));
+        format.remove_prefix(digits.size());
+        const auto index = text::to_number<unsigned>(digits);
+        if (!index || *index > (from.host ? 2U : 1U)) {
+            return std::nullopt;
+        }
+        filled += *index == 0 ? from.realm : *index == 1 ? from.user : from.host.value_or("");
     }
     return filled;
 }
@@ -128,12 +83,12 @@ public:
             )};
         }
         if (take_prefix(rest, "(")) {
-            filter_ = compile_pattern(take_until(rest, ')'));
+            filter_.emplace(take_until(rest, ')'));
         }
         if (take_prefix(rest, "s/")) {
-            from_ = compile_pattern(take_until(rest, '/'));
-            to_ = convert_replacement(take_until(rest, '/'));
-            replaces_all_ = take_prefix(rest, "g");
+            const std::string_view from = take_until(rest, '/');
+            const std::string_view to = take_until(rest, '/');
+            substitution_.emplace(from, to, take_prefix(rest, "g"));
         }
     }
 
@@ -143,25 +98,17 @@ public:
             return std::nullopt;
         }
         std::string name = fill_in(format_, to).value();
-        if (name.size() > formatted_size_max || (filter_ && !std::regex_match(name, *filter_))) {
+        if (name.size() > formatted_size_max || (filter_ && !filter_->matches(name))) {
             return std::nullopt;
         }
-        if (!from_) {
-            return name;
-        }
-        using namespace std::regex_constants;
-        return std::regex_replace(
-            name, *from_, to_, replaces_all_ ? format_default : format_first_only
-        );
+        return substitution_ ? substitution_->apply(name) : name;
     }
 
 private:
     unsigned part_count_ = 0;
     std::string format_;
-    std::optional<std::regex> filter_;
-    std::optional<std::regex> from_;
-    std::string to_;
-    bool replaces_all_ = false;
+    std::optional<java_regex> filter_;
+    std::optional<java_substitution> substitution_;
 };
 
 std::optional<principal> principal::parse(std::string_view text) {
@@ -181,7 +128,7 @@ std::optional<principal> principal::parse(std::string_view text) {
 
 result<name_rules, std::string> name_rules::parse(std::string_view text) {
     name_rules read;
-    for (std::string_view rest = text::trim(text); !rest.empty(); rest = text::trim(rest)) {
+    for (std::string_view rest = skip_spaces(text); !rest.empty(); rest = skip_spaces(rest)) {
         const std::string_view start = rest;
         try {
             read.rules_.push_back(

@@ -355,6 +355,20 @@ class KerberosTest(SaslTest, EachMechanism):
         server = self.server({JAAS_KEY: self.file(self.server_section("*"))})
         self.assertIn(ALICE, self.whoami(server, "--login", "kerberos", "--server-principal", "other/localhost"))
 
+    def test_a_key_with_another_version_number_serves_its_principal_only(self):
+        keytab = os.path.join(self.scratch, "from-passwords.keytab")
+        names = [f"{service}/localhost@{realms.NAME}" for service in ("stranger", "renumbered")]
+        for name in names:
+            run_tool("kadmin.local", "addprinc", "-pw", "secret", "-kvno", "3", name)
+        entries = "".join(f"addent -password -p {name} -k 1 -e aes256-cts-hmac-sha1-96\nsecret\n" for name in names)
+        subprocess.run([realms.find_tool("ktutil")], input=f"{entries}wkt {keytab}\n", text=True, capture_output=True, check=True)
+        server = self.server({JAAS_KEY: self.file(self.server_section("renumbered/localhost", keytab))})
+        self.assertIn(ALICE, self.whoami(server, "--jaas", self.jaas, "--server-principal", names[1]))
+        self.assert_rejected(self.session(server), self.context(names[0]).step())
+        ticket = self.context(names[1]).step()
+        self.session(server).must("sasl", token=ticket)
+        self.assert_rejected(self.session(server), ticket)
+
     def test_a_changed_keytab_needs_no_restart(self):
         service = "rotated/localhost"
         keytab = self.realm.add(service)

@@ -49,6 +49,34 @@ TEST_CASE("names: substitutions work as in Java", "[sasl]") {
     CHECK(mapped("a@XZY", quoting) == "a@XZY");
 }
 
+// The expected names are those of ZooKeeper's KerberosName.
+TEST_CASE("names: expressions see characters instead of bytes", "[sasl]") {
+    CHECK(mapped("jürgen@R", "RULE:[1:$1](j.rgen)s/j./J/") == "Jrgen");
+    CHECK(mapped("é漢😀@R", "RULE:[1:$1](.{3})s/(.)/$1-/g") == "é-漢-😀-");
+    CHECK(mapped("äöa@R", "RULE:[1:$1]s/[ä]/x/g") == "xöa");
+    CHECK(mapped("äa@R", R"(RULE:[1:$1]s/\W/_/g)") == "_a");
+}
+
+TEST_CASE("names: bytes that are not UTF-8 stay as they are", "[sasl]") {
+    CHECK(mapped("x\xfc\xc3@R", "RULE:[1:$1]s/x/y/") == "y\xfc\xc3");
+}
+
+TEST_CASE("names: a group number ends where Java ends it", "[sasl]") {
+    CHECK(mapped("ab@R", "RULE:[1:$1]s/(a)/$10/") == "a0b");
+    CHECK(mapped("ab@R", "RULE:[1:$1]s/a/<$0>/") == "<a>b");
+    CHECK(mapped("ab@R", "RULE:[1:$01]") == "ab");
+}
+
+TEST_CASE("names: the search continues one character after an empty match", "[sasl]") {
+    CHECK(mapped("aa@R", "RULE:[1:$1]s/a*?/x/g") == "xaxax");
+    CHECK(mapped("aa@R", "RULE:[1:$1]s/.*/x/g") == "xx");
+    CHECK(mapped("aa@R", "RULE:[1:$1]s/^a/x/g") == "xa");
+}
+
+TEST_CASE("names: line breaks separate rules", "[sasl]") {
+    CHECK(mapped("a@R", "RULE:[2:$2]\r\n DEFAULT\n") == "a");
+}
+
 TEST_CASE("names: a principal has at most two parts and 1024 bytes", "[sasl]") {
     CHECK(mapped("a/b/c@R", "DEFAULT") == "rejected");
     CHECK(mapped("a\\@b@R", "DEFAULT") == "rejected");
@@ -66,6 +94,17 @@ TEST_CASE("names: an invalid rule is named", "[sasl]") {
         "RULE:[1:$1]s/a/b",
         "RULE:[1:$1](\\p{L})",
         "RULE:[1:$1]([a&&b])",
+        "RULE:[1:$1]([a-c[m-p]])",
+        "RULE:[1:$1]([[:alpha:]]+)",
+        "RULE:[1:$1]([]a])",
+        "RULE:[1:$1](.*+)",
+        "RULE:[1:$1](a{2}+)",
+        "RULE:[1:$1](\\0101)",
+        "RULE:[1:$10]",
+        "RULE:[1:$1]s/a/$1/",
+        "RULE:[1:$1]s/a/$&/",
+        "RULE:[1:$1]s/a/b\\/",
+        "RULE:[1:$1]s/(?!^)a/b/",
         "/L"
     );
     const auto read = configuration::name_rules::parse("DEFAULT " + rule);
