@@ -23,12 +23,14 @@ int verify_backup(const std::string& directory) {
     if (!opened) {
         return failure(opened.error());
     }
-    const std::vector<std::string> wrong = [&] {
+    const std::vector<maintenance::verification_failure> wrong = [&] {
         const progress_display display;
         return opened->verify();
     }();
-    for (const std::string& each : wrong) {
-        fmt::print(stderr, "{}\n", each);
+    bool is_damaged = false;
+    for (const maintenance::verification_failure& each : wrong) {
+        fmt::print(stderr, "{}\n", each.text);
+        is_damaged = is_damaged || each.is_damage;
     }
     for (const maintenance::backup_series& each : opened->manifest().series) {
         const auto& end = each.logs.empty() ? each.snapshot.time_ms : each.logs.back().time_ms;
@@ -40,7 +42,7 @@ int verify_backup(const std::string& directory) {
             maintenance::iso_time(end)
         );
     }
-    fmt::print("{}\n", wrong.empty() ? "whole" : "damaged");
+    fmt::print("{}\n", wrong.empty() ? "whole" : is_damaged ? "damaged" : "not verified");
     return wrong.empty() ? EXIT_SUCCESS : exit_failed;
 }
 
@@ -183,7 +185,8 @@ int run_backup(int count, char** values) {
         "  conclaved backup /backup/conclave\n"
         "  conclaved backup --admin server-2:2180 --token-file token /backup/conclave\n"
         "  conclaved backup --verify /backup/conclave\n\n"
-        "Exit codes: 0 success, 1 the backup failed or is damaged, 2 an argument is wrong."
+        "Exit codes: 0 success, 1 the backup failed, is damaged or could not be verified,\n"
+        "2 an argument is wrong."
     );
     if (const auto done = parse(command, "[OPTIONS] DIRECTORY", count, values)) {
         return *done;

@@ -2,6 +2,7 @@
 
 #include "server/maintenance/durable_file.hpp"
 #include "server/maintenance/history_archive.hpp"
+#include "server/maintenance/later_version.hpp"
 #include "server/maintenance/snapshot_file.hpp"
 #include "server/maintenance/temporary_directory.hpp"
 #include "server/ownership/inherited_owner.hpp"
@@ -93,11 +94,11 @@ std::string lost_manifest(const fs::path& directory, const std::vector<fs::path>
 
 /// Reads a log and checks that it continues the history at `behind`.
 /// @param advice  appended to the error if it does not
-result<backup_log, std::string>
+result<backup_log, verification_failure>
 prove_log(const fs::path& file, const zab::position& behind, std::string_view advice = {}) {
     auto source = open_source(file.string());
     if (!source) {
-        return unexpected{source.error()};
+        return unexpected{failure_to_open(file, source.error())};
     }
     backup_log found;
     found.file = file.filename().string();
@@ -114,15 +115,17 @@ prove_log(const fs::path& file, const zab::position& behind, std::string_view ad
         return follows;
     });
     if (!read) {
-        return unexpected{fmt::format("{}: {}", file.string(), read.error())};
+        return unexpected{verification_failure{
+            fmt::format("{}: {}", file.string(), read.error()),
+            read.error().find(later_version) == std::string::npos}};
     }
     if (broken != zxid{} || read->behind != behind.at || read->last != found.last.at) {
-        return unexpected{fmt::format(
+        return unexpected{verification_failure{fmt::format(
             "{}: its transactions do not continue the backup at zxid 0x{:x}{}",
             file.string(),
             behind.at.value,
             advice
-        )};
+        )}};
     }
     return found;
 }
@@ -247,6 +250,9 @@ result<void, std::string> backup_directory::read_manifest() {
         return {};
     }
     std::ifstream in{file, std::ios::binary};
+    if (!in) {
+        return unexpected{fmt::format("cannot read {}: {}", file.string(), std::strerror(errno))};
+    }
     const bytes text{std::istreambuf_iterator<char>{in}, {}};
     auto parsed = parse_manifest(text);
     if (!parsed) {
@@ -310,7 +316,7 @@ result<backup_snapshot, std::string>
 backup_directory::add_snapshot(const std::string& file, std::int64_t size) {
     const auto proved = prove_snapshot(path_ / file, path_ / scratch_name);
     if (!proved) {
-        return unexpected{proved.error()};
+        return unexpected{proved.error().text};
     }
     const std::string cluster = cluster_text(proved->history.password_key);
     if (!manifest_.series.empty() && manifest_.cluster != cluster) {
@@ -343,26 +349,26 @@ backup_directory::add_log(const std::string& file, std::int64_t size) {
         ": the server has a different history. Use another directory for its backups"
     );
     if (!proved) {
-        return proved;
+        return unexpected{proved.error().text};
     }
     if (proved->transaction_count == 0) {
         std::error_code ignored; // it is removed as a leftover next time
         fs::remove(path_ / file, ignored);
-        return proved;
+        return *proved;
     }
     proved->size_bytes = size;
     manifest_.series.back().logs.push_back(*proved);
     if (auto written = write_manifest(); !written) {
         return unexpected{written.error()};
     }
-    return proved;
+    return *proved;
 }
 
-std::vector<std::string> backup_directory::verify() const {
-    std::vector<std::string> wrong;
+std::vector<verification_failure> backup_directory::verify() const {
+    std::vector<verification_failure> wrong;
     const auto scratch = temporary_directory::make();
     if (!scratch) {
-        return {scratch.error()};
+        return {verification_failure{scratch.error(), false}};
     }
     for (const backup_series& each : manifest_.series) {
         const auto proved =
@@ -370,11 +376,11 @@ std::vector<std::string> backup_directory::verify() const {
         if (!proved) {
             wrong.push_back(proved.error());
         } else if (proved->digest != each.snapshot.digest || proved->history.applied.at != each.snapshot.at) {
-            wrong.push_back(fmt::format(
+            wrong.push_back({fmt::format(
                 "{}: its zxid or digest differs from the one in {}",
                 each.snapshot.file,
                 manifest_name
-            ));
+            )});
         }
         zab::position end = each.snapshot.at;
         for (const backup_log& log : each.logs) {
@@ -382,9 +388,9 @@ std::vector<std::string> backup_directory::verify() const {
             if (!read) {
                 wrong.push_back(read.error());
             } else if (read->last != log.last) {
-                wrong.push_back(fmt::format(
+                wrong.push_back({fmt::format(
                     "{}: its last transaction differs from the one in {}", log.file, manifest_name
-                ));
+                )});
             }
             end = log.last;
         }

@@ -2,6 +2,7 @@
 /// files (docs/formats/backup.md).
 #pragma once
 
+#include "server/maintenance/snapshot_file.hpp"
 #include "server/zab/entry.hpp"
 
 #include <conclave/function_ref.hpp>
@@ -90,8 +91,8 @@ public:
     [[nodiscard]] result<backup_log, std::string>
     add_log(const std::string& file, std::int64_t size);
 
-    /// Verifies every file again. @return an error message for each damaged file
-    [[nodiscard]] std::vector<std::string> verify() const;
+    /// Verifies every file again. @return the files that are damaged or could not be verified
+    [[nodiscard]] std::vector<verification_failure> verify() const;
 
 private:
     backup_directory(std::filesystem::path path, int lock);

@@ -151,6 +151,8 @@ examine_checkpoint(const std::filesystem::path& directory, const std::filesystem
             found = look_at(**opened);
         } else if (opened.error().code == store::store_errc::newer_format) {
             found.later_version = opened.error().text;
+        } else if (opened.error().code == store::store_errc::cut_short) {
+            found.obstacle = opened.error().text;
         } else {
             throw std::runtime_error{opened.error().text};
         }

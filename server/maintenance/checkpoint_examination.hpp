@@ -46,6 +46,7 @@ struct checkpoint_facts {
     std::uint64_t digest_low{};
     bytes damage;        ///< a sentence; empty if all is whole
     bytes later_version; ///< a sentence if a later version wrote it, and nothing was looked at
+    bytes obstacle;      ///< a sentence if the copy that the examination needs cannot be made
 
     static void fields(auto& archive, auto& record) {
         archive(
@@ -59,7 +60,8 @@ struct checkpoint_facts {
             record.digest_high,
             record.digest_low,
             record.damage,
-            record.later_version
+            record.later_version,
+            record.obstacle
         );
     }
 };

@@ -80,7 +80,7 @@ public:
         }
         look_at_log();
         if (!report_.is_in_use) {
-            if (!is_of_later_version_) {
+            if (!is_of_later_version_ && !lacks_copy_) {
                 judge_completeness();
             }
             look_at_lock();
@@ -220,6 +220,15 @@ private:
             return add_later_version(facts.later_version);
         }
         report_.checkpoint_path = directory.string();
+        if (!facts.obstacle.empty()) {
+            lacks_copy_ = true;
+            return report_.add(
+                severity::damage,
+                "the checkpoint was not examined: " + facts.obstacle,
+                "it may be whole: set TMPDIR to a writable directory with room for a copy, and run "
+                "this command again"
+            );
+        }
         report_.checkpoint = facts;
         if (!facts.damage.empty()) {
             report_.add(
@@ -345,6 +354,7 @@ private:
     directory_report report_;
     std::optional<txnlog::data_identity> identity_;
     bool is_of_later_version_ = false;
+    bool lacks_copy_ = false; ///< of the checkpoint, which was therefore not examined
 };
 
 } // namespace

@@ -19,10 +19,17 @@ std::string count_text(std::int64_t node_count, std::int64_t key_count) {
                           : fmt::format("{} nodes and {} keys", node_count, key_count);
 }
 
-result<void, std::string> load_snapshot(const fs::path& file, const fs::path& directory) {
+verification_failure failure_to_open(const fs::path& file, std::string text) {
+    std::error_code ignored; // then its type is unknown
+    return {std::move(text), fs::status(file, ignored).type() == fs::file_type::not_found};
+}
+
+namespace {
+
+result<void, verification_failure> load_stream(const fs::path& file, const fs::path& directory) {
     auto source = open_source(file.string());
     if (!source) {
-        return unexpected{source.error()};
+        return unexpected{failure_to_open(file, source.error())};
     }
     std::string failure;
     std::error_code ignored; // then the progress has no percentage
@@ -42,26 +49,30 @@ result<void, std::string> load_snapshot(const fs::path& file, const fs::path& di
     target.directory = directory;
     const auto loaded = store::read_snapshot(read, target);
     if (!loaded) {
-        return unexpected{
-            fmt::format("{}: {}", file.string(), failure.empty() ? loaded.error().text : failure)};
+        return unexpected{verification_failure{
+            fmt::format("{}: {}", file.string(), failure.empty() ? loaded.error().text : failure),
+            loaded.error().code == store::store_errc::damaged}};
     }
     return {};
 }
 
-result<snapshot_facts, std::string> prove_checkpoint(const fs::path& directory) {
+result<snapshot_facts, verification_failure> verify_checkpoint(const fs::path& directory) {
     progress::current().begin("verifying every node and the digest");
     const auto examined = examine_checkpoint(directory, directory.parent_path());
     if (!examined) {
-        return unexpected{examined.error()};
+        return unexpected{verification_failure{examined.error(), false}};
     }
-    for (const bytes& problem : {examined->later_version, examined->damage}) {
-        if (!problem.empty()) {
-            return unexpected{std::string{problem}};
+    for (const bytes& reason : {examined->later_version, examined->obstacle}) {
+        if (!reason.empty()) {
+            return unexpected{verification_failure{reason, false}};
         }
+    }
+    if (!examined->damage.empty()) {
+        return unexpected{verification_failure{examined->damage}};
     }
     auto row = replica::decode_history_row(examined->history_row);
     if (!row) {
-        return unexpected{std::string{"the snapshot has no zxid"}};
+        return unexpected{verification_failure{"the snapshot has no zxid"}};
     }
     return snapshot_facts{
         std::move(*row),
@@ -70,18 +81,34 @@ result<snapshot_facts, std::string> prove_checkpoint(const fs::path& directory) 
         examined->keys.key_count};
 }
 
-result<snapshot_facts, std::string> prove_snapshot(const fs::path& file, const fs::path& scratch) {
+} // namespace
+
+result<void, std::string> load_snapshot(const fs::path& file, const fs::path& directory) {
+    if (const auto loaded = load_stream(file, directory); !loaded) {
+        return unexpected{loaded.error().text};
+    }
+    return {};
+}
+
+result<snapshot_facts, std::string> prove_checkpoint(const fs::path& directory) {
+    auto facts = verify_checkpoint(directory);
+    if (!facts) {
+        return unexpected{facts.error().text};
+    }
+    return *std::move(facts);
+}
+
+result<snapshot_facts, verification_failure>
+prove_snapshot(const fs::path& file, const fs::path& scratch) {
     std::error_code ignored;
     fs::remove_all(scratch, ignored);
-    const auto loaded = load_snapshot(file, scratch);
-    auto facts = loaded ? prove_checkpoint(scratch)
-                        : result<snapshot_facts, std::string>{unexpected{std::string{}}};
+    const auto loaded = load_stream(file, scratch);
+    auto facts = loaded ? verify_checkpoint(scratch)
+                        : result<snapshot_facts, verification_failure>{unexpected{loaded.error()}};
     fs::remove_all(scratch, ignored);
-    if (!loaded) {
-        return unexpected{loaded.error()};
-    }
-    if (!facts) {
-        return unexpected{fmt::format("{}: {}", file.string(), facts.error())};
+    if (loaded && !facts) {
+        return unexpected{verification_failure{
+            fmt::format("{}: {}", file.string(), facts.error().text), facts.error().is_damage}};
     }
     return facts;
 }

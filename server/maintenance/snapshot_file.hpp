@@ -19,6 +19,13 @@ struct snapshot_facts {
     std::int64_t key_count = 0;
 };
 
+/// Why a file was not found whole.
+struct verification_failure {
+    std::string text;
+    /// False if the check could not be made, as on a full disk or for a file of a later version.
+    bool is_damage = true;
+};
+
 /// Builds a checkpoint from `file` at `directory`, which must not exist.
 [[nodiscard]] result<void, std::string>
 load_snapshot(const std::filesystem::path& file, const std::filesystem::path& directory);
@@ -29,8 +36,12 @@ load_snapshot(const std::filesystem::path& file, const std::filesystem::path& di
 prove_checkpoint(const std::filesystem::path& directory);
 
 /// Loads and verifies a snapshot in the directory `scratch`, which is removed afterwards.
-[[nodiscard]] result<snapshot_facts, std::string>
+[[nodiscard]] result<snapshot_facts, verification_failure>
 prove_snapshot(const std::filesystem::path& file, const std::filesystem::path& scratch);
+
+/// Describes why `file` cannot be opened. Only a missing file is damage.
+[[nodiscard]] verification_failure
+failure_to_open(const std::filesystem::path& file, std::string text);
 
 /// 128 bits of digest as text.
 [[nodiscard]] std::string digest_text(std::uint64_t high, std::uint64_t low);

@@ -342,6 +342,20 @@ class OfOneServer(BackupTest):
             shutil.move(copy, path)
         self.assertEqual(conclaved("backup", "--verify", self.backup)[0], 0)
 
+    def test_a_check_that_cannot_be_made_is_not_called_damage(self):
+        self.take(self.server())
+
+        def verdict(*before):
+            done = subprocess.run([*before, harness.PROGRAM, "backup", "--verify", self.backup], capture_output=True,
+                                  text=True, check=False)
+            return done.returncode, done.stdout.splitlines()[-1]
+
+        self.assertEqual(verdict("env", "TMPDIR=/proc"), (1, "not verified"))
+        self.assertEqual(verdict("sh", "-c", 'trap "" XFSZ; ulimit -f 1; exec "$@"', "sh"), (1, "not verified"))
+        self.assertEqual(verdict(), (0, "whole"))
+        os.remove(os.path.join(self.backup, next(name for name in os.listdir(self.backup) if name.startswith("snapshot"))))
+        self.assertEqual(verdict(), (1, "damaged"))
+
     def test_backups_of_two_ensembles_do_not_mix(self):
         one, other = self.server(), self.server()
         self.session(one).must("create", path="/a")
