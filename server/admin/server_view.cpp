@@ -2,9 +2,31 @@
 
 #include "server/admin/values.hpp"
 
+#include <conclave/server_list.hpp>
+#include <conclave/text.hpp>
+
 #include <utility>
 
 namespace conclave::admin {
+
+namespace {
+
+/// Takes role and ports from the present members, because reconfig may have changed them.
+void follow_own_line(membership_facts& member, std::uint32_t id) {
+    const std::string key = "server." + std::to_string(id) + '=';
+    for (const std::string_view line : text::split(member.text, '\n')) {
+        if (!line.starts_with(key)) {
+            continue;
+        }
+        if (const auto own = parse_server(line.substr(key.size()))) {
+            member.election_port = own->addresses.front().election_port;
+            member.quorum_port = own->addresses.front().quorum_port;
+            member.is_observer = own->role == server_role::observer;
+        }
+    }
+}
+
+} // namespace
 
 server_view::server_view(replica::replica& server, view_settings configured)
     : replica_(server)
@@ -84,6 +106,7 @@ configuration_facts server_view::configuration_now() const {
     configuration_facts now = settings_.configured;
     if (now.membership) {
         now.membership->text = replica_.configuration_text();
+        follow_own_line(*now.membership, now.server_id);
     }
     return now;
 }

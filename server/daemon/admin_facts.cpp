@@ -24,6 +24,15 @@ admin::configuration_facts make_configuration_facts(const configuration::setting
     facts.session_timeout_ms_max = configured.session_timeout_max.count();
     facts.listen_backlog = configured.listen_backlog;
     facts.server_id = configured.members.servers.empty() ? 0 : configured.server.value;
+    if (configuration::is_ensemble(configured)) {
+        admin::membership_facts& member = facts.membership.emplace();
+        member.init_limit_ticks = configured.init_limit_ticks;
+        member.sync_limit_ticks = configured.sync_limit_ticks;
+        const ensemble_server& own = configured.members.servers.at(configured.server);
+        member.election_port = own.addresses.front().election_port;
+        member.quorum_port = own.addresses.front().quorum_port;
+        member.is_observer = own.role == server_role::observer;
+    }
     return facts;
 }
 

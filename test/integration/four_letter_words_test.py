@@ -8,6 +8,7 @@ the truth about what clients did.
 import re
 
 import harness
+from ensembles import Ensemble
 from harness import TestCase, await_that, four_letter_word, metrics
 
 WORDS = "conf cons crst dirs dump envi gtmk hash isro mntr ruok srst srvr stat wchc wchp wchs".split()
@@ -238,6 +239,19 @@ class WhatTheyTell(WithWords):
         for _ in range(2000):
             session.reply()
         self.assertEqual(srvr(self.server)["Outstanding"], "0")
+
+
+class Members(harness.TestCase):
+    def test_conf_shows_the_ensemble(self):
+        ensemble = Ensemble(self, {"4lw.commands.whitelist": "*", "initLimit": 7, "syncLimit": 4}, count=2, observers=1).start()
+        members = [f"server.{number}={ensemble.nodes[0].settings[f'server.{number}']}" for number in (1, 2, 3)]
+        for number, peer_type in ((1, 0), (3, 1)):
+            quorum, election = ensemble.peer_ports[number - 1]
+            lines = harness.four_letter_word(ensemble.nodes[number - 1], b"conf").splitlines()
+            self.assertEqual(lines[lines.index(f"serverId={number}") + 1:-1], [
+                "initLimit=7", "syncLimit=4", "electionAlg=3", f"electionPort={election}", f"quorumPort={quorum}",
+                f"peerType={peer_type}", "membership: ", *members])
+            self.assertRegex(lines[-1], "^version=[0-9a-f]+$")
 
 
 if __name__ == "__main__":
