@@ -5,17 +5,22 @@
 #include "server/daemon/file_check.hpp"
 #include "server/daemon/log_output.hpp"
 #include "server/daemon/old_data.hpp"
+#include "server/daemon/port_list.hpp"
 #include "server/daemon/standard_streams.hpp"
 #include "server/daemon/takeover_guard.hpp"
 #include "server/fence/old_server_guard.hpp"
 #include "server/sasl/mechanism.hpp"
 #include "server/version.hpp"
 
+#include <conclave/text.hpp>
+
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <csignal>
 #include <cstdlib>
 #include <exception>
+#include <iterator>
 #include <string_view>
 #include <vector>
 
@@ -49,13 +54,19 @@ log_level level_of(configuration::severity severity) {
     return log_level::error;
 }
 
+void print_warning(log_level, std::string_view line) {
+    fmt::print(stderr, "warning: {}\n", text::without_controls(line));
+}
+
 int check(const configuration::loaded& read) {
     for (const configuration::diagnostic& each : read.diagnostics) {
         fmt::print(stderr, "{}\n", to_string(each));
     }
     std::vector<std::string> problems;
     if (read.usable()) {
+        set_log_sink(&print_warning, log_level::warning);
         problems = problems_in_files(read);
+        std::ranges::move(port_conflicts(read.values), std::back_inserter(problems));
     }
     const std::string& file = read.values.configuration_file;
     if (const auto old = find_old_data_before_first_start(read.values); old && read.usable()) {

@@ -17,6 +17,7 @@
 #include "server/daemon/network_settings.hpp"
 #include "server/daemon/old_data.hpp"
 #include "server/daemon/operator_token.hpp"
+#include "server/daemon/port_list.hpp"
 #include "server/daemon/process_memory.hpp"
 #include "server/daemon/replica_settings.hpp"
 #include "server/daemon/snapshot_service.hpp"
@@ -91,7 +92,8 @@ public:
     explicit parts(const configuration::loaded& read) : parts(read, read.values) {}
 
     parts(const configuration::loaded& read, const configuration::settings& configured)
-        : mechanism_(sasl::load_mechanism(configured))
+        : configured_(configured)
+        , mechanism_(sasl::load_mechanism(configured))
         , storage_(configured)
         , settings_(make_settings(configured, storage_, mechanism_.has_value()))
         , replica_(settings_, storage_.tables())
@@ -320,6 +322,7 @@ private:
             view_.set_console(endpoint_->url());
         } catch (const std::runtime_error& problem) {
             log(log_level::error, "running without the admin endpoint: {}", problem.what());
+            missing_ports_.admin = problem.what();
         }
     }
 
@@ -338,9 +341,14 @@ private:
             );
         } catch (const std::runtime_error& problem) {
             if (!options.port_is_optional) {
+                const char* const keys = options.secure_listeners.empty() ? "etcd.clientPort"
+                                         : options.listeners.empty()
+                                             ? "etcd.secureClientPort"
+                                             : "etcd.clientPort, etcd.secureClientPort";
                 throw std::runtime_error{
-                    std::string{"the port for etcd clients (etcd.clientPort): "} + problem.what()};
+                    fmt::format("the port for etcd clients ({}): {}", keys, problem.what())};
             }
+            missing_ports_.etcd = problem.what();
             log(log_level::warning, "running without the port for etcd clients: {}", problem.what()
             );
             return;
@@ -465,6 +473,7 @@ private:
         storage_timer_.async_wait([this](const boost::system::error_code& error) {
             if (!error) {
                 if (!std::exchange(has_started_, true)) {
+                    log_ports(configured_, missing_ports_); // after the other lines of the start
                     release_code_pages();
                 }
                 storage_.trim_memory();
@@ -515,6 +524,8 @@ private:
         disk_reported_sum_ = sum;
     }
 
+    const configuration::settings& configured_;
+    missing_ports missing_ports_;
     std::optional<sasl::mechanism> mechanism_;
     storage storage_;
     replica::settings settings_;

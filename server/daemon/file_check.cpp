@@ -5,10 +5,67 @@
 #include "server/sasl/mechanism.hpp"
 #include "server/tls/context.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
+#include <cerrno>
+#include <cstring>
 #include <exception>
+#include <filesystem>
+#include <stdexcept>
+#include <unistd.h>
 
 namespace conclave {
+
+namespace {
+
+[[noreturn]] void throw_not_writable(std::string_view key, const std::string& path, int why) {
+    throw std::runtime_error{
+        fmt::format("{}={} cannot be written: {}", key, path, std::strerror(why))};
+}
+
+/// The server writes to its own folder in it. Missing directories pass: it or systemd creates them.
+void check_directory(std::string_view key, const std::string& path) {
+    for (const std::string& each : {path + "/conclave/.", path + "/."}) {
+        if (::access(each.c_str(), W_OK | X_OK) == 0) {
+            return;
+        }
+        if (errno != ENOENT) {
+            throw_not_writable(key, path, errno);
+        }
+    }
+}
+
+void check_audit_file(const configuration::settings& configured) {
+    constexpr std::string_view key = "audit.logFile";
+    const std::string& path = configured.audit_file;
+    if (!configured.audit_enabled || path.empty()) {
+        return;
+    }
+    std::error_code ignored; // `access` reports it
+    if (std::filesystem::is_directory(path, ignored)) {
+        throw_not_writable(key, path, EISDIR);
+    }
+    if (::access(path.c_str(), W_OK) == 0) {
+        return;
+    }
+    if (errno != ENOENT) {
+        throw_not_writable(key, path, errno);
+    }
+    const auto directory_of = [](const std::filesystem::path& file) {
+        return std::filesystem::absolute(file).lexically_normal().parent_path();
+    };
+    const std::filesystem::path directory = directory_of(path);
+    // These exist before the file is opened. The last one is the LogsDirectory of the systemd unit.
+    const bool is_created = directory == directory_of(configured.data_directory + "/file") ||
+                            directory == directory_of(configured.log_directory + "/file") ||
+                            directory == "/var/log/conclave";
+    if (::access(directory.c_str(), W_OK | X_OK) != 0 && (errno != ENOENT || !is_created)) {
+        throw_not_writable(key, path, errno);
+    }
+}
+
+} // namespace
 
 std::vector<std::string> problems_in_files(const configuration::loaded& read) {
     std::vector<std::string> problems;
@@ -16,12 +73,20 @@ std::vector<std::string> problems_in_files(const configuration::loaded& read) {
         try {
             step();
         } catch (const std::exception& problem) {
-            problems.emplace_back(problem.what());
+            // Several ports share their keys, and so what is wrong with them.
+            if (std::ranges::count(problems, problem.what()) == 0) {
+                problems.emplace_back(problem.what());
+            }
         }
     };
     attempt([&] {
         if (const auto clients = client_tls_settings(read.values)) {
             const tls::context usable{clients->keys};
+        }
+    });
+    attempt([&] {
+        if (const auto etcd_clients = etcd_tls_settings(read.values)) {
+            const tls::context usable{etcd_clients->keys};
         }
     });
     attempt([&] {
@@ -32,9 +97,11 @@ std::vector<std::string> problems_in_files(const configuration::loaded& read) {
     });
     attempt([&] { static_cast<void>(make_endpoint_settings(read)); });
     attempt([&] { static_cast<void>(sasl::load_mechanism(read.values)); });
-    // Servers and endpoint share their keys, and so what is wrong with them.
-    const auto end = std::unique(problems.begin(), problems.end());
-    problems.erase(end, problems.end());
+    attempt([&] { check_directory("dataDir", read.values.data_directory); });
+    if (read.values.log_directory != read.values.data_directory) {
+        attempt([&] { check_directory("dataLogDir", read.values.log_directory); });
+    }
+    attempt([&] { check_audit_file(read.values); });
     return problems;
 }
 

@@ -8,8 +8,9 @@
 
 namespace conclave {
 
-/// Reads keys, certificates, passwords and the token as a start would, and returns the sentences
-/// with which it would end; nothing if all can be used. Changes nothing.
+/// Reads keys, certificates, passwords and the token as a start would, and checks that directories
+/// and audit file can be written. Returns the sentences with which a start would end; nothing if
+/// all can be used. It logs the warnings of a start, and changes nothing.
 [[nodiscard]] std::vector<std::string> problems_in_files(const configuration::loaded& read);
 
 } // namespace conclave
