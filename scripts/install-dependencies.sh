@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Installs the Debian packages that Conclave needs, and nothing if they are all there.
+# Installs the Debian packages that Conclave needs, and nothing if they are all there. It starts and enables none of their
+# services: the tests run their own etcd, Prometheus and KDC, and an etcd of the machine would take port 2379.
 #
 #   scripts/install-dependencies.sh            everything
 #   scripts/install-dependencies.sh build      what compiles the server and the benchmark program
@@ -79,6 +80,46 @@ as_root=()
 if [ "$(id -u)" -ne 0 ]; then
     as_root=(sudo)
 fi
+
+# Packages ask this file before they start a service. A file of the administrator stays. Ours refuses only during this
+# installation, so it does no harm if the script is killed before it has removed the file.
+policy=/usr/sbin/policy-rc.d
+has_own_policy=false
+
+forbid_starts() {
+    if [ ! -e "$policy" ]; then
+        has_own_policy=true
+        # shellcheck disable=SC2016 # the policy expands it
+        printf '%s\n' '#!/bin/sh' '[ -z "$CONCLAVE_STARTS_NO_SERVICE" ] || exit 101' | "${as_root[@]}" tee "$policy" >/dev/null
+        "${as_root[@]}" chmod 755 "$policy"
+    fi
+}
+
+# Packages enable their services without asking the policy. Only those that this script has installed are disabled.
+disable_services() {
+    local file now=()
+    [ ! -d /run/systemd/system ] || now=(--now)
+    for file in $(dpkg-query --listfiles "${missing[@]}" 2>/dev/null); do
+        case $file in
+        *@.service) ;;
+        */systemd/system/*.service)
+            if command -v systemctl >/dev/null; then
+                "${as_root[@]}" systemctl --quiet disable "${now[@]}" "${file##*/}"
+            fi
+            ;;
+        /etc/init.d/*) "${as_root[@]}" update-rc.d "${file##*/}" disable ;;
+        esac || echo "$0: cannot disable the service ${file##*/}; disable it yourself" >&2
+    done
+}
+
+finish() {
+    disable_services
+    [ "$has_own_policy" = false ] || "${as_root[@]}" rm -f "$policy"
+}
+
 echo "installing: ${missing[*]}"
 "${as_root[@]}" apt-get update
-"${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends "${missing[@]}"
+trap finish EXIT
+forbid_starts
+"${as_root[@]}" env DEBIAN_FRONTEND=noninteractive CONCLAVE_STARTS_NO_SERVICE=1 \
+    apt-get install --yes --no-install-recommends --no-remove "${missing[@]}"

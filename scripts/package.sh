@@ -4,7 +4,8 @@
 #   scripts/package.sh                     builds the release, packs it, and prints the paths of the packages
 #   scripts/package.sh --build DIR [TO]    packs what was built in DIR; writes the packages to TO (build/packages)
 #
-# apt installs them with all that they need: sudo apt install ./build/packages/conclave-*.deb
+# apt installs them with all that they need: sudo apt install ./build/packages/conclave-{server,cli}_*.deb
+# conclave-zookeeper removes Debian's ZooKeeper: install it only when the move is final (docs/install.md).
 set -euo pipefail
 
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)

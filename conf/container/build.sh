@@ -4,9 +4,10 @@
 #   conf/container/build.sh [TO]     writes TO (build/container/conclave.tar)
 #
 #   docker load --input build/container/conclave.tar       or: podman load
-#   docker run --read-only --volume conclave:/var/lib/conclave --publish 127.0.0.1:2181:2181 conclave
+#   docker run --read-only --tmpfs /tmp --volume conclave:/var/lib/conclave --publish 127.0.0.1:2181:2181 conclave
 #
 # The image has the server, the shell and a minimal Debian. It runs as user 64181, and writes only to /var/lib/conclave.
+# `conclaved backup --verify` and some other commands need /tmp.
 set -euo pipefail
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
@@ -15,9 +16,7 @@ image=$(realpath -m "${1:-$root/build/container/conclave.tar}")
 packages=$root/build/packages
 
 "$root/scripts/install-dependencies.sh" container
-if ! compgen -G "$packages/conclave-server_*.deb" >/dev/null; then
-    "$root/scripts/package.sh"
-fi
+"$root/scripts/package.sh" >&2 # always: packages that are already there may be of another commit
 
 mkdir -p "$(dirname "$image")"
 scratch=$(mktemp -d "$(dirname "$image")/scratch.XXXXXX")

@@ -21,11 +21,8 @@ data:
     server.3=conclave-2.conclave-servers:2888:3888;2181
     quorumListenOnAllIPs=true
 
-    # Health checks need no token. Everything else does, because other pods can reach the port.
-    admin.serverPort=2180
-    admin.serverAddress=*
-    admin.requireAuthorization=true
-
+    # The admin endpoint (port 2180) shows data, so it stays on 127.0.0.1: use kubectl exec or kubectl port-forward. Other
+    # pods get only the metrics.
     metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider
     metricsProvider.httpHost=0.0.0.0
     metricsProvider.httpPort=7000
@@ -55,6 +52,25 @@ spec:
   ports:
     - {name: servers, port: 2888, targetPort: servers}
     - {name: zookeeper, port: 2181, targetPort: zookeeper}
+---
+# Any program that reaches port 2888 can join as a server and read all data, so only the servers may. This needs a network
+# plugin that enforces policies; without one, set sslQuorum (docs/install.md).
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: conclave
+  labels: {app.kubernetes.io/name: conclave}
+spec:
+  podSelector:
+    matchLabels: {app.kubernetes.io/name: conclave}
+  policyTypes: [Ingress]
+  ingress:
+    - ports: [{port: 2181}, {port: 2379}, {port: 7000}]
+    # `conclaved switch` needs port 2180 of the other servers, while admin.serverAddress opens it for a takeover.
+    - ports: [{port: 2888}, {port: 2180}]
+      from:
+        - podSelector:
+            matchLabels: {app.kubernetes.io/name: conclave}
 ---
 # With two of three servers, the ensemble works. Maintenance of nodes therefore stops one server at a time.
 apiVersion: policy/v1
@@ -122,19 +138,31 @@ spec:
             - {name: zookeeper, containerPort: 2181}
             - {name: etcd, containerPort: 2379}
             - {name: servers, containerPort: 2888}
-            - {name: admin, containerPort: 2180}
             - {name: metrics, containerPort: 7000}
           startupProbe:
-            httpGet: {path: /livez, port: admin}
+            exec: &livez
+              command:
+                - bash
+                - -c
+                - >-
+                  exec 3<>/dev/tcp/127.0.0.1/2180 && printf 'GET /livez HTTP/1.0\r\n\r\n' >&3 &&
+                  read -r _ status _ <&3 && [ "$status" = 200 ]
             periodSeconds: 2
+            timeoutSeconds: 2
             failureThreshold: 150
           livenessProbe:
-            httpGet: {path: /livez, port: admin}
+            exec: *livez
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
           readinessProbe:
-            httpGet: {path: /readyz, port: admin}
+            exec:
+              command:
+                - bash
+                - -c
+                - >-
+                  exec 3<>/dev/tcp/127.0.0.1/2180 && printf 'GET /readyz HTTP/1.0\r\n\r\n' >&3 &&
+                  read -r _ status _ <&3 && [ "$status" = 200 ]
             periodSeconds: 2
             timeoutSeconds: 2
           resources:
@@ -144,7 +172,11 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /var/lib/conclave}
             - {name: configuration, mountPath: /etc/conclave, readOnly: true}
+            - {name: temporary, mountPath: /tmp}
       volumes:
+        # For `conclaved backup --verify`, `restore --subtree` and other commands that run in a pod.
+        - name: temporary
+          emptyDir: {}
         - name: configuration
           configMap: {name: conclave}
   volumeClaimTemplates:

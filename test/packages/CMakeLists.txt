@@ -10,5 +10,7 @@ endif()
 if(CONCLAVE_PYTHON3 AND TARGET conclaved)
     add_test(NAME containers COMMAND ${CONCLAVE_PYTHON3} -B ${CMAKE_CURRENT_SOURCE_DIR}/containers_test.py
         $<TARGET_FILE:conclaved>)
-    set_tests_properties(containers PROPERTIES LABELS integration TIMEOUT 60 SKIP_RETURN_CODE 77)
+    add_test(NAME service COMMAND ${CONCLAVE_PYTHON3} -B ${CMAKE_CURRENT_SOURCE_DIR}/service_test.py
+        $<TARGET_FILE:conclaved> $<TARGET_FILE:conclaved-tools>)
+    set_tests_properties(containers service PROPERTIES LABELS integration TIMEOUT 60 SKIP_RETURN_CODE 77)
 endif()

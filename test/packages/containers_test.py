@@ -10,7 +10,12 @@ import subprocess
 import sys
 import tempfile
 import unittest
+import urllib.request
 from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "interop"))
+
+from servers import LOOPBACK, WAIT_S, await_that, free_ports  # noqa: E402
 
 try:
     import yaml
@@ -64,6 +69,10 @@ def configuration_of_pods():
     return next(each for each in objects() if each["kind"] == "ConfigMap")["data"]["conclave.cfg"]
 
 
+def pod():
+    return next(each for each in objects() if each["kind"] == "StatefulSet")["spec"]["template"]
+
+
 class ContainersTest(unittest.TestCase):
     def test_the_server_accepts_the_configurations(self):
         image = (CONF / "container" / "conclave.cfg").read_text(encoding="utf-8")
@@ -84,6 +93,40 @@ class ContainersTest(unittest.TestCase):
         found = list(problems("V1Service", {"spec": {"port": [], "ports": [{"name": "x"}]}}, "Service"))
         self.assertEqual(found[0], "Service.spec: there is no field port")
         self.assertIn("`port`", found[1])
+
+    def start_server_of_pod(self):
+        """Runs it standalone on the loopback address. Returns the free port that replaces each of the manifest."""
+        usual = ("2181", "2379", "2180", "7000")
+        ports = dict(zip(usual, map(str, free_ports(len(usual)))))
+        directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        text = re.sub(r"(?m)^server\..*\n", "", configuration_of_pods()) + "clientPort=2181\nadmin.serverPort=2180\n"
+        text = re.sub(r"(?m)=(\*|0\.0\.0\.0)$", f"={LOOPBACK}", text)
+        text = re.sub(r"(?m)(?<==)\d{4}$", lambda found: ports[found[0]], text)
+        (directory / "conclave.cfg").write_text(text.replace("/var/lib/conclave", str(directory)), encoding="utf-8")
+        server = self.enterContext(subprocess.Popen([CONCLAVED, directory / "conclave.cfg"], stderr=subprocess.DEVNULL))
+        self.addCleanup(server.kill)
+        return ports
+
+    def test_the_probes_pass_and_prometheus_gets_metrics(self):
+        ports = self.start_server_of_pod()
+        for name in ("startupProbe", "livenessProbe", "readinessProbe"):
+            command = [word.replace("2180", ports["2180"]) for word in pod()["spec"]["containers"][0][name]["exec"]["command"]]
+            await_that(lambda: subprocess.run(command, capture_output=True, check=False).returncode == 0, name)
+        port = ports[pod()["metadata"]["annotations"]["prometheus.io/port"]]
+        with urllib.request.urlopen(f"http://{LOOPBACK}:{port}/metrics", timeout=WAIT_S) as page:
+            self.assertIn("conclave_serving 1", page.read().decode())
+
+    def test_other_pods_reach_neither_the_port_between_servers_nor_the_admin_endpoint(self):
+        policy = next(each for each in objects() if each["kind"] == "NetworkPolicy")["spec"]
+        servers = {"podSelector": {"matchLabels": pod()["metadata"]["labels"]}}
+        self.assertEqual(policy["podSelector"], servers["podSelector"])
+        sources = {each["port"]: rule.get("from") for rule in policy["ingress"] for each in rule["ports"]}
+        self.assertEqual(sources, {2181: None, 2379: None, 7000: None, 2888: [servers], 2180: [servers]})
+        self.assertNotIn("admin.serverAddress", configuration_of_pods())
+
+    def test_a_pod_has_a_directory_for_temporary_files(self):
+        mounts = {each["mountPath"]: each["name"] for each in pod()["spec"]["containers"][0]["volumeMounts"]}
+        self.assertIn({"name": mounts["/tmp"], "emptyDir": {}}, pod()["spec"]["volumes"])
 
     def test_each_server_has_a_line_in_the_configuration(self):
         stateful = next(each for each in objects() if each["kind"] == "StatefulSet")

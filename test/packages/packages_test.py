@@ -7,6 +7,7 @@ root. Exits with 77, which ctest calls skipped, where a tool is missing.
 
 import os
 import re
+import shlex
 import shutil
 import subprocess
 import sys
@@ -27,6 +28,22 @@ echo $! >/tmp/pid
 for try in $(seq 300); do conclave stat / >/dev/null 2>&1 && exit; sleep 0.1; done
 cat /tmp/log
 exit 1
+"""
+IS_ENABLED = "test -e /etc/systemd/system/multi-user.target.wants/conclave.service"
+LISTEN = """python3 -c 'import os, signal, socket
+listener = socket.create_server(("127.0.0.1", {port}))
+os.fork() or signal.pause()' >/dev/null 2>&1"""
+# Installs a package that enables its service and asks whether to start it, as those of Debian do.
+FAKE_APT = r"""#!/bin/sh -e
+[ "$1" = install ] || exit 0
+mkdir -p /tmp/p/DEBIAN /tmp/p/lib/systemd/system
+printf '[Service]\nExecStart=/bin/true\n[Install]\nWantedBy=multi-user.target\n' >/tmp/p/lib/systemd/system/etcd.service
+printf 'Package: etcd-server\nVersion: 1\nArchitecture: all\nMaintainer: m\nDescription: d\n' >/tmp/p/DEBIAN/control
+printf '#!/bin/sh\n%s\n%s\n' 'deb-systemd-helper enable etcd.service 2>/dev/null && echo enabled' \
+    '/usr/sbin/policy-rc.d etcd start; echo the policy says $?' >/tmp/p/DEBIAN/postinst
+chmod 755 /tmp/p/DEBIAN/postinst
+dpkg-deb --build /tmp/p /tmp/p.deb
+dpkg --install /tmp/p.deb
 """
 STOP = "kill $(cat /tmp/pid) && tail --pid=$(cat /tmp/pid) -f /dev/null"
 
@@ -58,6 +75,7 @@ class PackagesTest(unittest.TestCase):
         except OSError as error:
             self.skipTest(f"this machine allows no overlay: {error}")
         self.addCleanup(made.close)
+        made.run("rm -rf /var/lib/zookeeper/version-2 /tmp/zookeeper /var/lib/etcd")
         return made
 
     def install(self, sandbox, *names):
@@ -87,7 +105,8 @@ class PackagesTest(unittest.TestCase):
             "conclave-server": {"/usr/bin/conclaved", "/usr/libexec/conclave/conclaved-tools",
                                 "/lib/systemd/system/conclave.service", "/etc/conclave/conclave.cfg",
                                 "/usr/lib/sysusers.d/conclave-server.conf", "/usr/share/man/man8/conclaved.8.gz",
-                                "/usr/share/man/man8/conclaved-backup.8.gz"},
+                                "/usr/share/man/man8/conclaved-backup.8.gz",
+                                *(f"/usr/share/doc/conclave/docs/{page.name}" for page in (ROOT / "docs").glob("*.md"))},
             "conclave-cli": {"/usr/bin/conclave", "/usr/share/man/man1/conclave.1.gz",
                              "/usr/share/man/man1/conclave-create.1.gz",
                              "/usr/share/bash-completion/completions/conclave",
@@ -130,6 +149,60 @@ class PackagesTest(unittest.TestCase):
         sandbox.run(START)
         self.assertEqual(sandbox.run("conclave get /kept"), "data\n")
 
+    def test_the_service_is_enabled_only_if_its_ports_belong_to_no_other_server(self):
+        sandbox = self.sandbox()
+        install = f"dpkg --force-unsafe-io --install /mnt/{self.packages['conclave-server'].name}"
+        self.assertNotIn("neither enabled", sandbox.run(f"{install} && {IS_ENABLED}"))
+        # The script of a first installation is run again, because unpacking takes seconds.
+        disable = "DPKG_MAINTSCRIPT_PACKAGE=conclave-server deb-systemd-helper purge conclave.service"
+        configure = "DPKG_MAINTSCRIPT_PACKAGE=conclave-server /var/lib/dpkg/info/conclave-server.postinst configure"
+        for other, reason in (("mkdir -p /var/lib/etcd/default/member", "port 2379 belongs to the server with the data"),
+                              (LISTEN.format(port=2379), "another program listens on port 2379"),
+                              ("mkdir -p /srv/zk/version-2 /etc/zookeeper/conf && echo dataDir=/srv/zk >/etc/zookeeper/conf/zoo.cfg",
+                               "port 2181 belongs to the server with the data in /srv/zk"),
+                              (LISTEN.format(port=2181), "another program listens on port 2181")):
+            with self.subTest(reason):
+                sandbox.run(other)
+                printed = sandbox.run(f"{disable} && {configure} && ! {IS_ENABLED}")
+                self.assertIn(f"neither enabled nor started: {reason}", printed)
+        sandbox.run(f"{configure} 0.0.1 && ! {IS_ENABLED}")
+
+    def replace_zookeeper(self, preparation):
+        sandbox = self.sandbox()
+        if sandbox.try_run("test -e /etc/zookeeper/conf/zoo.cfg")[0] != 0:
+            self.skipTest("the package zookeeper is not installed")
+        sandbox.run(f"{preparation} && dpkg --force-depends --remove zookeeper")
+        self.install(sandbox, "conclave-server", "conclave-cli", "conclave-zookeeper")
+        return sandbox
+
+    def test_the_scripts_keep_the_configuration_and_the_id_of_zookeeper(self):
+        sandbox = self.replace_zookeeper(
+            "printf '%s\\n' clientPort=2191 dataDir=/var/lib/zookeeper >/etc/zookeeper/conf/zoo.cfg && "
+            "echo 7 >/etc/zookeeper/conf/myid && install -D /dev/null /var/lib/zookeeper/version-2/snapshot.0")
+        self.assertEqual(sandbox.run("cat /var/lib/zookeeper/myid"), "7\n")
+        script = f"setpriv --reuid zookeeper --regid zookeeper --clear-groups {SCRIPTS}/zkServer.sh"
+        code, printed = sandbox.try_run(f"{script} start")
+        self.assertEqual(code, 1, printed)
+        self.assertIn("Run conclaved import /etc/zookeeper/conf/zoo.cfg", printed)
+        self.assertIn("STARTED", sandbox.run(f"rm -r /var/lib/zookeeper/version-2 && {script} start"))
+        sandbox.run("conclave -s localhost:2191 --wait-for-connection stat /")
+
+    def test_the_scripts_start_no_server_if_they_cannot_tell_the_configuration(self):
+        sandbox = self.replace_zookeeper("true")
+        for action in ("start", "restart", "start-foreground"):
+            code, printed = sandbox.try_run(f"timeout 20 {SCRIPTS}/zkServer.sh {action}")
+            self.assertEqual(code, 1, printed)
+            self.assertIn("ZooKeeper has left /etc/zookeeper/conf_example/zoo.cfg", printed)
+
+    def test_the_dependencies_of_the_tests_start_and_enable_no_service(self):
+        sandbox = self.sandbox()
+        sandbox.run("rm -f /usr/sbin/policy-rc.d && cat >/usr/local/bin/apt-get <<'END'\n" + FAKE_APT + "END\n"
+                    "chmod +x /usr/local/bin/apt-get && dpkg --force-depends --purge etcd-server")
+        script = (ROOT / "scripts" / "install-dependencies.sh").read_text(encoding="utf-8")
+        printed = sandbox.run(f"bash -c {shlex.quote(script)} install-dependencies.sh bench")
+        self.assertIn("enabled\nthe policy says 101\n", printed)
+        sandbox.run("test ! -e /etc/systemd/system/multi-user.target.wants/etcd.service && test ! -e /usr/sbin/policy-rc.d")
+
     def test_a_purge_keeps_the_data_and_says_so(self):
         sandbox = self.sandbox()
         self.install(sandbox, "conclave-server")
@@ -154,4 +227,4 @@ if __name__ == "__main__":
         sys.exit(SKIPPED)
     shutil.rmtree(SCRATCH, ignore_errors=True)
     SCRATCH.mkdir(parents=True)
-    unittest.main(argv=sys.argv[:1])
+    unittest.main(argv=sys.argv[:1] + sys.argv[3:])

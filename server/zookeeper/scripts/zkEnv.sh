@@ -2,7 +2,8 @@
 # shellcheck shell=bash disable=SC2034 # they use the variables
 #
 # The environment may set ZOOCFGDIR, ZOOCFG and ZOO_LOG_DIR, as for ZooKeeper's scripts, and so may the files java.env and
-# zookeeper-env.sh in the configuration directory. `--config DIR` as the first argument is the same as ZOOCFGDIR.
+# zookeeper-env.sh in the configuration directory, and Debian's file `environment` there. `--config DIR` as the first
+# argument is the same as ZOOCFGDIR.
 
 if [ "${1:-}" = --config ] && [ $# -gt 1 ]; then
     ZOOCFGDIR=$2
@@ -14,6 +15,7 @@ server=$prefix/bin/conclaved
 shell=$prefix/bin/conclave
 files=$prefix/libexec/conclave/zookeeper-files
 service_configuration=/etc/conclave/conclave.cfg
+unlinked_configuration=
 
 # Without a zoo.cfg, the configuration is that of the service `conclave`.
 if [ -z "${ZOOCFGDIR:-}" ]; then
@@ -21,8 +23,24 @@ if [ -z "${ZOOCFGDIR:-}" ]; then
         ZOOCFGDIR=/etc/zookeeper/conf
     else
         ZOOCFGDIR=$(dirname "$service_configuration")
-        ZOOCFG=${ZOOCFG:-$(basename "$service_configuration")}
+        if [ -z "${ZOOCFG:-}" ]; then
+            ZOOCFG=$(basename "$service_configuration")
+            # Debian's package zookeeper leaves its configuration when it is removed, but not the link `conf` to it.
+            unlinked_configuration=$(compgen -G '/etc/zookeeper/*/zoo.cfg' | paste -s -d ' ')
+        fi
     fi
+fi
+
+# Prints a variable of Debian's file. That file also sets ZOOCFG and ZOOCFGDIR, which must stay as they are here.
+debian_variable() {
+    # shellcheck source=/dev/null
+    (. "$ZOOCFGDIR/environment" >/dev/null && printf %s "${!1:-}")
+}
+
+if [ -f "$ZOOCFGDIR/environment" ]; then
+    ZOO_LOG_DIR=${ZOO_LOG_DIR:-$(debian_variable ZOO_LOG_DIR)}
+    JVMFLAGS=${JVMFLAGS:-$(debian_variable JVMFLAGS)}
+    SERVER_JVMFLAGS="$(debian_variable JAVA_OPTS) ${SERVER_JVMFLAGS:-$(debian_variable SERVER_JVMFLAGS)}"
 fi
 for environment_file in zookeeper-env.sh java.env; do
     if [ -f "$ZOOCFGDIR/$environment_file" ]; then
@@ -44,8 +62,8 @@ text_of() {
 
 # setting KEY [FILE]: the value in a configuration file, or nothing. The last line with the key counts.
 setting() {
-    text_of "${2:-$ZOOCFG}" | sed -n "s/^[[:space:]]*$1[[:space:]]*[=:][[:space:]]*//p" | tail -n 1 |
-        sed 's/[[:space:]]*$//'
+    text_of "${2:-$ZOOCFG}" | tr '\r' '\n' | sed -n "s/^[[:space:]]*$1[[:space:]]*[=:][[:space:]]*//p" |
+        tail -n 1 | sed 's/[[:space:]]*$//'
 }
 
 # The settings for TLS and SASL that programs written in Java take as flags, in the format of a properties file.

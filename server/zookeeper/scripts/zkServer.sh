@@ -17,6 +17,7 @@ case ${2:-} in
 */*) ZOOCFG=$2 ;;
 *) ZOOCFG=$ZOOCFGDIR/$2 ;;
 esac
+[ -z "${2:-}" ] || unlinked_configuration=
 echo "Using config: $ZOOCFG" >&2
 if [ ! -r "$ZOOCFG" ]; then
     echo "$ZOOCFG does not exist or cannot be read" >&2
@@ -80,6 +81,22 @@ launch() {
     fi
 }
 
+# Ends the script if the server would serve an empty tree to the clients of the ZooKeeper that ran on this machine.
+check_start() {
+    if [ -n "$unlinked_configuration" ] && ! { is_service && systemctl --quiet is-enabled conclave; }; then
+        echo "/etc/zookeeper/conf/zoo.cfg is missing, but ZooKeeper has left $unlinked_configuration." \
+            "Link its directory to /etc/zookeeper/conf, or name the file to use: $0 start $service_configuration" >&2
+    elif compgen -G "$data_directory/version-2/snapshot.*" >/dev/null && [ ! -d "$data_directory/conclave" ] &&
+        [ -z "$(setting 'takeover\.from')$(setting 'takeover\.files')" ]; then
+        echo "$data_directory holds the data of ZooKeeper, which Conclave has not imported: the server would be empty." \
+            "Run conclaved import $ZOOCFG $data_directory, or set another dataDir" >&2
+    else
+        return
+    fi
+    echo "Starting zookeeper ... FAILED TO START"
+    exit 1
+}
+
 start() {
     local pid
     printf 'Starting zookeeper ... '
@@ -115,17 +132,18 @@ stop() {
 
 # Sets `address`, `port` and `is_secure` to those of the client port.
 find_client_port() {
-    local id line
+    local id line secure=
     is_secure=false
     address=$(setting clientPortAddress)
     port=$(setting clientPort)
     if [ -z "$port" ]; then
         id=$(cat "$data_directory/myid" 2>/dev/null)
-        line=$(setting "server\.$id" | sed -n 's/.*;//p')
+        line=$(setting "server\.$id" | sed -n 's/^[^;]*;//p')
         if [ -z "$line" ]; then
             echo "Client port not found in static config file. Looking in dynamic config file."
-            line=$(setting "server\.$id" "$(setting dynamicConfigFile)" | sed -n 's/.*;//p')
+            line=$(setting "server\.$id" "$(setting dynamicConfigFile)" | sed -n 's/^[^;]*;//p')
         fi
+        IFS=';' read -r line secure <<<"${line// /}"
         port=${line##*:}
         [ "$port" = "$line" ] || address=${line%:*}
     fi
@@ -134,6 +152,8 @@ find_client_port() {
         is_secure=true
         port=$(setting secureClientPort)
         address=$(setting secureClientPortAddress)
+        port=${port:-${secure##*:}}
+        [[ $secure != *:* ]] || address=${secure%:*}
     fi
     address=${address#[}
     address=${address%]}
@@ -170,6 +190,10 @@ status() {
     fi
     echo "$found"
 }
+
+case ${1:-} in
+start | start-foreground | restart) check_start ;;
+esac
 
 case ${1:-} in
 start) start ;;
