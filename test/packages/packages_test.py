@@ -158,7 +158,8 @@ class PackagesTest(unittest.TestCase):
         configure = "DPKG_MAINTSCRIPT_PACKAGE=conclave-server /var/lib/dpkg/info/conclave-server.postinst configure"
         for other, reason in (("mkdir -p /var/lib/etcd/default/member", "port 2379 belongs to the server with the data"),
                               (LISTEN.format(port=2379), "another program listens on port 2379"),
-                              ("mkdir -p /srv/zk/version-2 /etc/zookeeper/conf && echo dataDir=/srv/zk >/etc/zookeeper/conf/zoo.cfg",
+                              ("mkdir -p /srv/zk/version-2 /etc/zookeeper/conf && "
+                               "echo dataDir=/srv/zk >/etc/zookeeper/conf/zoo.cfg",
                                "port 2181 belongs to the server with the data in /srv/zk"),
                               (LISTEN.format(port=2181), "another program listens on port 2181")):
             with self.subTest(reason):
