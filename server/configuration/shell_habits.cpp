@@ -99,6 +99,10 @@ std::vector<std::string_view> shell_habits(std::string_view value, bool secret) 
             "a comment needs a line of its own; after a value, # is part of the value"
         );
     }
+    constexpr std::string_view no_break_space = "\u00a0";
+    if (value.starts_with(no_break_space) || value.ends_with(no_break_space)) {
+        found.emplace_back("a no-break space (U+00A0) is part of the value; delete it");
+    }
     return found;
 }
 

@@ -32,6 +32,15 @@ TEST_CASE("odd values: limits of connections below zero are none", "[odd values]
     CHECK(outcome.values.connection_count_max == 0);
 }
 
+TEST_CASE("odd values: a no-break space at an end of a value is named", "[odd values]") {
+    for (const std::string line : {"dataLogDir=\u00a0/log", "tickTime=2000\u00a0"}) {
+        CAPTURE(line);
+        const lines said = texts(parse_line(line));
+        REQUIRE(said.size() == 1);
+        CHECK_THAT(said.front(), Catch::Contains("a no-break space (U+00A0) is part of the value"));
+    }
+}
+
 TEST_CASE("odd values: a server line may end in a semicolon", "[odd values]") {
     const loaded outcome = parse_line("server.1=zk1:2888:3888;");
     CHECK(texts(outcome).empty());
