@@ -10,8 +10,6 @@
 #include "server/kv/maintenance_messages.hpp"
 #include "server/kv/watch_messages.hpp"
 
-#include <conclave/assert.hpp>
-
 #include <algorithm>
 #include <array>
 
@@ -23,9 +21,11 @@ using kv::method;
 
 template <class Answer>
 void append_answer(bytes& to, bytes_view answer) {
-    const auto decoded = kv::decode<Answer>(answer);
-    CONCLAVE_ASSERT(decoded.has_value()); // the replica has made it
-    json_writer::write_message(to, *decoded);
+    // The answer to the deepest Txn has one level more than a request may have: its header.
+    constexpr int depth_at_start = -1;
+    Answer decoded;
+    kv::wire::read_message({answer.data(), answer.size()}, decoded, depth_at_start);
+    json_writer::write_message(to, decoded);
 }
 
 template <class Request, class Answer>

@@ -1,5 +1,7 @@
 #include "server/etcd/json_reader.hpp"
 
+#include "server/etcd/json_number.hpp"
+
 #include <conclave/identity.hpp>
 #include <conclave/text.hpp>
 
@@ -8,6 +10,7 @@
 
 #include <algorithm>
 #include <utility>
+#include <vector>
 
 namespace conclave::etcd::json_value {
 
@@ -16,7 +19,7 @@ namespace {
 using nlohmann::json;
 
 /// Deeper than any Txn in a Txn that the replica takes.
-constexpr int depth_max = 150;
+constexpr std::size_t depth_max = 150;
 
 [[noreturn]] void reject(const char* name, bytes_view expected) {
     throw json_mismatch{
@@ -44,7 +47,9 @@ bytes lower_camel_case(bytes_view name) {
 template <class Number>
 std::optional<Number> to_integer(const json& from) {
     if (from.is_string()) {
-        return text::to_number<Number>(from.get_ref<const std::string&>());
+        const auto& written = from.get_ref<const std::string&>();
+        const auto plain = text::to_number<Number>(written);
+        return plain ? plain : text::to_number<Number>(integer_digits(written).value_or(""));
     }
     if (from.is_number_unsigned()) {
         const auto value = from.get<std::uint64_t>();
@@ -59,14 +64,101 @@ std::optional<Number> to_integer(const json& from) {
     return std::nullopt;
 }
 
+/// Builds the value of a text, with a limit on its depth and with exact integers for "30.0" and
+/// "1e2". A callback of `json::parse` could check the depth too, but then the parser searches the
+/// whole array after each object in it.
+class json_builder final : public nlohmann::json_sax<json> {
+public:
+    explicit json_builder(json& into) : root_(into) {}
+
+    bool null() override { return add(nullptr); }
+
+    bool boolean(bool value) override { return add(value); }
+
+    bool number_integer(number_integer_t value) override { return add(value); }
+
+    bool number_unsigned(number_unsigned_t value) override { return add(value); }
+
+    bool number_float(number_float_t value, const string_t& written) override {
+        const bytes digits = integer_digits(written).value_or("");
+        if (const auto positive = text::to_number<number_unsigned_t>(digits)) {
+            return add(*positive);
+        }
+        const auto negative = text::to_number<number_integer_t>(digits);
+        return negative ? add(*negative) : add(value);
+    }
+
+    bool string(string_t& value) override { return add(std::move(value)); }
+
+    bool binary(binary_t& /*value*/) override { return false; } // not in texts
+
+    bool start_object(std::size_t /*count*/) override { return open(json::value_t::object); }
+
+    bool start_array(std::size_t /*count*/) override { return open(json::value_t::array); }
+
+    bool end_object() override { return close(); }
+
+    bool end_array() override { return close(); }
+
+    bool key(string_t& name) override {
+        member_ = &(*open_.back())[std::move(name)];
+        return true;
+    }
+
+    bool parse_error(std::size_t byte, const std::string& /*token*/, const json::exception& what)
+        override {
+        // The parser's only failure apart from the syntax is a number that no double can hold.
+        throw json_mismatch{
+            dynamic_cast<const json::out_of_range*>(&what) != nullptr
+                ? bytes{"the request has a number that is too large"}
+                : fmt::format("the request is not valid JSON at byte {}", byte)};
+    }
+
+private:
+    json& next_place() {
+        if (open_.empty()) {
+            return root_;
+        }
+        if (open_.size() > depth_max) {
+            throw json_mismatch{"the JSON is nested too deeply"};
+        }
+        return open_.back()->is_array() ? open_.back()->get_ref<json::array_t&>().emplace_back()
+                                        : *member_;
+    }
+
+    bool add(json value) {
+        next_place() = std::move(value);
+        return true;
+    }
+
+    bool open(json::value_t type) {
+        open_.push_back(&(next_place() = json(type)));
+        return true;
+    }
+
+    bool close() {
+        open_.pop_back();
+        return true;
+    }
+
+    json& root_;
+    std::vector<json*> open_; ///< arrays and objects that have not ended, the innermost last
+    json* member_ = nullptr;  ///< of the innermost object, which was named last
+};
+
 } // namespace
 
 json* find(json& in, const char* name) {
-    auto found = in.find(name);
-    if (found == in.end()) {
-        found = in.find(lower_camel_case(name));
+    auto& members = in.get_ref<json::object_t&>();
+    if (members.empty()) {
+        return nullptr;
     }
-    return found == in.end() || found->is_null() ? nullptr : &*found;
+    const bytes_view wanted{name};
+    auto found = members.find(wanted);
+    if (found == members.end() && wanted.find('_') != bytes_view::npos) {
+        found = members.find(lower_camel_case(wanted));
+    }
+    return found == members.end() || found->second.is_null() ? nullptr : &found->second;
 }
 
 bool to_bool(const json& from, const char* name) {
@@ -142,22 +234,13 @@ void for_each_element(json& from, const char* name, function_ref<void(json&)> us
 }
 
 result<bytes, bytes> parse(bytes_view text, function_ref<bytes(json&)> use) {
-    const auto check_depth = [](int depth, json::parse_event_t /*event*/, json& /*parsed*/) {
-        if (depth > depth_max) {
-            throw json_mismatch{"the JSON is nested too deeply"};
-        }
-        return true;
-    };
     try {
-        json parsed = json::parse(text, check_depth);
+        json parsed;
+        json_builder builder{parsed};
+        json::sax_parse(text, &builder);
         return parsed.is_null() ? bytes{} : use(parsed);
     } catch (const json_mismatch& found) {
         return unexpected{found.text};
-    } catch (const json::parse_error& found) {
-        return unexpected{fmt::format("the request is not valid JSON at byte {}", found.byte)};
-    } catch (const json::exception&) {
-        // The parser's only other failure is `out_of_range`, for a number that no double can hold.
-        return unexpected{bytes{"the request has a number that is too large"}};
     }
 }
 

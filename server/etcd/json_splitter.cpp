@@ -40,19 +40,20 @@ bool json_splitter::ends_document(char next) {
 
 std::optional<bytes> json_splitter::take() {
     if (scanned_size_ == 0) {
-        text_.erase(0, std::min(text_.find_first_not_of(white_space), text_.size()));
+        taken_size_ = std::min(text_.find_first_not_of(white_space, taken_size_), text_.size());
     }
+    const bytes_view rest = bytes_view{text_}.substr(taken_size_);
     bool is_whole = false;
-    while (!is_whole && scanned_size_ < text_.size()) {
-        is_whole = ends_document(text_[scanned_size_++]);
+    while (!is_whole && scanned_size_ < rest.size()) {
+        is_whole = ends_document(rest[scanned_size_++]);
     }
-    if (!is_whole && (!is_finished_ || text_.empty())) {
+    if (!is_whole && (!is_finished_ || rest.empty())) {
+        // Not after each document: that would move the rest of a piece once for each of them.
+        text_.erase(0, std::exchange(taken_size_, 0));
         return std::nullopt;
     }
-    const std::size_t size = std::exchange(scanned_size_, 0);
-    bytes document = text_.substr(0, size);
-    text_.erase(0, size);
-    return document;
+    taken_size_ += scanned_size_;
+    return bytes{rest.substr(0, std::exchange(scanned_size_, 0))};
 }
 
 } // namespace conclave::etcd

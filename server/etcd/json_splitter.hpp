@@ -20,13 +20,14 @@ public:
     [[nodiscard]] std::optional<bytes> take();
 
     /// Bytes that wait for the rest of their document.
-    [[nodiscard]] std::size_t size() const { return text_.size(); }
+    [[nodiscard]] std::size_t size() const { return text_.size() - taken_size_; }
 
 private:
     [[nodiscard]] bool ends_document(char next);
 
     bytes text_;
-    std::size_t scanned_size_ = 0; ///< of `text_`
+    std::size_t taken_size_ = 0;   ///< of `text_`; removed when no whole document is left
+    std::size_t scanned_size_ = 0; ///< of what follows that
     std::size_t depth_ = 0;        ///< objects and arrays that are open there
     bool is_in_string_ = false;
     bool is_escaped_ = false;

@@ -1,6 +1,7 @@
 #include "server/etcd/json_writer.hpp"
 
 #include <conclave/identity.hpp>
+#include <conclave/path.hpp>
 
 #include <iterator>
 
@@ -9,7 +10,7 @@ namespace conclave::etcd {
 void append_json_string(bytes& to, bytes_view text) {
     constexpr char first_printable = ' ';
     to += '"';
-    for (const char each : text) {
+    for (const char each : utf8::replace_invalid(text)) {
         if (each == '"' || each == '\\') {
             to += '\\';
             to += each;

@@ -7,7 +7,7 @@
 
 namespace conclave::etcd {
 
-/// Appends a JSON string, quotes included.
+/// Appends a JSON string, quotes included. Bytes that are not UTF-8 become U+FFFD.
 void append_json_string(bytes& to, bytes_view text);
 
 /// An archive that appends the fields of a message to a text. No field with its default value is

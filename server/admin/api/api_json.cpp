@@ -69,18 +69,37 @@ void add_condition(json& to, const member_condition& of) {
     to["console_url"] = text_json(of.console);
 }
 
+/// The largest number of arrays and objects that are open at once, if `text` is JSON.
+std::ptrdiff_t nesting_of(bytes_view text) {
+    std::ptrdiff_t deepest = 0;
+    std::ptrdiff_t depth = 0;
+    bool is_in_string = false;
+    for (std::size_t at = 0; at < text.size(); ++at) {
+        const char each = text[at];
+        if (each == '"') {
+            is_in_string = !is_in_string;
+        } else if (is_in_string) {
+            at += each == '\\' ? 1 : 0;
+        } else if (each == '[' || each == '{') {
+            deepest = std::max(deepest, ++depth);
+        } else if (each == ']' || each == '}') {
+            --depth;
+        }
+    }
+    return deepest;
+}
+
 } // namespace
 
+/// A callback of the parser could check the depth too, but then the parser searches the whole array
+/// after each object in it.
 std::optional<nlohmann::json> parse_body(bytes_view text) {
-    using body = nlohmann::json;
-    constexpr int depth_max = 8;
-    bool is_too_deep = false;
-    const auto is_kept = [&](int depth, body::parse_event_t, const body&) {
-        is_too_deep = is_too_deep || depth > depth_max;
-        return !is_too_deep;
-    };
-    body parsed = body::parse(text, is_kept, false);
-    if (is_too_deep || parsed.is_discarded()) {
+    constexpr std::ptrdiff_t nesting_max = 9;
+    if (nesting_of(text) > nesting_max) {
+        return std::nullopt;
+    }
+    nlohmann::json parsed = nlohmann::json::parse(text, nullptr, false);
+    if (parsed.is_discarded()) {
         return std::nullopt;
     }
     return parsed;

@@ -60,6 +60,11 @@ DIFFERENCES = {
         etcd=[{"status": 400, "type": "application/json"}, {"code": 3}],
         conclave=[{"status": 400, "type": "application/json"}, {"code": 3}],
     ),
+    "integer-forms": Allowed(
+        "conclaved reads integers with an exponent or a fraction of zero, as etcd 3.7 does",
+        etcd=[{"status": 400}, {"code": 3}],
+        conclave=[{"status": 200}, {"count": 1}],
+    ),
     "base64-forms": Allowed(
         "conclaved reads base64 for URLs and without padding too, as the JSON form of protobuf asks for",
         etcd=[{"status": 400}, {"code": 3}],

@@ -141,4 +141,53 @@ TEST_CASE("json_reader: nesting is bounded", "[etcd][json]") {
     CHECK(read<kv::txn_request>(bytes(1'000'000, '[')) == "error: the JSON is nested too deeply");
 }
 
+TEST_CASE("json_reader: an integer may have a fraction of zero or an exponent", "[etcd][json]") {
+    const auto [written, value] = GENERATE(table<bytes, std::int64_t>(
+        {{"30.0", 30},
+         {"1e2", 100},
+         {"1E+2", 100},
+         {"-1.5e1", -15},
+         {"1200e-2", 12},
+         {"0.05e2", 5},
+         {"-0.0", 0},
+         {"0e-999", 0},
+         {"9007199254740993.0", 9'007'199'254'740'993},
+         {"-9.223372036854775808e18", std::numeric_limits<std::int64_t>::min()}}
+    ));
+    const bytes expected = kv::encode(kv::lease_grant_request{value});
+    CHECK(read<kv::lease_grant_request>("{\"TTL\":" + written + "}") == expected);
+    CHECK(read<kv::lease_grant_request>("{\"TTL\":\"" + written + "\"}") == expected);
+}
+
+TEST_CASE("json_reader: a number that is almost an integer of 64 bits is refused", "[etcd][json]") {
+    const bytes written = GENERATE(
+        as<bytes>{},
+        "1e-1",
+        "1.00000000000000000001",
+        "1e-999",
+        "9.223372036854775808e18",
+        "1e300",
+        R"("1e4000000000")",
+        R"("1.")",
+        R"("e2")",
+        R"("1e")",
+        R"("1e+-2")",
+        R"("1.0 ")"
+    );
+    CHECK(
+        read<kv::lease_grant_request>("{\"TTL\":" + written + "}") ==
+        "error: the field \"TTL\" must be an integer of 64 bits"
+    );
+}
+
+// In quadratic time, this would pass the time limit of the test program.
+TEST_CASE("json_reader: a request may have a long array of objects", "[etcd][json]") {
+    constexpr std::size_t count = 300'000;
+    bytes json = R"({"key":"Zm9v","unknown":[{})";
+    for (std::size_t index = 1; index < count; ++index) {
+        json += ",{}";
+    }
+    CHECK(read<kv::range_request>(json + "]}") == encode(range_of("foo")));
+}
+
 } // namespace conclave::etcd

@@ -1,3 +1,4 @@
+#include "server/etcd/gateway_methods.hpp"
 #include "server/etcd/json_writer.hpp"
 #include "server/kv/cluster_messages.hpp"
 #include "server/kv/kv_messages.hpp"
@@ -74,6 +75,25 @@ TEST_CASE("json_writer: strings are escaped", "[etcd][json]") {
     bytes text;
     append_json_string(text, "a\"b\\c\n\x1f\xc3\xa9");
     CHECK(text == "\"a\\\"b\\\\c\\u000a\\u001f\xc3\xa9\"");
+}
+
+TEST_CASE("json_writer: the answer to the deepest Txn can be written", "[etcd][json]") {
+    kv::txn_response answer;
+    answer.header.emplace();
+    for (int depth = 0; depth < kv::wire::depth_max; depth += 2) {
+        kv::txn_response outer;
+        outer.responses.push_back({std::move(answer)});
+        answer = std::move(outer);
+    }
+    bytes text;
+    find_gateway_method("/kv/txn")->append_answer(text, kv::encode(answer));
+    CHECK(text == json_of(answer));
+}
+
+TEST_CASE("json_writer: bytes of a name that are not UTF-8 are replaced", "[etcd][json]") {
+    bytes text;
+    append_json_string(text, "a\xff\xc3\"\xc3\xa4");
+    CHECK(text == "\"a\xef\xbf\xbd\xef\xbf\xbd\\\"\xc3\xa4\"");
 }
 
 } // namespace conclave::etcd

@@ -108,3 +108,25 @@ TEST_CASE("service: any enabled instance may be picked", "[recipes][service]") {
     CHECK(counted["3"] > 60);
     CHECK(pick_random(instances({false}), random) == nullptr);
 }
+
+TEST_CASE("service: a payload keeps the order of its members", "[recipes][service]") {
+    const std::string payload = R"({"z":[1,{"payload":null},[]],"a":{},"m":"\""})";
+    const auto found =
+        parse_service_instance(R"({"payload": )" + payload + R"(, "name":"m","id":"1"})");
+    REQUIRE(found);
+    CHECK(found->payload_json == payload);
+    CHECK(to_json(*found).find(R"("payload":)" + payload + ",") != std::string::npos);
+}
+
+// In quadratic time, this would pass the time limit of the test program.
+TEST_CASE("service: a payload may have many members and many objects", "[recipes][service]") {
+    const bool is_array = GENERATE(false, true);
+    std::string payload = is_array ? "[{}" : R"({"":{})";
+    for (int index = 0; index < 150'000; ++index) {
+        payload += is_array ? ",{}" : ",\"" + std::to_string(index) + "\":{}";
+    }
+    payload += is_array ? "]" : "}";
+    const auto found = parse_service_instance(R"({"name":"m","id":"1","payload":)" + payload + "}");
+    REQUIRE(found);
+    CHECK((found->payload_json == payload));
+}

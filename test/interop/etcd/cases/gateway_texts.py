@@ -15,7 +15,7 @@ case(
     ),
     post("/v3/kv/range", '{"key":"AA==","rangeEnd":"AA==","countOnly":true}').answers(200, {"count": 1}),
     post("/v3/kv/range", '{"key":"YQ==","limit":"7","sort_order":1,"sort_target":"MOD"}').answers(200, {"count": 1}),
-    post("/v3/kv/range", '{"key":"YQ==","limit":1e0}').differs("malformed-json"),
+    post("/v3/kv/range", '{"key":"YQ==","limit":1e0}').differs("integer-forms"),
     post("/v3/kv/range", '{"key":"YQ==","range_end":null,"limit":null}').answers(200, {"count": 1}),
 )
 case(
