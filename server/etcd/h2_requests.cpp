@@ -1,5 +1,6 @@
 /// Requests of clients over HTTP/2.
 #include "server/etcd/h2_session.hpp"
+#include "server/kv/normalization.hpp"
 
 #include <fmt/format.h>
 
@@ -203,12 +204,12 @@ void h2_session::read_messages(h2_stream& of, bytes_view data) {
 
 void h2_session::on_message(h2_stream& of, bytes message) {
     if (of.is == role::unary) {
-        return on_request(of, std::move(message));
+        return on_request(of, kv::normalized(*of.what, std::move(message)));
     }
     release(of);
     if (of.is == role::streaming) {
         ++of.unanswered;
-        requests_.messages.push_back({of.id, std::move(message)});
+        requests_.messages.push_back({of.id, kv::normalized(*of.what, std::move(message))});
         if (of.output.size() <= stream_output_size_max) {
             open_window(of);
         }

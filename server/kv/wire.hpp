@@ -314,7 +314,7 @@ private:
 } // namespace wire
 
 /// @return nothing if `encoded` is no such message. Views in it are views of `encoded`. Unknown
-/// fields are passed over.
+/// fields are passed over, except those that `normalized` removes.
 template <class Message>
 [[nodiscard]] std::optional<Message> decode(bytes_view encoded) {
     std::optional<Message> read{std::in_place};
