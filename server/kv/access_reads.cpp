@@ -36,6 +36,10 @@ result<bytes, error> get_role(const access_table& access, bytes_view request) {
         return unexpected{asked ? error::role_not_found : error::malformed_request};
     }
     role_get_response answer;
+    if (asked->role.value == root_name) { // its stored permissions have no effect
+        answer.perm.push_back({permission_type::read_write, {}, {"\0", 1}});
+        return encode(answer);
+    }
     for (const permission_record& each : role->permissions) {
         answer.perm.push_back({static_cast<permission_type>(each.type), each.key, each.range_end});
     }

@@ -2,6 +2,7 @@
 
 #include "server/kv/auth_messages.hpp"
 #include "server/kv/duplicate_keys.hpp"
+#include "server/kv/key_range.hpp"
 #include "server/kv/lease_messages.hpp"
 #include "server/kv/txn_parts.hpp"
 
@@ -57,7 +58,10 @@ error check(const role_grant_request& grant) {
     if (!grant.perm) {
         return error::permission_not_given;
     }
-    return is_known(grant.perm->type) ? error::none : error::invalid_auth_management;
+    const permission& asked = *grant.perm;
+    const bool has_keys =
+        !asked.key.empty() && key_range{asked.key, asked.range_end}.contains(asked.key);
+    return is_known(asked.type) && has_keys ? error::none : error::invalid_auth_management;
 }
 
 /// Checks a Txn with all that are in it, and counts what they would do.

@@ -44,6 +44,8 @@ public:
             return check_as<lease_request>(request);
         case method::lease_time_to_live:
             return check_as<lease_time_to_live_request>(request);
+        case method::lease_leases:
+            return may_list_leases() ? error::none : error::permission_denied;
         case method::alarm:
             return check_as<alarm_request>(request);
         case method::user_get:
@@ -60,7 +62,6 @@ public:
         case method::proclaim:
         case method::resign:
         case method::lease_grant:
-        case method::lease_leases:
         case method::status:
         case method::member_list:
             return error::none;
@@ -183,6 +184,19 @@ private:
         return end.has_value();
     }
 
+    /// As in etcd, the user must be able to read the keys of all leases.
+    [[nodiscard]] bool may_list_leases() const {
+        constexpr bytes_view zero_byte{"\0", 1};
+        if (may(read, {zero_byte, zero_byte})) {
+            return true;
+        }
+        std::optional<lease_id> next = leases_.next_after({});
+        while (next && may_keys_of(read, next->value)) {
+            next = leases_.next_after(*next);
+        }
+        return !next;
+    }
+
     const access_table& access_;
     const lease_table& leases_;
     bytes_view name_;
@@ -232,6 +246,9 @@ error check_rights(
         return error::none;
     }
     const checked_login login = find_login(access, user);
+    if (what == method::auth_status) { // a client renews its token after this error
+        return login.refused == error::invalid_token ? login.refused : error::none;
+    }
     if (login.user == nullptr || login.user->has_role(root_name)) {
         return login.refused;
     }

@@ -70,6 +70,7 @@ kv::error key_calls::objection_to(const kv::call& what) const {
     case method::range:
     case method::put:
     case method::delete_range:
+    case method::lease_leases:
     case method::txn: // their keys are checked when they are carried out
         return kv::check_login(keys_.access(), what.user);
     case method::member_list:

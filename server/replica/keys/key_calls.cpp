@@ -66,7 +66,7 @@ void key_calls::dispatch(const kv::call& what, time_point now) {
     case method::lease_time_to_live:
         return ask_time_to_live(what);
     case method::lease_leases:
-        return list_leases(what.id);
+        return list_leases(what);
     case method::status:
         return answer_status(what.id);
     case method::member_list:

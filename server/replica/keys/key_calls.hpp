@@ -199,7 +199,7 @@ private:
     [[nodiscard]] std::int64_t draw_lease_id();
     [[nodiscard]] kv::error renew_lease(kv::call_id from, bytes_view message);
     void ask_time_to_live(const kv::call& what);
-    void list_leases(kv::call_id for_whom);
+    void list_leases(const kv::call& what);
     void ask_about_leases(time_point now);
     void send_answers(std::vector<lease_registry::addressed_answers> all);
     void take_late_answers();

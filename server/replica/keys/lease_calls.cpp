@@ -40,8 +40,8 @@ void key_calls::ask_time_to_live(const kv::call& what) {
 }
 
 /// Once the leader has answered, this server knows every lease that was granted before.
-void key_calls::list_leases(kv::call_id for_whom) {
-    questions_.add({for_whom, kv::lease_id{}, lease_questions::purpose::list});
+void key_calls::list_leases(const kv::call& what) {
+    questions_.add({what.id, kv::lease_id{}, lease_questions::purpose::list, bytes{what.user}});
 }
 
 /// The leader asks itself.
@@ -95,6 +95,10 @@ void key_calls::answer_about(const lease_questions::question& asked, const lease
         renewed.ttl = granted;
         output_.push_back({asked.from, with_header(kv::encode(renewed)), nullptr, std::nullopt});
     } else if (asked.what == purpose::list) {
+        const kv::error denied = keys_.check_rights(method::lease_leases, asked.user, {});
+        if (denied != kv::error::none) {
+            return end(asked.from, denied);
+        }
         kv::lease_leases_response all;
         keys_.for_each_lease([&](const kv::granted_lease& each) {
             all.leases.push_back({each.id.value});

@@ -26,7 +26,7 @@ public:
         kv::call_id from;
         kv::lease_id lease; ///< none for `list`
         purpose what{};
-        bytes user{}; ///< an encoded `kv::caller`, if the answer may have keys
+        bytes user{}; ///< an encoded `kv::caller`, if the answer depends on its rights
     };
 
     /// `boot`: unlike that of an earlier start of this server, whose questions a leader may still

@@ -182,6 +182,9 @@ class ComparedWithEtcd(WithServers):
         for line in SESSION:
             command = "--dial-timeout=30s --command-timeout=30s " + re.sub(r"^\w+:", r"--user=\g<0>", line)
             expected, shown = (side.run(command, "typed\n") for side in sides)
+            if line.startswith("root:r") and " get root" in line:  # later releases of etcd show its rights
+                rights = "\t[, <open ended> (prefix )\n"
+                expected = (expected[0].replace("Read:\nKV Write:\n", f"Read:\n{rights}KV Write:\n{rights}"), *expected[1:])
             with self.subTest(line):
                 self.assertEqual(shown, expected)
 

@@ -69,7 +69,7 @@ guarded_call may_call(method what, bytes_view allowed = "", Request request = {}
             }};
 }
 
-/// All but Authenticate, which needs no login.
+/// All but Authenticate and AuthStatus, which need no login.
 std::vector<guarded_call> every_call() {
     constexpr bytes_view anyone = "guest reader writer owner";
     const kv::proclaim_request as_leader{kv::leader_key{"a", "a/1", 2, 1}};
@@ -85,7 +85,7 @@ std::vector<guarded_call> every_call() {
              return all.watch("a/1");
          }},
         may_call(method::lease_grant, anyone),
-        may_call(method::lease_leases, anyone),
+        may_call(method::lease_leases),
         may_call(method::lease_revoke, "writer owner", kv::lease_request{1}),
         may_call(method::lease_keep_alive, "writer owner", kv::lease_request{1}),
         may_call(
@@ -116,7 +116,6 @@ std::vector<guarded_call> every_call() {
         may_call(method::member_promote),
         may_call(method::auth_enable),
         may_call(method::auth_disable),
-        may_call(method::auth_status),
         may_call(method::user_add),
         may_call(method::user_list),
         may_call(method::user_delete),
@@ -135,7 +134,7 @@ std::vector<guarded_call> every_call() {
 
 TEST_CASE("rights: every call is allowed to exactly the listed roles", "[replica][auth]") {
     const std::vector<guarded_call> calls = every_call();
-    REQUIRE(calls.size() + 1 == kv::public_methods().size());
+    REQUIRE(calls.size() + 2 == kv::public_methods().size());
     for (const guarded_call& each : calls) {
         CAPTURE(kv::describe(each.what).path);
         for (const bytes_view user : {"guest", "reader", "writer", "owner", "root"}) {
@@ -166,7 +165,63 @@ TEST_CASE("rights: no call is served or logged without a login", "[replica][auth
     CHECK(all.member().server().last_applied() == before);
 }
 
+TEST_CASE("rights: the status of authentication needs no login", "[replica][auth]") {
+    guarded_keys all;
+    all.log_in("guest");
+    CHECK(all.must<kv::auth_status_response>(method::auth_status, kv::empty_request{})->enabled);
+    all.token = "";
+    CHECK(all.must<kv::auth_status_response>(method::auth_status, kv::empty_request{})->enabled);
+    all.token = "abcdefghijklmnop.12";
+    CHECK(all.call(method::auth_status, kv::empty_request{}).end == error::invalid_token);
+}
+
+TEST_CASE("rights: the role root shows a permission for all keys", "[replica][auth]") {
+    guarded_keys all;
+    all.must(method::role_grant, kv::role_grant_request{{"root"}, kv::permission{{}, "a"}});
+    const auto role = all.must<kv::role_get_response>(method::role_get, kv::role_request{{"root"}});
+    REQUIRE(role->perm.size() == 1);
+    CHECK(role->perm[0].type == permission_type::read_write);
+    CHECK(role->perm[0].key.empty());
+    CHECK(role->perm[0].range_end == no_end);
+}
+
+TEST_CASE("rights: a permission without keys is refused before the log", "[replica][auth]") {
+    guarded_keys all;
+    const auto grant = [&all](bytes_view key, bytes_view range_end) {
+        const kv::role_grant_request asked{{"guest"}, kv::permission{{}, key, range_end}};
+        return all.call(method::role_grant, asked).end;
+    };
+    const zxid before = all.member().server().last_applied();
+    CHECK(grant("", "") == error::invalid_auth_management);
+    CHECK(grant("", no_end) == error::invalid_auth_management);
+    CHECK(grant("a", "a") == error::invalid_auth_management);
+    CHECK(grant("z", "a") == error::invalid_auth_management);
+    CHECK(all.member().server().last_applied() == before);
+    CHECK(grant("z", no_end) == error::none);
+    CHECK(grant(no_end, no_end) == error::none);
+    CHECK(grant("a", "\xff") == error::none);
+}
+
 // ---- checks that releases of etcd have lacked ----
+
+TEST_CASE("rights: the list of leases needs the right to read all their keys", "[replica][auth]") {
+    guarded_keys all;
+    all.add_user("everything", {{permission_type::read, no_end, no_end}});
+    all.grant_lease(-1);
+    const auto may_list = [&all](bytes_view user) {
+        all.log_in(user);
+        const bool is_allowed = !all.is_denied(method::lease_leases, kv::empty_request{});
+        all.log_in("root");
+        return is_allowed;
+    };
+    CHECK(may_list("everything"));
+    CHECK_FALSE(may_list("reader"));
+    all.must(method::put, kv::put_request{"z"});
+    CHECK(may_list("reader"));
+    CHECK_FALSE(may_list("writer"));
+    all.must(method::put, kv::put_request{"z", "", -1});
+    CHECK_FALSE(may_list("reader"));
+}
 
 TEST_CASE("rights: leases and alarms and the member list need a login", "[replica][auth]") {
     guarded_keys all;
