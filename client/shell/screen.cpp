@@ -1,5 +1,7 @@
 #include "client/shell/screen.hpp"
 
+#include <conclave/control_characters.hpp>
+
 #include <cstdio>
 #include <unistd.h>
 #include <utility>
@@ -14,16 +16,33 @@ void put(std::string_view text, std::FILE* to) {
     std::fwrite(text.data(), 1, text.size(), to);
 }
 
+/// JSON allows U+007F to U+009F, U+2028 and U+2029 in its strings, and terminals act on them.
+std::string json_for_terminal(std::string_view line) {
+    return line.empty() ? "" : text::with_unicode_escapes(line.substr(0, line.size() - 1)) + '\n';
+}
+
+/// Keeps what the shell itself uses for layout and colours.
+std::string text_for_terminal(std::string_view lines) {
+    return text::with_byte_escapes(lines, "\t\n\x1b");
+}
+
+bool is_raw(const any_answer& told) {
+    const auto* const node = std::get_if<answer::node_value>(&told);
+    return node != nullptr && node->form == answer::data_form::raw;
+}
+
 written rendered(const any_answer& told, look chosen, const page& on) {
+    const bool is_terminal = on.width > 0;
     switch (chosen) {
     case look::zkcli:
         return render_as_zkcli(told);
     case look::json:
-        return {render_as_json(told), {}};
+        return {is_terminal ? json_for_terminal(render_as_json(told)) : render_as_json(told), {}};
     case look::text:
         break;
     }
-    return {render_as_text(told, on), {}};
+    std::string lines = render_as_text(told, on);
+    return {is_terminal && !is_raw(told) ? text_for_terminal(lines) : std::move(lines), {}};
 }
 
 } // namespace
@@ -67,7 +86,7 @@ void screen::complain(const failure& what) {
         put(describe_as_zkcli(what) + '\n', stderr);
         break;
     case look::json:
-        put(describe_as_json(what), stderr);
+        put(json_for_terminal(describe_as_json(what)), stderr);
         break;
     case look::text:
         put(error_style_.paint(describe(what), emphasis::bad) + '\n', stderr);

@@ -9,6 +9,8 @@
 #include <limits>
 #include <optional>
 
+#include "conclave/control_characters.hpp"
+
 namespace conclave::text {
 
 namespace {
@@ -154,29 +156,7 @@ std::string printable(std::string_view text) {
 }
 
 std::string without_controls(std::string_view text) {
-    constexpr unsigned char first_visible = 0x20;
-    constexpr unsigned char rubout = 0x7f;
-    constexpr unsigned char second_page = 0xc2; // U+0080 to U+00BF begin with it in UTF-8
-    constexpr unsigned char second_page_visible = 0xa0;
-    std::string shown;
-    shown.reserve(text.size());
-    unsigned char before = 0;
-    for (const char each : text) {
-        const auto octet = static_cast<unsigned char>(each);
-        const bool is_first = (octet < first_visible && each != '\t') || octet == rubout;
-        const bool is_second =
-            before == second_page && octet >= rubout && octet < second_page_visible;
-        if (is_second) {
-            shown.pop_back();
-            fmt::format_to(std::back_inserter(shown), "\\x{:02x}\\x{:02x}", before, octet);
-        } else if (is_first) {
-            fmt::format_to(std::back_inserter(shown), "\\x{:02x}", octet);
-        } else {
-            shown += each;
-        }
-        before = octet;
-    }
-    return shown;
+    return with_byte_escapes(text, "\t");
 }
 
 } // namespace conclave::text

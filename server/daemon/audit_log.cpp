@@ -2,7 +2,9 @@
 
 #include "server/daemon/wall_clock.hpp"
 
+#include <conclave/control_characters.hpp>
 #include <conclave/log_line.hpp>
+#include <conclave/path.hpp>
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>
@@ -62,16 +64,7 @@ void append_field(bytes& line, bytes_view key, bytes_view value) {
         return;
     }
     line.append(line.empty() ? "" : "\t").append(key).append("=");
-    for (const char each : value) {
-        const auto octet = static_cast<unsigned char>(each);
-        constexpr unsigned char space = 0x20;
-        constexpr unsigned char last_control = 0x7f;
-        if (octet < space || octet == last_control) {
-            line += fmt::format("\\u{:04x}", octet);
-        } else {
-            line += each;
-        }
-    }
+    line += text::with_unicode_escapes(utf8::replace_invalid(value));
 }
 
 replica::audit_event server_event(bytes_view operation) {

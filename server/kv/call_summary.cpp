@@ -4,6 +4,7 @@
 #include "server/kv/examination.hpp"
 #include "server/kv/kv_messages.hpp"
 
+#include <conclave/control_characters.hpp>
 #include <conclave/path.hpp>
 
 #include <fmt/format.h>
@@ -218,7 +219,7 @@ bytes key_text(bytes_view key) {
             text += each;
         }
     }
-    return key.size() > size_max ? text + " ..." : text;
+    return conclave::text::with_byte_escapes(text, "") + (key.size() > size_max ? " ..." : "");
 }
 
 bool is_audited(method what, const call_summary& summary) {

@@ -52,6 +52,12 @@ class WithFile(Audited):
         self.assertNotEqual(session.call("create", path="/a\tresult=success")["err"], 0)
         self.await_line(r"znode=/a\\u0009result=success\tznode_type=persistent\tresult=failure\n")
 
+    def test_a_name_can_neither_end_a_line_nor_control_a_terminal(self):
+        session = self.session(self.server)
+        session.must("auth", scheme="digest", auth="a\x9b\x85\u2028".encode() + b"\x9b:password")
+        session.must("create", path="/b\u2029")
+        self.await_line(r",a\\u009b\\u0085\\u2028" + "\ufffd" + r"\t.*\tznode=/b\\u2029\t")
+
     def test_a_file_that_was_moved_away_is_begun_anew(self):
         session = self.session(self.server)
         session.must("create", path="/before")

@@ -1,7 +1,10 @@
 #!/usr/bin/python3
 """The shell on the keys of etcd clients: shell_keys_test.py CONCLAVED"""
 
+import contextlib
+import json
 import os
+import pty
 import shutil
 import subprocess
 import unittest
@@ -50,6 +53,27 @@ class Values(WithShell):
         self.assertEqual(self.must("kv", "get", "/a", "-o", "json").json[0]["version"], 2)
         self.must("kv", "del", "/a")
         self.assert_fails(4, "no such key", "kv", "get", "/a")
+
+    def on_terminal(self, *words):
+        """The output of a command, which must be short."""
+        screen, terminal = pty.openpty()
+        self.addCleanup(os.close, screen)
+        subprocess.run([shells.program(), "-s", self.server.connect_string, *words], stdout=terminal, check=True,
+                       timeout=harness.WAIT_S)
+        os.close(terminal)
+        shown = b""
+        with contextlib.suppress(OSError):  # the end of a terminal's output
+            while part := os.read(screen, 4096):
+                shown += part
+        return shown.decode()
+
+    def test_keys_and_values_cannot_control_a_terminal(self):
+        name = "a\x9b2J\x85\u2028"
+        self.must("kv", "put", name + "/1", name, "--lease", self.must("kv", "lease", "grant", "60").lines[0])
+        for words in (("kv", "get", name + "/1"), ("kv", "get", "--prefix", "a"), ("why", "lock", "-kv", name)):
+            for look in ("text", "json"):
+                self.assertNotRegex(self.on_terminal("-o", look, *words), "[\x80-\x9f\u2028]")
+        self.assertEqual(json.loads(self.on_terminal("-o", "json", "kv", "get", name + "/1"))["value"]["value"], name)
 
     def test_a_prefix_selects_keys_beyond_one_page(self):
         keys = [f"p/{number:03}" for number in range(700)]

@@ -13,6 +13,8 @@ TEST_CASE("text: control characters are written out and nothing else", "[text]")
                          "2J") == "\\xc2\\x9b2J"
     );
     CHECK(without_controls("operation=create\tznode=/a") == "operation=create\tznode=/a");
+    CHECK(without_controls("\xe2\x80\xa8|\xe2\x80\xa9") == R"(\xe2\x80\xa8|\xe2\x80\xa9)");
+    CHECK(without_controls("\xe2\x80\xa6\xe2\x80") == "\xe2\x80\xa6\xe2\x80");
     CHECK(without_controls("").empty());
 }
 

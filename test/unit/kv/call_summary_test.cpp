@@ -39,4 +39,9 @@ TEST_CASE("call summary: a long key is shortened", "[kv][audit]") {
     CHECK(key_text(bytes(1025, 'k')) == bytes(1024, 'k') + " ...");
 }
 
+TEST_CASE("call summary: a key can neither end a line nor control a terminal", "[kv][audit]") {
+    CHECK(key_text("\xc2\x9b\xc2\x85\xe2\x80\xa8") == R"(\xc2\x9b\xc2\x85\xe2\x80\xa8)");
+    CHECK(key_text("\xc3\xa4\xe2\x82\xac") == "\xc3\xa4\xe2\x82\xac");
+}
+
 } // namespace conclave::kv
