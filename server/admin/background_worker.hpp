@@ -1,17 +1,34 @@
 /// A thread for what waits for the disk, so that the admin thread never does.
 #pragma once
 
+#include "server/replica/containment.hpp"
+
+#include <conclave/result.hpp>
+#include <conclave/types.hpp>
+
 #include <condition_variable>
 #include <deque>
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <thread>
 #include <type_traits>
 #include <unordered_map>
 #include <utility>
 
 namespace conclave::admin {
+
+/// Returns the `result` of `work`, or an error if it throws. Work that a client has asked for must
+/// not let an exception reach the worker's thread, where it would end the server.
+template <class Work>
+[[nodiscard]] std::invoke_result_t<Work&> contained_result(Work work) {
+    std::optional<std::invoke_result_t<Work&>> returned;
+    if (!contain("reading data for an admin request", [&] { returned.emplace(work()); })) {
+        return unexpected{bytes{internal_error_text}};
+    }
+    return *std::move(returned);
+}
 
 /// One piece of work after the other. Its result goes to a function on the admin thread, which
 /// stays there all the time: what it holds is never touched here.

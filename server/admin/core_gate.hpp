@@ -2,10 +2,12 @@
 #pragma once
 
 #include "server/admin/server_view.hpp"
+#include "server/replica/containment.hpp"
 
 #include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <unordered_map>
 #include <utility>
 
@@ -31,18 +33,31 @@ public:
     core_gate(const core_gate&) = delete;
     core_gate& operator=(const core_gate&) = delete;
 
-    /// Calls `then(ask(view, now))`; never, if the core ends before.
+    /// Calls `then(ask(view, now))`; never, if the core ends before. `ask` must not give any input
+    /// to the replica. If it throws, `then` is destroyed, which closes the connection that it
+    /// holds.
     template <class Ask, class Then>
     void ask(Ask ask, Then then) {
-        using answer = std::invoke_result_t<Ask&, server_view&, replica::instant>;
+        command(contained(std::move(ask)), [then = std::move(then)](auto told) mutable {
+            if (told) {
+                then(*std::move(told));
+            }
+        });
+    }
+
+    /// Does the same for a function that gives input to the replica. An exception of it ends the
+    /// core, because the state may be half changed.
+    template <class Command, class Then>
+    void command(Command run, Then then) {
+        using answer = std::invoke_result_t<Command&, server_view&, replica::instant>;
         const std::uint64_t number = next_++;
         waiting_.emplace(number, [then = std::move(then)](void* told) mutable {
             then(std::move(*static_cast<answer*>(told)));
         });
-        to_core_([this, number, ask = std::move(ask), to_admin = to_admin_](
+        to_core_([this, number, run = std::move(run), to_admin = to_admin_](
                      server_view& view, replica::instant now
                  ) mutable {
-            auto told = std::make_shared<answer>(ask(view, now));
+            auto told = std::make_shared<answer>(run(view, now));
             to_admin([this, number, told] { complete(number, told.get()); });
         });
     }
@@ -74,21 +89,34 @@ private:
         Then then;
     };
 
+    /// Returns a function that returns the answer of `ask`, or nothing if that has thrown.
+    template <class Ask>
+    static auto contained(Ask ask) {
+        return [ask = std::move(ask)](server_view& view, replica::instant now) mutable {
+            std::optional<std::invoke_result_t<Ask&, server_view&, replica::instant>> told;
+            const bool has_run =
+                contain("answering an admin request", [&] { told.emplace(ask(view, now)); });
+            return has_run ? std::move(told) : std::nullopt;
+        };
+    }
+
     template <class Listing>
     void next_slice(std::shared_ptr<Listing> of) {
         const auto ask_one = [state = of->state,
                               step = of->step](server_view& view, replica::instant now) mutable {
             return std::invoke(step, *state, view, now);
         };
-        const auto go_on = [this, of](bool is_through) {
+        const auto go_on = [this, of](std::optional<bool> is_through) {
             --slice_count_;
-            if (!is_through) {
+            if (is_through.has_value() && !*is_through) {
                 return next_slice(of);
             }
             ask_waiting_slices();
-            of->then(*of->state);
+            if (is_through.has_value()) {
+                of->then(*of->state);
+            }
         };
-        slices_.push_back([this, ask_one, go_on] { ask(ask_one, go_on); });
+        slices_.push_back([this, ask_one, go_on] { command(contained(ask_one), go_on); });
         ask_waiting_slices();
     }
 

@@ -1,5 +1,7 @@
 #include "server/admin/local_clients.hpp"
 
+#include "server/replica/containment.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -56,7 +58,7 @@ local_clients::number local_clients::open(bytes peer_ip, const identities& who, 
             0, {}, static_cast<std::int32_t>(session_timeout.count()), {}, bytes_view{}, {}},
         false
     );
-    core_.ask(
+    core_.command(
         [&port = port_, peer_ip = std::move(peer_ip), granted, receive, hello](
             server_view&, replica::instant
         ) {
@@ -100,7 +102,7 @@ local_client_port::receiver local_clients::receiver_of(number which) {
 void local_clients::on_opened(number which, replica::connection_id id) {
     const auto found = clients_.find(which);
     if (found == clients_.end()) {
-        return core_.ask(
+        return core_.command(
             [&port = port_, id](server_view&, replica::instant) { return port.close(id), true; },
             [](bool) {}
         );
@@ -115,7 +117,7 @@ void local_clients::send(client& from, bytes frames) {
         return;
     }
     if (!frames.empty()) {
-        core_.ask(
+        core_.command(
             [&port = port_, id = *from.id, frames = std::move(frames)](
                 server_view&, replica::instant
             ) { return port.send(id, frames), true; },
@@ -191,7 +193,11 @@ void local_clients::on_frames(number which, const bytes& frames, bool is_over) {
         in(length);
         const bytes_view frame = in.rest().substr(0, static_cast<std::size_t>(length));
         rest.remove_prefix(sizeof length + frame.size());
-        if (!take(which, frame)) {
+        bool is_open = false;
+        if (!contain("serving an admin request", [&] { is_open = take(which, frame); })) {
+            return drop(which);
+        }
+        if (!is_open) {
             return;
         }
     }

@@ -1,7 +1,13 @@
 #include "server/daemon/log_output.hpp"
 
+#include "server/replica/containment.hpp"
+
+#include <conclave/rate_limited_log.hpp>
+
 #include <spdlog/sinks/stdout_color_sinks.h>
 #include <spdlog/spdlog.h>
+
+#include <mutex>
 
 #include "conclave/text.hpp"
 
@@ -28,6 +34,21 @@ void print(log_level level, std::string_view line) {
     spdlog::log(to_spdlog(level), spdlog::string_view_t{shown.data(), shown.size()});
 }
 
+/// The mutex is taken only after an exception, on whichever thread has contained it.
+void log_contained(std::string_view activity, std::string_view reason) {
+    static std::mutex mutex;
+    static rate_limited_log limited;
+    const std::lock_guard lock{mutex};
+    limited.line(
+        std::chrono::steady_clock::now(),
+        log_level::error,
+        "internal error while {}: {}. The server ends this request or connection and continues; "
+        "please report this",
+        activity,
+        text::printable(reason)
+    );
+}
+
 } // namespace
 
 void print_log_lines(log_level lowest) {
@@ -41,6 +62,7 @@ void print_log_lines(log_level lowest) {
     static_cast<void>(is_set_up);
     spdlog::set_level(to_spdlog(lowest));
     set_log_sink(&print, lowest);
+    set_containment_sink(&log_contained);
 }
 
 } // namespace conclave

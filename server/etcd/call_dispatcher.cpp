@@ -2,6 +2,7 @@
 
 #include "server/etcd/connection.hpp"
 #include "server/kv/caller.hpp"
+#include "server/replica/containment.hpp"
 
 #include <utility>
 
@@ -16,7 +17,14 @@ void call_dispatcher::on_open(const connection_pointer& added) {
 
 void call_dispatcher::on_requests(const connection_pointer& from, session_requests& what) {
     for (const std::uint32_t stream : std::exchange(what.metrics, {})) {
-        from->deliver_metrics(stream, replica_.metrics());
+        std::shared_ptr<const bytes> page;
+        if (contain("collecting the metrics of the etcd port", [&] {
+                page = replica_.metrics();
+            })) {
+            from->deliver_metrics(stream, std::move(page));
+        } else {
+            from->cut_off();
+        }
     }
     if (waiting_.empty() && replica_.wants_calls()) {
         begin(from, what);

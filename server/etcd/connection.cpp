@@ -3,6 +3,7 @@
 #include "server/etcd/http1_session.hpp"
 #include "server/kv/caller.hpp"
 #include "server/net/resolve.hpp"
+#include "server/replica/containment.hpp"
 
 #include <boost/asio/error.hpp>
 #include <boost/asio/post.hpp>
@@ -60,6 +61,16 @@ void connection::run(Step step) {
     }
 }
 
+/// Runs a step of the session. @return false if it has thrown: the connection is closed then.
+template <class Step>
+bool connection::try_session(Step step) {
+    const bool has_run = contain("serving an etcd client", step);
+    if (!has_run) {
+        drop(internal_error_text);
+    }
+    return has_run;
+}
+
 // ---- from the core ----
 
 void connection::on_begun(std::span<const started_call> calls) {
@@ -79,10 +90,12 @@ void connection::on_begun(std::span<const started_call> calls) {
 
 void connection::deliver(std::vector<kv::call_output> answers) {
     run([answers = std::move(answers)](connection& me) mutable {
-        if (me.phase_ == phase::open) {
+        const auto deliver_all = [&] {
             for (kv::call_output& each : answers) {
                 me.session_->deliver(std::move(each), me.lane_.requests);
             }
+        };
+        if (me.phase_ == phase::open && me.try_session(deliver_all)) {
             me.hand_over();
             me.flush();
         }
@@ -91,8 +104,8 @@ void connection::deliver(std::vector<kv::call_output> answers) {
 
 void connection::deliver_metrics(std::uint32_t stream, std::shared_ptr<const bytes> page) {
     run([stream, page = std::move(page)](connection& me) mutable {
-        if (me.phase_ == phase::open) {
-            me.session_->deliver_metrics(stream, std::move(page));
+        if (me.phase_ == phase::open &&
+            me.try_session([&] { me.session_->deliver_metrics(stream, std::move(page)); })) {
             me.flush();
         }
     });
@@ -159,9 +172,13 @@ void connection::on_input(bytes_view data) {
         }
         kept = std::exchange(first_, {});
         data = kept;
-        session_ = make_session(data);
+        if (!try_session([&] { session_ = make_session(data); })) {
+            return;
+        }
     }
-    session_->receive(data, last_read_, lane_.requests);
+    if (!try_session([&] { session_->receive(data, last_read_, lane_.requests); })) {
+        return;
+    }
     hand_over();
     flush();
 }
@@ -207,8 +224,8 @@ void connection::flush() {
 bool connection::write_next() {
     bytes& fresh = lane_.output;
     fresh.clear();
-    if (output_.empty()) {
-        session_->take_output(fresh, write_size_max);
+    if (output_.empty() && !try_session([&] { session_->take_output(fresh, write_size_max); })) {
+        return false;
     }
     const bytes_view all = output_.empty() ? bytes_view{fresh} : output_.front();
     if (all.empty()) {
@@ -367,8 +384,9 @@ bool connection::on_sweep(time_point now) {
         phase_ == phase::open ? drop("it does not read its answers") : close();
     } else if (awaits_rest() && now >= last_read_ + request_timeout) {
         drop("the rest of its request did not come");
-    } else if (session_ != nullptr && phase_ == phase::open) {
-        session_->on_time(now, lane_.requests);
+    } else if (session_ != nullptr && phase_ == phase::open && try_session([&] {
+                   session_->on_time(now, lane_.requests);
+               })) {
         hand_over();
         flush();
     }

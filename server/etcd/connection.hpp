@@ -97,6 +97,9 @@ private:
     template <class Step>
     void run(Step step);
 
+    template <class Step>
+    [[nodiscard]] bool try_session(Step step);
+
     // Input.
     void wait_readable();
     void on_readable();
@@ -126,6 +129,9 @@ private:
     const std::uint32_t number_;
     const bytes certified_user_;
     io_lane& lane_;
+    /// An open connection outlives its lane when the server restarts, and its session still counts
+    /// the calls that it destroys.
+    const std::shared_ptr<call_statistics> statistics_ = lane_.settings.web.calls;
     std::unique_ptr<session> session_; ///< null until the protocol is known
     bytes first_;                      ///< the input until then
     net::output_queue output_;         ///< output that the socket has not taken

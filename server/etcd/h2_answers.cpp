@@ -114,7 +114,7 @@ void h2_session::send(h2_stream& of) {
     }
     const std::array head{status_field, content_type_field};
     nghttp2_data_provider body{};
-    body.read_callback = &callbacks::measure;
+    body.read_callback = &callbacks::contained<&callbacks::measure>;
     nghttp2_submit_response(native_.get(), id, head.data(), head.size(), &body);
 }
 
@@ -164,7 +164,7 @@ void h2_session::send_web(h2_stream& of) {
         fields.push_back(field("content-length", length, false));
     }
     nghttp2_data_provider body{};
-    body.read_callback = &callbacks::measure;
+    body.read_callback = &callbacks::contained<&callbacks::measure>;
     const bool has_body = of.verb != "HEAD";
     nghttp2_submit_response(
         native_.get(), id, fields.data(), fields.size(), has_body ? &body : nullptr

@@ -31,13 +31,13 @@ const nghttp2_session_callbacks* h2_session::callbacks::table() {
         if (nghttp2_session_callbacks_new(&created) != 0) {
             throw std::bad_alloc{};
         }
-        nghttp2_session_callbacks_set_on_begin_headers_callback(created, &on_begin_headers);
-        nghttp2_session_callbacks_set_on_header_callback(created, &on_header);
-        nghttp2_session_callbacks_set_on_frame_recv_callback(created, &on_frame);
-        nghttp2_session_callbacks_set_on_data_chunk_recv_callback(created, &on_data);
-        nghttp2_session_callbacks_set_on_stream_close_callback(created, &on_close);
-        nghttp2_session_callbacks_set_on_frame_send_callback(created, &on_frame_sent);
-        nghttp2_session_callbacks_set_send_data_callback(created, &write);
+        nghttp2_session_callbacks_set_on_begin_headers_callback(created, &contained<&on_begin_headers>);
+        nghttp2_session_callbacks_set_on_header_callback(created, &contained<&on_header>);
+        nghttp2_session_callbacks_set_on_frame_recv_callback(created, &contained<&on_frame>);
+        nghttp2_session_callbacks_set_on_data_chunk_recv_callback(created, &contained<&on_data>);
+        nghttp2_session_callbacks_set_on_stream_close_callback(created, &contained<&on_close>);
+        nghttp2_session_callbacks_set_on_frame_send_callback(created, &contained<&on_frame_sent>);
+        nghttp2_session_callbacks_set_send_data_callback(created, &contained<&write>);
         return std::unique_ptr<nghttp2_session_callbacks, decltype(&nghttp2_session_callbacks_del)>{
             created, &nghttp2_session_callbacks_del};
     }();

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "server/etcd/h2_session.hpp"
+#include "server/replica/containment.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -15,6 +16,17 @@ struct h2_session::callbacks {
     /// Shared by all sessions. Any thread.
     [[nodiscard]] static const nghttp2_session_callbacks* table();
     [[nodiscard]] static const nghttp2_option* options();
+
+    /// Calls one of the functions below. No exception may cross the frames of nghttp2, which is
+    /// written in C: it becomes the error with which nghttp2 gives up the connection.
+    template <auto Callback, class... Arguments>
+    static auto contained(Arguments... arguments) -> decltype(Callback(arguments...)) {
+        using outcome = decltype(Callback(arguments...));
+        outcome returned = 0;
+        const bool has_run =
+            contain("serving HTTP/2 to an etcd client", [&] { returned = Callback(arguments...); });
+        return has_run ? returned : outcome{NGHTTP2_ERR_CALLBACK_FAILURE};
+    }
 
     static int on_begin_headers(nghttp2_session* native, const nghttp2_frame* frame, void* self);
     static int on_header(

@@ -1,6 +1,7 @@
 #include "server/etcd/password_workers.hpp"
 
 #include "server/etcd/bcrypt.hpp"
+#include "server/replica/containment.hpp"
 
 #include <boost/asio/post.hpp>
 
@@ -11,12 +12,18 @@ namespace conclave::etcd {
 
 namespace {
 
-kv::password_result work_on(const kv::password_task& task, int cost) {
+/// Empty if the password is wrong or cannot be hashed.
+bytes hash_for(const kv::password_task& task, int cost) {
     if (!task.expected_hash) {
-        return {task.of, hash_password(task.password, cost)};
+        return hash_password(task.password, cost);
     }
-    const bool fits = verify_password(task.password, *task.expected_hash);
-    return {task.of, fits ? *task.expected_hash : bytes{}};
+    return verify_password(task.password, *task.expected_hash) ? *task.expected_hash : bytes{};
+}
+
+kv::password_result work_on(const kv::password_task& task, int cost) {
+    bytes hash;
+    const bool has_run = contain("hashing a password", [&] { hash = hash_for(task, cost); });
+    return {task.of, has_run ? std::move(hash) : bytes{}};
 }
 
 } // namespace

@@ -62,6 +62,8 @@ status status_of(error which) {
         return {code::deadline_exceeded, "context deadline exceeded"};
     case error::not_capable:
         return {code::failed_precondition, "etcdserver: not capable"};
+    case error::internal:
+        return {code::internal, "etcdserver: internal error; the log of the server has the cause"};
     case error::corrupt:
         return {code::data_loss, "etcdserver: corrupt cluster"};
     case error::unimplemented:

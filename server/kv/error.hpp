@@ -61,6 +61,7 @@ enum class error : std::uint8_t {
     not_capable, ///< a member of the ensemble runs a version without this API, or is not connected
     corrupt,
     unimplemented,
+    internal, ///< an exception has ended the call
 
     // Auth
     empty_user,

@@ -2,6 +2,7 @@
 #include "server/net/client_connection.hpp"
 #include "server/net/core_loop.hpp"
 #include "server/net/frames.hpp"
+#include "server/replica/containment.hpp"
 
 #include <boost/asio/post.hpp>
 
@@ -86,8 +87,12 @@ void core_loop::on_word(const connection_pointer& from, bytes_view word, bytes_v
         return;
     }
     notes.is_closing = true;
-    std::optional<bytes> text = words_.answer(word, argument, now_);
-    network_.deliver({from, std::move(text).value_or(bytes{}), delivery::next_step::close});
+    bytes text;
+    const bool has_run = contain("answering a four-letter word", [&] {
+        text = words_.answer(word, argument, now_).value_or(bytes{});
+    });
+    using step = delivery::next_step;
+    network_.deliver({from, std::move(text), has_run ? step::close : step::close_at_once});
 }
 
 void core_loop::on_disconnect(const connection_pointer& gone) {

@@ -1,5 +1,7 @@
 #include "server/net/peer_connection.hpp"
 
+#include "server/replica/containment.hpp"
+
 #include <boost/asio/error.hpp>
 #include <boost/asio/post.hpp>
 #include <fmt/format.h>
@@ -155,7 +157,8 @@ void peer_connection::take(bytes_view payload) {
     owner_->on_frame(*this, payload);
 }
 
-void peer_connection::on_handshake_message(bytes_view payload) {
+/// Takes a message of the handshake and sends the replies.
+peer_handshake::outcome peer_connection::shake_hands(bytes_view payload) {
     std::vector<peer_message> replies;
     const bool is_introduction = !handshake_.peer();
     peer_handshake::outcome outcome = handshake_.on_message(payload, registry_, replies);
@@ -165,6 +168,16 @@ void peer_connection::on_handshake_message(bytes_view payload) {
         }
     }
     push(replies);
+    return outcome;
+}
+
+void peer_connection::on_handshake_message(bytes_view payload) {
+    peer_handshake::outcome outcome{};
+    if (!contain("greeting a server", [&] { outcome = shake_hands(payload); })) {
+        return fail(
+            {peer_failure::kind::bad_handshake, link_loss::dropped, bytes{internal_error_text}}
+        );
+    }
     switch (outcome) {
     case peer_handshake::outcome::going_on:
         return;

@@ -139,6 +139,7 @@ private:
     void on_read(error_code failed, std::size_t size);
     void take_frames();
     void take(bytes_view payload);
+    [[nodiscard]] peer_handshake::outcome shake_hands(bytes_view payload);
     void on_handshake_message(bytes_view payload);
     [[nodiscard]] std::optional<peer_refusal> objection_to_certificate() const;
     void become_open();

@@ -2,6 +2,7 @@
 
 #include "server/net/resolve.hpp"
 #include "server/net/tls_progress.hpp"
+#include "server/replica/containment.hpp"
 
 #include <boost/asio/post.hpp>
 #include <fmt/format.h>
@@ -47,10 +48,9 @@ private:
 
     void wait(tcp_socket::wait_type what, step next) {
         socket_.async_wait(what, [self = shared_from_this(), next](error_code failed) {
-            if (failed || self->is_out_of_time_) {
+            if (failed || self->is_out_of_time_ ||
+                !contain("accepting a TLS connection", [&] { ((*self).*next)(); })) {
                 self->finish();
-            } else {
-                ((*self).*next)();
             }
         });
     }

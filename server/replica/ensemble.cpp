@@ -1,5 +1,6 @@
 /// The replica as one server of an ensemble: messages of the others, changes of role, and requests
 /// on their way to the leader (zab 4.5).
+#include "server/replica/containment.hpp"
 #include "server/replica/keys/order_request.hpp"
 #include "server/replica/replica.hpp"
 
@@ -52,8 +53,9 @@ void replica::on_link_down(server_id peer, zab::link_loss why, instant now) {
 
 bool replica::on_peer_frame(server_id from, bytes_view frame, instant now) {
     now_ = now;
-    std::optional<peer_message> message = decode_peer_message(frame);
-    if (!message) {
+    std::optional<peer_message> message;
+    if (!contain("decoding a message of a server", [&] { message = decode_peer_message(frame); }) ||
+        !message) {
         return false;
     }
     if (auto* core = std::get_if<zab::message>(&*message)) {

@@ -1,4 +1,5 @@
 /// Requests of established connections: carried out at once, or in their turn.
+#include "server/replica/containment.hpp"
 #include "server/replica/reads.hpp"
 #include "server/replica/replica.hpp"
 
@@ -84,10 +85,14 @@ void replica::answer_read(
         settings_.preparation.access,
         settings_.limits.multi_read_size_max};
     errc outcome = errc::ok;
-    {
+    const bool has_run = contain("reading nodes", [&] {
         const jute::frame_scope frame{out};
         jute::writer{out}(reply_header{answered_as, last_applied(), errc::ok});
         outcome = execute_read(context, from, header.type, body, out, events);
+    });
+    if (!has_run) { // the protocol has no error code for this that all clients know
+        out.resize(start);
+        return clients_.close_after_output(from);
     }
     if (outcome != errc::ok) {
         out.resize(start);

@@ -1,6 +1,7 @@
 #include "server/sasl/login_service.hpp"
 
 #include "server/ownership/inherited_owner.hpp"
+#include "server/replica/containment.hpp"
 
 #include <cerrno>
 #include <fcntl.h>
@@ -66,7 +67,10 @@ void login_service::forget(replica::connection_id gone) {
 void login_service::run() {
     ::pthread_setname_np(::pthread_self(), "logins");
     while (std::optional<job> next = await_job()) {
-        outcome checked = perform(*next);
+        outcome checked = step{};
+        if (!contain("checking a SASL token", [&] { checked = perform(*next); })) {
+            checked = unexpected{std::string{internal_error_text}};
+        }
         finish(*next, checked && !checked->is_complete);
         report_(next->token.from, std::move(checked));
     }

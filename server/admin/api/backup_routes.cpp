@@ -102,7 +102,7 @@ public:
     /// Waits for a state that holds everything up to `at_least`, then calls `then` with it.
     template <class Then>
     void open(backup_format format, zxid at_least, Then then) {
-        desk_.context.core.ask(
+        desk_.context.core.command(
             [open = desk_.port.open, format, at_least](server_view&, replica::instant now) {
                 return open(format, at_least, now);
             },
@@ -130,7 +130,7 @@ public:
     void open_log(zxid behind, zxid last) {
         desk_.worker.run(
             [open = desk_.port.open_log, which = log_range{behind, last, has_keys_}] {
-                return open(which);
+                return contained_result([&] { return open(which); });
             },
             [self = shared_from_this(), last](auto opened) {
                 if (!opened) {
@@ -172,7 +172,7 @@ private:
         desk_.worker.run(
             [source = source_] {
                 bytes part;
-                result<bool, bytes> more = source->next(part);
+                result<bool, bytes> more = contained_result([&] { return source->next(part); });
                 return std::pair{std::move(more), std::move(part)};
             },
             [self = shared_from_this()](std::pair<result<bool, bytes>, bytes> read) {

@@ -46,7 +46,7 @@ void end_session(const route_context& context, const routed_request& asked) {
             problem(400, "invalid session id; it must be hexadecimal, such as 0x1f")
         );
     }
-    context.core.ask(
+    context.core.command(
         [id = session_id{*number}](server_view& view, replica::instant now) {
             const replica::ensemble_status known = view.server().current_ensemble_status();
             const bool exists = view.server().sessions().find(id) != nullptr;
@@ -95,7 +95,7 @@ void hand_over(const route_context& context, const routed_request& asked) {
         ));
     }
     const server_id to{body["server_id"].get<std::uint32_t>()};
-    context.core.ask(
+    context.core.command(
         [to](server_view& view, replica::instant now) {
             const replica::ensemble_status known = view.server().current_ensemble_status();
             const bool is_any = to == server_id{0} && view.server().members().find(to) == nullptr;

@@ -1,6 +1,7 @@
 #include "server/admin/http/http_connection.hpp"
 
 #include "server/admin/http/http_head.hpp"
+#include "server/replica/containment.hpp"
 
 #include <boost/asio/post.hpp>
 #include <boost/asio/write.hpp>
@@ -149,10 +150,15 @@ void http_connection::on_head(const beast::error_code& failed) {
         return refuse_malformed(failed);
     }
     phase_ = phase::serving;
-    if (auto refusal = take_head()) {
-        return respond(*std::move(refusal));
+    http_service::admission admitted;
+    const bool has_run = contain("admitting an admin request", [&] {
+        auto refusal = take_head();
+        admitted = refusal ? http_service::admission{std::move(refusal)}
+                           : shared_.service->admit(request_);
+    });
+    if (!has_run) {
+        return respond(problem(500, internal_error_text));
     }
-    http_service::admission admitted = shared_.service->admit(request_);
     if (admitted.refusal) {
         return respond(*std::move(admitted.refusal));
     }
@@ -224,7 +230,10 @@ void http_connection::read_body(std::size_t size_max) {
 
 void http_connection::serve() {
     deadline_.cancel(); // the service has its own bounds
-    shared_.service->serve(shared_from_this());
+    if (!contain("serving an admin request", [&] { shared_.service->serve(shared_from_this()); })) {
+        abort_stream();
+        respond(problem(500, internal_error_text));
+    }
 }
 
 void http_connection::refuse_malformed(const beast::error_code& failed) {

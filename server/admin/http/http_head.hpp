@@ -1,5 +1,5 @@
-/// From the head of a request, as Beast has parsed it, to a plain one. Private to this folder and
-/// to its fuzz target: it drags Beast along.
+/// From the head of a request, as Beast has parsed it, to a plain one. Private to this folder: it
+/// drags Beast along.
 #pragma once
 
 #include "server/admin/http/http_message.hpp"

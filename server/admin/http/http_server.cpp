@@ -2,6 +2,7 @@
 
 #include "server/addresses/local_address.hpp"
 #include "server/admin/http/http_connection.hpp"
+#include "server/replica/containment.hpp"
 
 #include <conclave/log_line.hpp>
 
@@ -61,7 +62,9 @@ public:
         }
         thread_ = std::thread{[this] {
             ::pthread_setname_np(::pthread_self(), "admin");
-            context_.run();
+            // A handler that throws is destroyed, and with it the connection that it kept alive.
+            while (!contain("serving an admin request", [this] { context_.run(); })) {
+            }
         }};
     }
 
@@ -139,8 +142,8 @@ private:
                 if (failed) {
                     return accept_later(at); // out of descriptors, most likely
                 }
+                accept(at); // first, so that it happens also if the next line throws
                 admit(std::move(accepted), at.facts);
-                accept(at);
             }
         );
     }

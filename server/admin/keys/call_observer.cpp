@@ -2,6 +2,7 @@
 
 #include "server/kv/call_summary.hpp"
 #include "server/kv/caller.hpp"
+#include "server/replica/containment.hpp"
 #include "server/replica/write_stages.hpp"
 
 namespace conclave::admin {
@@ -123,7 +124,8 @@ void call_observer::finish(
     lock_waiter_count_ -= awaits_lock(ended.what) ? 1 : 0;
     measure(ended, last.end, now);
     if (ended.audited_request) {
-        audit(ended, last);
+        // The call is over, so there is nothing to end. The log shows that its line is missing.
+        static_cast<void>(contain("auditing a call", [&] { audit(ended, last); }));
         ended.audited_request.reset();
     }
     if (ended.what == kv::method::watch) {

@@ -80,7 +80,9 @@ void watch_catch_up::open_log() {
     // The transaction itself as well: it may have brought about more than one event.
     const zxid behind{std::max<std::int64_t>(oldest.at.value - 1, 0)};
     around_.worker.run(
-        [open = around_.past.open, behind, last = last_] { return open(behind, last); },
+        [open = around_.past.open, behind, last = last_] {
+            return contained_result([&] { return open(behind, last); });
+        },
         [self = shared_from_this(), oldest](const auto& opened) {
             if (!opened) {
                 return self->on_log_refused(oldest);
@@ -107,7 +109,7 @@ void watch_catch_up::read_on() {
     around_.worker.run(
         [log = log_, scope = wanted_.scope] {
             std::vector<watch_event> found;
-            auto read = log->next(scope, found);
+            auto read = contained_result([&] { return log->next(scope, found); });
             return std::pair{std::move(read), std::move(found)};
         },
         [self = shared_from_this()](auto read) { self->take(read.first, std::move(read.second)); }

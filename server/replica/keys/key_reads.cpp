@@ -1,5 +1,7 @@
 #include "server/replica/keys/key_reads.hpp"
 
+#include "server/replica/containment.hpp"
+
 #include <algorithm>
 #include <iterator>
 #include <utility>
@@ -33,8 +35,8 @@ void key_reads::begin(
         return answers_.push_back({what.id, {}, nullptr, denied});
     }
     kv::reading begun{keys, what.what, what.request, as};
-    if (begun.work(steps)) {
-        return answer(what.id, begun);
+    if (advance(what.id, begun, steps)) {
+        return;
     }
     if (running_.size() == running_max) { // its turn comes later, from the beginning
         waiting_size_ += what.request.size();
@@ -55,12 +57,24 @@ void key_reads::work(const kv::state& keys, const kv::response_header& as, std::
     while (steps > 0 && !running_.empty()) {
         running_read next = std::move(running_.front());
         running_.pop_front();
-        if (next.what.work(steps)) {
-            answer(next.from, next.what);
-        } else { // the others come first, so that a shorter one need not wait for its end
+        if (!advance(next.from, next.what, steps)) {
+            // The others come first, so that a shorter one need not wait for its end.
             running_.push_back(std::move(next));
         }
     }
+}
+
+/// @return true if the read is over, and answered.
+bool key_reads::advance(kv::call_id of, kv::reading& read, std::size_t& steps) {
+    bool is_finished = false;
+    if (!contain("reading keys", [&] { is_finished = read.work(steps); })) {
+        answers_.push_back({of, {}, nullptr, kv::error::internal});
+        return true;
+    }
+    if (is_finished) {
+        answer(of, read);
+    }
+    return is_finished;
 }
 
 void key_reads::answer(kv::call_id to, kv::reading& finished) {

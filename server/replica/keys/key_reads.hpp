@@ -71,6 +71,7 @@ private:
         kv::reading what;
     };
 
+    [[nodiscard]] bool advance(kv::call_id of, kv::reading& read, std::size_t& steps);
     void answer(kv::call_id to, kv::reading& finished);
 
     std::vector<waiting_read> unasked_;

@@ -2,6 +2,7 @@
 
 #include "server/kv/examination.hpp"
 #include "server/kv/kv_messages.hpp"
+#include "server/replica/containment.hpp"
 
 #include <algorithm>
 
@@ -60,7 +61,10 @@ std::optional<kv::error> range_streams::advance(stream& which, std::size_t steps
     if (which.revision < keys_.compacted()) {
         return kv::error::compacted;
     }
-    const bool is_finished = which.read.work(steps);
+    bool is_finished = false;
+    if (!contain("reading keys", [&] { is_finished = which.read.work(steps); })) {
+        return kv::error::internal;
+    }
     if (is_finished && which.read.failed() != kv::error::none) {
         return which.read.failed();
     }

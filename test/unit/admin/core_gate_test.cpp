@@ -58,3 +58,38 @@ TEST_CASE("core gate: few slices are on their way, whoever asks for listings", "
         CHECK(done.back() == 6);
     }
 }
+
+TEST_CASE("core gate: a question that throws releases its request", "[admin]") {
+    test::memory_tables tables;
+    replica::replica server{{}, tables};
+    server_view view{server, {}};
+    core_gate gate{
+        [&](const core_gate::question& question) { question(view, {}); },
+        [](const std::function<void()>& what) {
+            what();
+        }};
+    const auto answer_count = std::make_shared<int>(0);
+    const auto count_answer = [&answer_count] {
+        return [held = answer_count](const auto& /*told*/) {
+            ++*held;
+        };
+    };
+    const auto fail = [](auto&&... /*arguments*/) -> bool {
+        throw std::out_of_range{"no such row"};
+    };
+
+    gate.ask(fail, count_answer());
+    for (int listing = 0; listing < 5; ++listing) {
+        gate.ask_in_slices(counting{}, fail, count_answer());
+    }
+    CHECK(*answer_count == 0);
+    CHECK(answer_count.use_count() == 1);
+
+    SECTION("and later listings get their turn") {
+        gate.ask_in_slices(counting{}, &counting::step, count_answer());
+        CHECK(*answer_count == 1);
+    }
+    SECTION("but a command that throws ends the core") {
+        CHECK_THROWS_AS(gate.command(fail, count_answer()), std::out_of_range);
+    }
+}

@@ -20,9 +20,17 @@ namespace {
 /// "/stream" begins one, which goes on by hand; anything else is answered at once.
 class streaming_service final : public http_service {
 public:
-    admission admit(const http_request&) override { return {}; }
+    admission admit(const http_request& head) override {
+        if (head.path == "/fail-to-admit") {
+            throw std::out_of_range{"not admitted"};
+        }
+        return {};
+    }
 
     void serve(const exchange_pointer& asked) override {
+        if (asked->request().path == "/fail-to-serve") {
+            throw std::out_of_range{"not served"};
+        }
         if (asked->request().path != "/stream") {
             return asked->respond({200, "text/plain", "here", {}});
         }
@@ -183,4 +191,21 @@ TEST_CASE("http stream: once closed, TLS touches no descriptor any more", "[admi
     for (const int each : {first[1], second[0], second[1]}) {
         ::close(each);
     }
+}
+
+TEST_CASE("http server: an exception of the service is answered with 500", "[admin][http]") {
+    const scene at{{}};
+    raw_client client{at.port()};
+    const bytes path = GENERATE("/fail-to-admit", "/fail-to-serve");
+    client.send("GET " + path + " HTTP/1.1\r\nHost: a\r\n\r\nGET / HTTP/1.1\r\nHost: a\r\n\r\n");
+    CHECK(client.receive_one().starts_with("HTTP/1.1 500 "));
+    CHECK(client.receive_one().ends_with("here"));
+}
+
+TEST_CASE("http server: its thread continues after an exception", "[admin][http]") {
+    scene at{{}};
+    at.server.post([] { throw std::out_of_range{"a late answer"}; });
+    raw_client client{at.port()};
+    client.send("GET / HTTP/1.0\r\n\r\n");
+    CHECK(client.receive_all().ends_with("here"));
 }

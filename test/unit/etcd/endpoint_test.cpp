@@ -1,5 +1,6 @@
 #include "server/etcd/endpoint.hpp"
 #include "server/net/event_loops.hpp"
+#include "test/support/containment_capture.hpp"
 #include "test/unit/etcd/h2_client.hpp"
 #include "test/unit/net/posix_client.hpp"
 
@@ -36,11 +37,15 @@ public:
     void on_gone(kv::call_id gone) override { given_up.push_back(gone); }
 
     [[nodiscard]] std::shared_ptr<const bytes> metrics() override {
+        if (!has_metrics) {
+            throw std::length_error{"too many metrics"};
+        }
         return std::make_shared<const bytes>("page");
     }
 
     bool is_willing = true;
     bool is_answering = true;
+    bool has_metrics = true;
     std::vector<kv::call_id> begun;
     std::vector<kv::call_id> given_up;
     std::vector<kv::call_output> answers;
@@ -245,4 +250,37 @@ TEST_CASE("etcd port: the metrics are served to HTTP/1.1", "[etcd]") {
         return answer.ends_with("page");
     }));
     CHECK(answer.starts_with("HTTP/1.1 200 OK\r\n"));
+}
+
+TEST_CASE("etcd port: an exception while metrics are made ends one connection", "[etcd]") {
+    const containment_capture contained;
+    port_fixture server{static_cast<std::size_t>(GENERATE(0, 1))};
+    server.replica.has_metrics = false;
+    socket_client other{server.number()};
+    posix_client failing{server.number()};
+    failing.send("GET /metrics HTTP/1.0\r\n\r\n");
+    REQUIRE(server.await([&] { return contained.count() == 1; }));
+    CHECK(failing.receive_to_end().empty());
+    const std::uint32_t stream = other.protocol.call(put, as_message("key"));
+    CHECK(server.await([&] { return other.has_answer(stream); }));
+}
+
+TEST_CASE("etcd port: an exception while an answer is made ends one connection", "[etcd]") {
+    const containment_capture contained;
+    port_fixture server{static_cast<std::size_t>(GENERATE(0, 1))};
+    server.replica.is_answering = false;
+    posix_client failing{server.number()};
+    failing.send("POST /v3/kv/range HTTP/1.0\r\n\r\n");
+    REQUIRE(server.await([&] { return !server.replica.begun.empty(); }));
+    server.replica.answers.push_back(
+        {server.replica.begun.front(), "\x0f is no message", nullptr, kv::error::none}
+    );
+    REQUIRE(server.await([&] { return server.port.connection_count() == 0; }));
+    CHECK(contained.count() == 1);
+    CHECK(failing.receive_to_end().empty());
+
+    server.replica.is_answering = true;
+    socket_client next{server.number()};
+    const std::uint32_t stream = next.protocol.call(put, as_message("key"));
+    CHECK(server.await([&] { return next.has_answer(stream); }));
 }

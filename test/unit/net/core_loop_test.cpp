@@ -1,4 +1,5 @@
 #include "server/net/core_loop.hpp"
+#include "test/support/containment_capture.hpp"
 #include "test/support/log_capture.hpp"
 #include "test/support/memory_tables.hpp"
 #include "test/unit/net/network_fixture.hpp"
@@ -58,9 +59,13 @@ private:
 net::word_port srvr_only() {
     return {
         [](bytes_view first_four) {
-            return first_four == "srvr" ? std::optional<std::size_t>{0} : std::nullopt;
+            const bool is_word = first_four == "srvr" || first_four == "fail";
+            return is_word ? std::optional<std::size_t>{0} : std::nullopt;
         },
-        [](bytes_view, bytes_view, replica::instant) -> std::optional<bytes> {
+        [](bytes_view word, bytes_view, replica::instant) -> std::optional<bytes> {
+            if (word == "fail") {
+                throw std::length_error{"too long"};
+            }
             return "the answer";
         }};
 }
@@ -275,4 +280,16 @@ TEST_CASE("core loop: stop cuts off clients that do not go", "[net]") {
     const auto client = open_session(server);
     server.stop({20ms, 10s});
     CHECK(captured.count("clients cut off at stop connections=1") == 1);
+}
+
+TEST_CASE("core loop: a word that throws ends its connection only", "[net]") {
+    const containment_capture contained;
+    server_fixture server{GENERATE(0, 2)};
+    const auto session = open_session(server);
+    posix_client failing{server.port()};
+    failing.send("fail");
+    CHECK(failing.receive_to_end().empty());
+    CHECK(contained.count() == 1);
+    session->send(create(1, "/a", ""));
+    CHECK(header_of(session->receive_frame()).error == errc::ok);
 }

@@ -52,5 +52,19 @@ TEST_CASE("login service: a closed connection leaves no token and no login", "[s
     CHECK(answers == std::vector<bytes>{"a", is_first_closed ? "c" : "ac"});
 }
 
+TEST_CASE("login service: a mechanism that throws fails the login", "[sasl]") {
+    std::promise<outcome> reported;
+    login_service service{
+        {[]() -> std::unique_ptr<exchange> {
+            throw std::length_error{"too long"};
+        }},
+        {},
+        [&](replica::connection_id, outcome checked) {
+            reported.set_value(std::move(checked));
+        }};
+    service.check({replica::connection_id{1}, "a"});
+    CHECK_FALSE(reported.get_future().get().has_value());
+}
+
 } // namespace
 } // namespace conclave::sasl
