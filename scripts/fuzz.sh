@@ -3,6 +3,7 @@
 #
 #   scripts/fuzz.sh              as ctest runs it: ten seconds for each target
 #   scripts/fuzz.sh SECONDS      for each target
+#   scripts/fuzz.sh SECONDS NAME for the targets whose name contains NAME, such as etcd_port or _port
 #   scripts/fuzz.sh build        builds only
 #
 # An input that fails stays in build/fuzz/test/fuzz/; mend the cause, then keep the input as a unit test.
@@ -26,4 +27,4 @@ cmake --build --preset fuzz --target fuzz-targets
 if $build_only; then
     exit
 fi
-exec ctest --preset fuzz --no-tests=error --parallel "$(nproc)"
+exec ctest --preset fuzz --no-tests=error --tests-regex "${2:-.}" --parallel "$(nproc)"

@@ -1,6 +1,7 @@
 # One libFuzzer program per parser of bytes from outside: fuzz-NAME of NAME_fuzz.cpp, with its kept inputs in
 # corpus/NAME. Preset `fuzz` builds them with clang; in the other presets two tests, `fuzz-build` and `fuzz`, build them
-# and run each for a bounded time through scripts/fuzz.sh.
+# and run each for a bounded time through scripts/fuzz.sh. The programs NAME_port take their input where a client sends
+# it, in the form of ports/script.hpp, and have the words of their protocol in dictionaries/NAME.dict.
 
 if(NOT CONCLAVE_FUZZ)
     # Takes minutes of what the other tests leave idle: it is begun before them (COST), at the lowest priority.
@@ -27,8 +28,14 @@ function(conclave_fuzz_target name)
     target_link_options(fuzz-${name} PRIVATE -fsanitize=fuzzer)
     set(found ${CMAKE_CURRENT_BINARY_DIR}/found-${name})
     file(MAKE_DIRECTORY ${found})
+    set(dictionary ${CMAKE_CURRENT_SOURCE_DIR}/dictionaries/${name}.dict)
+    set(options -timeout=10)
+    if(EXISTS ${dictionary})
+        # Repetitions make some inputs large. The target itself limits their time by their size.
+        set(options -dict=${dictionary} -timeout=100 -entropic_scale_per_exec_time=1)
+    endif()
     add_test(NAME fuzz-${name}
-        COMMAND fuzz-${name} -max_total_time=${CONCLAVE_FUZZ_SECONDS} -timeout=10 -rss_limit_mb=2048
+        COMMAND fuzz-${name} -max_total_time=${CONCLAVE_FUZZ_SECONDS} ${options} -rss_limit_mb=2048
             -artifact_prefix=${CMAKE_CURRENT_BINARY_DIR}/${name}- ${found} ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name})
     math(EXPR limit "${CONCLAVE_FUZZ_SECONDS} + 120")
     set_tests_properties(fuzz-${name} PROPERTIES LABELS fuzz TIMEOUT ${limit})
@@ -64,10 +71,28 @@ foreach(heavy IN ITEMS conclave-admin conclave-client conclave-etcd conclave-mai
 endforeach()
 # clang 14 cannot compile coroutines with this check.
 target_compile_options(conclave-client PRIVATE -fno-sanitize=function)
-conclave_fuzz_target(http USES conclave-admin)
-target_sources(fuzz-http PRIVATE ../support/memory_tables.cpp ../support/wire_client.cpp)
 conclave_fuzz_target(etcd_http USES conclave-etcd)
 conclave_fuzz_target(zookeeper USES conclave-maintenance)
 conclave_fuzz_target(learner USES conclave-maintenance)
 target_sources(fuzz-learner PRIVATE ${PROJECT_SOURCE_DIR}/server/takeover/learner_protocol.cpp)
 conclave_fuzz_target(h2 USES conclave-etcd)
+
+# One compilation for all that the targets of ports share.
+add_library(conclave-fuzz-ports STATIC
+    ports/input_check.cpp
+    ports/memory_server.cpp
+    ports/script.cpp
+    ports/socket_clients.cpp
+    ../support/memory_tables.cpp
+    ../support/replica_driver.cpp
+    ../support/replica_ensemble.cpp
+    ../support/wire_client.cpp
+)
+set_target_properties(conclave-fuzz-ports PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
+target_link_libraries(conclave-fuzz-ports
+    PUBLIC conclave-admin conclave-net PRIVATE nlohmann_json::nlohmann_json conclave-warnings)
+target_compile_options(conclave-fuzz-ports PUBLIC -O0)
+conclave_fuzz_target(admin_port USES conclave-fuzz-ports)
+conclave_fuzz_target(etcd_port USES conclave-fuzz-ports conclave-etcd)
+conclave_fuzz_target(peer_port USES conclave-fuzz-ports)
+conclave_fuzz_target(zookeeper_port USES conclave-fuzz-ports)

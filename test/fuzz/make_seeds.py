@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Writes the seeds in corpus/client, corpus/etcd_files, corpus/frame, corpus/h2, corpus/kv_message, corpus/request,
-corpus/transaction and corpus/zookeeper: make_seeds.py
+corpus/transaction, corpus/zookeeper and those of ports: make_seeds.py
 
 Each seed has a name that says what it is about. Run it again after a change of a record or of the steps in
 request_fuzz.cpp or client_fuzz.cpp; inputs that a fuzzer found and that are worth keeping stand beside them under names of their own.
@@ -18,6 +18,7 @@ sys.path.insert(0, str(HERE.parent / "integration"))
 
 import h2_client as h2  # noqa: E402
 from etcd_files_seeds import etcd_files_seeds  # noqa: E402
+from port_seeds import admin_port_seeds, etcd_port_seeds, peer_port_seeds, zookeeper_port_seeds  # noqa: E402
 from wire import (OPCODES, boolean, buffer, connect_request, encode_request, frame, int4, int8,  # noqa: E402
                   ustring)
 
@@ -299,7 +300,9 @@ def main():
     for target, seeds in (("client", client_seeds()), ("frame", frame_seeds()), ("h2", h2_seeds()),
                           ("kv_message", kv_message_seeds()), ("etcd_files", etcd_files_seeds()),
                           ("request", request_seeds()), ("transaction", transaction_seeds()),
-                          ("zookeeper", zookeeper_seeds())):
+                          ("zookeeper", zookeeper_seeds()), ("admin_port", admin_port_seeds()),
+                          ("etcd_port", etcd_port_seeds()), ("peer_port", peer_port_seeds()),
+                          ("zookeeper_port", zookeeper_port_seeds([request(op, **fields) for op, fields in REQUESTS]))):
         folder = HERE / "corpus" / target
         folder.mkdir(parents=True, exist_ok=True)
         for name, content in seeds:
