@@ -130,7 +130,7 @@ void log_thread::look_after_segments() {
     writer_.note_reserved(worker_.has_reserved());
     tell_room();
     const bool is_nearly_full =
-        writer_.wants_segment() && (worker_.last_attempt_failed() || writer_.has_met_full_disk());
+        writer_.wants_segment() && (worker_.is_refused_by_disk() || writer_.has_met_full_disk());
     if (nearly_full_.exchange(is_nearly_full) != is_nearly_full && options_.on_nearly_full) {
         options_.on_nearly_full(is_nearly_full);
     }

@@ -87,6 +87,8 @@ void segment_worker::fill_order(std::unique_lock<std::mutex>& lock) {
     }
     lock.lock();
     attempt_failed_ = static_cast<bool>(error);
+    refused_by_disk_ = error && error != std::errc::too_many_files_open &&
+                       error != std::errc::too_many_files_open_in_system;
     if (error) {
         has_reserved_ = false;
     } else {

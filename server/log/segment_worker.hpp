@@ -53,6 +53,9 @@ public:
     /// True while the last attempt to fill an open order has failed.
     [[nodiscard]] bool last_attempt_failed() const { return attempt_failed_; }
 
+    /// True while that failure is not a lack of file descriptors, and so concerns the disk.
+    [[nodiscard]] bool is_refused_by_disk() const { return refused_by_disk_; }
+
     /// Removes files, oldest first. What cannot be removed is tried again before the next ones.
     void remove(std::vector<std::string> names);
 
@@ -76,6 +79,7 @@ private:
     bool removal_is_due_ = false;
     bool stopping_ = false;
     std::atomic<bool> attempt_failed_ = false;
+    std::atomic<bool> refused_by_disk_ = false;
     std::atomic<bool> has_reserved_ = false;
 
     std::thread thread_; ///< last: it uses everything above

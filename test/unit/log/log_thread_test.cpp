@@ -459,6 +459,28 @@ TEST_CASE(
     CHECK(read_log(log.files).zxids() == std::vector<std::int64_t>{1, 2, 3});
 }
 
+TEST_CASE("log thread: a lack of file descriptors is not told as a full disk", "[log][thread]") {
+    std::atomic<bool> was_full = false;
+    std::atomic<int> refused_count = 0;
+    log_thread_options options = without_floors();
+    options.on_nearly_full = [&](bool /*is_full*/) {
+        was_full = true;
+    };
+    running_log log{options};
+    log.files.set_fault([&](const operation_view& operation) {
+        const bool is_refused = operation.kind == file_operation::open && ++refused_count <= 5;
+        return is_refused ? std::make_error_code(std::errc::too_many_files_open)
+                          : std::error_code{};
+    });
+    for (std::int64_t id = 1; id <= 60; ++id) {
+        REQUIRE_FALSE(log.submit(id));
+        REQUIRE_FALSE(log.heard.await(static_cast<std::size_t>(id)).back().error);
+    }
+    log.thread.stop();
+    CHECK(refused_count > 5);
+    CHECK_FALSE(was_full);
+}
+
 TEST_CASE("log thread: a floor that is refused tells of the full disk", "[log][thread]") {
     event full;
     event passed;
