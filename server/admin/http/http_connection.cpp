@@ -62,6 +62,7 @@ http_connection::~http_connection() {
 void http_connection::leave() {
     shared_.connection_count -= std::exchange(is_counted_, false) ? 1 : 0;
     shared_.stream_count -= std::exchange(is_streaming_, false) ? 1 : 0;
+    forget_response();
 }
 
 void http_connection::start() {
@@ -114,6 +115,28 @@ void http_connection::wind_up() {
         (phase_ == phase::reading && !has_begun_)) {
         close();
     }
+}
+
+void http_connection::drop(std::string_view reason) {
+    shared_.drops.line(
+        std::chrono::steady_clock::now(),
+        log_level::warning,
+        "admin connection dropped peer={} reason=\"{}\"",
+        request_.peer_ip,
+        reason
+    );
+    close();
+}
+
+bool http_connection::is_unused() {
+    beast::error_code ignored; // a broken socket has nothing to read
+    return phase_ == phase::reading && !was_served_ && stream_.raw().available(ignored) == 0;
+}
+
+std::chrono::steady_clock::time_point http_connection::waiting_since() const {
+    const bool waits =
+        phase_ == phase::reading || phase_ == phase::responding || phase_ == phase::draining;
+    return waits ? limited_at_ : std::chrono::steady_clock::time_point::max();
 }
 
 // ---- reading ----
@@ -290,6 +313,8 @@ void http_connection::respond(http_response response) {
 void http_connection::write(bytes content, bool keeps_alive) {
     phase_ = phase::responding;
     output_ = std::move(content);
+    was_served_ = true;
+    count_response();
     limit(shared_.limits.write_timeout);
     asio::async_write(
         stream_,
@@ -302,7 +327,26 @@ void http_connection::write(bytes content, bool keeps_alive) {
     );
 }
 
+void http_connection::count_response() {
+    response_place_ = shared_.responding.insert(shared_.responding.end(), this);
+    shared_.response_sum += output_.size();
+    // A small response is in the socket at once, and is no reason to end a large one.
+    constexpr std::size_t small_size = std::size_t{64} << 10U;
+    while (output_.size() > small_size && shared_.response_sum > shared_.limits.response_sum_max &&
+           shared_.responding.front() != this) {
+        shared_.responding.front()->drop("unread responses of all clients take too much memory");
+    }
+}
+
+void http_connection::forget_response() {
+    if (const auto place = std::exchange(response_place_, std::nullopt)) {
+        shared_.responding.erase(*place);
+        shared_.response_sum -= output_.size();
+    }
+}
+
 void http_connection::on_written(bool keeps_alive) {
+    forget_response();
     bytes{}.swap(output_);
     request_.body = {};
     keeps_alive ? read_head() : drain();
@@ -481,7 +525,8 @@ void http_connection::close() {
 
 /// There is one deadline at a time: of what the connection waits for now.
 void http_connection::limit(std::chrono::milliseconds from_now) {
-    deadline_.expires_after(from_now);
+    limited_at_ = std::chrono::steady_clock::now();
+    deadline_.expires_at(limited_at_ + from_now);
     deadline_.async_wait([weak = weak_from_this()](const beast::error_code& cancelled) {
         const auto self = weak.lock();
         if (!cancelled && self && self->phase_ != phase::closed) {

@@ -6,6 +6,8 @@
 #include "server/admin/http/http_stream.hpp"
 #include "server/admin/http/stream_queue.hpp"
 
+#include <conclave/rate_limited_log.hpp>
+
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/beast/core/flat_buffer.hpp>
@@ -13,6 +15,7 @@
 #include <boost/beast/http/string_body.hpp>
 
 #include <array>
+#include <list>
 #include <optional>
 
 namespace conclave::admin {
@@ -41,6 +44,9 @@ public:
         std::size_t connection_count = 0;
         std::size_t stream_count = 0;
         stream_backlog backlog;
+        std::list<http_connection*> responding; ///< oldest response first
+        std::size_t response_sum = 0;           ///< bytes of these responses
+        rate_limited_log drops;
         bool is_stopping = false;
     };
 
@@ -57,6 +63,16 @@ public:
 
     /// Closes it if nothing is under way, else once that is over. Streams end at once.
     void wind_up();
+
+    /// Closes it at once for the sake of others, and logs why.
+    void drop(std::string_view reason);
+
+    /// Its first request has not arrived, and no input waits to be read.
+    [[nodiscard]] bool is_unused();
+
+    /// Since when it waits for its client to send a request or to take a response; the end of time
+    /// if it does not.
+    [[nodiscard]] std::chrono::steady_clock::time_point waiting_since() const;
 
     [[nodiscard]] const http_request& request() const override { return request_; }
 
@@ -81,6 +97,8 @@ private:
     void refuse_malformed(const beast::error_code& failed);
     [[nodiscard]] std::optional<http_response> take_head();
     void write(bytes content, bool keeps_alive);
+    void count_response();
+    void forget_response();
     void on_written(bool keeps_alive);
     [[nodiscard]] bool may_stream() const;
     [[nodiscard]] bool keeps_up(std::size_t size) const;
@@ -104,6 +122,9 @@ private:
     http_request request_;
     bytes output_; ///< being written, if it is no part of a stream
     stream_queue queue_;
+    std::optional<std::list<http_connection*>::iterator> response_place_; ///< while responding
+    std::chrono::steady_clock::time_point limited_at_; ///< when the deadline was set
+    bool was_served_ = false;
     bool is_writing_ = false;
     bool is_chunked_ = false;
     bool is_counted_ = true;      ///< among the connections

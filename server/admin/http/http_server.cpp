@@ -23,9 +23,6 @@ using acceptor = asio::basic_socket_acceptor<tcp, http_connection::executor>;
 
 constexpr std::chrono::milliseconds accept_retry_interval{100};
 
-/// How many connections beyond the limit are told so; further ones are just closed.
-constexpr std::size_t turned_away_count_max = 32;
-
 /// All addresses of that name that this machine has: "localhost" may be two.
 std::vector<tcp::endpoint> endpoints_of(asio::io_context& context, const http_door& door) {
     boost::system::error_code failed;
@@ -158,8 +155,10 @@ private:
     }
 
     void admit(http_connection::socket accepted, const door_facts& door) {
+        const std::size_t count_max = shared_.limits.connection_count_max;
+        const bool has_place = shared_.connection_count < count_max || try_make_room();
         const std::size_t count = shared_.connection_count;
-        if (count >= shared_.limits.connection_count_max + turned_away_count_max) {
+        if (!has_place && count >= count_max + turned_away_count_max(count_max)) {
             return; // the socket closes
         }
         auto added = std::make_shared<http_connection>(std::move(accepted), door, shared_);
@@ -168,7 +167,28 @@ private:
             std::erase_if(connections_, [](const auto& each) { return each.expired(); });
         }
         connections_.push_back(added);
-        count >= shared_.limits.connection_count_max ? added->turn_away() : added->start();
+        has_place ? added->start() : added->turn_away();
+    }
+
+    /// Closes a connection that does nothing, so that it cannot keep a health check out.
+    bool try_make_room() {
+        std::shared_ptr<http_connection> chosen;
+        auto chosen_since = std::chrono::steady_clock::now() - shared_.limits.replacement_delay;
+        for (const auto& each : connections_) {
+            const auto connection = each.lock();
+            if (connection != nullptr && connection->is_unused()) {
+                chosen = connection;
+                break;
+            }
+            if (connection != nullptr && connection->waiting_since() <= chosen_since) {
+                chosen = connection;
+                chosen_since = connection->waiting_since();
+            }
+        }
+        if (chosen != nullptr) {
+            chosen->drop("a new client needs its place (admin.maxConnections)");
+        }
+        return chosen != nullptr;
     }
 
     void begin_stop() {

@@ -5,6 +5,7 @@
 #include "server/admin/http/http_exchange.hpp"
 #include "server/tls/context.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <functional>
 #include <memory>
@@ -38,7 +39,17 @@ struct http_limits {
     std::size_t stream_backlog_max = std::size_t{4} << 20U;
     std::size_t stream_backlog_sum_max = std::size_t{64} << 20U;
     std::chrono::milliseconds stop_timeout{2'000}; ///< for responses that are under way at the stop
+    /// At `connection_count_max`, a new connection replaces one that has made no request, or one
+    /// that has waited so long for its client.
+    std::chrono::milliseconds replacement_delay{1'000};
+    /// Bytes of unsent responses, beyond which the oldest are given up. The newest is always sent.
+    std::size_t response_sum_max = std::size_t{256} << 20U;
 };
+
+/// How many connections beyond the limit are told so; further ones are just closed.
+[[nodiscard]] constexpr std::size_t turned_away_count_max(std::size_t connection_count_max) {
+    return std::clamp<std::size_t>(connection_count_max / 8, 8, 32);
+}
 
 /// Everything that comes in is bounded in size and time; what is malformed, too large or too slow
 /// is answered with a problem where that is possible, and costs its sender the connection.

@@ -570,6 +570,7 @@ TEST_CASE("endpoint: questions are answered by a server alone too", "[admin][why
 TEST_CASE("endpoint: connections beyond the limit are told so", "[admin][http]") {
     endpoint_settings narrow;
     narrow.limits.connection_count_max = 2;
+    narrow.limits.replacement_delay = std::chrono::hours{1};
     endpoint_fixture server{narrow};
     const bytes one = "GET /commands/ruok HTTP/1.1\r\nHost: localhost\r\n\r\n";
     raw_client first{server.port()};

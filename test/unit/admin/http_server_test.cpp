@@ -17,6 +17,8 @@ using conclave::test::raw_client;
 
 namespace {
 
+constexpr std::size_t large_size = std::size_t{20} << 20U; ///< more than sockets hold
+
 /// "/stream" begins one, which goes on by hand; anything else is answered at once.
 class streaming_service final : public http_service {
 public:
@@ -30,6 +32,9 @@ public:
     void serve(const exchange_pointer& asked) override {
         if (asked->request().path == "/fail-to-serve") {
             throw std::out_of_range{"not served"};
+        }
+        if (asked->request().path == "/large") {
+            return asked->respond({200, "text/plain", bytes(large_size, 'x'), {}});
         }
         if (asked->request().path != "/stream") {
             return asked->respond({200, "text/plain", "here", {}});
@@ -157,6 +162,38 @@ TEST_CASE("http server: streams leave room for requests that end", "[admin][http
     at.service.await_gone(2);
     client.send("GET /stream HTTP/1.0\r\n\r\n");
     CHECK_THAT(client.receive(15), Catch::StartsWith("HTTP/1.1 200 OK"));
+}
+
+TEST_CASE("http server: an idle connection gives its place to a new one", "[admin][http]") {
+    constexpr bytes_view request = "GET /livez HTTP/1.1\r\nHost: a\r\n\r\n";
+    const bool was_served = GENERATE(false, true);
+    http_limits limits;
+    limits.connection_count_max = 1;
+    limits.replacement_delay = std::chrono::hours{was_served ? 0 : 1};
+    scene at{limits};
+    raw_client idle{at.port()};
+    if (was_served) {
+        idle.send(request);
+        REQUIRE_THAT(idle.receive_one(), Catch::EndsWith("here"));
+    }
+    raw_client client{at.port()};
+    client.send(request);
+    CHECK_THAT(client.receive_one(), Catch::EndsWith("here"));
+    CHECK(idle.receive_all().empty());
+}
+
+TEST_CASE("http server: the oldest unread response is given up for a new one", "[admin][http]") {
+    http_limits limits;
+    limits.response_sum_max = large_size;
+    scene at{limits};
+    raw_client first{at.port()};
+    raw_client second{at.port()};
+    for (raw_client* each : {&first, &second}) {
+        each->send("GET /large HTTP/1.0\r\n\r\n");
+        REQUIRE_FALSE(each->receive(1).empty());
+    }
+    CHECK(first.receive_all().size() < large_size);
+    CHECK(second.receive_all().size() > large_size);
 }
 
 TEST_CASE("http stream: once closed, TLS touches no descriptor any more", "[admin][http][tls]") {
