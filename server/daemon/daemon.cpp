@@ -7,6 +7,7 @@
 #include "server/daemon/audit_log.hpp"
 #include "server/daemon/backup_service.hpp"
 #include "server/daemon/damaged_state.hpp"
+#include "server/daemon/descriptor_plan.hpp"
 #include "server/daemon/endpoint_settings.hpp"
 #include "server/daemon/etcd_calls.hpp"
 #include "server/daemon/etcd_metrics.hpp"
@@ -566,6 +567,7 @@ private:
 };
 
 daemon::daemon(const configuration::loaded& read) : read_(read), configured_(read.values) {
+    raise_descriptor_limit(configured_);
     open();
 }
 

@@ -1,5 +1,6 @@
 #include "server/daemon/endpoint_settings.hpp"
 
+#include "server/daemon/descriptor_plan.hpp"
 #include "server/daemon/log_output.hpp"
 #include "server/daemon/operator_token.hpp"
 #include "server/daemon/replica_settings.hpp"
@@ -78,7 +79,7 @@ admin::endpoint_settings make_endpoint_settings(const configuration::loaded& rea
     if (configuration::has_metrics_port(configured)) {
         made.metrics_door = admin::http_door{configured.metrics_host, configured.metrics_port};
     }
-    made.limits.connection_count_max = configured.admin_connection_count_max;
+    made.limits.connection_count_max = plan_descriptors(configured).admin_count_max;
     made.limits.idle_timeout = configured.admin_idle_timeout;
     made.command_url = configured.admin_command_url;
     made.access = {

@@ -27,6 +27,9 @@ etcd::endpoint_settings make_etcd_settings(const configuration::settings& config
     network.listen_backlog = configured.listen_backlog;
     // Clients may be silent for hours, and a lost one would keep its watches.
     network.tcp_keep_alive = true;
+    // As etcd: firewalls and load balancers forget a connection that is silent for longer.
+    network.keep_alive_interval = std::chrono::seconds{30};
+    network.replaces_silent_connections = true;
     network.connection_count_max = options.connection_count_max;
     network.connection_count_max_per_address = 0;
     made.sessions.web.message_size_max = options.request_size_bytes_max + message_overhead_max;

@@ -1,5 +1,6 @@
 #include "server/daemon/network_settings.hpp"
 
+#include "server/daemon/descriptor_plan.hpp"
 #include "server/daemon/tls_settings.hpp"
 
 #include <utility>
@@ -23,6 +24,7 @@ net::network_settings make_network_settings(const configuration::settings& confi
     made.io_threads = configured.io_threads;
     made.uses_io_uring = configured.uses_io_uring;
     made.limits.frame_size_max = configured.jute_buffer_size_bytes_max;
+    made.common.descriptor_count_max = plan_descriptors(configured).client_count_max;
     return made;
 }
 
@@ -34,6 +36,7 @@ net::peer_network_settings make_peer_settings(
     made.storage = storage;
     made.boot = boot;
     made.listen_attempt_count_max = configured.election_port_bind_retry;
+    made.limits.handshake_count_max = plan_descriptors(configured).peer_handshake_count_max;
     // A message may hold a batch and one entry more than fits.
     made.limits.frame_size_max += 2 * std::size_t{configured.jute_buffer_size_bytes_max};
     return made;

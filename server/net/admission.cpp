@@ -14,9 +14,13 @@ admission::verdict admission::admit(const boost::asio::ip::address& from) {
             return verdict::too_many_from_address;
         }
     }
+    add(from);
+    return verdict::admitted;
+}
+
+void admission::add(const boost::asio::ip::address& from) {
     ++count_;
     ++per_address_[from];
-    return verdict::admitted;
 }
 
 void admission::release(const boost::asio::ip::address& from) {

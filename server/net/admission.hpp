@@ -20,6 +20,9 @@ public:
     /// Counts the connection if it is admitted; then `release` must follow once.
     [[nodiscard]] verdict admit(const boost::asio::ip::address& from);
 
+    /// Counts a connection beyond the limits, which replaces one that is about to close.
+    void add(const boost::asio::ip::address& from);
+
     void release(const boost::asio::ip::address& from);
 
     [[nodiscard]] std::uint32_t count() const { return count_; }

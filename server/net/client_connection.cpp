@@ -15,10 +15,13 @@ client_connection::client_connection(
     , shard_(shard)
     , core_(core)
     , input_(shard.limits().frame_size_max)
+    , request_memory_(shard.budgets().requests, *this)
+    , answer_memory_(shard.budgets().answers, *this)
     , peer_(peer) {}
 
 void client_connection::start() {
     connection_pointer self = shared_from_this();
+    socket_.lease().set_owner(this);
     shard_.run_on_core([self] { self->core_.on_connect(self); });
     wait_readable(std::move(self));
 }
@@ -94,6 +97,7 @@ void client_connection::on_input(connection_pointer self, bytes_view data) {
         return wait_readable(std::move(self));
     }
     arrived_ = std::chrono::steady_clock::now();
+    request_memory_.on_progress(data.size());
     input_.borrow(data);
     advance(std::move(self));
 }
@@ -108,24 +112,43 @@ void client_connection::advance(connection_pointer self) {
     switch (next.is) {
     case kind::need_more:
         input_.compact();
+        request_memory_.hold(input_.held_size());
+        if (!request_memory_.is_empty()) {
+            watch(self);
+        }
         return wait_readable(std::move(self));
     case kind::frames:
     case kind::word:
         return hand_over(std::move(self), next);
     case kind::bad_length:
-        ++shard_.counters().bad_lengths;
-        shard_.report(
-            log_level::warning,
-            "connection closed peer={}:{} reason=\"bad frame length\"",
-            peer().ip,
-            peer().port
-        );
-        return close_after_output(self);
+        return refuse_length(self);
     }
+}
+
+/// The client learns only that its connection is lost, so the log must give the whole reason.
+void client_connection::refuse_length(const connection_pointer& self) {
+    ++shard_.counters().bad_lengths;
+    const std::int32_t length = input_.announced_length();
+    shard_.report(
+        log_level::warning,
+        "connection closed peer={}:{} reason=\"bad frame length\" length_bytes={} "
+        "jute.maxbuffer={}: {}",
+        peer().ip,
+        peer().port,
+        length,
+        shard_.limits().frame_size_max,
+        length < 0 ? "the client does not speak ZooKeeper's protocol"
+                   : "the request is too large, or not of ZooKeeper's protocol. Send less at once, "
+                     "or raise jute.maxbuffer on all servers and clients"
+    );
+    close_after_output(self);
 }
 
 void client_connection::hand_over(connection_pointer self, const client_input::item& what) {
     const bool is_word = what.is == client_input::item::kind::word;
+    if (!is_word) {
+        socket_.lease().mark_used();
+    }
     if (shard_.is_core_thread()) {
         is_word ? core_.on_word(self, what.content, what.argument)
                 : core_.on_frames(self, what.content);
@@ -141,6 +164,8 @@ void client_connection::hand_over(connection_pointer self, const client_input::i
         });
     }
     input_.compact();
+    // The core may keep the frames until it gives the turn back.
+    request_memory_.hold(phase_ == phase::closed ? 0 : input_.held_size() + what.content.size());
 }
 
 /// Uses a turn that the core has given, unless the client must read first what it has asked for.
@@ -193,6 +218,7 @@ void client_connection::send(const connection_pointer& self) {
             return close(self);
         } else {
             output_.consume(size);
+            answer_memory_.on_progress(size);
             made_progress = true;
         }
     }
@@ -217,6 +243,10 @@ void client_connection::wait_writable(connection_pointer self) {
 /// Draws the consequences of what is still unsent.
 void client_connection::note_backlog(const connection_pointer& self, bool made_progress) {
     const connection_limits& limits = shard_.limits();
+    answer_memory_.hold(output_.size());
+    if (!answer_memory_.is_empty()) {
+        watch(self);
+    }
     if (phase_ == phase::flushing) {
         return output_.empty() ? shut_down(self) : void();
     }
@@ -264,8 +294,18 @@ void client_connection::shut_down(const connection_pointer& self) {
     }
 }
 
+void client_connection::evict(std::string_view reason) {
+    asio::post(shard_.context(), [weak = weak_from_this(), reason] {
+        if (const connection_pointer self = weak.lock(); self && self->phase_ != phase::closed) {
+            self->drop(self, reason);
+            // The sweep keeps this object for a while, and an assignment would keep the buffer.
+            static_cast<void>(std::exchange(self->input_, client_input{0}));
+        }
+    });
+}
+
 /// Closes a connection that does not read; what the kernel still holds for it is thrown away, too.
-void client_connection::drop(const connection_pointer& self, const char* reason) {
+void client_connection::drop(const connection_pointer& self, std::string_view reason) {
     ++shard_.counters().dropped;
     shard_.report(
         log_level::warning,
@@ -287,6 +327,8 @@ void client_connection::close(const connection_pointer& self) {
     clear_deadline();
     socket_.close();
     output_.clear();
+    request_memory_.hold(0);
+    answer_memory_.hold(0);
     ++shard_.counters().closed;
     shard_.on_closed(peer_.address());
     shard_.run_on_core([self] { self->core_.on_disconnect(self); });
@@ -296,6 +338,10 @@ void client_connection::set_deadline(
     const connection_pointer& self, std::chrono::milliseconds from_now
 ) {
     deadline_ = std::chrono::steady_clock::now() + from_now;
+    watch(self);
+}
+
+void client_connection::watch(const connection_pointer& self) {
     if (!is_watched_) {
         is_watched_ = true;
         shard_.watch_deadline_of(self);
@@ -307,7 +353,10 @@ bool client_connection::on_sweep(time_point now) {
         const connection_pointer self = shared_from_this();
         phase_ == phase::open ? drop(self, "no progress of its output") : close(self);
     }
-    is_watched_ = deadline_ != time_point::max();
+    const bool awaits_rest = is_reading_ && !request_memory_.is_empty();
+    request_memory_.on_sweep(awaits_rest);
+    answer_memory_.on_sweep(true);
+    is_watched_ = deadline_ != time_point::max() || awaits_rest || !answer_memory_.is_empty();
     return is_watched_;
 }
 

@@ -4,6 +4,7 @@
 #include "server/net/asio.hpp"
 #include "server/net/client_input.hpp"
 #include "server/net/client_service.hpp"
+#include "server/net/memory_budget.hpp"
 #include "server/net/output_queue.hpp"
 #include "server/net/send_ring.hpp"
 #include "server/net/stream_socket.hpp"
@@ -25,11 +26,12 @@ class io_shard;
 /// half of that is left), and it is dropped beyond `output_size_max` or when such output makes no
 /// progress. When it is closed in good order, output is sent, the write side is shut, and input is
 /// drained for a while, because closing a socket with unread input resets the connection and may
-/// eat the last reply.
+/// eat the last reply. Its unfinished input and unsent output count against the `common_budgets`.
 ///
 /// Lives on the thread of its shard; kept alive by what it waits for, and by the core from
 /// `on_connect` to `on_disconnect`.
 class client_connection final : public timed_connection,
+                                public evictable,
                                 public std::enable_shared_from_this<client_connection> {
 public:
     client_connection(
@@ -57,6 +59,8 @@ public:
     void apply(const connection_pointer& self, delivery::next_step next, bool tells_room);
 
     [[nodiscard]] bool on_sweep(time_point now) override;
+
+    void evict(std::string_view reason) override;
 
     /// Any thread.
     [[nodiscard]] replica::peer_address peer() const;
@@ -95,6 +99,7 @@ private:
     void on_input(connection_pointer self, bytes_view data);
     void advance(connection_pointer self);
     void hand_over(connection_pointer self, const client_input::item& what);
+    void refuse_length(const connection_pointer& self);
     void take_turn(const connection_pointer& self);
     void tell_room(const connection_pointer& self);
 
@@ -106,9 +111,10 @@ private:
     // End.
     void close_after_output(const connection_pointer& self);
     void shut_down(const connection_pointer& self);
-    void drop(const connection_pointer& self, const char* reason);
+    void drop(const connection_pointer& self, std::string_view reason);
     void close(const connection_pointer& self);
     void set_deadline(const connection_pointer& self, std::chrono::milliseconds from_now);
+    void watch(const connection_pointer& self);
 
     void clear_deadline() { deadline_ = time_point::max(); }
 
@@ -117,6 +123,8 @@ private:
     client_service& core_;
     client_input input_;
     output_queue output_;
+    memory_budget::account request_memory_;
+    memory_budget::account answer_memory_;
     std::size_t oversize_ = 0; ///< of output that came in one piece while there was room
     time_point deadline_ = time_point::max();
     tcp::endpoint peer_;

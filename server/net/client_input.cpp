@@ -1,5 +1,7 @@
 #include "server/net/client_input.hpp"
 
+#include <conclave/jute.hpp>
+
 namespace conclave::net {
 
 namespace {
@@ -49,6 +51,12 @@ client_input::item client_input::next(word_lookup words) {
         found == frame_reader::status::bad_length ? item::kind::bad_length : item::kind::need_more,
         {},
         {}};
+}
+
+std::int32_t client_input::announced_length() const {
+    std::int32_t length = 0;
+    jute::reader{reader_.buffered()}(length);
+    return length;
 }
 
 } // namespace conclave::net

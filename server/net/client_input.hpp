@@ -6,6 +6,7 @@
 #include <conclave/function_ref.hpp>
 #include <conclave/types.hpp>
 
+#include <algorithm>
 #include <optional>
 
 namespace conclave::net {
@@ -34,21 +35,38 @@ public:
 
     explicit client_input(std::size_t frame_size_max) : reader_(frame_size_max) {}
 
-    void append(bytes_view data) { reader_.append(data); }
+    void append(bytes_view data) {
+        reader_.append(data);
+        peak_size_ = held_size();
+    }
 
     /// `append` without a copy: `data` must stay valid until the next `append` or `compact`.
-    void borrow(bytes_view data) { reader_.borrow(data); }
+    void borrow(bytes_view data) {
+        reader_.buffered().empty() ? reader_.borrow(data) : append(data);
+    }
 
     /// The next item. Views in it are valid until `append` or `compact`.
     item next(word_lookup words);
 
     /// Gives the memory of taken items back.
-    void compact() { reader_.compact(); }
+    void compact() {
+        reader_.compact();
+        peak_size_ = reader_.buffered().empty() ? 0 : peak_size_;
+    }
+
+    /// Bytes of memory: the buffer keeps its largest size until it is empty.
+    [[nodiscard]] std::size_t held_size() const {
+        return std::max(peak_size_, reader_.buffered().size());
+    }
+
+    /// The length in front of the next frame. Precondition: `next` has returned `bad_length`.
+    [[nodiscard]] std::int32_t announced_length() const;
 
 private:
     [[nodiscard]] std::optional<item> next_word(word_lookup words) const;
 
     frame_reader reader_;
+    std::size_t peak_size_ = 0;
     bool is_first_ = true; ///< only the first four octets of a connection can be a word
 };
 

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <netinet/tcp.h>
 #include <stdexcept>
 #include <utility>
 
@@ -16,6 +17,9 @@ namespace {
 
 /// How many connections are accepted before everybody else gets a turn.
 constexpr int accept_count_max = 64;
+
+/// For evicted connections to close.
+constexpr std::chrono::milliseconds eviction_pause{1};
 
 /// Errors of accept that a moment later may be gone, and that come at once if one asks again.
 bool is_out_of_resources(const error_code& failed) {
@@ -38,6 +42,7 @@ client_listener::client_listener(
     , counters_(counters)
     , tls_(tls)
     , start_connection_(std::move(start_connection))
+    , descriptors_(*shards_.front()->budgets().descriptors)
     , admission_(configured.connection_count_max, configured.connection_count_max_per_address) {
     using entrance = tls_acceptor::entrance;
     const bool is_unified = configured.tls && configured.tls->unifies_ports;
@@ -121,6 +126,10 @@ void client_listener::accept_ready(door& at) {
 
 /// @return false if the next one must be waited for, which is then arranged.
 bool client_listener::accept_one(door& at) {
+    if (descriptors_.must_wait()) {
+        retry_after(at, eviction_pause);
+        return false;
+    }
     io_shard& shard = *shards_[next_shard_];
     tcp_socket socket{at.tls ? tls_->context() : shard.context()};
     tcp::endpoint peer;
@@ -137,21 +146,29 @@ bool client_listener::accept_one(door& at) {
             failed.message(),
             settings_.accept_retry_interval.count()
         );
-        retry_later(at);
+        retry_after(at, settings_.accept_retry_interval);
         return false;
     }
-    if (!failed) {
-        next_shard_ = (next_shard_ + 1) % shards_.size();
-        if (is_admitted(unwrapped(peer))) {
-            let_in(at, std::move(socket), unwrapped(peer), shard);
-        }
+    if (failed) {
+        return true; // the error belongs to one connection that was given up before it was accepted
     }
-    // Any other error belongs to the one connection that was given up before it was accepted.
+    next_shard_ = (next_shard_ + 1) % shards_.size();
+    peer = unwrapped(peer);
+    descriptor_budget::lease lease = admit(peer);
+    if (!lease) {
+        return true;
+    }
+    set_options(socket);
+    if (at.tls) {
+        tls_->accept(std::move(socket), std::move(lease), peer, shard, *at.tls);
+    } else {
+        start_connection_(stream_socket{std::move(socket), nullptr, std::move(lease)}, peer, shard);
+    }
     return true;
 }
 
-void client_listener::retry_later(door& at) {
-    at.retry.expires_after(settings_.accept_retry_interval);
+void client_listener::retry_after(door& at, std::chrono::milliseconds pause) {
+    at.retry.expires_after(pause);
     at.retry.async_wait([this, &at](error_code cancelled) {
         if (!cancelled && !is_stopped_) {
             accept_ready(at);
@@ -159,35 +176,56 @@ void client_listener::retry_later(door& at) {
     });
 }
 
-bool client_listener::is_admitted(const tcp::endpoint& peer) {
-    const admission::verdict verdict = admission_.admit(peer.address());
-    if (verdict == admission::verdict::admitted) {
-        ++counters_.accepted;
-        return true;
+/// @return an empty lease if a limit forbids the connection
+descriptor_budget::lease client_listener::admit(const tcp::endpoint& peer) {
+    using verdict = admission::verdict;
+    const auto now = std::chrono::steady_clock::now();
+    const verdict found = admission_.admit(peer.address());
+    if (found == verdict::too_many && settings_.replaces_silent_connections &&
+        descriptors_.try_evict_silent(this, now)) {
+        admission_.add(peer.address());
+    } else if (found != verdict::admitted) {
+        reject(peer, found == verdict::too_many ? settings_.count_max_key : "maxClientCnxns");
+        return {};
     }
+    descriptor_budget::lease lease = descriptors_.admit(this, peer.address(), now);
+    if (lease) {
+        ++counters_.accepted;
+    } else {
+        admission_.release(peer.address());
+        reject(
+            peer,
+            fmt::format(
+                "the clients' share of the limit of open files ({} connections)",
+                descriptors_.count_max()
+            )
+        );
+    }
+    return lease;
+}
+
+void client_listener::reject(const tcp::endpoint& peer, std::string_view limit) {
     ++counters_.rejected;
     shards_.front()->report(
         log_level::warning,
         "connection rejected peer={} reason=\"{} is reached\"",
         endpoint_text(peer),
-        verdict == admission::verdict::too_many ? settings_.count_max_key : "maxClientCnxns"
+        limit
     );
-    return false;
 }
 
-void client_listener::let_in(
-    door& at, tcp_socket socket, const tcp::endpoint& peer, io_shard& shard
-) {
+void client_listener::set_options(tcp_socket& socket) const {
     error_code ignored; // a connection that breaks now is found broken by its first read
     socket.non_blocking(true, ignored);
     socket.set_option(tcp::no_delay{true}, ignored);
     if (settings_.tcp_keep_alive) {
         socket.set_option(tcp_socket::keep_alive{true}, ignored);
     }
-    if (at.tls) {
-        return tls_->accept(std::move(socket), peer, shard, *at.tls);
+    if (const auto seconds = static_cast<int>(settings_.keep_alive_interval.count()); seconds > 0) {
+        for (const int option : {TCP_KEEPIDLE, TCP_KEEPINTVL}) {
+            ::setsockopt(socket.native_handle(), IPPROTO_TCP, option, &seconds, sizeof seconds);
+        }
     }
-    start_connection_(stream_socket{std::move(socket)}, peer, shard);
 }
 
 } // namespace conclave::net

@@ -16,8 +16,9 @@ namespace conclave::net {
 
 /// Listens on all configured addresses and deals accepted connections out to the shards in turn. A
 /// connection beyond a limit is closed at once, without a byte. One for TLS goes through the
-/// `tls_acceptor` first. When the process runs out of
-/// descriptors, it waits a little instead of asking again and again.
+/// `tls_acceptor` first. Each takes a place in the `descriptor_budget` of the shards. If the
+/// process runs out of descriptors all the same, it waits a little instead of asking again and
+/// again.
 ///
 /// Lives on the thread of the first shard, apart from construction.
 class client_listener {
@@ -59,15 +60,17 @@ private:
     void wait(door& at);
     void accept_ready(door& at);
     bool accept_one(door& at);
-    void retry_later(door& at);
-    [[nodiscard]] bool is_admitted(const tcp::endpoint& peer);
-    void let_in(door& at, tcp_socket socket, const tcp::endpoint& peer, io_shard& shard);
+    void retry_after(door& at, std::chrono::milliseconds pause);
+    [[nodiscard]] descriptor_budget::lease admit(const tcp::endpoint& peer);
+    void reject(const tcp::endpoint& peer, std::string_view limit);
+    void set_options(tcp_socket& socket) const;
 
     const network_settings& settings_;
     std::vector<io_shard*> shards_;
     network_counters& counters_;
     tls_acceptor* tls_;
     connection_starter start_connection_;
+    descriptor_budget& descriptors_;
     admission admission_;
     std::vector<std::unique_ptr<door>> doors_;
     std::vector<tcp::endpoint> local_endpoints_;

@@ -17,10 +17,11 @@ client_network::client_network(
     const auto on_closed = [this](const asio::ip::address& peer) {
         release(peer);
     };
+    const common_budgets budgets{settings_.common};
     for (std::size_t index = 0; index < loops.io_count(); ++index) {
         lane added;
         added.shard = std::make_unique<io_shard>(
-            loops.io(index), loops.core(), settings_.limits, counters_, on_closed
+            loops.io(index), loops.core(), settings_.limits, counters_, on_closed, budgets
         );
         added.writer = std::make_unique<delivery_writer>(settings_.uses_io_uring);
         lanes_.push_back(std::move(added));

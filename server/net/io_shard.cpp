@@ -11,13 +11,15 @@ io_shard::io_shard(
     asio::io_context& core_context,
     const connection_limits& limits,
     network_counters& counters,
-    std::function<void(const asio::ip::address&)> on_closed
+    std::function<void(const asio::ip::address&)> on_closed,
+    common_budgets budgets
 )
     : own_(own)
     , core_context_(core_context)
     , limits_(limits)
     , counters_(counters)
     , on_closed_(std::move(on_closed))
+    , budgets_(std::move(budgets))
     , sweep_timer_(own) {
     // The first connection may come when no descriptor is left for the poller.
     static_cast<void>(socket_poller::of(own));

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "server/net/asio.hpp"
+#include "server/net/common_budgets.hpp"
 #include "server/net/settings.hpp"
 #include "server/net/timed_connection.hpp"
 
@@ -43,7 +44,8 @@ public:
         asio::io_context& core_context,
         const connection_limits& limits,
         network_counters& counters,
-        std::function<void(const asio::ip::address&)> on_closed
+        std::function<void(const asio::ip::address&)> on_closed,
+        common_budgets budgets = common_budgets{}
     );
     io_shard(const io_shard&) = delete;
     io_shard& operator=(const io_shard&) = delete;
@@ -51,6 +53,9 @@ public:
     [[nodiscard]] asio::io_context& context() { return own_; }
 
     [[nodiscard]] const connection_limits& limits() const { return limits_; }
+
+    /// Any thread.
+    [[nodiscard]] const common_budgets& budgets() const { return budgets_; }
 
     [[nodiscard]] network_counters& counters() { return counters_; }
 
@@ -99,6 +104,7 @@ private:
     const connection_limits& limits_;
     network_counters& counters_;
     std::function<void(const asio::ip::address&)> on_closed_;
+    const common_budgets budgets_;
     rate_limited_log log_;
     timer sweep_timer_;
     bool is_sweeping_ = false;

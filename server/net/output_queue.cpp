@@ -21,8 +21,8 @@ void output_queue::consume(std::size_t size) {
     if (empty()) {
         clear();
     } else if (sent_ > data_.size() / 2) {
-        // Rarely enough that each octet is moved once on average.
-        data_.erase(0, sent_);
+        // Rarely enough that each byte is moved once on average. A new buffer returns the memory.
+        bytes{front()}.swap(data_);
         sent_ = 0;
     }
 }

@@ -2,11 +2,13 @@
 /// main program.
 #pragma once
 
+#include "server/net/memory_budget.hpp"
 #include "server/tls/settings.hpp"
 
 #include <conclave/types.hpp>
 
 #include <chrono>
+#include <limits>
 #include <optional>
 #include <string>
 #include <vector>
@@ -35,6 +37,14 @@ struct connection_limits {
     std::chrono::milliseconds sweep_interval{250};  ///< how often these times are looked at
 };
 
+/// Bounds of what the connections of all client ports may cost together.
+struct common_limits {
+    std::size_t descriptor_count_max = std::numeric_limits<std::size_t>::max();
+    /// Requests that are incomplete, or that wait for the core.
+    memory_budget::limits requests{std::size_t{448} << 20U, std::size_t{448} << 20U};
+    memory_budget::limits answers{std::size_t{768} << 20U, std::size_t{256} << 20U}; ///< unsent
+};
+
 /// How clients come to speak TLS.
 struct client_tls_settings {
     tls::settings keys;
@@ -42,7 +52,7 @@ struct client_tls_settings {
     bool unifies_ports = false;      ///< `listeners` take TLS besides what is not encrypted
     bool reloads_files = true;
     std::chrono::milliseconds reload_interval{1'000};    ///< how often the files are looked at
-    std::size_t handshake_count_max = 1'000;             ///< at once; who comes then is closed
+    std::size_t handshake_count_max = 1'000;             ///< at once
     std::chrono::milliseconds detection_timeout{5'000};  ///< for the first octet
     std::chrono::milliseconds handshake_timeout{10'000}; ///< for the rest
 };
@@ -55,6 +65,10 @@ struct network_settings {
     std::optional<client_tls_settings> tls;       ///< not there: no TLS on any listener
     int listen_backlog = -1;                      ///< -1: the system's own
     bool tcp_keep_alive = false;
+    /// Silence before the first probe, and between two probes. 0: the system's own.
+    std::chrono::seconds keep_alive_interval{0};
+    /// At `connection_count_max`, a new connection replaces one that has never sent anything.
+    bool replaces_silent_connections = false;
     std::uint32_t connection_count_max = 0;              ///< 0: no limit
     std::uint32_t connection_count_max_per_address = 60; ///< 0: no limit
     int io_threads = -1;       ///< -1: by the number of cores; 0: the core's own thread
@@ -62,6 +76,7 @@ struct network_settings {
     std::chrono::milliseconds accept_retry_interval{
         100}; ///< pause when there are no descriptors left
     connection_limits limits;
+    common_limits common; ///< of the settings that the network threads are made with
 };
 
 /// Threads for sockets: what is asked for, else none with up to four cores (a hand-off costs more

@@ -27,16 +27,20 @@ std::size_t size_or_error(ssize_t result, error_code& failed) {
 
 } // namespace
 
-stream_socket::stream_socket(tcp_socket socket, std::unique_ptr<tls::session> tls)
+stream_socket::stream_socket(
+    tcp_socket socket, std::unique_ptr<tls::session> tls, descriptor_budget::lease lease
+)
     : poller_(socket_poller::of(socket.get_executor().context()))
     , descriptor_(release_descriptor(socket))
-    , tls_(std::move(tls)) {}
+    , tls_(std::move(tls))
+    , lease_(std::move(lease)) {}
 
 stream_socket::stream_socket(stream_socket&& other) noexcept
     : poller_(other.poller_)
     , descriptor_(std::exchange(other.descriptor_, -1))
     , slot_(std::exchange(other.slot_, std::nullopt))
     , tls_(std::move(other.tls_))
+    , lease_(std::move(other.lease_))
     , read_wait_(other.read_wait_)
     , write_wait_(other.write_wait_) {}
 
@@ -110,6 +114,7 @@ void stream_socket::close() {
     if (descriptor_ >= 0) {
         ::close(std::exchange(descriptor_, -1)); // the descriptor is gone even if this fails
     }
+    lease_.release();
 }
 
 void stream_socket::abort() {

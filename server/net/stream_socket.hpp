@@ -2,6 +2,7 @@
 #pragma once
 
 #include "server/net/asio.hpp"
+#include "server/net/descriptor_budget.hpp"
 #include "server/net/socket_poller.hpp"
 #include "server/tls/session.hpp"
 
@@ -17,7 +18,12 @@ namespace conclave::net {
 class stream_socket {
 public:
     /// `tls` is null for a plain one; else its handshake is done, and it speaks on this socket.
-    explicit stream_socket(tcp_socket socket, std::unique_ptr<tls::session> tls = nullptr);
+    /// `lease` is released when the socket is closed.
+    explicit stream_socket(
+        tcp_socket socket,
+        std::unique_ptr<tls::session> tls = nullptr,
+        descriptor_budget::lease lease = {}
+    );
 
     stream_socket(stream_socket&& other) noexcept;
     stream_socket& operator=(stream_socket&&) = delete;
@@ -45,6 +51,8 @@ public:
     /// What is not sent yet is lost.
     void abort();
 
+    [[nodiscard]] descriptor_budget::lease& lease() { return lease_; }
+
     /// Null without TLS.
     [[nodiscard]] const tls::session* tls() const { return tls_.get(); }
 
@@ -61,6 +69,7 @@ private:
     int descriptor_;                             ///< negative once it is closed
     std::optional<socket_poller::slot_id> slot_; ///< from the first wait until it is closed
     std::unique_ptr<tls::session> tls_;
+    descriptor_budget::lease lease_;
     tcp_socket::wait_type read_wait_ = tcp_socket::wait_read;
     tcp_socket::wait_type write_wait_ = tcp_socket::wait_write;
 };

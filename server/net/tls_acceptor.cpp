@@ -7,6 +7,7 @@
 #include <boost/asio/post.hpp>
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <array>
 #include <unistd.h>
 #include <utility>
@@ -21,16 +22,19 @@ constexpr std::chrono::milliseconds farewell_timeout{2'000};
 } // namespace
 
 /// One connection from its acceptance to its shard, or to its end. Kept alive by what it waits for.
-class tls_acceptor::handshake : public std::enable_shared_from_this<handshake> {
+class tls_acceptor::handshake final : public evictable,
+                                      public std::enable_shared_from_this<handshake> {
 public:
     handshake(
         tcp_socket socket,
+        descriptor_budget::lease lease,
         const tcp::endpoint& peer,
         io_shard& shard,
         entrance through,
         tls_acceptor& owner
     )
         : socket_(std::move(socket))
+        , lease_(std::move(lease))
         , peer_(peer)
         , shard_(shard)
         , through_(through)
@@ -39,8 +43,41 @@ public:
 
     void start() {
         ++owner_.counters_.handshakes_open;
+        place_ = owner_.running_.insert(owner_.running_.end(), this);
+        lease_.set_owner(this);
         limit(owner_.settings_.detection_timeout);
         wait(tcp_socket::wait_read, &handshake::on_first_octet);
+    }
+
+    void evict(std::string_view reason) override {
+        asio::post(owner_.own_, [weak = weak_from_this(), reason] {
+            if (const auto self = weak.lock()) {
+                self->give_up(reason);
+            }
+        });
+    }
+
+    /// The server waits for the client, which has sent nothing at all or has had enough time.
+    [[nodiscard]] bool is_stalled(std::chrono::steady_clock::time_point now) const {
+        error_code ignored; // a broken socket has nothing to read
+        return (session_ == nullptr || has_failed_ ||
+                now - begun_ >= descriptor_budget::first_request_time) &&
+               socket_.available(ignored) == 0;
+    }
+
+    /// Closes the connection now. No effect once the handshake has ended.
+    void give_up(std::string_view reason) {
+        if (!is_finished_) {
+            ++owner_.counters_.handshakes_refused;
+            owner_.log_.line(
+                std::chrono::steady_clock::now(),
+                log_level::warning,
+                "TLS handshake given up peer={} reason=\"{}\"",
+                endpoint_text(peer_),
+                reason
+            );
+            finish();
+        }
     }
 
 private:
@@ -48,7 +85,7 @@ private:
 
     void wait(tcp_socket::wait_type what, step next) {
         socket_.async_wait(what, [self = shared_from_this(), next](error_code failed) {
-            if (failed || self->is_out_of_time_ ||
+            if (failed || self->is_out_of_time_ || self->is_finished_ ||
                 !contain("accepting a TLS connection", [&] { ((*self).*next)(); })) {
                 self->finish();
             }
@@ -134,8 +171,9 @@ private:
             return finish();
         }
         moved.non_blocking(true, failed); // one that breaks now is found broken by its first read
+        lease_.set_owner(nullptr);
         owner_.start_connection_(
-            stream_socket{std::move(moved), std::move(session_)}, peer_, shard_
+            stream_socket{std::move(moved), std::move(session_), std::move(lease_)}, peer_, shard_
         );
         is_handed_over_ = true;
         finish();
@@ -175,11 +213,16 @@ private:
         );
     }
 
-    /// Last of all, once.
+    /// Last of all. Further calls have no effect.
     void finish() {
+        if (std::exchange(is_finished_, true)) {
+            return;
+        }
+        owner_.running_.erase(place_);
         deadline_.cancel();
         error_code ignored; // the descriptor is gone in any case
         socket_.close(ignored);
+        lease_.release();
         --owner_.counters_.handshakes_open;
         if (!is_handed_over_) {
             ++owner_.counters_.closed;
@@ -188,15 +231,19 @@ private:
     }
 
     tcp_socket socket_;
+    descriptor_budget::lease lease_;
     tcp::endpoint peer_;
     io_shard& shard_;
     entrance through_;
     tls_acceptor& owner_;
     timer deadline_;
+    std::list<handshake*>::iterator place_{};
+    const std::chrono::steady_clock::time_point begun_ = std::chrono::steady_clock::now();
     std::unique_ptr<tls::session> session_;
     bool has_failed_ = false;
     bool is_out_of_time_ = false;
     bool is_handed_over_ = false;
+    bool is_finished_ = false;
 };
 
 tls_acceptor::tls_acceptor(
@@ -218,19 +265,30 @@ tls_acceptor::tls_acceptor(
 }
 
 void tls_acceptor::accept(
-    tcp_socket socket, const tcp::endpoint& peer, io_shard& shard, entrance through
+    tcp_socket socket,
+    descriptor_budget::lease lease,
+    const tcp::endpoint& peer,
+    io_shard& shard,
+    entrance through
 ) {
-    asio::post(own_, [this, socket = std::move(socket), peer, &shard, through]() mutable {
-        begin(std::move(socket), peer, shard, through);
-    });
+    asio::post(
+        own_,
+        [this, socket = std::move(socket), lease = std::move(lease), peer, &shard, through](
+        ) mutable { begin(std::move(socket), std::move(lease), peer, shard, through); }
+    );
 }
 
 void tls_acceptor::begin(
-    tcp_socket socket, const tcp::endpoint& peer, io_shard& shard, entrance through
+    tcp_socket socket,
+    descriptor_budget::lease lease,
+    const tcp::endpoint& peer,
+    io_shard& shard,
+    entrance through
 ) {
-    if (counters_.handshakes_open < settings_.handshake_count_max) {
-        const auto added =
-            std::make_shared<handshake>(std::move(socket), peer, shard, through, *this);
+    if (counters_.handshakes_open < settings_.handshake_count_max || try_make_room()) {
+        const auto added = std::make_shared<handshake>(
+            std::move(socket), std::move(lease), peer, shard, through, *this
+        );
         return added->start();
     }
     ++counters_.handshakes_refused;
@@ -243,6 +301,23 @@ void tls_acceptor::begin(
         settings_.handshake_count_max
     );
     release_(peer.address());
+}
+
+/// Handshakes that make progress are left alone: when all clients reconnect at once, they would
+/// replace each other and none would finish.
+bool tls_acceptor::try_make_room() {
+    constexpr std::size_t search_count_max = 16;
+    const auto now = std::chrono::steady_clock::now();
+    auto each = running_.begin();
+    for (std::size_t left = std::min(running_.size(), search_count_max); left > 0; --left, ++each) {
+        if ((*each)->is_stalled(now)) {
+            (*each)->give_up(
+                "it has stalled, and netty.server.outstandingHandshake.limit is reached"
+            );
+            return true;
+        }
+    }
+    return false;
 }
 
 } // namespace conclave::net

@@ -9,6 +9,7 @@
 #include <conclave/rate_limited_log.hpp>
 
 #include <functional>
+#include <list>
 #include <memory>
 
 namespace conclave::net {
@@ -17,7 +18,8 @@ namespace conclave::net {
 ///
 /// Handshakes compute for a millisecond or more, so they have a thread of their own: a flood of
 /// them takes no time from the clients that are connected. Bounds: so many at once, each within its
-/// time; a client that is silent costs no memory of TLS before its first octet.
+/// time; a client that is silent costs no memory of TLS before its first byte. At the bound,
+/// a new handshake replaces one whose client is silent or has stalled.
 ///
 /// Lives on the thread of the TLS loop, apart from construction and `accept`; that thread must have
 /// ended before it is destroyed.
@@ -45,12 +47,25 @@ public:
     [[nodiscard]] asio::io_context& context() { return own_; }
 
     /// Any thread.
-    void accept(tcp_socket socket, const tcp::endpoint& peer, io_shard& shard, entrance through);
+    void accept(
+        tcp_socket socket,
+        descriptor_budget::lease lease,
+        const tcp::endpoint& peer,
+        io_shard& shard,
+        entrance through
+    );
 
 private:
     class handshake;
 
-    void begin(tcp_socket socket, const tcp::endpoint& peer, io_shard& shard, entrance through);
+    void begin(
+        tcp_socket socket,
+        descriptor_budget::lease lease,
+        const tcp::endpoint& peer,
+        io_shard& shard,
+        entrance through
+    );
+    [[nodiscard]] bool try_make_room();
 
     asio::io_context& own_;
     client_tls_settings settings_;
@@ -58,6 +73,7 @@ private:
     std::function<void(const asio::ip::address&)> release_;
     connection_starter start_connection_;
     std::shared_ptr<tls_keys> keys_;
+    std::list<handshake*> running_; ///< oldest first
     rate_limited_log log_;
 };
 

@@ -159,27 +159,50 @@ TEST_CASE("tls acceptor: a silent client and a slow handshake have their limits"
     CHECK(captured.await("no handshake within 60 ms"));
 }
 
-TEST_CASE("tls acceptor: more handshakes at once than allowed are refused", "[net][tls]") {
+TEST_CASE(
+    "tls acceptor: at the limit of handshakes a new one replaces a silent one", "[net][tls]"
+) {
     const public_key_infrastructure keys;
     net::network_settings settings = secured_by(keys);
     settings.tls->handshake_count_max = 2;
-    settings.connection_count_max = 3;
     network_fixture server{settings};
     server.start();
     const log_capture captured;
-    auto first = std::make_unique<posix_client>(server.port());
+    posix_client first{server.port()};
     const posix_client second{server.port()};
-    posix_client third{server.port()};
-    CHECK(third.receive_to_end().empty());
-    CHECK(captured.await("TLS handshake refused"));
+    tls_client third{server.port(), &keys.alice};
+    CHECK(is_served(third.connect()));
+    CHECK(first.receive_to_end().empty());
+    CHECK(captured.await("TLS handshake given up"));
     CHECK(server.network.counters().handshakes_refused == 1);
-    // Its place counts again, both here and for the limit of connections.
-    first.reset();
-    bool is_free = false;
-    while (!is_free) {
-        tls_client again{server.port(), &keys.alice};
-        is_free = again.shakes_hands() && is_served(again);
+}
+
+TEST_CASE("tls acceptor: a handshake that can replace no other is refused", "[net][tls]") {
+    const public_key_infrastructure keys;
+    net::network_settings settings = secured_by(keys);
+    settings.tls->handshake_count_max = 0;
+    settings.connection_count_max = 1;
+    network_fixture server{settings};
+    server.start();
+    const log_capture captured;
+    // The second gets so far only if the place of the first counts again.
+    while (server.network.counters().handshakes_refused < 2) {
+        CHECK(posix_client{server.port()}.receive_to_end().empty());
     }
+    CHECK(captured.await("TLS handshake refused"));
+}
+
+TEST_CASE("tls acceptor: silent connections give up their descriptors", "[net][tls]") {
+    const public_key_infrastructure keys;
+    net::network_settings settings = secured_by(keys);
+    settings.common.descriptor_count_max = 1;
+    network_fixture server{settings};
+    server.start();
+    const log_capture captured;
+    const posix_client silent{server.port()};
+    tls_client real{server.port(), &keys.alice};
+    CHECK(is_served(real.connect()));
+    CHECK(captured.await("a new client needs its place"));
 }
 
 TEST_CASE("tls acceptor: a client cannot renegotiate", "[net][tls]") {
