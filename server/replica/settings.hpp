@@ -103,6 +103,9 @@ struct key_settings {
     bool lists_members_without_login = false;
     /// Bytes of memory for calls of Lock and Election from which on no more may wait.
     std::size_t lock_size_max = std::size_t{128} << 20U;
+    /// Bytes of large answers that a connection has not reported as sent, from which on its reads
+    /// wait (`kv::large_answer_size`). 0: no limit, for hosts that report nothing.
+    std::size_t unsent_answers_max = 0;
 };
 
 struct settings {

@@ -25,6 +25,7 @@ key_calls::key_calls(const kv::state& keys, const settings& configured, call_hos
     : keys_(keys)
     , settings_(configured)
     , host_(host)
+    , reads_(configured.keys.unsent_answers_max)
     , watches_(keys, configured.keys.watches)
     , questions_(configured.boot)
     , compaction_(configured.keys)
@@ -131,6 +132,7 @@ void key_calls::receive(kv::call_id from, bytes_view message, time_point now) {
 }
 
 void key_calls::on_sent(kv::call_id of, std::size_t size) {
+    reads_.on_sent(of);
     watches_.on_sent(of, size);
     ranges_.on_sent(of, size);
     locks_.on_sent(of, size);

@@ -1,6 +1,8 @@
 #include "server/replica/keys/key_reads.hpp"
 
+#include "server/kv/answer_size.hpp"
 #include "server/replica/containment.hpp"
+#include "server/replica/keys/lock_service.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -30,6 +32,12 @@ void key_reads::on_barrier(std::uint64_t token) {
 void key_reads::begin(
     const kv::state& keys, const kv::call& what, const kv::response_header& as, std::size_t& steps
 ) {
+    if (try_park(what)) {
+        return;
+    }
+    if (untaken_size_ >= untaken_size_max) {
+        return await_turn(what);
+    }
     const kv::error denied = keys.check_rights(what.what, what.user, what.request);
     if (denied != kv::error::none) {
         return answers_.push_back({what.id, {}, nullptr, denied});
@@ -39,16 +47,23 @@ void key_reads::begin(
         return;
     }
     if (running_.size() == running_max) { // its turn comes later, from the beginning
-        waiting_size_ += what.request.size();
-        ready_.push_back({what.id, what.what, bytes{what.request}, bytes{what.user}});
-        return;
+        return await_turn(what);
     }
     begun.own_request();
     running_.push_back({what.id, std::move(begun)});
 }
 
+void key_reads::await_turn(const kv::call& what) {
+    waiting_size_ += what.request.size();
+    ready_.push_back({what.id, what.what, bytes{what.request}, bytes{what.user}});
+}
+
 void key_reads::work(const kv::state& keys, const kv::response_header& as, std::size_t& steps) {
-    while (steps > 0 && running_.size() < running_max && !ready_.empty()) {
+    while (can_begin(steps) && !resumed_.empty()) {
+        const waiting_read next = take_parked();
+        begin(keys, {next.from, next.what, next.request, false, next.user}, as, steps);
+    }
+    while (can_begin(steps) && !ready_.empty()) {
         const waiting_read next = std::move(ready_.front());
         ready_.pop_front();
         waiting_size_ -= next.request.size();
@@ -82,9 +97,65 @@ void key_reads::answer(kv::call_id to, kv::reading& finished) {
     answers_.push_back(
         {to, failed == kv::error::none ? finished.take_answer() : bytes{}, nullptr, failed}
     );
+    const std::size_t size = answers_.back().message.size();
+    untaken_size_ += size;
+    if (unsent_size_max_ != 0 && size >= kv::large_answer_size && !is_inner(to)) {
+        backlog& of = backlogs_[to.connection];
+        of.sizes.emplace(to.stream, size);
+        of.size += size;
+        review(to.connection);
+    }
+}
+
+bool key_reads::try_park(const kv::call& what) {
+    const auto found = backlogs_.find(what.id.connection);
+    if (found == backlogs_.end() || found->second.size < unsent_size_max_) {
+        return false;
+    }
+    found->second.parked.emplace(
+        what.id.stream, waiting_read{what.id, what.what, bytes{what.request}, bytes{what.user}}
+    );
+    return true;
+}
+
+/// Precondition: a connection is resumed.
+key_reads::waiting_read key_reads::take_parked() {
+    const std::uint32_t connection = *resumed_.begin();
+    auto& parked = backlogs_.at(connection).parked;
+    waiting_read next = std::move(parked.extract(parked.begin()).mapped());
+    review(connection);
+    return next;
+}
+
+void key_reads::on_sent(kv::call_id of) {
+    const auto found = backlogs_.find(of.connection);
+    if (found == backlogs_.end()) {
+        return;
+    }
+    if (const auto sent = found->second.sizes.extract(of.stream)) {
+        found->second.size -= sent.mapped();
+    }
+    review(of.connection);
+}
+
+/// Restores the invariants of `backlogs_` and `resumed_` after a change of that backlog.
+void key_reads::review(std::uint32_t connection) {
+    const backlog& of = backlogs_.at(connection);
+    if (of.size < unsent_size_max_ && !of.parked.empty()) {
+        resumed_.insert(connection);
+    } else {
+        resumed_.erase(connection);
+    }
+    if (of.size == 0 && of.parked.empty()) {
+        backlogs_.erase(connection);
+    }
 }
 
 void key_reads::forget(kv::call_id which) {
+    if (const auto found = backlogs_.find(which.connection); found != backlogs_.end()) {
+        found->second.parked.erase(which.stream);
+        on_sent(which);
+    }
     std::erase_if(running_, [which](const running_read& each) { return each.from == which; });
     const auto forget_in = [&](auto& reads) {
         std::erase_if(reads, [&](const waiting_read& each) {
@@ -103,6 +174,7 @@ void key_reads::forget(kv::call_id which) {
 void key_reads::take_output(std::vector<kv::call_output>& into) {
     std::move(answers_.begin(), answers_.end(), std::back_inserter(into));
     answers_.clear();
+    untaken_size_ = 0;
 }
 
 } // namespace conclave::replica

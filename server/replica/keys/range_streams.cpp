@@ -9,6 +9,15 @@
 namespace conclave::replica {
 
 void range_streams::begin(const kv::call& what, const kv::response_header& as) {
+    if (streams_.size() == count_max) { // the stream whose client has not read for longest ends
+        const auto unread = std::ranges::find_if(streams_, [this](const stream& each) {
+            return !can_continue(each);
+        });
+        if (unread != streams_.end()) {
+            output_.push_back({unread->id, {}, nullptr, kv::error::too_many_requests});
+            streams_.erase(unread);
+        }
+    }
     std::optional<kv::error> end = streams_.size() < count_max
                                        ? kv::examine(kv::method::range, what.request).objection
                                        : kv::error::too_many_requests;

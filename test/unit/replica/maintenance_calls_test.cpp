@@ -179,6 +179,78 @@ TEST_CASE_METHOD(
     CHECK(output.back().end == kv::error::compacted);
 }
 
+TEST_CASE_METHOD(
+    maintained_server,
+    "range stream: at the limit a new one ends one that is not read",
+    "[maintenance]"
+) {
+    put_several_parts();
+    std::vector<kv::call_output> output;
+    range_streams streams{server->server().keys(), output};
+    streams.begin({{1, 1}, method::range_stream, kv::encode(all_keys)}, {});
+    while (streams.has_work()) {
+        streams.work(10);
+    }
+    output.clear();
+    for (std::uint32_t stream = 1; stream <= range_streams::count_max; ++stream) {
+        streams.begin({{2, stream}, method::range_stream, kv::encode(all_keys)}, {});
+    }
+    std::erase_if(output, [](const kv::call_output& each) { return !each.end; });
+    REQUIRE(output.size() == 1);
+    CHECK(output.front().to == kv::call_id{1, 1});
+    CHECK(output.front().end == kv::error::too_many_requests);
+}
+
+TEST_CASE_METHOD(
+    maintained_server, "reads: they wait while their connection has unsent answers", "[maintenance]"
+) {
+    put_several_parts();
+    const kv::state& keys = server->server().keys();
+    key_reads reads{1};
+    const auto answered_after = [&](std::initializer_list<kv::call_id> calls) {
+        std::size_t steps = 1'000'000'000;
+        for (const kv::call_id each : calls) {
+            reads.begin(keys, {each, method::range, kv::encode(all_keys)}, {}, steps);
+        }
+        reads.work(keys, {}, steps);
+        std::vector<kv::call_output> output;
+        reads.take_output(output);
+        std::vector<kv::call_id> answered;
+        std::ranges::transform(output, std::back_inserter(answered), &kv::call_output::to);
+        return answered;
+    };
+    using calls = std::vector<kv::call_id>;
+    CHECK(answered_after({{1, 1}, {1, 3}, {1, 5}, {1, 7}, {2, 1}}) == calls{{1, 1}, {2, 1}});
+    CHECK_FALSE(reads.has_work());
+    CHECK(reads.waiting_size() == 0);
+    reads.on_sent({1, 1});
+    CHECK(reads.has_work());
+    CHECK(answered_after({}) == calls{{1, 3}});
+    reads.forget({1, 5});
+    reads.forget({1, 3});
+    CHECK(answered_after({}) == calls{{1, 7}});
+}
+
+TEST_CASE_METHOD(
+    maintained_server, "reads: those of many connections are answered in parts", "[maintenance]"
+) {
+    put_several_parts();
+    const kv::state& keys = server->server().keys();
+    key_reads reads{0};
+    std::size_t steps = 1'000'000'000;
+    for (std::uint32_t connection = 1; connection <= 20; ++connection) {
+        reads.begin(keys, {{connection, 1}, method::range, kv::encode(all_keys)}, {}, steps);
+    }
+    std::vector<kv::call_output> output;
+    reads.take_output(output);
+    CHECK(output.size() < 20);
+    while (reads.has_work()) {
+        reads.work(keys, {}, steps);
+        reads.take_output(output);
+    }
+    CHECK(output.size() == 20);
+}
+
 TEST_CASE_METHOD(maintained_server, "range stream: it has the errors of Range", "[maintenance]") {
     CHECK(end_of(method::range_stream, all_keys) == kv::error::none);
     CHECK(end_of(method::range_stream, kv::range_request{}) == kv::error::empty_key);
