@@ -58,6 +58,7 @@ replica::key_settings key_settings_of(const configuration::etcd_options& configu
     made.watches.progress_interval = configured.progress_interval;
     made.token_time_to_live = configured.token_time_to_live;
     made.lists_members_without_login = configured.lists_members_without_login;
+    made.unsent_answers_max = std::size_t{4} << 20U;
     return made;
 }
 

@@ -4,6 +4,8 @@
 #include "server/kv/caller.hpp"
 #include "server/replica/containment.hpp"
 
+#include <algorithm>
+#include <iterator>
 #include <utility>
 
 namespace conclave::etcd {
@@ -29,11 +31,46 @@ void call_dispatcher::on_requests(const connection_pointer& from, session_reques
     if (waiting_.empty() && replica_.wants_calls()) {
         begin(from, what);
     } else {
-        waiting_.push_back({from, std::exchange(what, {})});
+        for (started_call& each : what.calls) {
+            waiting_for(from, each.stream).calls.push_back(std::move(each));
+        }
+        for (call_message& each : what.messages) {
+            waiting_for(from, each.stream).messages.push_back(std::move(each));
+        }
+    }
+    what.calls.clear();
+    what.messages.clear();
+    for (const std::uint32_t stream : what.gone) {
+        give_up(from, stream);
+    }
+    what.gone.clear();
+}
+
+session_requests&
+call_dispatcher::waiting_for(const connection_pointer& from, std::uint32_t stream) {
+    const kv::call_id id{from->number(), stream};
+    const auto [place, is_new] = waiting_places_.try_emplace(id);
+    if (is_new) {
+        place->second = waiting_.insert(waiting_.end(), {from, id});
+    }
+    return place->second->what;
+}
+
+/// Never waits: it frees memory here or in the replica, which may be why that wants no calls.
+void call_dispatcher::give_up(const connection_pointer& from, std::uint32_t stream) {
+    const kv::call_id id{from->number(), stream};
+    bool has_begun = true;
+    if (const auto place = waiting_places_.extract(id)) {
+        has_begun = place.mapped()->what.calls.empty();
+        from->on_taken(place.mapped()->what);
+        waiting_.erase(place.mapped());
+    }
+    if (has_begun) {
+        replica_.on_gone(id);
     }
 }
 
-void call_dispatcher::begin(const connection_pointer& with, session_requests& what) {
+void call_dispatcher::begin(const connection_pointer& with, const session_requests& what) {
     const std::uint32_t number = with->number();
     if (!what.calls.empty()) {
         calls_.clear();
@@ -51,24 +88,33 @@ void call_dispatcher::begin(const connection_pointer& with, session_requests& wh
             );
         }
         replica_.begin(calls_);
-        with->on_begun(what.calls);
-        what.calls.clear();
     }
     for (const call_message& each : what.messages) {
         replica_.on_message({number, each.stream}, each.content);
     }
-    what.messages.clear();
-    for (const std::uint32_t stream : what.gone) {
-        replica_.on_gone({number, stream});
+    if (!what.calls.empty() || !what.messages.empty()) {
+        with->on_taken(what);
     }
-    what.gone.clear();
 }
 
+/// Calls of a connection that follow each other begin together, up to about a read's worth.
 void call_dispatcher::begin_waiting() {
+    constexpr std::size_t count_max = 256;
+    constexpr std::size_t size_max = std::size_t{64} << 10U;
     while (!waiting_.empty() && replica_.wants_calls()) {
-        waiting_requests next = std::move(waiting_.front());
-        waiting_.pop_front();
-        begin(next.from, next.what);
+        const connection_pointer from = waiting_.front().from;
+        session_requests next;
+        std::size_t size = 0;
+        while (!waiting_.empty() && waiting_.front().from == from && size < size_max &&
+               next.calls.size() + next.messages.size() < count_max) {
+            session_requests& first = waiting_.front().what;
+            size += first.calls.empty() ? 0 : first.calls.front().request.size();
+            std::ranges::move(first.calls, std::back_inserter(next.calls));
+            std::ranges::move(first.messages, std::back_inserter(next.messages));
+            waiting_places_.erase(waiting_.front().id);
+            waiting_.pop_front();
+        }
+        begin(from, next);
     }
 }
 

@@ -5,8 +5,8 @@
 #include "server/etcd/session.hpp"
 
 #include <cstdint>
-#include <deque>
 #include <functional>
+#include <list>
 #include <memory>
 #include <unordered_map>
 #include <utility>
@@ -21,8 +21,8 @@ using connection_pointer = std::shared_ptr<connection>;
 /// Passes calls from connections to the replica and answers back.
 ///
 /// While the replica wants no more calls, they wait here in the order in which they came. Their
-/// clients get no new window for them, so what waits is bounded. Each connection gets its answers
-/// of a batch at once.
+/// connections bound what waits, and a call that is given up leaves at once. Each connection gets
+/// its answers of a batch at once.
 ///
 /// Core thread only. The replica must outlive it.
 class call_dispatcher {
@@ -54,19 +54,27 @@ public:
     [[nodiscard]] std::size_t connection_count() const { return connections_.size(); }
 
 private:
-    struct waiting_requests {
+    /// The part of one call that the replica has not got: its beginning, messages, or both.
+    struct waiting_call {
         connection_pointer from;
-        session_requests what;
+        kv::call_id id;
+        session_requests what{};
     };
 
-    void begin(const connection_pointer& with, session_requests& what);
+    using waiting_list = std::list<waiting_call>;
+
+    void begin(const connection_pointer& with, const session_requests& what);
+    [[nodiscard]] session_requests&
+    waiting_for(const connection_pointer& from, std::uint32_t stream);
+    void give_up(const connection_pointer& from, std::uint32_t stream);
     void begin_waiting();
     void report_closed();
     [[nodiscard]] connection_pointer find(std::uint32_t number);
 
     call_port& replica_;
     std::unordered_map<std::uint32_t, connection_pointer> connections_;
-    std::deque<waiting_requests> waiting_;
+    waiting_list waiting_;
+    std::unordered_map<kv::call_id, waiting_list::iterator> waiting_places_;
     std::vector<kv::call> calls_;              ///< kept for its memory
     std::vector<connection_pointer> answered_; ///< likewise
     std::function<void()> when_closed_;        ///< empty while the server runs

@@ -1,6 +1,7 @@
 #include "server/etcd/connection.hpp"
 
 #include "server/etcd/http1_session.hpp"
+#include "server/kv/answer_size.hpp"
 #include "server/kv/caller.hpp"
 #include "server/net/resolve.hpp"
 #include "server/replica/containment.hpp"
@@ -18,7 +19,10 @@ namespace {
 /// The size of the output that one write takes from the session.
 constexpr std::size_t write_size_max = std::size_t{256} << 10U;
 
-/// For the rest of a request that has begun.
+/// With so many bytes of requests that the replica has not taken, the socket is not read.
+constexpr std::size_t handed_size_max = std::size_t{16} << 20U;
+
+/// For the first byte of a connection, and for the rest of a request that has begun.
 constexpr std::chrono::seconds request_timeout{30};
 
 /// HTTP/2 begins with "PRI * HTTP/2.0", and no method of HTTP/1.1 begins with these letters.
@@ -27,6 +31,19 @@ constexpr bytes_view h2_mark = "PRI";
 bytes certified_user_of(const net::stream_socket& socket) {
     const bytes name = socket.tls() != nullptr ? socket.tls()->peer_common_name() : bytes{};
     return kv::encode(kv::caller{name});
+}
+
+/// About the memory that calls and messages take while they wait for the replica.
+std::size_t memory_size_of(const session_requests& handed) {
+    constexpr std::size_t call_size = 256;
+    std::size_t size = handed.calls.size() * call_size + handed.messages.size() * renewal_size;
+    for (const started_call& each : handed.calls) {
+        size += each.request.size();
+    }
+    for (const call_message& each : handed.messages) {
+        size += each.content.size();
+    }
+    return size;
 }
 
 } // namespace
@@ -39,12 +56,16 @@ connection::connection(
     , peer_text_(net::endpoint_text(peer))
     , number_(number)
     , certified_user_(certified_user_of(socket_))
-    , lane_(lane) {}
+    , lane_(lane)
+    , request_memory_(lane.shard.budgets().requests, *this)
+    , answer_memory_(lane.shard.budgets().answers, *this) {}
 
 void connection::start() {
+    socket_.lease().set_owner(this);
     lane_.shard.run_on_core([self = shared_from_this()] { self->lane_.calls.on_open(self); });
     if (phase_ == phase::open) {
         wait_readable();
+        note_deadline();
     }
 }
 
@@ -73,17 +94,26 @@ bool connection::try_session(Step step) {
 
 // ---- from the core ----
 
-void connection::on_begun(std::span<const started_call> calls) {
+void connection::on_taken(const session_requests& taken) {
     std::vector<std::uint32_t> streams;
-    streams.reserve(calls.size());
-    for (const started_call& each : calls) {
+    streams.reserve(taken.calls.size());
+    for (const started_call& each : taken.calls) {
         streams.push_back(each.stream);
     }
-    run([streams = std::move(streams)](connection& me) {
-        if (me.phase_ == phase::open) {
-            for (const std::uint32_t each : streams) {
-                me.session_->on_begun(each);
-            }
+    run([streams = std::move(streams), size = memory_size_of(taken)](connection& me) {
+        const bool was_paused = me.handed_size_ >= handed_size_max;
+        me.handed_size_ -= size;
+        if (me.phase_ != phase::open) {
+            return;
+        }
+        for (const std::uint32_t each : streams) {
+            me.session_->on_begun(each);
+        }
+        if (!me.request_memory_.is_empty()) {
+            me.report_cost();
+        }
+        if (was_paused) {
+            me.read_on();
         }
     });
 }
@@ -92,6 +122,9 @@ void connection::deliver(std::vector<kv::call_output> answers) {
     run([answers = std::move(answers)](connection& me) mutable {
         const auto deliver_all = [&] {
             for (kv::call_output& each : answers) {
+                if (each.end && each.message.size() >= kv::large_answer_size) {
+                    me.large_answers_.emplace_back(each.to.stream, each.message.size());
+                }
                 me.session_->deliver(std::move(each), me.lane_.requests);
             }
         };
@@ -126,6 +159,14 @@ void connection::cut_off() {
     run([](connection& me) { me.close(); });
 }
 
+void connection::evict(std::string_view reason) {
+    net::asio::post(lane_.shard.context(), [weak = weak_from_this(), reason] {
+        if (const connection_pointer self = weak.lock(); self && self->phase_ != phase::closed) {
+            self->drop(reason);
+        }
+    });
+}
+
 // ---- input ----
 
 void connection::wait_readable() {
@@ -154,16 +195,26 @@ void connection::on_readable() {
         lane_.traffic.received_size.fetch_add(size, std::memory_order_relaxed);
         on_input({buffer.data(), size});
     }
-    const bool wants_input =
-        phase_ == phase::draining ||
-        (phase_ == phase::open && (session_ == nullptr || session_->wants_input()));
-    if (wants_input && !is_reading_) {
+    read_on();
+}
+
+bool connection::wants_input() const {
+    if (phase_ != phase::open) {
+        return phase_ == phase::draining;
+    }
+    return !has_peer_ended_ && handed_size_ < handed_size_max &&
+           (session_ == nullptr || session_->wants_input());
+}
+
+void connection::read_on() {
+    if (!is_reading_ && wants_input()) {
         wait_readable();
     }
 }
 
 void connection::on_input(bytes_view data) {
     last_read_ = std::chrono::steady_clock::now();
+    request_memory_.on_progress(data.size());
     bytes kept;
     if (session_ == nullptr) {
         first_ += data;
@@ -186,7 +237,7 @@ void connection::on_input(bytes_view data) {
 /// `first`: the first bytes of the connection.
 std::unique_ptr<session> connection::make_session(bytes_view first) const {
     if (first.starts_with(h2_mark)) {
-        return std::make_unique<h2_session>(lane_.settings, lane_.input);
+        return std::make_unique<h2_session>(lane_.settings);
     }
     return std::make_unique<http1_session>(lane_.settings.web);
 }
@@ -197,11 +248,32 @@ void connection::hand_over() {
     if (read.calls.empty() && read.messages.empty() && read.gone.empty() && read.metrics.empty()) {
         return;
     }
+    if (!read.calls.empty() && !read.calls.back().is_health_check) {
+        socket_.lease().mark_used();
+    }
+    handed_size_ += memory_size_of(read);
     if (lane_.shard.is_core_thread()) {
         lane_.calls.on_requests(shared_from_this(), read);
     } else {
         lane_.shard.run_on_core([self = shared_from_this(), read = std::exchange(read, {})](
                                 ) mutable { self->lane_.calls.on_requests(self, read); });
+    }
+}
+
+/// Hands over calls that have waited for room. Not at once: the dispatcher may be the caller.
+void connection::resume_later() {
+    is_resuming_ = true;
+    net::asio::post(lane_.shard.context(), [self = shared_from_this()] {
+        self->is_resuming_ = false;
+        self->continue_session(std::chrono::steady_clock::now());
+    });
+}
+
+void connection::continue_session(time_point now) {
+    if (session_ != nullptr && phase_ == phase::open &&
+        try_session([&] { session_->on_time(now, lane_.requests); })) {
+        hand_over();
+        flush();
     }
 }
 
@@ -214,9 +286,13 @@ void connection::flush() {
         return;
     }
     report_sent();
+    report_cost();
+    if (!is_resuming_ && !session_->is_over() && session_->can_resume()) {
+        resume_later();
+    }
     finish_if_over();
-    if (phase_ == phase::open && !is_reading_ && !has_peer_ended_ && session_->wants_input()) {
-        wait_readable();
+    if (phase_ == phase::open) {
+        read_on();
     }
 }
 
@@ -238,6 +314,7 @@ bool connection::write_next() {
         return false;
     }
     lane_.traffic.sent_size.fetch_add(size, std::memory_order_relaxed);
+    answer_memory_.on_progress(size);
     if (!output_.empty()) {
         output_.consume(size);
     } else if (size < all.size()) {
@@ -289,6 +366,28 @@ void connection::report_sent() {
             self->lane_.calls.on_sent(*self, sent);
         });
     }
+    if (!large_answers_.empty() && (phase_ == phase::closed || session_->has_room_for_answers())) {
+        report_large_answers();
+    }
+}
+
+/// Not at once, also on the core thread: that would open the next batch of the core at the end of
+/// each one, and the core does its long work only between two batches.
+void connection::report_large_answers() {
+    net::asio::post(
+        lane_.shard.context(),
+        [self = shared_from_this(), sent = std::exchange(large_answers_, {})]() mutable {
+            self->lane_.shard.run_on_core([self, sent = std::move(sent)] {
+                self->lane_.calls.on_sent(*self, sent);
+            });
+        }
+    );
+}
+
+void connection::report_cost() {
+    request_memory_.hold(session_->input_size() + handed_size_);
+    answer_memory_.hold(session_->answer_size() + output_.size());
+    socket_.lease().set_busy(session_->is_busy() || !output_.empty());
 }
 
 // ---- end ----
@@ -356,18 +455,21 @@ void connection::close() {
     if (session_ != nullptr) {
         session_->on_closed(lane_.requests);
         hand_over();
+        report_sent();
         session_.reset();
     }
+    request_memory_.hold(0);
+    answer_memory_.hold(0);
     lane_.on_closed(peer_.address());
     lane_.shard.run_on_core([self = shared_from_this()] { self->lane_.calls.on_closed(*self); });
 }
 
 bool connection::awaits_rest() const {
-    return !first_.empty() || (session_ != nullptr && session_->awaits_rest_of_request());
+    return phase_ == phase::open && (session_ == nullptr || session_->awaits_rest_of_request());
 }
 
 bool connection::is_timed() const {
-    return deadline_ != time_point::max() || awaits_rest() ||
+    return deadline_ != time_point::max() || awaits_rest() || !answer_memory_.is_empty() ||
            (session_ != nullptr && session_->has_deadline());
 }
 
@@ -380,16 +482,20 @@ void connection::note_deadline() {
 }
 
 bool connection::on_sweep(time_point now) {
+    if (!is_reading_) {
+        last_read_ = now; // the client is not to blame
+    }
     if (now >= deadline_) {
         phase_ == phase::open ? drop("it does not read its answers") : close();
-    } else if (awaits_rest() && now >= last_read_ + request_timeout) {
+    } else if (!awaits_rest() || now < last_read_ + request_timeout) {
+        continue_session(now);
+    } else if (session_ == nullptr && first_.empty()) {
+        shut_down(); // pools open connections ahead of their need, which is not a fault
+    } else {
         drop("the rest of its request did not come");
-    } else if (session_ != nullptr && phase_ == phase::open && try_session([&] {
-                   session_->on_time(now, lane_.requests);
-               })) {
-        hand_over();
-        flush();
     }
+    request_memory_.on_sweep(is_reading_ && awaits_rest());
+    answer_memory_.on_sweep(true);
     is_watched_ = phase_ != phase::closed && is_timed();
     return is_watched_;
 }

@@ -5,6 +5,7 @@
 #include "server/etcd/h2_session.hpp"
 #include "server/etcd/session.hpp"
 #include "server/net/io_shard.hpp"
+#include "server/net/memory_budget.hpp"
 #include "server/net/output_queue.hpp"
 #include "server/net/stream_socket.hpp"
 #include "server/net/timed_connection.hpp"
@@ -29,7 +30,6 @@ struct traffic_counters {
 struct io_lane {
     net::io_shard& shard;
     const h2_settings& settings;
-    input_budget& input;
     call_dispatcher& calls;
     traffic_counters& traffic;
     std::function<void(const net::asio::ip::address& peer)> on_closed;
@@ -44,10 +44,13 @@ struct io_lane {
 /// It keeps reading while the client does not read, because window updates come in there. When
 /// it is closed in good order, the write side is shut first and input is drained for a while:
 /// closing a socket with unread input would reset the connection, and might lose the last answer.
+/// It stops reading while the replica has not taken much of what it handed over. Its requests and
+/// answers count against the `net::common_budgets`.
 ///
 /// Lives on the thread of its lane; kept alive by what it waits for, and by the dispatcher until it
 /// is closed.
 class connection final : public net::timed_connection,
+                         public net::evictable,
                          public std::enable_shared_from_this<connection> {
 public:
     /// No two connections have the same number while the server runs.
@@ -64,6 +67,8 @@ public:
 
     [[nodiscard]] bool on_sweep(time_point now) override;
 
+    void evict(std::string_view reason) override;
+
     // ---- core thread ----
 
     [[nodiscard]] std::uint32_t number() const { return number_; }
@@ -74,7 +79,9 @@ public:
     /// The encoded `kv::caller` that the client certificate names; empty if there is none.
     [[nodiscard]] bytes_view certified_user() const { return certified_user_; }
 
-    void on_begun(std::span<const started_call> calls);
+    /// The replica has begun with these calls and messages, or they were given up before that.
+    void on_taken(const session_requests& taken);
+
     void deliver(std::vector<kv::call_output> answers);
     void deliver_metrics(std::uint32_t stream, std::shared_ptr<const bytes> page);
 
@@ -106,6 +113,10 @@ private:
     void on_input(bytes_view data);
     [[nodiscard]] std::unique_ptr<session> make_session(bytes_view first) const;
     void hand_over();
+    [[nodiscard]] bool wants_input() const;
+    void read_on();
+    void resume_later();
+    void continue_session(time_point now);
 
     // Output.
     void flush();
@@ -113,6 +124,8 @@ private:
     void let_others_run();
     void wait_writable();
     void report_sent();
+    void report_large_answers();
+    void report_cost();
 
     // End.
     void finish_if_over();
@@ -135,11 +148,17 @@ private:
     std::unique_ptr<session> session_; ///< null until the protocol is known
     bytes first_;                      ///< the input until then
     net::output_queue output_;         ///< output that the socket has not taken
-    time_point last_read_{};
+    net::memory_budget::account request_memory_;
+    net::memory_budget::account answer_memory_;
+    std::size_t handed_size_ = 0; ///< bytes of requests on their way to the replica
+    /// Streams and sizes of answers that are to be reported as sent (`kv::large_answer_size`).
+    std::vector<std::pair<std::uint32_t, std::size_t>> large_answers_;
+    time_point last_read_ = std::chrono::steady_clock::now();
     time_point deadline_ = time_point::max(); ///< of output that makes no progress, or of draining
     phase phase_ = phase::open;
     bool is_reading_ = false;     ///< waits for readability
     bool is_writing_ = false;     ///< waits until it may write again
+    bool is_resuming_ = false;    ///< `resume_later` is under way
     bool is_watched_ = false;     ///< by the sweep of its shard
     bool has_peer_ended_ = false; ///< it will send nothing more
     std::vector<kv::call_output> answers_of_core_;

@@ -15,10 +15,7 @@ endpoint::endpoint(
     const std::function<net::asio::io_context&()>& tls,
     call_port& replica
 )
-    : settings_(std::move(configured))
-    , input_(settings_.input_size_max)
-    , calls_(replica)
-    , stop_timer_(core) {
+    : settings_(std::move(configured)), calls_(replica), stop_timer_(core) {
     const auto on_refused = [this](const net::asio::ip::address& peer) {
         release(peer);
     };
@@ -32,7 +29,7 @@ endpoint::endpoint(
         };
     for (net::io_shard* const each : shards) {
         lanes_.push_back(std::make_unique<io_lane>(io_lane{
-            *each, settings_.sessions, input_, calls_, traffic_, on_closed, {}, {}}));
+            *each, settings_.sessions, calls_, traffic_, on_closed, {}, {}}));
     }
     if (settings_.network.tls) {
         tls_ = std::make_unique<net::tls_acceptor>(

@@ -18,10 +18,9 @@
 namespace conclave::etcd {
 
 struct endpoint_settings {
-    net::network_settings network; ///< `io_threads` has no effect: the threads are given
+    net::network_settings
+        network; ///< `io_threads` and `common` have no effect: the threads are given
     h2_settings sessions;
-    /// Bytes of requests that the replica has not begun with, of all connections together.
-    std::size_t input_size_max = std::size_t{512} << 20U;
 };
 
 /// Listens, and joins the parts of the port: connections on the network threads, the dispatcher on
@@ -76,7 +75,6 @@ private:
 
     const endpoint_settings settings_;
     net::network_counters counters_;
-    input_budget input_;
     traffic_counters traffic_;
     call_dispatcher calls_;
     std::vector<std::unique_ptr<io_lane>> lanes_; ///< never empty; the listener lives on the first

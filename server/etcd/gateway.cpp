@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 namespace conclave::etcd {
 
@@ -46,7 +47,7 @@ public:
     }
 
     void deliver(kv::call_output what, session_requests& /*into*/) override {
-        answer_ += what.message;
+        answer_ = answer_.empty() ? std::move(what.message) : answer_ + what.message;
         if (what.shared != nullptr) {
             answer_ += *what.shared;
         }
@@ -59,7 +60,7 @@ public:
         }
         count_end(kv::grpc_code::ok);
         bytes json;
-        method().append_answer(json, answer_);
+        method().append_answer(json, std::exchange(answer_, {}));
         respond(200, json_type, std::move(json));
     }
 

@@ -5,7 +5,9 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <iterator>
+#include <utility>
 
 namespace conclave::etcd {
 
@@ -46,7 +48,11 @@ gateway_exchange::gateway_exchange(
 }
 
 std::optional<result<bytes, grpc_status>> gateway_exchange::take_request() {
+    buffer_size_ = std::max(buffer_size_, documents_.size());
     const std::optional<bytes> json = documents_.take();
+    if (documents_.size() == 0) {
+        free_documents();
+    }
     if (!json && documents_.size() <= json_size_max(settings())) {
         return std::nullopt;
     }
@@ -89,7 +95,22 @@ void gateway_exchange::fail(const grpc_status& why) {
     append_json_string(body, why.text);
     fmt::format_to(std::back_inserter(body), ",\"code\":{}}}", static_cast<int>(why.code));
     respond(web_status_of(why.code), json_type, std::move(body));
-    documents_ = {};
+    free_documents();
+}
+
+void gateway_exchange::refuse(kv::error why, session_requests& into) {
+    if (has_calls()) {
+        end_calls(why, into);
+    } else if (response() == nullptr) {
+        fail(grpc_status_of(why));
+    }
+    free_documents();
+}
+
+/// An assignment would keep the buffer.
+void gateway_exchange::free_documents() {
+    static_cast<void>(std::exchange(documents_, {}));
+    buffer_size_ = 0;
 }
 
 } // namespace conclave::etcd

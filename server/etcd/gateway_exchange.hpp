@@ -14,7 +14,9 @@ inline constexpr bytes_view json_type = "application/json";
 /// that begin with "grpc-" are what gRPC calls metadata.
 class gateway_exchange : public web_exchange {
 public:
-    [[nodiscard]] std::size_t held_size() const override { return documents_.size(); }
+    [[nodiscard]] std::size_t held_size() const override { return buffer_size_; }
+
+    void refuse(kv::error why, session_requests& into) override;
 
     void stop(session_requests& into) override;
 
@@ -43,11 +45,13 @@ protected:
 
 private:
     [[nodiscard]] grpc_status too_large(std::size_t size) const;
+    void free_documents();
 
     const gateway_method& method_;
     const bool needs_leader_;
     const bytes token_;
     json_splitter documents_;
+    std::size_t buffer_size_ = 0; ///< the largest size of `documents_` since it was empty
     counted_call counted_;
 };
 

@@ -23,9 +23,21 @@ public:
     void end_request(session_requests& into) override;
     void deliver(kv::call_output what, session_requests& into) override;
 
+    [[nodiscard]] std::size_t held_size() const override {
+        return gateway_exchange::held_size() + renewal_count() * renewal_size;
+    }
+
+    [[nodiscard]] bool wants_body() const override {
+        return gateway_exchange::wants_body() && renewal_count() < unanswered_count_max;
+    }
+
 private:
     [[nodiscard]] bool is_keep_alive() const {
         return method().what == kv::method::lease_keep_alive;
+    }
+
+    [[nodiscard]] std::size_t renewal_count() const {
+        return is_keep_alive() && has_calls() ? unanswered_count_ : 0;
     }
 
     [[nodiscard]] bool takes_input() const { return !is_complete() && !has_input_ended_; }

@@ -41,6 +41,10 @@ bytes_view token_in(bytes_view field) {
     return field.substr(field.starts_with(bearer) ? bearer.size() : 0, size_max);
 }
 
+bool is_grpc_type(bytes_view content_type) {
+    return content_type.substr(0, content_type.find_first_of("+;")) == "application/grpc";
+}
+
 std::optional<kv::method> find_method(bytes_view path) {
     for (const kv::method_description& each : kv::public_methods()) {
         if (each.path == path) {
@@ -159,7 +163,11 @@ bytes message_reader::take() {
 }
 
 void message_queue::push(bytes first, std::shared_ptr<const bytes> rest) {
-    messages_.push_back({std::move(first), std::move(rest)});
+    const std::size_t shared_size =
+        rest == nullptr ? 0 : rest->size() / static_cast<std::size_t>(rest.use_count());
+    const std::size_t memory_size = sizeof(message) + first.size() + shared_size;
+    messages_.push_back({std::move(first), std::move(rest), memory_size});
+    memory_size_ += memory_size;
     size_ += message_prefix_size + messages_.back().size();
 }
 
@@ -175,6 +183,7 @@ std::size_t message_queue::move(std::size_t count, bytes& out) {
         sent_ += part;
         if (sent_ == whole) {
             completed += whole - message_prefix_size;
+            memory_size_ -= messages_.front().memory_size;
             messages_.pop_front();
             sent_ = 0;
         }

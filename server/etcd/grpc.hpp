@@ -30,6 +30,9 @@ struct grpc_status {
 /// The login token in the value of a header field `token` or `authorization`.
 [[nodiscard]] bytes_view token_in(bytes_view field);
 
+/// Whether the value of the field `content-type` announces gRPC.
+[[nodiscard]] bool is_grpc_type(bytes_view content_type);
+
 /// The call with that path, such as "/etcdserverpb.KV/Range".
 [[nodiscard]] std::optional<kv::method> find_method(bytes_view path);
 
@@ -79,6 +82,9 @@ public:
     /// Of the current message, as its prefix says. Precondition: the prefix is whole.
     [[nodiscard]] std::size_t announced_size() const;
 
+    /// Bytes of the current message that have arrived.
+    [[nodiscard]] std::size_t size() const { return message_.size(); }
+
     [[nodiscard]] int flag() const { return prefix_[0]; }
 
 private:
@@ -98,6 +104,9 @@ public:
     /// With the prefixes.
     [[nodiscard]] std::size_t size() const { return size_; }
 
+    /// Bytes of memory. A part that many queues share counts in each with its fraction.
+    [[nodiscard]] std::size_t memory_size() const { return memory_size_; }
+
     /// Moves the first `count` bytes to the end of `out`. Precondition: there are that many.
     /// @return the size, without prefixes, of the messages that have left completely
     std::size_t move(std::size_t count, bytes& out);
@@ -106,6 +115,7 @@ private:
     struct message {
         bytes first;
         std::shared_ptr<const bytes> rest;
+        std::size_t memory_size{};
 
         [[nodiscard]] std::size_t size() const {
             return first.size() + (rest == nullptr ? 0 : rest->size());
@@ -117,6 +127,7 @@ private:
     std::list<message> messages_;
     std::size_t sent_ = 0; ///< of the first message, with its prefix
     std::size_t size_ = 0;
+    std::size_t memory_size_ = 0;
 };
 
 } // namespace conclave::etcd

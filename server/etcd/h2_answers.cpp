@@ -25,6 +25,9 @@ nghttp2_nv field(bytes_view name, bytes_view value, bool is_constant = true) {
 const nghttp2_nv status_field = field(":status", "200");
 const nghttp2_nv content_type_field = field("content-type", "application/grpc");
 
+/// The text of a status may quote the request, and is kept until the client has read it.
+constexpr std::size_t status_size_max = 512;
+
 /// The status codes of gRPC as text.
 constexpr std::array<bytes_view, 17> code_texts{
     "0", "1", "2", "3", "4", "5", "6", "7", "8", "9", "10", "11", "12", "13", "14", "15", "16"};
@@ -32,6 +35,9 @@ constexpr std::array<bytes_view, 17> code_texts{
 } // namespace
 
 void h2_session::deliver(kv::call_output what, session_requests& into) {
+    if (what.end) {
+        gate_.on_ended(what.to.stream);
+    }
     h2_stream* const of = find(exchange_of(what.to.stream));
     if (of != nullptr && of->exchange != nullptr) {
         of->exchange->deliver(std::move(what), requests_);
@@ -52,6 +58,7 @@ void h2_session::deliver(kv::call_output what, session_requests& into) {
 }
 
 void h2_session::deliver_metrics(std::uint32_t stream, std::shared_ptr<const bytes> page) {
+    gate_.on_metrics_delivered();
     h2_stream* const of = find(exchange_of(stream));
     if (of != nullptr && of->exchange != nullptr) {
         of->exchange->deliver_metrics(*page);
@@ -79,11 +86,7 @@ void h2_session::push(h2_stream& of, kv::call_output what) {
         return;
     }
     of.unanswered -= of.unanswered == 0 ? 0 : 1;
-    const std::size_t before = of.output.size();
     of.output.push(std::move(what.message), std::move(what.shared));
-    if (!of.is_paced()) {
-        output_size_ += of.output.size() - before;
-    }
 }
 
 /// Ends the answer, after the messages that are queued. The rest of the request does not matter.
@@ -91,19 +94,22 @@ void h2_session::end(h2_stream& of, grpc_status how) {
     end_call(of);
     set_deadline(of, time_point::max());
     of.is = role::ignored;
-    release(of);
+    of.unanswered = 0;
+    static_cast<void>(of.input.take()); // frees a message that is not whole
     open_window(of);
+    recount(of);
     if (!of.end) {
         if (of.counted) {
             of.counted->end(how.code);
         }
-        of.end = std::move(how);
+        of.end = {how.code, how.text.substr(0, status_size_max)};
         send(of);
     }
 }
 
 /// Lets nghttp2 send what is queued.
 void h2_session::send(h2_stream& of) {
+    recount(of);
     const auto id = static_cast<std::int32_t>(of.id);
     if (std::exchange(of.has_begun, true)) {
         nghttp2_session_resume_data(native_.get(), id); // fails if it has not come to a halt
@@ -139,6 +145,7 @@ void h2_session::submit_end(h2_stream& of, bool is_alone) {
 
 /// Sends what there is of a response that is not gRPC's.
 void h2_session::send_web(h2_stream& of) {
+    recount(of);
     if (of.exchange->wants_body()) {
         open_window(of);
     }
@@ -173,6 +180,10 @@ void h2_session::send_web(h2_stream& of) {
 
 /// Writes the next part of an answer into the current output.
 void h2_session::on_sent(h2_stream& of, std::size_t size) {
+    const bool is_paced = of.is_paced();
+    if (!is_paced && total_.unpaced_size > settings_.output_size_max / 2) {
+        backlog_moved_ = now_;
+    }
     std::size_t completed = 0;
     if (of.exchange != nullptr) {
         out_->append(of.exchange->body().substr(0, size));
@@ -181,12 +192,11 @@ void h2_session::on_sent(h2_stream& of, std::size_t size) {
     } else {
         completed = of.output.move(size, *out_);
     }
-    if (of.exchange == nullptr && !of.is_paced()) {
-        output_size_ -= size;
-    } else if (completed > 0) {
+    recount(of);
+    if (is_paced && completed > 0) {
         sent_.emplace_back(of.id, completed);
     }
-    if (of.is != role::web && of.output.size() == 0) {
+    if (of.is != role::web || of.exchange->wants_body()) {
         open_window(of);
     }
 }

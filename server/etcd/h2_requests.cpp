@@ -1,5 +1,6 @@
 /// Requests of clients over HTTP/2.
 #include "server/etcd/h2_session.hpp"
+#include "server/etcd/web_refusal.hpp"
 #include "server/kv/normalization.hpp"
 
 #include <fmt/format.h>
@@ -16,8 +17,8 @@ namespace {
 /// Of the header fields of a request that is not gRPC's; those of gRPC are not kept.
 constexpr std::size_t head_size_max = std::size_t{64} << 10U;
 
-/// With so much unsent output, a stream must read before it may ask for more.
-constexpr std::size_t stream_output_size_max = std::size_t{64} << 10U;
+/// Of the name of a method or an encoding. All known ones are shorter.
+constexpr std::size_t name_size_max = 32;
 
 /// A field has no control characters, and a request has one path.
 bool is_valid_field(const h2_stream& of, bytes_view name, bytes_view value) {
@@ -34,29 +35,30 @@ bool is_valid_field(const h2_stream& of, bytes_view name, bytes_view value) {
 
 void h2_session::open_stream(std::uint32_t id) {
     const auto native_id = static_cast<std::int32_t>(id);
-    if (input_size_ + stream_size > settings_.input_size_max || shared_.is_exhausted()) {
+    if (!has_room_for_input(h2_stream::base_size)) {
         // The code says that the request was not looked at, so that clients may repeat it.
         nghttp2_submit_rst_stream(
             native_.get(), NGHTTP2_FLAG_NONE, native_id, NGHTTP2_REFUSED_STREAM
         );
         return;
     }
-    input_size_ += stream_size;
     h2_stream& opened = streams_.emplace_back();
     opened.id = id;
     opened.place = std::prev(streams_.end());
+    recount(opened);
     nghttp2_session_set_stream_user_data(native_.get(), native_id, &opened);
 }
 
 void h2_session::close_stream(h2_stream& gone) {
     end_call(gone);
-    release(gone);
+    gone.is = role::ignored;
     open_window(gone);
     set_deadline(gone, time_point::max());
-    if (!gone.is_paced()) {
-        output_size_ -= gone.output.size();
+    set_cost(gone, {});
+    if (gone.exchange != nullptr) {
+        gate_.forget_metrics(gone.id);
+        std::erase(requests_.metrics, gone.id);
     }
-    input_size_ -= stream_size;
     recent_ = nullptr;
     streams_.erase(gone.place);
 }
@@ -75,34 +77,56 @@ void h2_session::on_field(h2_stream& of, bytes_view name, bytes_view value) {
         if (!of.what) {
             of.head = std::make_unique<web_request>();
             of.head->target = value;
+            count_head(of, value.size());
         }
     } else if (name == ":method") {
-        of.verb = value;
+        of.verb = value.substr(0, name_size_max);
+    } else if (name == "content-type") {
+        of.is_grpc = is_grpc_type(value);
     } else if (name == "token" || (name == "authorization" && of.token.empty())) {
         of.token = token_in(value);
     } else if (name == "hasleader") {
         of.needs_leader = value == "true";
     } else if (name == "grpc-encoding") {
-        of.encoding = value == "identity" ? bytes_view{} : value;
+        of.encoding = value == "identity" ? bytes_view{} : value.substr(0, name_size_max);
     } else if (name == "grpc-timeout") {
         if (const auto timeout = parse_timeout(value)) {
-            set_deadline(of, now_ + std::chrono::duration_cast<time_point::duration>(*timeout));
+            of.asked_deadline = now_ + std::chrono::duration_cast<time_point::duration>(*timeout);
+            set_deadline(of, of.asked_deadline);
         } else {
             reset(of, NGHTTP2_PROTOCOL_ERROR);
         }
     }
     if (of.head != nullptr && (name == ":authority" || !name.starts_with(':'))) {
-        hold(of, name.size() + value.size());
-        if (of.held_size > head_size_max) {
-            return reset(of, NGHTTP2_ENHANCE_YOUR_CALM);
-        }
-        of.head->fields.emplace_back(name == ":authority" ? "host" : name, value);
+        keep_field(of, name == ":authority" ? "host" : name, value);
+    }
+}
+
+void h2_session::keep_field(h2_stream& of, bytes_view name, bytes_view value) {
+    of.head->fields.emplace_back(name, value);
+    count_head(of, web_request::field_size + name.size() + value.size());
+}
+
+/// With header compression, one byte of input can repeat a field of 4 KiB.
+void h2_session::count_head(h2_stream& of, std::size_t size) {
+    const bool has_room = has_room_for_input(size);
+    of.head_size += size;
+    recount(of);
+    if (of.is != role::ignored && (of.head_size > head_size_max || !has_room)) {
+        reset(of, has_room ? NGHTTP2_ENHANCE_YOUR_CALM : NGHTTP2_REFUSED_STREAM);
     }
 }
 
 void h2_session::on_head(h2_stream& of) {
-    if (of.is == role::ignored) {
-        return;
+    if (of.is != role::ignored) {
+        begin_request(of);
+        recount(of);
+    }
+}
+
+void h2_session::begin_request(h2_stream& of) {
+    if (of.what && (!of.is_grpc || of.verb != "POST")) {
+        return refuse_call(of);
     }
     if (of.what) {
         of.counted.emplace(*settings_.web.calls, *of.what);
@@ -138,12 +162,31 @@ void h2_session::on_head(h2_stream& of) {
     end(of, status_of_unknown(of.head->target));
 }
 
+/// As gRPC's specification asks. A browser sends some other content types to any site unasked.
+void h2_session::refuse_call(h2_stream& of) {
+    of.what.reset();
+    of.is = role::web;
+    set_deadline(of, time_point::max());
+    of.exchange =
+        of.is_grpc
+            ? std::make_unique<web_refusal>(
+                  of.id,
+                  settings_.web,
+                  405,
+                  "a gRPC call needs the method POST",
+                  web_fields{{"allow", "POST"}}
+              )
+            : std::make_unique<web_refusal>(
+                  of.id, settings_.web, 415, "a gRPC call needs the content-type application/grpc"
+              );
+    send_web(of);
+}
+
 void h2_session::begin_web(h2_stream& of) {
     of.is = role::web;
     of.head->method = of.verb;
     of.exchange = begin_exchange(of.id, *of.head, settings_.web, requests_);
     of.head.reset();
-    release(of);
     send_web(of);
 }
 
@@ -154,15 +197,17 @@ void h2_session::on_body(h2_stream& of, bytes_view data) {
     if (of.is == role::ignored) {
         return open_window(of);
     }
+    const bool has_room = has_room_for_input(data.size());
     if (of.is == role::web) {
-        of.exchange->receive(data, requests_);
+        has_room ? of.exchange->receive(data, requests_)
+                 : of.exchange->refuse(kv::error::too_many_requests, requests_);
         return send_web(of);
     }
-    hold(of, data.size());
-    if (input_size_ > settings_.input_size_max || shared_.is_exhausted()) {
+    if (!has_room) {
         return end(of, grpc_status_of(kv::error::too_many_requests));
     }
     read_messages(of, data);
+    recount(of);
 }
 
 void h2_session::read_messages(h2_stream& of, bytes_view data) {
@@ -206,13 +251,10 @@ void h2_session::on_message(h2_stream& of, bytes message) {
     if (of.is == role::unary) {
         return on_request(of, kv::normalized(*of.what, std::move(message)));
     }
-    release(of);
     if (of.is == role::streaming) {
-        ++of.unanswered;
+        of.unanswered += of.what == kv::method::lease_keep_alive ? 1 : 0;
         requests_.messages.push_back({of.id, kv::normalized(*of.what, std::move(message))});
-        if (of.output.size() <= stream_output_size_max) {
-            open_window(of);
-        }
+        open_window(of);
     } else if (asks_for_server(message)) {
         push(of, {{}, bytes{health_check_answer}, nullptr, std::nullopt});
         end(of, {});
@@ -227,11 +269,7 @@ void h2_session::on_request(h2_stream& of, bytes message) {
     // The client itself ends a call that may last for any time.
     const bool is_limited = !kv::is_open_ended(*of.what);
     set_deadline(of, is_limited ? std::min(of.deadline, now_ + call_timeout) : time_point::max());
-    if (waiting_.empty() && output_size_ <= settings_.output_size_max) {
-        begin(of, std::move(message));
-    } else {
-        waiting_.push_back({of.id, std::move(message)});
-    }
+    begin(of, std::move(message));
 }
 
 void h2_session::on_request_end(h2_stream& of) {
@@ -244,6 +282,7 @@ void h2_session::on_request_end(h2_stream& of) {
         of.exchange->end_request(requests_);
         if (const auto limit = of.exchange->time_limit()) {
             set_deadline(of, now_ + std::chrono::duration_cast<time_point::duration>(*limit));
+            of.asked_deadline = *limit == call_timeout ? of.asked_deadline : of.deadline;
         }
         return send_web(of);
     case role::unary:
@@ -266,17 +305,6 @@ void h2_session::begin(h2_stream& of, bytes request) {
     requests_.calls.push_back(
         {of.id, *of.what, std::move(request), of.needs_leader, std::move(of.token)}
     );
-}
-
-void h2_session::begin_waiting() {
-    while (!waiting_.empty() && output_size_ <= settings_.output_size_max) {
-        waiting_call next = std::move(waiting_.front());
-        waiting_.pop_front();
-        h2_stream* const of = find(next.stream);
-        if (of != nullptr && !of->end) {
-            begin(*of, std::move(next.request));
-        }
-    }
 }
 
 } // namespace conclave::etcd

@@ -22,6 +22,9 @@ constexpr std::int32_t window_size = std::int32_t{1} << 20;
 /// client sends frames that need a reply and does not read.
 constexpr std::size_t control_frame_count_max = 10'000;
 
+/// With so much unsent output, a stream must read before it may ask for more.
+constexpr std::size_t stream_output_size_max = std::size_t{64} << 10U;
+
 /// As etcd: clients may send a ping every 5 s, and more if they got data since the last one.
 constexpr std::chrono::seconds ping_interval_min{5};
 constexpr int ping_strike_count_max = 2;
@@ -42,8 +45,7 @@ void h2_session::deleter::operator()(nghttp2_session* which) const {
     nghttp2_session_del(which);
 }
 
-h2_session::h2_session(const h2_settings& settings, input_budget& shared)
-    : settings_(settings), shared_(shared) {
+h2_session::h2_session(const h2_settings& settings) : settings_(settings) {
     nghttp2_session* created = nullptr;
     const int failed =
         nghttp2_session_server_new2(&created, callbacks::table(), this, callbacks::options());
@@ -82,7 +84,6 @@ void h2_session::receive(bytes_view data, time_point now, session_requests& into
 
 void h2_session::on_begun(std::uint32_t stream) {
     if (h2_stream* const of = find(exchange_of(stream))) {
-        release(*of);
         open_window(*of);
     }
 }
@@ -125,6 +126,11 @@ void h2_session::on_time(time_point now, session_requests& into) {
 }
 
 void h2_session::on_time_over(h2_stream& of) {
+    // A call that waits for its client to read earlier answers is not late while the client reads.
+    const time_point extended = std::min(of.asked_deadline, backlog_moved_ + call_timeout);
+    if (extended > now_) {
+        return set_deadline(of, extended);
+    }
     if (of.exchange == nullptr) {
         return end(of, grpc_status_of(kv::error::timeout));
     }
@@ -137,10 +143,9 @@ void h2_session::on_closed(session_requests& into) {
     for (h2_stream& each : streams_) {
         end_call(each);
     }
-    waiting_.clear();
-    input_size_ = 0;
     is_broken_ = true;
     hand_over(into);
+    total_ = {};
 }
 
 /// Calls that have begun get their answers; streams would never end by themselves.
@@ -167,7 +172,7 @@ void h2_session::stop() {
 }
 
 bool h2_session::has_deadline() const {
-    return deadline_count_ > 0 || !waiting_.empty() || !requests_.gone.empty();
+    return deadline_count_ > 0 || !gate_.is_empty() || !requests_.gone.empty();
 }
 
 bool h2_session::is_over() const {
@@ -217,29 +222,36 @@ void h2_session::on_ping() {
 }
 
 void h2_session::hand_over(session_requests& into) {
-    begin_waiting();
+    gate_.filter(requests_, !is_broken_ && has_room_for_answers());
     move_to(into.calls, requests_.calls);
     move_to(into.messages, requests_.messages);
     move_to(into.gone, requests_.gone);
     move_to(into.metrics, requests_.metrics);
-    shared_.report(std::exchange(reported_size_, input_size_), input_size_);
 }
 
-/// Counts bytes of a request that stay in memory until the replica begins with it.
-void h2_session::hold(h2_stream& of, std::size_t size) {
-    of.held_size += size;
-    input_size_ += size;
+/// The differences wrap around when a number falls.
+void h2_session::set_cost(h2_stream& of, const h2_stream::cost& now) {
+    const h2_stream::cost before = std::exchange(of.counted_cost, now);
+    total_.input_size += now.input_size - before.input_size;
+    total_.answer_size += now.answer_size - before.answer_size;
+    total_.unpaced_size += now.unpaced_size - before.unpaced_size;
+    total_.unfinished_count += now.unfinished_count - before.unfinished_count;
 }
 
-void h2_session::release(h2_stream& of) {
-    input_size_ -= std::exchange(of.held_size, 0);
-}
-
-/// Lets the client send as much again as was read of this request.
+/// Lets the client send as much again as was read of this request, unless it must first read its
+/// answers. Unanswered renewals stop only their own stream: the client is not to blame for them.
 void h2_session::open_window(h2_stream& of) {
+    const bool is_streaming = of.is == role::streaming;
+    if (is_streaming && of.output.size() > stream_output_size_max) {
+        return;
+    }
     if (of.unread_size > 0) {
-        nghttp2_session_consume(
-            native_.get(), static_cast<std::int32_t>(of.id), std::exchange(of.unread_size, 0)
+        nghttp2_session_consume_connection(native_.get(), of.unread_size);
+        of.withheld_size += std::exchange(of.unread_size, 0);
+    }
+    if (of.withheld_size > 0 && (!is_streaming || of.unanswered < unanswered_count_max)) {
+        nghttp2_session_consume_stream(
+            native_.get(), static_cast<std::int32_t>(of.id), std::exchange(of.withheld_size, 0)
         );
     }
 }
@@ -253,6 +265,7 @@ void h2_session::set_deadline(h2_stream& of, time_point when) {
 /// Ends a request without an answer.
 void h2_session::reset(h2_stream& of, std::uint32_t code) {
     of.is = role::ignored;
+    recount(of);
     nghttp2_submit_rst_stream(
         native_.get(), NGHTTP2_FLAG_NONE, static_cast<std::int32_t>(of.id), code
     );

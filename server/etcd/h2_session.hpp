@@ -1,8 +1,8 @@
 /// The server's side of HTTP/2 with gRPC, as etcd clients speak it.
 #pragma once
 
+#include "server/etcd/call_gate.hpp"
 #include "server/etcd/h2_stream.hpp"
-#include "server/etcd/input_budget.hpp"
 #include "server/etcd/session.hpp"
 #include "server/etcd/web_exchange.hpp"
 
@@ -14,7 +14,7 @@ struct nghttp2_session;
 namespace conclave::etcd {
 
 struct h2_settings {
-    /// Bytes that the requests of one connection may take before the replica has begun with them.
+    /// Bytes that the requests of one connection may take before they are handed over.
     std::size_t input_size_max = std::size_t{64} << 20U;
     /// Bytes of unsent answers from which on the connection begins no further call.
     std::size_t output_size_max = std::size_t{16} << 20U;
@@ -28,11 +28,12 @@ struct h2_settings {
 /// beyond that, new ones are refused in a way that clients may repeat. The flow control lets a
 /// client send 1 MiB ahead of the replica: a request opens the window again when its call begins,
 /// and a part of a request at once, since others must not wait for the rest. An answer stays here
-/// until its client has opened the window for it, and holds up no other.
+/// until its client has opened the window for it, and holds up no other. Calls wait in a
+/// `call_gate` while there are too many such answers.
 class h2_session final : public session {
 public:
-    /// Both must outlive the calls of this object, not its destruction.
-    h2_session(const h2_settings& settings, input_budget& shared);
+    /// `settings` must outlive the calls of this object, not its destruction.
+    explicit h2_session(const h2_settings& settings);
     ~h2_session() override;
     h2_session(const h2_session&) = delete;
     h2_session& operator=(const h2_session&) = delete;
@@ -52,18 +53,32 @@ public:
 
     [[nodiscard]] bytes_view failure() const override { return failure_; }
 
+    [[nodiscard]] bool awaits_rest_of_request() const override {
+        return total_.unfinished_count > 0;
+    }
+
     /// The size of what `h2_settings::input_size_max` bounds.
-    [[nodiscard]] std::size_t input_size() const { return input_size_; }
+    [[nodiscard]] std::size_t input_size() const override {
+        return total_.input_size + gate_.size();
+    }
+
+    [[nodiscard]] std::size_t answer_size() const override { return total_.answer_size; }
+
+    [[nodiscard]] bool has_room_for_answers() const override {
+        return total_.unpaced_size <= settings_.output_size_max;
+    }
+
+    [[nodiscard]] bool can_resume() const override {
+        return has_room_for_answers() && gate_.can_release();
+    }
+
+    [[nodiscard]] bool is_busy() const override {
+        return streams_.size() > total_.unfinished_count;
+    }
 
 private:
     struct callbacks; ///< nghttp2 calls these
     using role = h2_stream::role;
-
-    /// A call whose turn has not come, because too many answers wait to be sent.
-    struct waiting_call {
-        std::uint32_t stream{};
-        bytes request;
-    };
 
     // h2_session.cpp: the connection
     [[nodiscard]] h2_stream* find(std::uint32_t stream);
@@ -71,8 +86,15 @@ private:
     void fail(bytes_view why);
     void on_ping();
     void hand_over(session_requests& into);
-    void hold(h2_stream& of, std::size_t size);
-    void release(h2_stream& of);
+    void set_cost(h2_stream& of, const h2_stream::cost& now);
+
+    /// To be called after each change of a stream.
+    void recount(h2_stream& of) { set_cost(of, of.present_cost()); }
+
+    [[nodiscard]] bool has_room_for_input(std::size_t size) const {
+        return input_size() + size <= settings_.input_size_max;
+    }
+
     void open_window(h2_stream& of);
     void set_deadline(h2_stream& of, time_point when);
     void on_time_over(h2_stream& of);
@@ -83,6 +105,10 @@ private:
     void close_stream(h2_stream& gone);
     void on_field(h2_stream& of, bytes_view name, bytes_view value);
     void on_head(h2_stream& of);
+    void keep_field(h2_stream& of, bytes_view name, bytes_view value);
+    void count_head(h2_stream& of, std::size_t size);
+    void begin_request(h2_stream& of);
+    void refuse_call(h2_stream& of);
     void begin_web(h2_stream& of);
     void on_body(h2_stream& of, bytes_view data);
     void read_messages(h2_stream& of, bytes_view data);
@@ -90,7 +116,6 @@ private:
     void on_request(h2_stream& of, bytes message);
     void on_request_end(h2_stream& of);
     void begin(h2_stream& of, bytes request);
-    void begin_waiting();
 
     // h2_answers.cpp
     void end_call(h2_stream& of);
@@ -101,26 +126,21 @@ private:
     void send_web(h2_stream& of);
     void on_sent(h2_stream& of, std::size_t size);
 
-    /// About what an open stream takes here and in nghttp2. Counts as input.
-    static constexpr std::size_t stream_size = 1'024;
-
     struct deleter {
         void operator()(nghttp2_session* which) const;
     };
 
     const h2_settings& settings_;
-    input_budget& shared_;
     std::unique_ptr<nghttp2_session, deleter> native_;
     std::list<h2_stream> streams_;
     h2_stream* recent_ = nullptr; ///< the one found last: most callbacks come in rows for a stream
-    std::list<waiting_call> waiting_;
+    call_gate gate_;
     session_requests requests_; ///< to be handed over by the next call that takes them
     std::vector<std::pair<std::uint32_t, std::size_t>> sent_;
-    std::size_t input_size_ = 0;
-    std::size_t reported_size_ = 0; ///< of `input_size_`, to `shared_`
-    std::size_t output_size_ = 0;   ///< of unsent answers, without those of watches
+    h2_stream::cost total_; ///< of all streams
     std::size_t deadline_count_ = 0;
     time_point now_{};
+    time_point backlog_moved_{}; ///< when the client last read while many answers were unsent
     time_point last_ping_{};
     int ping_strikes_ = 0;
     bool has_sent_since_ping_ = false;

@@ -27,25 +27,40 @@ struct h2_stream {
         ignored,   ///< of no interest any more
     };
 
+    /// The share of a stream in the totals of its session.
+    struct cost {
+        std::size_t input_size = 0;
+        std::size_t answer_size = 0;      ///< bytes of memory
+        std::size_t unpaced_size = 0;     ///< unsent bytes whose amount the replica does not limit
+        std::size_t unfinished_count = 0; ///< requests that cannot begin without more input
+    };
+
+    /// About what an open stream takes here and in nghttp2, with its short texts. Counts as input.
+    static constexpr std::size_t base_size = 1'024;
+
     std::uint32_t id{};
     std::list<h2_stream>::iterator place{}; ///< in the session's list
+    cost counted_cost;                      ///< as the totals of the session have it
 
     // The request.
     role is = role::undecided;
     std::optional<kv::method> what;
+    bool is_grpc = false; ///< by its content type
     bool needs_leader = false;
     bytes token;
     bool has_ended = false; ///< nothing more of it will come
     bytes encoding;         ///< of the messages; empty: they are not compressed
     time_point deadline = time_point::max();
+    time_point asked_deadline = time_point::max(); ///< of the client
     message_reader input;
-    std::size_t held_size = 0;   ///< bytes of it in memory that the replica has not begun with
-    std::size_t unread_size = 0; ///< bytes of it for which the client has got no new window
+    std::size_t head_size = 0;     ///< bytes of memory for `head`, or for the copy in `exchange`
+    std::size_t unread_size = 0;   ///< bytes of it for which the client has got no new window
+    std::size_t withheld_size = 0; ///< the same, but only the window of the stream is missing
 
     // The call.
     bool is_open = false; ///< the replica has it and has not ended it
     std::optional<counted_call> counted;
-    std::uint32_t unanswered = 0; ///< messages, of a stream that gets an answer to each
+    std::uint32_t unanswered = 0; ///< lease renewals
 
     // The answer.
     message_queue output;
@@ -57,7 +72,26 @@ struct h2_stream {
     std::unique_ptr<web_request> head;
     std::unique_ptr<web_exchange> exchange;
 
-    [[nodiscard]] bool is_paced() const { return what && kv::is_paced(*what); }
+    [[nodiscard]] bool is_paced() const {
+        return exchange != nullptr ? exchange->is_paced() : what && kv::is_paced(*what);
+    }
+
+    [[nodiscard]] bool awaits_rest() const {
+        if (exchange != nullptr) {
+            return !has_ended && !exchange->has_calls() && exchange->response() == nullptr;
+        }
+        return is == role::undecided || is == role::unary || is == role::health;
+    }
+
+    [[nodiscard]] cost present_cost() const {
+        const bool is_web = exchange != nullptr;
+        return {
+            base_size + head_size +
+                (is_web ? exchange->held_size() : input.size() + unanswered * renewal_size),
+            is_web ? exchange->body_memory_size() : output.memory_size(),
+            is_paced() ? 0 : sendable_size(),
+            awaits_rest() ? 1U : 0U};
+    }
 
     /// Bytes of the answer's body that can be sent now.
     [[nodiscard]] std::size_t sendable_size() const {

@@ -18,6 +18,9 @@ using kv::error;
 constexpr bytes_view live_path = "/livez";
 constexpr bytes_view ready_path = "/readyz";
 
+/// Not one of the checks of /readyz, unlike in etcd: an observer serves all calls.
+constexpr bytes_view non_learner_path = "/readyz/non_learner";
+
 bool has_alarm(const health& found, alarm_type which) {
     return std::ranges::find(found.alarms, which) != found.alarms.end();
 }
@@ -105,9 +108,20 @@ health_answer report_checks(const health& found, const web_request& request) {
     return {true, (is_verbose ? lines : bytes{}) + "ok\n"};
 }
 
+health_answer report_non_learner(const health& found, const web_request& request) {
+    if (found.is_learner.value_or(true)) {
+        const bytes_view why = found.is_learner ? "not supported for learner" : "status unknown";
+        return {false, fmt::format("[-]non_learner failed: {}\n", why)};
+    }
+    return {true, request.parameters("verbose").empty() ? "ok\n" : "[+]non_learner ok\nok\n"};
+}
+
 } // namespace
 
 health_report find_health_report(bytes_view path) {
+    if (path == non_learner_path) {
+        return report_non_learner;
+    }
     if (path == "/health") {
         return report_health;
     }
@@ -130,6 +144,10 @@ health_check::health_check(
 )
     : web_exchange(stream, settings), request_(std::move(request)), report_(report) {
     limit_time(call_timeout, false);
+    if (report_ == report_non_learner) {
+        begin_call({stream, kv::method::status, {}, false, {}, true}, into);
+        return;
+    }
     const std::vector<bytes_view> asked = request_.parameters("serializable");
     const bool is_local =
         request_.path().starts_with(live_path) || (!asked.empty() && asked.front() == "true");
@@ -148,6 +166,11 @@ void health_check::deliver(kv::call_output what, session_requests& /*into*/) {
             std::ranges::transform(
                 answer->alarms, std::back_inserter(found_.alarms), &kv::alarm_member::alarm
             );
+        }
+    }
+    if (report_ == report_non_learner && what.end == error::none) {
+        if (const auto status = kv::decode<kv::status_response>(what.message)) {
+            found_.is_learner = status->is_learner;
         }
     }
     if (!what.end) {

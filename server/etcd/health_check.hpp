@@ -10,6 +10,7 @@ namespace conclave::etcd {
 struct health {
     std::vector<kv::alarm_type> alarms;
     kv::error reading = kv::error::none; ///< the outcome of a read of one key
+    std::optional<bool> is_learner{};    ///< known only where the path asks for it
 };
 
 struct health_answer {

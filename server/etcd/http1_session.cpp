@@ -16,6 +16,9 @@ namespace {
 /// Requests that a client has sent ahead may take so much.
 constexpr std::size_t input_size_max = std::size_t{64} << 10U;
 
+/// An input buffer that has grown beyond this is released once it is empty.
+constexpr std::size_t kept_input_capacity_max = std::size_t{2} << 10U;
+
 /// With so much unsent output, no further request is read.
 constexpr std::size_t output_size_max = std::size_t{1} << 20U;
 
@@ -103,6 +106,7 @@ bool http1_session::can_read_on() const {
 bool http1_session::read_some(session_requests& into) {
     if (parser_ == nullptr || parser_->is_done()) {
         parser_ = input_.empty() ? nullptr : std::make_unique<http1_parser>();
+        head_size_ = 0;
     }
     if (input_.empty()) {
         lacks_input_ = true;
@@ -119,7 +123,11 @@ bool http1_session::read_some(session_requests& into) {
     }
     read_body(into);
     const std::size_t size = input_.size() - rest.size();
+    head_size_ += had_head ? 0 : size;
     input_.erase(0, size);
+    if (input_.empty() && input_.capacity() > kept_input_capacity_max) {
+        input_.shrink_to_fit();
+    }
     lacks_input_ = size == 0;
     return size > 0;
 }
@@ -272,6 +280,24 @@ bool http1_session::wants_input() const {
 bool http1_session::awaits_rest_of_request() const {
     const bool is_served = exchange_ != nullptr && exchange_->has_calls();
     return !is_finished_ && parser_ != nullptr && !parser_->is_done() && !is_served;
+}
+
+std::size_t http1_session::input_size() const {
+    const std::size_t field_count = parser_ == nullptr ? 0 : parser_->head().fields.size();
+    return input_.capacity() + head_size_ + field_count * web_request::field_size +
+           (exchange_ == nullptr ? 0 : exchange_->held_size());
+}
+
+std::size_t http1_session::answer_size() const {
+    return output_.size() + (exchange_ == nullptr ? 0 : exchange_->body_memory_size());
+}
+
+bool http1_session::has_room_for_answers() const {
+    return unsent_size() < output_size_max;
+}
+
+bool http1_session::is_busy() const {
+    return (exchange_ != nullptr && !awaits_rest_of_request()) || unsent_size() > 0;
 }
 
 bool http1_session::has_deadline() const {

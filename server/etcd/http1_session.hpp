@@ -28,6 +28,10 @@ public:
 
     [[nodiscard]] bool wants_input() const override;
     [[nodiscard]] bool awaits_rest_of_request() const override;
+    [[nodiscard]] std::size_t input_size() const override;
+    [[nodiscard]] std::size_t answer_size() const override;
+    [[nodiscard]] bool has_room_for_answers() const override;
+    [[nodiscard]] bool is_busy() const override;
     [[nodiscard]] bool has_deadline() const override;
     [[nodiscard]] bool is_over() const override;
 
@@ -53,6 +57,7 @@ private:
     bytes input_;                          ///< not parsed yet
     bool lacks_input_ = true;              ///< the parser can do nothing with `input_` alone
     std::unique_ptr<http1_parser> parser_; ///< null between two requests
+    std::size_t head_size_ = 0;            ///< bytes of input that `parser_` keeps
 
     std::uint32_t stream_ = 0;               ///< of the current request, or of the last one
     std::unique_ptr<web_exchange> exchange_; ///< null once the response is complete

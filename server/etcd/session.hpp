@@ -42,6 +42,12 @@ struct session_requests {
 /// timeout. Its client may ask for less.
 inline constexpr std::chrono::seconds call_timeout{7};
 
+/// About the memory of a lease renewal that waits for the leader. It counts as a request.
+inline constexpr std::size_t renewal_size = 128;
+
+/// A stream with so many unanswered renewals may send no more. They pile up without a leader.
+inline constexpr std::size_t unanswered_count_max = 4'096;
+
 class session {
 public:
     using time_point = std::chrono::steady_clock::time_point;
@@ -57,6 +63,21 @@ public:
     /// True in the middle of a request: the connection may be closed if the rest does not come
     /// soon. A client that waits for answers, or has nothing to ask, may be silent for any time.
     [[nodiscard]] virtual bool awaits_rest_of_request() const { return false; }
+
+    /// Bytes of memory for requests that have not been handed over, and for open streams.
+    [[nodiscard]] virtual std::size_t input_size() const = 0;
+
+    /// Bytes of memory for answers that `take_output` has not given yet.
+    [[nodiscard]] virtual std::size_t answer_size() const = 0;
+
+    /// False while so many answers are unsent that the server should make no more.
+    [[nodiscard]] virtual bool has_room_for_answers() const = 0;
+
+    /// True if requests have waited for that room, and `on_time` would hand them over now.
+    [[nodiscard]] virtual bool can_resume() const { return false; }
+
+    /// True while the server has a call of this connection, or its client waits for an answer.
+    [[nodiscard]] virtual bool is_busy() const = 0;
 
     /// An answer to a call of this connection. No effect if its client has given up. It may be the
     /// last one that the client wants: then the call is among `session_requests::gone`.

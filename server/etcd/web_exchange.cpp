@@ -13,7 +13,7 @@ namespace {
 constexpr std::size_t unsent_size_max = std::size_t{1} << 20U;
 
 /// A buffer that has grown beyond this is released once it is empty.
-constexpr std::size_t kept_capacity_max = std::size_t{64} << 10U;
+constexpr std::size_t kept_capacity_max = std::size_t{1} << 10U;
 
 } // namespace
 
@@ -87,7 +87,7 @@ void web_exchange::begin_response(unsigned status, bytes_view content_type, web_
 
 void web_exchange::append_body(bytes_view text, std::size_t message_size) {
     if (sent_size_ > body_.size() / 2) {
-        body_.erase(0, std::exchange(sent_size_, 0));
+        body_.substr(std::exchange(sent_size_, 0)).swap(body_); // returns the memory
     }
     body_ += text;
     unsent_message_size_ += message_size;

@@ -23,6 +23,9 @@ struct web_request {
     bytes target; ///< path and query as they came: "/health?serializable=true"
     web_fields fields;
 
+    /// About the memory that a field takes apart from its text.
+    static constexpr std::size_t field_size = 64;
+
     /// The first field of that name (lower case); empty if there is none.
     [[nodiscard]] bytes_view field(bytes_view name) const;
 
@@ -69,11 +72,15 @@ public:
     /// The request has no more body. To be called once for each request, also for one without body.
     virtual void end_request(session_requests& /*into*/) {}
 
-    /// Bytes of the request that wait for the rest of it.
+    /// Bytes of memory for the request: parts that wait for the rest, and unanswered messages.
     [[nodiscard]] virtual std::size_t held_size() const { return 0; }
 
-    /// False while the client should send no more, because it does not read what it asked for.
-    [[nodiscard]] bool wants_body() const;
+    /// False while the client should send no more, because it does not read what it asked for,
+    /// or because too many of its messages are unanswered.
+    [[nodiscard]] virtual bool wants_body() const;
+
+    /// Ends the exchange with an error, and frees what `held_size` counts.
+    virtual void refuse(kv::error /*why*/, session_requests& /*into*/) {}
 
     // ---- the replica ----
 
@@ -106,6 +113,12 @@ public:
     /// The part of the response's body that can be sent now. A response to HEAD is sent without it.
     /// Valid until the next call that is not const.
     [[nodiscard]] bytes_view body() const { return bytes_view{body_}.substr(sent_size_); }
+
+    /// Bytes of memory for the body, of which some may be sent.
+    [[nodiscard]] std::size_t body_memory_size() const { return body_.size(); }
+
+    /// True if `body` has messages whose amount the replica limits (`kv::is_paced`).
+    [[nodiscard]] bool is_paced() const { return unsent_message_size_ > 0; }
 
     /// So many bytes of `body` have been sent.
     void on_body_sent(std::size_t size);

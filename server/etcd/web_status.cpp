@@ -8,7 +8,7 @@ namespace conclave::etcd {
 
 namespace {
 
-constexpr std::array<std::pair<unsigned, bytes_view>, 15> phrases{{
+constexpr std::array<std::pair<unsigned, bytes_view>, 16> phrases{{
     {200, "OK"},
     {400, "Bad Request"},
     {401, "Unauthorized"},
@@ -18,6 +18,7 @@ constexpr std::array<std::pair<unsigned, bytes_view>, 15> phrases{{
     {408, "Request Timeout"},
     {409, "Conflict"},
     {412, "Precondition Failed"},
+    {415, "Unsupported Media Type"},
     {429, "Too Many Requests"},
     {431, "Request Header Fields Too Large"},
     {500, "Internal Server Error"},

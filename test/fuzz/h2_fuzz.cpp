@@ -56,7 +56,7 @@ public:
         session_.on_closed(asked_);
         follow();
         CONCLAVE_ASSERT(open_.empty());
-        CONCLAVE_ASSERT(shared_.used() == 0);
+        CONCLAVE_ASSERT(session_.input_size() == 0);
     }
 
 private:
@@ -75,11 +75,10 @@ private:
     }
 
     h2_settings settings_{.input_size_max = 100'000, .output_size_max = 1'000, .web = {}};
-    input_budget shared_{1'000'000};
     session::time_point now_{std::chrono::hours{1}};
     session_requests asked_;
     std::set<std::uint32_t> open_;
-    h2_session session_{settings_, shared_};
+    h2_session session_{settings_};
 };
 
 } // namespace

@@ -175,6 +175,40 @@ TEST_CASE("etcd port: calls wait while the replica wants none", "[etcd]") {
     CHECK(server.await([&] { return client.has_answer(waiting); }));
 }
 
+TEST_CASE("etcd port: calls are given up at once while the replica wants none", "[etcd]") {
+    port_fixture server{static_cast<std::size_t>(GENERATE(0, 1))};
+    server.replica.is_answering = false;
+    socket_client client{server.number()};
+    const auto await_read = [&] {
+        const std::uint32_t check =
+            client.protocol.call("/grpc.health.v1.Health/Check", as_message(""));
+        REQUIRE(server.await([&] { return client.has_answer(check); }));
+    };
+    const std::uint32_t begun = client.protocol.call(put, as_message("a"));
+    await_read();
+    REQUIRE(server.await([&] { return !server.replica.begun.empty(); }));
+    server.replica.is_willing = false;
+    const std::uint32_t waiting = client.protocol.call(put, as_message("b"));
+    await_read();
+    client.protocol.reset(waiting);
+    await_read();
+    client.protocol.reset(begun);
+    await_read();
+    CHECK(server.await([&] { return server.replica.given_up == server.replica.begun; }));
+    server.replica.is_willing = true;
+    server.step();
+    CHECK(server.replica.begun.size() == 1);
+}
+
+TEST_CASE("etcd port: the replica learns that a large answer has left", "[etcd]") {
+    port_fixture server{static_cast<std::size_t>(GENERATE(0, 1))};
+    socket_client client{server.number()};
+    const std::uint32_t stream = client.protocol.call(put, as_message(bytes(5'000, 'x')));
+    CHECK(server.await([&] {
+        return client.has_answer(stream) && server.replica.sent_size == 5'000;
+    }));
+}
+
 TEST_CASE("etcd port: a client that ends its side first gets its answer", "[etcd]") {
     port_fixture server{0};
     socket_client client{server.number()};

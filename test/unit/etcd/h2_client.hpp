@@ -93,10 +93,9 @@ public:
     answer(std::uint32_t stream, bytes message, std::optional<kv::error> how = kv::error::none);
 
     etcd::h2_settings settings;
-    etcd::input_budget shared{std::size_t{1} << 30U};
     etcd::session::time_point now{std::chrono::hours{1}};
     h2_client client;
-    etcd::h2_session server{settings, shared};
+    etcd::h2_session server{settings};
     etcd::session_requests asked; ///< all that was asked so far
 };
 

@@ -241,7 +241,7 @@ TEST_CASE("h2: the calls of a closed connection are gone", "[h2]") {
     pair.run();
     pair.server.on_closed(pair.asked);
     CHECK(pair.asked.gone == std::vector{first, second});
-    CHECK(pair.shared.used() == 0);
+    CHECK(pair.server.input_size() == 0);
 }
 
 TEST_CASE("h2: a stop ends streams and lets calls finish", "[h2]") {
@@ -418,7 +418,7 @@ TEST_CASE("h2: a connection may be cut anywhere and byte by byte", "[h2]") {
         pair.server.on_closed(pair.asked);
         // Each call that has begun is gone, once.
         CHECK(pair.asked.gone.size() == pair.asked.calls.size());
-        CHECK(pair.shared.used() == 0);
+        CHECK(pair.server.input_size() == 0);
         CHECK(pair.server.failure().empty());
     }
 }

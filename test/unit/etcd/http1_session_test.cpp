@@ -336,4 +336,29 @@ TEST_CASE("http1_session: a stop lets a call finish", "[etcd][http1]") {
     CHECK(client.session.is_over());
 }
 
+TEST_CASE("http1_session: unfinished requests and unsent responses are counted", "[etcd][http1]") {
+    web_connection uploader;
+    uploader.send(post_request("/v3/kv/put", "\"" + bytes(100'000, 'A')).substr(0, 50'000));
+    CHECK(uploader.session.input_size() > 49'000);
+    CHECK_FALSE(uploader.session.is_busy());
+
+    web_connection reader;
+    reader.send(get_version);
+    CHECK(reader.session.answer_size() == version_response.size());
+    CHECK(reader.output() == version_response);
+    CHECK(reader.session.answer_size() == 0);
+}
+
+TEST_CASE("http1_session: unanswered renewals stop the input", "[etcd][http1]") {
+    web_connection client;
+    client.send("POST /v3/lease/keepalive HTTP/1.1\r\nHost: x\r\nContent-Length: 99999999\r\n\r\n");
+    for (std::size_t count = 0; count < unanswered_count_max; ++count) {
+        REQUIRE(client.session.wants_input());
+        client.send("{}");
+    }
+    CHECK_FALSE(client.session.wants_input());
+    client.session.deliver({{1, 1}, "\x10\x01", nullptr, std::nullopt}, client.asked);
+    CHECK(client.session.wants_input());
+}
+
 } // namespace conclave::etcd

@@ -125,6 +125,20 @@ TEST_CASE("plain_routes: /readyz lists its checks", "[etcd][routes]") {
     );
 }
 
+TEST_CASE("plain_routes: /readyz/non_learner fails on an observer", "[etcd][routes]") {
+    web_client client{"GET", "/readyz/non_learner"};
+    REQUIRE(client.asked.calls.size() == 1);
+    CHECK(client.asked.calls.front().what == kv::method::status);
+    kv::status_response status;
+    status.is_learner = GENERATE(false, true);
+    client.answer(status);
+    CHECK(
+        client.response() == (status.is_learner
+                                  ? "503 [-]non_learner failed: not supported for learner\n\n"
+                                  : "200 ok\n")
+    );
+}
+
 TEST_CASE("plain_routes: /metrics asks the server for the page", "[etcd][routes]") {
     web_client client{"GET", "/metrics"};
     CHECK(client.asked.metrics == std::vector<std::uint32_t>{web_client::stream});
