@@ -63,8 +63,10 @@ descriptor_plan plan_descriptors(const configuration::settings& configured) {
 void raise_descriptor_limit(const configuration::settings& configured) {
     constexpr rlim_t wanted = 65'536;
     rlimit raised = limit_of_open_files();
-    raised.rlim_cur = std::max(raised.rlim_cur, std::min(wanted, raised.rlim_max));
-    ::setrlimit(RLIMIT_NOFILE, &raised); // if this fails, the plan follows the limit as it is
+    if (const rlim_t possible = std::min(wanted, raised.rlim_max); raised.rlim_cur < possible) {
+        raised.rlim_cur = possible;
+        ::setrlimit(RLIMIT_NOFILE, &raised); // if this fails, the plan follows the limit as it is
+    }
     const descriptor_plan plan = plan_descriptors(configured);
     log(log_level::info,
         "open files limited limit={} client_connections_max={} admin_connections_max={}",
