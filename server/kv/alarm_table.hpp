@@ -12,7 +12,7 @@
 namespace conclave::kv {
 
 /// Row `alarms` of table `kv_meta`, with a copy in memory, because every write looks at it. The
-/// alarm about the quota is not stored: it follows from the size of the keys.
+/// alarms about the quota and a full disk are not among them.
 class alarm_table {
 public:
     static constexpr std::size_t count_max = 1024;

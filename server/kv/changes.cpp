@@ -99,7 +99,7 @@ void changes::write(const key_value& changed, const std::optional<key_record>& b
     now.value_hash = hash_value(value);
     now.changes = before ? before->changes : change_chain{};
     const change_chain::links links = now.changes.append(at);
-    events_.insert(
+    const std::size_t stored_size = events_.insert(
         at,
         {event_type::put,
          now.create_revision,
@@ -111,6 +111,7 @@ void changes::write(const key_value& changed, const std::optional<key_record>& b
          key,
          value}
     );
+    usage_.add(stored_size);
     if (value.size() <= copied_value_size_max && next_.key_count <= copying_key_count_max) {
         now.value = value;
     }
@@ -143,7 +144,7 @@ void changes::write_deletion(bytes_view key, const std::optional<key_record>& be
     deletion.previous = links.previous;
     deletion.distant = links.distant;
     deletion.key = key;
-    events_.insert(at, deletion);
+    usage_.add(events_.insert(at, deletion));
     if (before) {
         keys_.update(key, now);
     } else {

@@ -7,6 +7,7 @@
 #include "server/kv/kv_messages.hpp"
 #include "server/kv/lease_table.hpp"
 #include "server/kv/totals.hpp"
+#include "server/kv/usage.hpp"
 
 #include <conclave/types.hpp>
 
@@ -18,8 +19,13 @@ namespace conclave::kv {
 /// once, and `finished` does not show them until `finish`.
 class changes {
 public:
-    changes(rows::write_buffer& rows, const totals& finished)
-        : keys_(rows), events_(rows), leases_(rows), finished_(finished), next_(finished) {}
+    changes(rows::write_buffer& rows, const totals& finished, usage& used)
+        : keys_(rows)
+        , events_(rows)
+        , leases_(rows)
+        , usage_(used)
+        , finished_(finished)
+        , next_(finished) {}
 
     // ---- the state ----
 
@@ -105,6 +111,7 @@ private:
     key_table keys_;
     event_table events_;
     lease_table leases_;
+    usage& usage_;
     totals finished_;
     totals next_; ///< with the changes of the current order, except for the revision
     std::uint32_t change_count_ = 0;

@@ -71,10 +71,10 @@ std::vector<compaction::old_change> compaction::next_changes(std::size_t count_m
 void compaction::erase_after(const old_change& change) {
     // The last pass has been at the revision that it completed. It left only deletions to do.
     if (change.needless.exists() && change.at.revision > position_.completed) {
-        events_.erase(change.needless);
+        usage_.remove(events_.erase(change.needless));
     }
     if (!change.deleted_key.empty()) {
-        events_.erase(change.at);
+        usage_.remove(events_.erase(change.at));
         const std::optional<key_row> row = keys_.find(change.deleted_key);
         if (row && row->record().changes.newest == change.at) {
             keys_.erase(change.deleted_key);

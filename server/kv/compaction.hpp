@@ -3,6 +3,7 @@
 
 #include "server/kv/event_table.hpp"
 #include "server/kv/key_table.hpp"
+#include "server/kv/usage.hpp"
 
 #include <conclave/types.hpp>
 
@@ -30,8 +31,8 @@ public:
         }
     };
 
-    compaction(rows::write_buffer& rows, const position& from)
-        : keys_(rows), events_(rows), position_(from) {}
+    compaction(rows::write_buffer& rows, const position& from, usage& used)
+        : keys_(rows), events_(rows), usage_(used), position_(from) {}
 
     [[nodiscard]] const position& reached() const { return position_; }
 
@@ -42,6 +43,7 @@ public:
     [[nodiscard]] bool has_work(std::int64_t compacted) const;
 
     /// Erases rows up to the compacted revision. One step is one change.
+    /// Precondition: the usage is counted.
     void work(std::int64_t compacted, std::size_t& steps);
 
 private:
@@ -59,6 +61,7 @@ private:
 
     key_table keys_;
     event_table events_;
+    usage& usage_;
     position position_;
     std::vector<std::weak_ptr<const std::int64_t>> kept_;
 };

@@ -38,6 +38,22 @@ private:
         table::kv_event, std::to_string(at.revision) + '.' + std::to_string(at.sub), problem};
 }
 
+change_place decode_place(bytes_view key) {
+    change_place at;
+    jute::reader in{key};
+    in(at);
+    if (!in.ok() || !in.rest().empty()) {
+        refuse(at, "the key of the row is damaged");
+    }
+    return at;
+}
+
+/// The size of a row without its key and value.
+constexpr std::size_t fixed_row_size(bool is_put, bool has_distant) {
+    return 1 + (is_put ? put_fields_size : 0) + place_size + (has_distant ? place_size : 0) +
+           sizeof(std::int32_t) + checksum_size;
+}
+
 /// Reads the fields in front of the value. @return false if the row cannot be one.
 bool read_fields(jute::reader& in, event_record& into) {
     std::uint8_t flags = 0;
@@ -84,11 +100,14 @@ std::uint64_t hash_value(bytes_view value) {
     return XXH3_64bits(value.data(), value.size());
 }
 
-void event_table::insert(const change_place& at, const event_record& what) {
+std::size_t stored_put_size_max(std::size_t key_size, std::size_t value_size) {
+    return place_size + fixed_row_size(true, true) + key_size + value_size;
+}
+
+std::size_t event_table::insert(const change_place& at, const event_record& what) {
     const bool is_put = what.type == event_type::put;
-    const std::size_t size = 1 + (is_put ? put_fields_size : 0) + place_size +
-                             (what.distant.exists() ? place_size : 0) + sizeof(std::int32_t) +
-                             what.key.size() + checksum_size + what.value.size();
+    const std::size_t size =
+        fixed_row_size(is_put, what.distant.exists()) + what.key.size() + what.value.size();
     row_writer row{rows_.insert_space(table::kv_event, place_key{at}.view(), size)};
     row(static_cast<std::uint8_t>(
         (is_put ? 0 : event_is_deletion) | (what.distant.exists() ? event_has_distant : 0)
@@ -104,10 +123,15 @@ void event_table::insert(const change_place& at, const event_record& what) {
     row.append_checksum();
     row.append(what.value);
     rows_.expect_insert(table::kv_event, place_key{{at.revision + 1, 0}}.view());
+    return place_size + size;
 }
 
-void event_table::erase(const change_place& at) {
-    rows_.erase(table::kv_event, place_key{at}.view());
+std::size_t event_table::erase(const change_place& at) {
+    const place_key key{at};
+    const std::optional<bytes_view> row = rows_.get(table::kv_event, key.view());
+    const std::size_t size = row ? place_size + row->size() : 0;
+    rows_.erase(table::kv_event, key.view());
+    return size;
 }
 
 event_record event_table::read(const change_place& at) const {
@@ -138,18 +162,22 @@ void event_table::for_each_head(const change_place& from, visitor visit) const {
     for_each(from, part::head, visit);
 }
 
+void event_table::for_each_size(
+    const change_place& from, function_ref<bool(const change_place& at, std::size_t size)> visit
+) const {
+    const auto visit_row = [&](bytes_view key, bytes_view value) {
+        return visit(decode_place(key), key.size() + value.size());
+    };
+    rows_.scan_from(table::kv_event, {}, place_key{from}.view(), visit_row);
+}
+
 void event_table::for_each(const change_place& from, part wanted, visitor visit) const {
     rows_.scan_from(
         table::kv_event,
         {},
         place_key{from}.view(),
         [&](bytes_view key, bytes_view value) {
-            change_place at;
-            jute::reader in{key};
-            in(at);
-            if (!in.ok() || !in.rest().empty()) {
-                refuse(at, "the key of the row is damaged");
-            }
+            const change_place at = decode_place(key);
             return visit(at, decode_event(at, value, wanted == part::all, true));
         }
     );

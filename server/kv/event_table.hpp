@@ -33,8 +33,9 @@ class event_table {
 public:
     explicit event_table(rows::write_buffer& rows) : rows_(rows) {}
 
-    void insert(const change_place& at, const event_record& what);
-    void erase(const change_place& at);
+    /// Both return the stored size of the change: the bytes of its row and of the row's key.
+    std::size_t insert(const change_place& at, const event_record& what);
+    std::size_t erase(const change_place& at);
 
     /// Precondition of `read` and `read_head`: no compaction has removed the change.
     [[nodiscard]] event_record read(const change_place& at) const;
@@ -52,6 +53,11 @@ public:
     /// Does the same without the values.
     void for_each_head(const change_place& from, visitor visit) const;
 
+    /// Does the same with the stored sizes only.
+    void for_each_size(
+        const change_place& from, function_ref<bool(const change_place& at, std::size_t size)> visit
+    ) const;
+
 private:
     enum class part { head, all };
 
@@ -59,6 +65,9 @@ private:
 
     rows::write_buffer& rows_;
 };
+
+/// The largest stored size of a put.
+[[nodiscard]] std::size_t stored_put_size_max(std::size_t key_size, std::size_t value_size);
 
 /// The hash by which the value of a key is compared and checked.
 [[nodiscard]] std::uint64_t hash_value(bytes_view value);

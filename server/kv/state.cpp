@@ -1,6 +1,7 @@
 #include "server/kv/state.hpp"
 
 #include "server/kv/rights.hpp"
+#include "server/kv/space_needed.hpp"
 #include "server/kv/state_content.hpp"
 
 #include <conclave/assert.hpp>
@@ -57,6 +58,18 @@ std::int64_t state::key_count() const {
 
 std::int64_t state::live_size() const {
     return content_->finished().live_size;
+}
+
+std::int64_t state::stored_size() const {
+    return std::max(content_->used().size(), live_size()); // the first may not be counted yet
+}
+
+usage& state::used() {
+    return content_->used();
+}
+
+std::int64_t state::space_needed(method what, bytes_view request) const {
+    return kv::space_needed(content_->keys().keys(), what, request);
 }
 
 rows::digest state::digest() const {
@@ -148,12 +161,13 @@ std::shared_ptr<const std::int64_t> state::keep(std::int64_t revision) const {
 // ---- compaction ----
 
 bool state::sweep(std::size_t& steps) {
+    content_->used().count(steps); // leaves no steps unless it is finished
     content_->history_removal().work(compacted(), steps);
     return has_to_sweep();
 }
 
 bool state::has_to_sweep() const {
-    return content_->history_removal().has_work(compacted());
+    return !content_->used().is_counted() || content_->history_removal().has_work(compacted());
 }
 
 // ---- offline checks ----
@@ -171,7 +185,9 @@ error state::adopt(const change& what, bool is_compacted) {
 }
 
 row_facts state::check_rows(function_ref<void()> after_row) const {
-    return row_check{content_->tables(), content_->finished(), after_row}.run();
+    const row_facts found = row_check{content_->tables(), content_->finished(), after_row}.run();
+    content_->used().check(after_row);
+    return found;
 }
 
 } // namespace conclave::kv

@@ -21,6 +21,8 @@
 
 namespace conclave::kv {
 
+class usage;
+
 /// The state machine that etcd clients see, in rows of its own (docs/formats/checkpoint.md).
 ///
 /// Writes are orders: the history contains them as their client asked for them, and each server
@@ -87,6 +89,15 @@ public:
     /// Bytes of keys and values that can be read at the newest revision.
     [[nodiscard]] std::int64_t live_size() const;
 
+    /// Bytes of all changes that this server keeps: the keys with their history. The quota limits
+    /// this size.
+    [[nodiscard]] std::int64_t stored_size() const;
+
+    [[nodiscard]] usage& used();
+
+    /// See `kv::space_needed`.
+    [[nodiscard]] std::int64_t space_needed(method what, bytes_view request) const;
+
     /// Equal on all servers that have finished the same orders; zero if it is not active.
     [[nodiscard]] rows::digest digest() const;
 
@@ -137,6 +148,7 @@ public:
     // ---- compaction ----
 
     /// Removes rows that a compaction has made needless. Each server does it at its own time.
+    /// Before that, it counts the history that an earlier version has written.
     /// @return false if there is nothing more to do
     bool sweep(std::size_t& steps);
 

@@ -57,8 +57,9 @@ state::content::content(
     , members_(rows)
     , access_(rows)
     , alarms_(rows)
-    , changes_(rows, saved ? saved->finished : totals{})
-    , compaction_(rows, saved ? saved->swept : compaction::position{})
+    , usage_(rows)
+    , changes_(rows, saved ? saved->finished : totals{}, usage_)
+    , compaction_(rows, saved ? saved->swept : compaction::position{}, usage_)
     , unfinished_(rows) {
     const auto progress = read_row<saved_progress>(rows, progress_name);
     if (progress && !unfinished_.empty()) {
@@ -67,6 +68,16 @@ state::content::content(
         const order_queue::unfinished_order& first = unfinished_.front();
         running_.emplace(first.what, 0, rows_, changes_, progress->reached);
     }
+    if (saved) {
+        usage_.load(stamp_of_history());
+    }
+}
+
+bytes state::content::stamp_of_history() const {
+    bytes stamp;
+    jute::writer{
+        stamp}(finished().revision, changes_.reached().change_count, compaction_.reached());
+    return stamp;
 }
 
 void state::content::save() {
@@ -75,6 +86,7 @@ void state::content::save() {
     }
     const saved_state now{finished(), compaction_.reached()};
     rows_.put(table::kv_meta, state_name, rows::encode_checked(now));
+    usage_.save(stamp_of_history());
     unfinished_.save();
     if (const auto reached = running_ ? running_->reached() : std::nullopt) {
         const saved_progress progress{changes_.reached(), *reached};

@@ -70,12 +70,16 @@ public:
 
     [[nodiscard]] compaction& history_removal() { return compaction_; }
 
+    [[nodiscard]] usage& used() { return usage_; }
+
 private:
     content(
         rows::write_buffer& rows,
         std::size_t answer_size_max,
         const std::optional<saved_state>& saved
     );
+
+    [[nodiscard]] bytes stamp_of_history() const;
 
     /// Carries out an order that takes one step; nothing if it may take more.
     [[nodiscard]] std::optional<outcome> carry_out(const order& what, bool wants_answer);
@@ -98,6 +102,7 @@ private:
     member_table members_;
     access_table access_;
     alarm_table alarms_;
+    usage usage_;
     changes changes_;
     compaction compaction_;
     order_queue unfinished_;

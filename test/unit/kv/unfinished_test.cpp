@@ -162,7 +162,7 @@ TEST_CASE("kv order: it continues after a restart at any step", "[kv][unfinished
             CHECK(store.changes() == whole.changes());
             store->check_rows([] {});
             store.checkpoint();
-            CHECK(store.tables().row_count(rows::table::kv_meta) == 1);
+            CHECK(store.tables().row_count(rows::table::kv_meta) == 2); // `state` and `usage`
         }
     }
 }
