@@ -7,6 +7,7 @@
 #include <conclave/types.hpp>
 
 #include <cerrno>
+#include <limits>
 #include <memory>
 #include <string>
 #include <system_error>
@@ -84,6 +85,11 @@ public:
     virtual std::error_code make_directory(const std::string& path) = 0;
 
     virtual std::error_code sync_directory(const std::string& path) = 0;
+
+    /// Bytes that new files in the directory can take; the largest number if that is not known.
+    virtual std::uint64_t free_size(const std::string& /*directory*/) {
+        return std::numeric_limits<std::uint64_t>::max();
+    }
 };
 
 /// `directory` and `name` with one slash between them.

@@ -97,6 +97,7 @@ void finish_log_move(file_system& files, const std::string& folder) {
             remove_durably(files, from, name);
         }
     }
+    remove_durably(files, folder, std::string{reserve_name});
     remove_durably(files, folder, move_note_name);
 }
 

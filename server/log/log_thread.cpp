@@ -21,8 +21,15 @@ log_thread::log_thread(
     , body_size_max_(writer.body_size_max())
     , writer_(std::move(writer))
     , size_(writer_.size())
+    , has_old_segments_(writer_.segment_count() > 1)
     , durable_sequence_(writer_.durable_sequence())
-    , worker_(files, std::move(directory), options_.prepare_retry_interval, [this] { wake(); })
+    , worker_(
+          files,
+          std::move(directory),
+          options_.prepare_retry_interval,
+          [this] { wake(); },
+          options_.reserve
+      )
     , thread_([this] { run(); }) {}
 
 log_thread::~log_thread() {
@@ -121,13 +128,13 @@ bool log_thread::wait_for_work(std::unique_lock<std::mutex>& lock) {
 /// the disk is full.
 void log_thread::look_after_segments() {
     if (worker_.take_segment()) {
-        writer_.adopt_prepared();
+        writer_.adopt_prepared(worker_.segment_size());
     }
     // Where the last write was refused, what room there is belongs to that write.
     if (writer_.wants_segment() && !writer_.failed() && !writer_.lacks_room()) {
-        worker_.order_segment(writer_.next_segment_size());
+        worker_.order_segment(writer_.next_segment_size(), writer_.next_segment_size_min());
     }
-    writer_.note_reserved(worker_.has_reserved());
+    writer_.note_reserved(worker_.has_reserved() ? worker_.segment_size() : 0);
     tell_room();
     const bool is_nearly_full =
         writer_.wants_segment() && (worker_.is_refused_by_disk() || writer_.has_met_full_disk());
@@ -146,8 +153,13 @@ void log_thread::tell_room() {
 void log_thread::carry_out(const std::optional<purge_order>& order) {
     if (order && !writer_.failed()) {
         worker_.remove(writer_.take_purgeable(order->up_to, order->retained_size));
-        size_ = writer_.size();
+        note_size();
     }
+}
+
+void log_thread::note_size() {
+    size_ = writer_.size();
+    has_old_segments_ = writer_.segment_count() > 1;
 }
 
 void log_thread::commit(std::vector<submission>& group) {
@@ -165,7 +177,7 @@ void log_thread::commit(std::vector<submission>& group) {
         complete(group, error);
         return;
     }
-    size_ = writer_.size();
+    note_size();
     durable_sequence_ = writer_.last_sequence();
     floor_is_due_ = true;
     tell_room();

@@ -32,6 +32,7 @@ struct log_thread_options {
         std::size_t{1} << 20; ///< of what is merged: a reader has to take a batch as a whole
     std::chrono::milliseconds idle_floor_delay{50}; ///< quiet time after which a floor is written
     std::chrono::milliseconds prepare_retry_interval{1000};
+    segment_reserve reserve;
 
     /// Called on the log thread after each group commit, before its completions. May be empty.
     std::function<void(const commit_sample&)> on_commit;
@@ -60,7 +61,7 @@ struct log_thread_options {
 /// mutex. A lock-free queue would save nothing next to an fdatasync.
 ///
 /// Full disk: while the next segment cannot be prepared, `nearly_full` is true, and the rest of the
-/// current segment is for what was submitted already, and for closing sessions and promises. A
+/// current segment is for what was submitted already, and for deletions, sessions and promises. A
 /// group that does not fit any more waits, unacknowledged and in order, until there is room or the
 /// log is stopped. An owner that never has more in flight than `on_room` told last, counted with
 /// headers and padding, never sees that: it counts what was submitted and not completed, the room
@@ -113,6 +114,12 @@ public:
     /// Octets of all segment files.
     [[nodiscard]] std::uint64_t size() const { return size_; }
 
+    /// True if there are segments before the one that is written.
+    [[nodiscard]] bool has_old_segments() const { return has_old_segments_; }
+
+    /// Bytes that are free on the disk of the log, as of the last `prepare_retry_interval`.
+    [[nodiscard]] std::uint64_t free_size() const { return worker_.free_size(); }
+
     [[nodiscard]] std::uint64_t durable_sequence() const { return durable_sequence_; }
 
 private:
@@ -130,6 +137,7 @@ private:
     bool wait_for_work(std::unique_lock<std::mutex>& lock);
     void look_after_segments();
     void tell_room();
+    void note_size();
     void carry_out(const std::optional<purge_order>& order);
     void commit(std::vector<submission>& group);
     std::error_code write(std::vector<submission>& group);
@@ -164,6 +172,7 @@ private:
     std::atomic<std::size_t> queue_size_ = 0;
     std::atomic<bool> nearly_full_ = false;
     std::atomic<std::uint64_t> size_ = 0;
+    std::atomic<bool> has_old_segments_ = false;
     std::atomic<std::uint64_t> durable_sequence_ = 0;
 
     segment_worker worker_;

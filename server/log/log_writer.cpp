@@ -182,6 +182,10 @@ io_result<std::uint64_t> log_writer::try_append(record_batch& batch) {
     // The block size of the next segment may be another one than that of this segment, which fits
     // as well.
     if (padded_batch_size(batch.body_size(), block_size_) > room()) {
+        needed_size_ = batches_offset + padded_batch_size(batch.body_size(), block_size_max);
+        if (next_is_ready_ && next_size_ < needed_size_) {
+            give_up_next(); // if the file stays, the next preparation replaces it
+        }
         if (!next_is_ready_) {
             append_was_refused_ = true;
             return unexpected{std::make_error_code(std::errc::no_space_on_device)};
@@ -235,7 +239,7 @@ std::error_code log_writer::prepare_next() {
     }
     const std::error_code error = prepare_segment(*files_, directory_, next_segment_size());
     if (!error) {
-        adopt_prepared();
+        adopt_prepared(next_segment_size());
     }
     return error;
 }
@@ -252,12 +256,24 @@ std::vector<std::string> log_writer::take_purgeable(zxid up_to, std::uint64_t re
 }
 
 std::uint64_t log_writer::guaranteed_room() const {
-    const bool has_next = next_is_ready_ || next_is_reserved_;
-    return std::max(room(), has_next ? next_segment_size() - batches_offset : 0);
+    const std::uint64_t next_size = next_is_ready_ ? next_size_ : reserved_size_;
+    return std::max(room(), next_size != 0 ? next_size - batches_offset : 0);
+}
+
+std::uint64_t log_writer::next_segment_size() const {
+    return std::max(options_.segment_size, needed_size_);
+}
+
+std::uint64_t log_writer::next_segment_size_min() const {
+    const std::uint64_t usual =
+        options_.segment_size_min != 0 ? options_.segment_size_min : options_.segment_size;
+    return std::max(usual, needed_size_);
 }
 
 std::uint64_t log_writer::body_size_max() const {
-    return options_.segment_size - batches_offset - batch_header_size;
+    return std::max(
+        options_.body_size_max, options_.segment_size - batches_offset - batch_header_size
+    );
 }
 
 /// Makes the prepared file the last segment. Everything before it is durable first: its head says
@@ -275,7 +291,7 @@ std::error_code log_writer::start_segment() {
     head.previous_first_sequence = segments_.empty() ? 0 : segments_.back().first_sequence;
     head.segment = make_segment_id(options_.nonce, head.first_sequence);
     head.base = highest_;
-    head.segment_size = segments_.empty() ? options_.first_segment_size : options_.segment_size;
+    head.segment_size = segments_.empty() ? options_.first_segment_size : next_size_;
     head.block_size = options_.block_size;
     head.payload = options_.head_payload;
     const std::string name = segment_name(head.first_sequence);
@@ -298,7 +314,8 @@ std::error_code log_writer::start_segment() {
     offset_ = batches_offset;
     leftover_end_ = 0;
     next_is_ready_ = false;
-    next_is_reserved_ = false;
+    reserved_size_ = 0;
+    needed_size_ = 0;
     append_was_refused_ = false;
     log(log_level::debug, "log segment started file={} base=0x{:x}", name, head.base.value);
     return catch_up();

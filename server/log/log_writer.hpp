@@ -17,6 +17,11 @@ struct log_writer_options {
     std::uint64_t segment_size = std::uint64_t{64} << 20; ///< multiple of 4096
     /// Of the first segment in an empty directory: small, so that a fresh server starts at once.
     std::uint64_t first_segment_size = std::uint64_t{4} << 20;
+    /// Of a segment on a disk with little space; 0: `segment_size`.
+    std::uint64_t segment_size_min = 0;
+    /// The largest body of a batch. One that does not fit a segment gets a larger segment. 0: every
+    /// batch must fit `segment_size`.
+    std::uint64_t body_size_max = 0;
     /// The next segment is wanted at the latest when the current one has less room than this: what
     /// the owner needs to keep its promises while there is no next one.
     std::uint64_t room_min = 0;
@@ -80,11 +85,13 @@ public:
     /// segment: a server that hardly writes never needs the next one.
     [[nodiscard]] bool wants_segment() const { return !next_is_ready_ && segment_is_wanted(); }
 
-    /// Size with which `prepare_segment` must be called.
-    [[nodiscard]] std::uint64_t next_segment_size() const { return options_.segment_size; }
+    /// The sizes between which `prepare_segment` must be called.
+    [[nodiscard]] std::uint64_t next_segment_size() const;
+    [[nodiscard]] std::uint64_t next_segment_size_min() const;
 
-    /// Tells that `prepare_segment` has succeeded since `wants_segment` said true.
-    void adopt_prepared() {
+    /// Tells that `prepare_segment` has succeeded with that size since `wants_segment` said true.
+    void adopt_prepared(std::uint64_t size) {
+        next_size_ = size;
         next_is_ready_ = true;
         has_met_full_disk_ = false;
     }
@@ -96,8 +103,9 @@ public:
     /// segment is there again.
     [[nodiscard]] bool has_met_full_disk() const { return has_met_full_disk_; }
 
-    /// Tells whether the file system has promised the room of a next segment that is not ready yet.
-    void note_reserved(bool is_reserved) { next_is_reserved_ = is_reserved; }
+    /// Tells the size of a next segment that is not ready yet, if the file system has promised its
+    /// room; otherwise 0.
+    void note_reserved(std::uint64_t size) { reserved_size_ = size; }
 
     /// Octets of whole batches that can be written behind the last one whatever becomes of the
     /// disk's free space, however they are cut. They go into the current segment if all of them
@@ -193,7 +201,9 @@ private:
     zxid durable_highest_; ///< of all records up to durable_sequence_
 
     bool next_is_ready_ = false;
-    bool next_is_reserved_ = false;
+    std::uint64_t next_size_ = 0;     ///< of the segment that is ready
+    std::uint64_t reserved_size_ = 0; ///< of one that is being prepared
+    std::uint64_t needed_size_ = 0;   ///< of a segment for the batch that was refused
     bool append_was_refused_ = false; ///< for want of a next segment, or of room
     bool lacks_room_ = false;
     bool has_met_full_disk_ = false;

@@ -11,6 +11,7 @@
 #include <sys/file.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 namespace conclave::txnlog {
@@ -204,6 +205,15 @@ std::error_code posix_file_system::sync_directory(const std::string& path) {
     const std::error_code error = ::fsync(descriptor) == 0 ? std::error_code{} : last_error();
     ::close(descriptor);
     return error;
+}
+
+std::uint64_t posix_file_system::free_size(const std::string& directory) {
+    struct statvfs status {};
+
+    // Some FUSE file systems report no blocks at all.
+    const bool is_known = ::statvfs(directory.c_str(), &status) == 0 && status.f_blocks != 0;
+    return is_known ? std::uint64_t{status.f_bavail} * status.f_frsize
+                    : file_system::free_size(directory);
 }
 
 } // namespace conclave::txnlog

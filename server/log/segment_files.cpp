@@ -83,6 +83,23 @@ std::error_code remove_prepared_segment(file_system& files, const std::string& d
     return error == std::errc::no_such_file_or_directory ? std::error_code{} : error;
 }
 
+std::error_code keep_reserve(file_system& files, const std::string& directory, std::uint64_t size) {
+    const io_result<std::unique_ptr<file>> target =
+        files.open(join_path(directory, std::string{reserve_name}), open_mode::create);
+    if (!target) {
+        return target.error();
+    }
+    const std::error_code error = (*target)->reserve(size);
+    if (error) {
+        release_reserve(files, directory);
+    }
+    return error;
+}
+
+bool release_reserve(file_system& files, const std::string& directory) {
+    return !files.remove(join_path(directory, std::string{reserve_name}));
+}
+
 std::size_t remove_segments(
     file_system& files,
     const std::string& directory,

@@ -34,6 +34,12 @@ prepare_segment(file_system& files, const std::string& directory, std::uint64_t 
 /// Removes "log.next", if there is one, and with it the room that it holds.
 std::error_code remove_prepared_segment(file_system& files, const std::string& directory);
 
+/// Makes "log.reserve" hold `size` bytes of the disk. Leaves no file after a failure.
+std::error_code keep_reserve(file_system& files, const std::string& directory, std::uint64_t size);
+
+/// Removes "log.reserve". @return false if there is none
+bool release_reserve(file_system& files, const std::string& directory);
+
 /// Removes segment files, oldest first, each removal durable before the next: a power loss can then
 /// leave no gap.
 /// @return how many are gone; `error` tells why the rest is not. Those must be removed before any

@@ -31,6 +31,9 @@ constexpr std::uint32_t block_size_max = 4096;
 /// The name under which the next segment is prepared before it becomes one.
 constexpr std::string_view prepared_segment_name = "log.next";
 
+/// The name of a file without content that holds the space of one segment for a full disk.
+constexpr std::string_view reserve_name = "log.reserve";
+
 /// "log." and 16 lower-case hexadecimal digits.
 [[nodiscard]] std::string segment_name(std::uint64_t first_sequence);
 

@@ -1,8 +1,11 @@
 #include "server/log/segment_worker.hpp"
 
 #include "server/log/segment_files.hpp"
+#include "server/log/segment_format.hpp"
 
 #include <conclave/log_line.hpp>
+
+#include <algorithm>
 
 namespace conclave::txnlog {
 
@@ -10,22 +13,25 @@ segment_worker::segment_worker(
     file_system& files,
     std::string directory,
     std::chrono::milliseconds retry_interval,
-    std::function<void()> on_news
+    std::function<void()> on_news,
+    segment_reserve reserve
 )
     : files_(files)
     , directory_(std::move(directory))
     , retry_interval_(retry_interval)
     , on_news_(std::move(on_news))
+    , reserve_(std::move(reserve))
+    , lacks_reserve_(reserve_.size != 0)
     , thread_([this] { run(); }) {}
 
 segment_worker::~segment_worker() {
     stop();
 }
 
-void segment_worker::order_segment(std::uint64_t size) {
+void segment_worker::order_segment(std::uint64_t size, std::uint64_t size_min) {
     const std::lock_guard lock{mutex_};
     if (!order_ && !segment_is_there_) {
-        order_ = size;
+        order_ = size_range{size, size_min};
         changed_.notify_one();
     }
 }
@@ -64,23 +70,59 @@ void segment_worker::run() {
         } else if (order_) {
             fill_order(lock);
         } else {
-            changed_.wait(lock);
+            look_at_disk(lock);
+            changed_.wait_for(lock, retry_interval_, [this] {
+                return stopping_ || removal_is_due_ || order_;
+            });
         }
     }
 }
 
-void segment_worker::fill_order(std::unique_lock<std::mutex>& lock) {
-    const std::uint64_t size = *order_;
+void segment_worker::look_at_disk(std::unique_lock<std::mutex>& lock) {
     lock.unlock();
-    const std::error_code error = prepare_segment(files_, directory_, size, [this] {
+    if (lacks_reserve_) {
+        const std::error_code error = keep_reserve(files_, reserve_.directory, reserve_.size);
+        lacks_reserve_ = error && error != std::errc::operation_not_supported;
+    }
+    free_size_ = files_.free_size(directory_);
+    lock.lock();
+}
+
+/// A segment takes at most a quarter of the free space, because the checkpoint may share the disk.
+/// Small segments can also be removed sooner.
+std::error_code segment_worker::prepare(size_range sizes) {
+    free_size_ = files_.free_size(directory_);
+    const std::uint64_t share = free_size_ / 4 / block_size_max * block_size_max;
+    std::error_code error = prepare_with(std::clamp(share, sizes.least, sizes.wanted));
+    if (is_out_of_room(error) && segment_size_ > sizes.least) {
+        error = prepare_with(sizes.least);
+    }
+    if (is_out_of_room(error) && reserve_.size != 0 &&
+        release_reserve(files_, reserve_.directory)) {
+        lacks_reserve_ = true;
+        error = prepare_with(sizes.least);
+    }
+    return error;
+}
+
+std::error_code segment_worker::prepare_with(std::uint64_t size) {
+    has_reserved_ = false;
+    segment_size_ = size;
+    return prepare_segment(files_, directory_, size, [this] {
         has_reserved_ = true;
         on_news_();
     });
+}
+
+void segment_worker::fill_order(std::unique_lock<std::mutex>& lock) {
+    const size_range sizes = *order_;
+    lock.unlock();
+    const std::error_code error = prepare(sizes);
     if (error && !attempt_failed_) {
         log(log_level::error,
             "next log segment could not be prepared directory={} size={} error=\"{}\"",
             directory_,
-            size,
+            sizes.least,
             error.message());
     } else if (!error && attempt_failed_) {
         log(log_level::info, "next log segment prepared after failures directory={}", directory_);

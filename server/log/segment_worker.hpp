@@ -9,6 +9,7 @@
 #include <condition_variable>
 #include <deque>
 #include <functional>
+#include <limits>
 #include <mutex>
 #include <optional>
 #include <string>
@@ -16,6 +17,12 @@
 #include <vector>
 
 namespace conclave::txnlog {
+
+/// Disk space that is held in a file, and given up when a segment finds no other space.
+struct segment_reserve {
+    std::string directory;  ///< on the disk of the log
+    std::uint64_t size = 0; ///< bytes; 0: none
+};
 
 /// Prepares segments and removes purged ones in the background. All methods may be called from any
 /// thread.
@@ -30,7 +37,8 @@ public:
         file_system& files,
         std::string directory,
         std::chrono::milliseconds retry_interval,
-        std::function<void()> on_news
+        std::function<void()> on_news,
+        segment_reserve reserve = {}
     );
 
     segment_worker(const segment_worker&) = delete;
@@ -41,7 +49,17 @@ public:
 
     /// Orders a prepared segment. A failing attempt is repeated every `retry_interval` until it
     /// succeeds. Does nothing while an order is open.
-    void order_segment(std::uint64_t size);
+    void order_segment(std::uint64_t size) { order_segment(size, size); }
+
+    /// The same for a segment that may be as small as `size_min` if the disk has little space.
+    void order_segment(std::uint64_t size, std::uint64_t size_min);
+
+    /// The size of the segment that is reserved or ready. Ask after `has_reserved` or
+    /// `take_segment`.
+    [[nodiscard]] std::uint64_t segment_size() const { return segment_size_; }
+
+    /// Bytes that are free on the disk of the log, as of the last `retry_interval`.
+    [[nodiscard]] std::uint64_t free_size() const { return free_size_; }
 
     /// True once for each order, when the segment is there.
     [[nodiscard]] bool take_segment();
@@ -62,7 +80,15 @@ public:
     void stop();
 
 private:
+    struct size_range {
+        std::uint64_t wanted = 0;
+        std::uint64_t least = 0;
+    };
+
     void run();
+    void look_at_disk(std::unique_lock<std::mutex>& lock);
+    std::error_code prepare(size_range sizes);
+    std::error_code prepare_with(std::uint64_t size);
     void fill_order(std::unique_lock<std::mutex>& lock);
     void remove_next(std::unique_lock<std::mutex>& lock);
 
@@ -70,10 +96,12 @@ private:
     const std::string directory_;
     const std::chrono::milliseconds retry_interval_;
     const std::function<void()> on_news_;
+    const segment_reserve reserve_;
+    bool lacks_reserve_; ///< the worker's own
 
     std::mutex mutex_;
     std::condition_variable changed_;
-    std::optional<std::uint64_t> order_; ///< size of the segment that is wanted
+    std::optional<size_range> order_;
     bool segment_is_there_ = false;
     std::deque<std::string> garbage_;
     bool removal_is_due_ = false;
@@ -81,6 +109,8 @@ private:
     std::atomic<bool> attempt_failed_ = false;
     std::atomic<bool> refused_by_disk_ = false;
     std::atomic<bool> has_reserved_ = false;
+    std::atomic<std::uint64_t> segment_size_ = 0;
+    std::atomic<std::uint64_t> free_size_ = std::numeric_limits<std::uint64_t>::max();
 
     std::thread thread_; ///< last: it uses everything above
 };

@@ -121,6 +121,21 @@ TEST_CASE(
     CHECK(back.report.segments.size() == 3);
 }
 
+TEST_CASE("log writer: a batch that fits no usual segment gets a larger one", "[log][writer]") {
+    log_files files;
+    log_writer_options options = small_log();
+    options.body_size_max = 10 * small_segment_size;
+    log_writer log = std::move(*open_log(files, options));
+    REQUIRE_FALSE(log.prepare_next());
+    const bytes large(3 * small_segment_size, 'x');
+    CHECK(append_synced(log, 1, large) == std::errc::no_space_on_device);
+    REQUIRE_FALSE(append_synced(log, 1, large));
+    CHECK(log.next_segment_size() == small_segment_size);
+    REQUIRE_FALSE(append_synced(log, 2, "after"));
+    files.power_loss(keep_nothing);
+    CHECK(read_log(files).zxids() == numbers(1, 2));
+}
+
 TEST_CASE("log writer: many records of one batch keep their order and position", "[log][writer]") {
     log_files files;
     log_writer log = std::move(*open_log(files));
@@ -209,9 +224,9 @@ TEST_CASE(
     CHECK(log.guaranteed_room() == whole);
     REQUIRE_FALSE(append_synced(log, 1));
     CHECK(log.guaranteed_room() == whole - 512);
-    log.note_reserved(true);
+    log.note_reserved(options.segment_size);
     CHECK(log.guaranteed_room() == 65536 - batches_offset);
-    log.note_reserved(false);
+    log.note_reserved(0);
     CHECK(log.guaranteed_room() == whole - 512);
     REQUIRE_FALSE(log.prepare_next());
     CHECK(log.guaranteed_room() == 65536 - batches_offset);

@@ -1,3 +1,4 @@
+#include "server/log/segment_files.hpp"
 #include "server/log/segment_worker.hpp"
 #include "test/unit/log/log_fixture.hpp"
 
@@ -48,6 +49,22 @@ TEST_CASE("segment worker: an order is filled once", "[log][thread]") {
     CHECK(worker.take_segment());
     CHECK_FALSE(worker.take_segment());
     CHECK(files.content("/log/log.next") == bytes(small_segment_size, '\0'));
+}
+
+TEST_CASE("segment worker: a full disk has its reserve for a small segment", "[log][thread]") {
+    log_files files;
+    REQUIRE_FALSE(keep_reserve(files, log_directory, small_segment_size));
+    files.set_capacity(small_segment_size);
+    counter news;
+    const auto count_news = [&] {
+        news.add();
+    };
+    segment_worker worker{
+        files, log_directory, 1h, count_news, {log_directory, small_segment_size}};
+    worker.order_segment(4 * small_segment_size, small_segment_size);
+    news.await(2);
+    CHECK(worker.take_segment());
+    CHECK(worker.segment_size() == small_segment_size);
 }
 
 TEST_CASE("segment worker: the room is told while the zeros are still written", "[log][thread]") {
