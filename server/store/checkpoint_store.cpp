@@ -3,6 +3,7 @@
 #include "server/store/checkpoint_reader.hpp"
 #include "server/store/durable_directory.hpp"
 #include "server/store/environment.hpp"
+#include "server/store/page_use.hpp"
 #include "server/store/resident_windows.hpp"
 
 #include <conclave/assert.hpp>
@@ -11,6 +12,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <cstring>
 #include <utility>
 
@@ -176,13 +178,16 @@ rows::table_reader& checkpoint_store::reader() {
     return *reader_;
 }
 
-result<void, store_error> checkpoint_store::commit(const rows::change_set& changes) {
+result<void, store_error>
+checkpoint_store::commit(const rows::change_set& changes, std::uint64_t table_size_max) {
     const writing_scope busy{*environment_};
     auto begun = environment_->begin_write();
     if (!begun) {
         return unexpected{begun.error()};
     }
     transaction txn = std::move(*begun);
+    const std::uint64_t size_allowed =
+        std::max(table_size_max, table_page_size(*environment_, txn.get()));
     row_writer rows{*environment_, txn.get(), settings_.resident_size_max};
     std::int32_t needed_format = 1;
     for (const rows::table each : all_tables) {
@@ -197,6 +202,9 @@ result<void, store_error> checkpoint_store::commit(const rows::change_set& chang
     if (code == MDB_SUCCESS && needed_format > 1) {
         code = environment_->raise_format(txn.get(), needed_format);
     }
+    if (code == MDB_SUCCESS && table_page_size(*environment_, txn.get()) > size_allowed) {
+        code = ENOSPC;
+    }
     if (code == MDB_SUCCESS) {
         code = guarded([&] { return mdb_txn_commit(txn.release()); });
     }
@@ -208,6 +216,42 @@ result<void, store_error> checkpoint_store::commit(const rows::change_set& chang
         return unexpected{explain_failed_commit(code)};
     }
     return {};
+}
+
+result<void, store_error> checkpoint_store::release_freed_pages() {
+    const writing_scope busy{*environment_};
+    auto begun = environment_->begin_write();
+    if (!begun) {
+        return unexpected{begun.error()};
+    }
+    transaction txn = std::move(*begun);
+    // LMDB skips a commit that has written nothing, so one row is written as it is.
+    const int code = guarded([&] {
+        const MDB_dbi meta = environment_->database(rows::table::meta);
+        MDB_val key = value_of(format_version_key);
+        MDB_val value{};
+        if (const int read = mdb_get(txn.get(), meta, &key, &value); read != MDB_SUCCESS) {
+            return read;
+        }
+        const bytes copy{view_of(value)};
+        value = value_of(copy);
+        const int written = mdb_put(txn.get(), meta, &key, &value, 0);
+        return written == MDB_SUCCESS ? mdb_txn_commit(txn.release()) : written;
+    });
+    txn.reset();
+    if (code != MDB_SUCCESS) {
+        return unexpected{explain_failed_commit(code)};
+    }
+    return {};
+}
+
+std::uint64_t checkpoint_store::occupied_size() const {
+    const auto reading = environment_->begin_read();
+    if (!reading) {
+        return used_size();
+    }
+    return table_page_size(*environment_, reading->get()) +
+           newly_freed_size(*environment_, reading->get());
 }
 
 store_error checkpoint_store::explain_failed_commit(int code) {

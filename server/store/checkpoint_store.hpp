@@ -11,6 +11,9 @@
 #include <conclave/result.hpp>
 
 #include <cstddef>
+#include <cstdint>
+#include <filesystem>
+#include <limits>
 #include <memory>
 
 namespace conclave::store {
@@ -48,7 +51,21 @@ public:
     /// Writes all rows in one transaction; durable when it returns. The reader sees them after its
     /// `refresh`. On an error nothing has changed, unless the error is fatal: then the next start
     /// finds the old or the new state.
-    [[nodiscard]] result<void, store_error> commit(const rows::change_set& changes);
+    /// It fails with `disk_full` if the tables would grow beyond `table_size_max` bytes.
+    [[nodiscard]] result<void, store_error> commit(
+        const rows::change_set& changes,
+        std::uint64_t table_size_max = std::numeric_limits<std::uint64_t>::max()
+    );
+
+    /// Commits no change. After that and a `refresh`, the next commit can reuse the pages that the
+    /// last one has freed. On the thread of `commit`.
+    [[nodiscard]] result<void, store_error> release_freed_pages();
+
+    /// Bytes of the file that the next commit cannot reuse. On the thread of `commit`, before the
+    /// core learns that the commit has ended; or before the first one.
+    [[nodiscard]] std::uint64_t occupied_size() const;
+
+    [[nodiscard]] const std::filesystem::path& directory() const { return settings_.directory; }
 
     /// Doubles the map after `store_errc::map_full`. Views that the reader gave are invalid
     /// afterwards.

@@ -4,12 +4,13 @@
 
 #include <conclave/assert.hpp>
 
+#include <chrono>
 #include <utility>
 
 namespace conclave::store {
 
-checkpoint_thread::checkpoint_thread(checkpoint_store& store)
-    : store_(store), thread_([this] { run(); }) {}
+checkpoint_thread::checkpoint_thread(checkpoint_store& store, checkpoint_reserve* reserve)
+    : store_(store), reserve_(reserve), thread_([this] { run(); }) {}
 
 checkpoint_thread::~checkpoint_thread() {
     {
@@ -51,6 +52,12 @@ void checkpoint_thread::run() {
     };
     std::unique_lock lock{mutex_};
     while (true) {
+        constexpr std::chrono::milliseconds replenishing_interval{500};
+        while (reserve_ != nullptr && !wakes_.wait_for(lock, replenishing_interval, is_wanted)) {
+            lock.unlock();
+            reserve_->replenish();
+            lock.lock();
+        }
         wakes_.wait(lock, is_wanted);
         if (!discarded_.empty()) {
             auto garbage = std::exchange(discarded_, {});
@@ -64,7 +71,8 @@ void checkpoint_thread::run() {
         }
         const std::unique_ptr<job> current = std::move(pending_);
         lock.unlock();
-        auto written = store_.commit(*current->changes);
+        auto written = reserve_ != nullptr ? reserve_->commit(*current->changes)
+                                           : store_.commit(*current->changes);
         current->changes.reset(); // the core may change what it froze again
         lock.lock();
         is_busy_ = false;

@@ -1,6 +1,7 @@
 /// The thread on which checkpoints are written.
 #pragma once
 
+#include "server/store/checkpoint_reserve.hpp"
 #include "server/store/checkpoint_store.hpp"
 
 #include <condition_variable>
@@ -24,8 +25,9 @@ class checkpoint_thread {
 public:
     using completion = std::function<void(result<void, store_error>)>;
 
-    /// `store` must outlive the thread.
-    explicit checkpoint_thread(checkpoint_store& store);
+    /// With a `reserve`, the thread commits through it, and replenishes it twice a second. Both
+    /// must outlive the thread.
+    explicit checkpoint_thread(checkpoint_store& store, checkpoint_reserve* reserve = nullptr);
 
     checkpoint_thread(const checkpoint_thread&) = delete;
     checkpoint_thread& operator=(const checkpoint_thread&) = delete;
@@ -53,6 +55,7 @@ private:
     void run();
 
     checkpoint_store& store_;
+    checkpoint_reserve* reserve_;
     mutable std::mutex mutex_;
     std::condition_variable wakes_;
     std::unique_ptr<job> pending_; ///< handed over, not yet begun

@@ -3,6 +3,7 @@
 #include <cerrno>
 #include <cstdint>
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -38,6 +39,38 @@ bool is_refused_room(const fs::path& directory) {
 
 bool has_no_room(const fs::path& directory) {
     return is_nearly_full(directory) || is_refused_room(directory);
+}
+
+std::optional<std::uint64_t> free_size_of(const fs::path& directory) {
+    struct statvfs status {};
+
+    if (::statvfs(directory.c_str(), &status) != 0 || status.f_blocks == 0) {
+        return std::nullopt;
+    }
+    return std::uint64_t{status.f_bavail} * status.f_frsize;
+}
+
+std::uint64_t allocated_size_of(const fs::path& file) {
+    constexpr std::uint64_t block_size = 512;
+
+    struct stat status {};
+
+    return ::stat(file.c_str(), &status) == 0
+               ? static_cast<std::uint64_t>(status.st_blocks) * block_size
+               : 0;
+}
+
+int allocate_range(const fs::path& file, std::uint64_t begin, std::uint64_t end) {
+    const int descriptor = ::open(file.c_str(), O_WRONLY | O_CLOEXEC);
+    if (descriptor < 0) {
+        return errno;
+    }
+    const auto size = static_cast<off_t>(end - begin);
+    const int reason =
+        ::fallocate(descriptor, FALLOC_FL_KEEP_SIZE, static_cast<off_t>(begin), size) == 0 ? 0
+                                                                                           : errno;
+    ::close(descriptor);
+    return reason;
 }
 
 } // namespace conclave::store
