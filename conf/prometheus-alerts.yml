@@ -39,8 +39,8 @@ groups:
         annotations:
           summary: "Disk full on Conclave server {{ $labels.instance }}"
           description: >-
-            The server refuses writes and new sessions; reads continue. Free disk space for dataDir and dataLogDir.
-            Writes resume without a restart.
+            The server refuses writes that add data; reads and deletions continue. Delete data, or free disk space for
+            dataDir and dataLogDir. Writes resume without a restart.
 
       - alert: ConclaveQuarantined
         expr: conclave_quarantined == 1
@@ -165,24 +165,24 @@ groups:
             disks. Check what else uses that disk; /v1/why/disk compares all servers.
 
       - alert: ConclaveKeyQuotaNearlyFull
-        expr: conclave_etcd_size_bytes / conclave_etcd_quota_bytes > 0.8
+        expr: conclave_etcd_stored_bytes / conclave_etcd_quota_bytes > 0.8
         for: 5m
         labels:
           severity: warning
         annotations:
           summary: "Keys nearly fill the quota on Conclave server {{ $labels.instance }}"
           description: >-
-            {{ $value | humanizePercentage }} of etcd.quotaBackendBytes are in use. Delete keys or raise it; /v1/top
-            shows the folders with the most writes.
+            {{ $value | humanizePercentage }} of etcd.quotaBackendBytes are in use. Compact the history, delete keys or
+            raise it; /v1/top shows the folders with the most writes.
 
       - alert: ConclaveKeyQuotaExceeded
-        expr: conclave_etcd_size_bytes > conclave_etcd_quota_bytes
+        expr: conclave_etcd_stored_bytes / conclave_etcd_quota_bytes > 0.99
         labels:
           severity: critical
         annotations:
-          summary: "Keys exceed the quota on Conclave server {{ $labels.instance }}"
+          summary: "Keys fill the quota on Conclave server {{ $labels.instance }}"
           description: >-
-            Puts and new leases of etcd clients fail. Delete keys, and writes resume by themselves; or raise
+            Puts and new leases of etcd clients fail. Run etcdctl compact, after deleting keys if necessary; or raise
             etcd.quotaBackendBytes.
 
       - alert: ConclaveKeyHistoryGrows
@@ -193,7 +193,7 @@ groups:
         annotations:
           summary: "The history of keys is not compacted on Conclave server {{ $labels.instance }}"
           description: >-
-            {{ $value | humanize }} revisions take disk space, which the quota does not limit. Set
+            {{ $value | humanize }} revisions take disk space, and count towards the quota. Set
             etcd.autoCompactionRetention, or run etcdctl compact.
 
       - alert: ConclaveEtcdCallsSlow

@@ -82,6 +82,7 @@ key_facts server_view::keys_now() const {
         .is_authentication_enabled = keys.access().is_enabled(),
         .key_count = keys.key_count(),
         .size = keys.live_size(),
+        .stored_size = keys.stored_size(),
         .quota = settings_.key_quota,
         .revision = keys.revision(),
         .compacted = keys.compacted(),

@@ -114,10 +114,10 @@ public:
             replica_,
             {[this](zab::operation_id operation) { on_persisted(operation); },
              [this](bool succeeded) { on_checkpoint(succeeded); },
-             [this](bool is_full) { on_nearly_full(is_full); },
+             [this] { post_space_review(); },
              [this](const std::string& problem) { on_damaged(problem); },
-             [this](std::uint64_t size) {
-                 loop_.limit_log_room(size);
+             [this](std::uint64_t size, std::uint64_t reserve) {
+                 loop_.limit_log_room(size, reserve);
              }}
         );
         report_old_data(configured);
@@ -163,6 +163,7 @@ public:
             }
         });
         look_after_storage();
+        post_space_review();
         loop_.run();
         endpoint_.reset();
     }
@@ -447,6 +448,7 @@ private:
         if (storage_.wants_larger_map()) {
             boost::asio::post(loop_.context(), [this] { storage_.grow_map(); });
         }
+        post_space_review();
         loop_.on_checkpoint(succeeded);
     }
 
@@ -457,15 +459,28 @@ private:
         });
     }
 
-    void on_nearly_full(bool is_full) {
-        if (is_full) {
+    /// On any thread.
+    void post_space_review() {
+        boost::asio::post(loop_.context(), [this] { review_space(); });
+    }
+
+    void review_space() {
+        const bool was_full = storage_.is_full();
+        const replica::disk_space limits = storage_.review_space();
+        const replica::instant now = loop_.begin_input();
+        replica_.refuse_writes(storage_.is_full());
+        replica_.on_disk_space(limits, now);
+        if (storage_.is_full() == was_full) {
+            return;
+        }
+        if (storage_.is_full()) {
             log(log_level::error,
-                "the disk is full: writes are refused, reads go on. Free some space; the server "
-                "then accepts writes again");
+                "the disk is full: writes are refused, reads go on. Deletions and compactions "
+                "still work: delete data or free some space; the server then accepts writes again");
         } else {
             log(log_level::info, "there is room on the disk again: writes are accepted");
         }
-        loop_.refuse_writes(is_full);
+        view_.look_around(now); // the other members must know at once
     }
 
     void look_after_storage() {
@@ -478,6 +493,7 @@ private:
                     release_code_pages();
                 }
                 storage_.trim_memory();
+                review_space();
                 report_disk();
                 view_.look_around(loop_.begin_input());
                 report_missing_leader();

@@ -43,7 +43,7 @@ void add_ensemble(etcd::etcd_metrics& to, const admin::measured_facts& from) {
 
 void add_keys(etcd::etcd_metrics& to, const replica::replica& from) {
     const kv::state& keys = from.keys();
-    to.size_bytes = keys.live_size();
+    to.size_bytes = keys.stored_size();
     to.revision = keys.revision();
     to.compacted_revision = keys.compacted();
     to.keys = keys.key_count();

@@ -43,7 +43,16 @@ void history_service::read(const zab::history_request& request) {
 void history_service::run() {
     std::unique_lock lock{mutex_};
     for (;;) {
-        work_.wait(lock, [this] { return is_stopping_ || !requests_.empty(); });
+        const auto has_work = [this] {
+            return is_stopping_ || !requests_.empty();
+        };
+        constexpr std::chrono::seconds idle_time_max{2};
+        if (!work_.wait_for(lock, idle_time_max, has_work)) {
+            lock.unlock();
+            reader_.reset(); // a removed segment holds its disk space while it is open
+            lock.lock();
+        }
+        work_.wait(lock, has_work);
         if (is_stopping_) {
             return;
         }

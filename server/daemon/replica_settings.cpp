@@ -1,5 +1,6 @@
 #include "server/daemon/replica_settings.hpp"
 
+#include "server/admin/members/member_report.hpp"
 #include "server/configuration/resolve_sasl.hpp"
 
 #include <algorithm>
@@ -139,6 +140,10 @@ make_replica_settings(const configuration::settings& configured, std::int64_t wa
         configured.connection_weight_renew};
     made.slow_request_threshold = configured.slow_request_threshold;
     made.is_audited = configured.audit_enabled;
+    made.reports_full_disk = [](bytes_view content) {
+        const std::optional<admin::member_report> report = admin::decode_member_report(content);
+        return report && report->is_impaired;
+    };
     made.stopwatch = [] {
         return std::chrono::nanoseconds{std::chrono::steady_clock::now().time_since_epoch()};
     };

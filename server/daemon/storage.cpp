@@ -14,6 +14,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <filesystem>
+#include <limits>
 #include <random>
 #include <stdexcept>
 #include <unistd.h>
@@ -75,25 +76,9 @@ std::uint64_t rounded_up_to_page(std::uint64_t size) {
     return (size + page - 1) / page * page;
 }
 
-/// Any segment must hold any single transaction several times over.
-std::uint64_t segment_size_min(const configuration::settings& configured) {
-    return std::max(4 * mebibyte, 4 * std::uint64_t{configured.jute_buffer_size_bytes_max});
-}
-
 std::uint64_t segment_size_for(const configuration::settings& configured) {
     const std::uint64_t asked = configured.log_preallocation_kib * kibibyte;
-    return rounded_up_to_page(std::max(asked, segment_size_min(configured)));
-}
-
-/// What the newest transaction may take in the log: kept back, because its size is known only when
-/// it has been accepted. Less than what a new segment has left when the next one is ordered.
-std::uint64_t transaction_reserve(const configuration::settings& configured) {
-    return segment_size_min(configured) / 2;
-}
-
-/// Small, so that a fresh server starts at once.
-std::uint64_t first_segment_size_for(const configuration::settings& configured) {
-    return rounded_up_to_page(segment_size_min(configured));
+    return rounded_up_to_page(std::max(asked, segment_size_min));
 }
 
 txnlog::data_directory_options directory_options(const configuration::settings& configured) {
@@ -168,11 +153,12 @@ void storage::start_log(const txnlog::recovery_report& report, storage_reports r
     reports_ = std::move(reports);
     txnlog::log_writer_options options;
     options.segment_size = segment_size_for(configured_);
-    options.first_segment_size =
-        std::min(options.segment_size, first_segment_size_for(configured_));
+    options.first_segment_size = segment_size_min; // so that a fresh server starts at once
+    options.segment_size_min = segment_size_min;
+    options.body_size_max = std::numeric_limits<std::uint32_t>::max();
     // If the server reported no free space, no write would arrive, and the next segment would never
     // be allocated.
-    options.room_min = transaction_reserve(configured_) / 4 * 5;
+    options.room_min = usual_transaction_size_max / 4 * 5;
     options.force_sync = configured_.force_sync;
     options.cluster = directory_->identity().cluster;
     options.storage = directory_->identity().storage;
@@ -186,8 +172,10 @@ void storage::start_log(const txnlog::recovery_report& report, storage_reports r
     }
     directory_->note_log_begun(files_);
     txnlog::log_thread_options thread_options;
-    thread_options.on_nearly_full = [this](bool is_full) {
-        reports_.nearly_full(is_full);
+    thread_options.reserve = {
+        std::filesystem::path{directory_->log_path()}.parent_path(), segment_size_min};
+    thread_options.on_nearly_full = [this](bool /*is_full*/) {
+        reports_.space_changed();
     };
     thread_options.on_room = [this](std::uint64_t room) {
         tell_room(room);
@@ -213,10 +201,11 @@ void storage::start_log(const txnlog::recovery_report& report, storage_reports r
 /// every write, and each report wakes the core thread.
 void storage::tell_room(std::uint64_t room) {
     constexpr std::uint64_t step = 64 * kibibyte;
-    const std::uint64_t reserve = transaction_reserve(configured_);
-    const std::uint64_t usable = room > reserve ? (room - reserve) / step * step : 0;
-    if (std::exchange(reported_room_, usable) != usable) {
-        reports_.log_room(usable);
+    constexpr std::uint64_t kept_for_elections = 2 * step;
+    const std::uint64_t rounded = room / step * step;
+    if (std::exchange(reported_room_, rounded) != rounded) {
+        const std::uint64_t usable = rounded - std::min(rounded, usual_transaction_size_max);
+        reports_.log_room(usable, rounded - std::min(rounded, kept_for_elections) - usable);
     }
 }
 
@@ -296,7 +285,27 @@ std::error_code storage::submit_oldest() {
 }
 
 void storage::purge(zxid upto) {
-    log_->purge(upto, configured_.log_retention_kib * kibibyte);
+    purgeable_ = upto;
+    log_->purge(
+        upto, std::min(configured_.log_retention_kib * kibibyte, space_.log_retention_max())
+    );
+}
+
+replica::disk_space storage::review_space() {
+    const replica::disk_space limits = space_.update(
+        {.checkpoint_room = reserve_->room(),
+         .checkpoint_reserve = reserve_->size(),
+         .checkpoint_size = reserve_->file_size(),
+         .checkpoint_found_no_room = checkpoint_found_no_room_,
+         .log_free_size = log_->free_size(),
+         .log_lacks_segment = log_->nearly_full(),
+         .log_has_old_segments = log_->has_old_segments()},
+        storage_space::clock::now()
+    );
+    if (purgeable_ != zxid{} && log_->size() > space_.log_retention_max()) {
+        purge(purgeable_);
+    }
+    return limits;
 }
 
 void storage::write(std::shared_ptr<const rows::change_set> changes) {
@@ -319,10 +328,12 @@ void storage::note_checkpoint(
     if (!outcome && outcome.error().is_fatal()) {
         stop_process(outcome.error().text);
     }
+    const bool has_no_room = !outcome && outcome.error().code == store::store_errc::disk_full;
+    const bool is_repeated = checkpoint_found_no_room_.exchange(has_no_room) && has_no_room;
     if (outcome) {
         const std::lock_guard lock{statistics_mutex_};
         count_in(checkpoint_times_, took);
-    } else {
+    } else if (!is_repeated) {
         log(log_level::error,
             "checkpoint failed, and the log keeps growing until one succeeds: {}",
             outcome.error().text);

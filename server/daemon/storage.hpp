@@ -3,6 +3,7 @@
 #pragma once
 
 #include "server/configuration/configuration.hpp"
+#include "server/daemon/storage_space.hpp"
 #include "server/log/data_directory.hpp"
 #include "server/log/log_thread.hpp"
 #include "server/log/posix_file_system.hpp"
@@ -26,13 +27,15 @@ namespace conclave {
 struct storage_reports {
     std::function<void(zab::operation_id)> persisted;
     std::function<void(bool succeeded)> checkpoint_done;
-    std::function<void(bool)> nearly_full;
+    /// The log has found the disk full, or has room again: call `review_space`.
+    std::function<void()> space_changed;
     /// The checkpoint is damaged, with a sentence for the operator; requests in progress are not
     /// answered any more.
     std::function<void(const std::string& problem)> damaged;
     /// Bytes of writes in flight that the log is guaranteed to have space for, each with its
-    /// headers. Reported before the `persisted` that changes it.
-    std::function<void(std::uint64_t)> log_room;
+    /// headers. Reported before the `persisted` that changes it. The reserve comes on top, for the
+    /// writes that continue on a full disk.
+    std::function<void(std::uint64_t size, std::uint64_t reserve)> log_room;
 };
 
 /// How long something took on the disk, over all times since the start.
@@ -101,6 +104,13 @@ public:
 
     void grow_map();
 
+    /// Decides `is_full` from the newest measurements, and removes old log if space is short. To be
+    /// called about twice a second, and after each checkpoint.
+    /// @return the limits for the replica
+    [[nodiscard]] replica::disk_space review_space();
+
+    [[nodiscard]] bool is_full() const { return space_.is_full(); }
+
     /// Releases memory that reading the checkpoint has mapped, if it is much.
     void trim_memory();
 
@@ -148,6 +158,7 @@ private:
     txnlog::posix_file_system files_;
     std::unique_ptr<txnlog::data_directory> directory_;
     std::unique_ptr<store::checkpoint_store> store_;
+    std::unique_ptr<store::checkpoint_reserve> reserve_;
     std::unique_ptr<store::checkpoint_thread> checkpoints_;
     std::unique_ptr<txnlog::log_thread> log_;
     storage_reports reports_;
@@ -158,6 +169,9 @@ private:
     std::deque<waiting_batch> backlog_; ///< not accepted by the log thread yet
     zab::operation_id appended_operation_;
     std::optional<std::uint64_t> reported_room_; ///< belongs to the log thread once that runs
+    storage_space space_;
+    zxid purgeable_; ///< the log up to here is in the checkpoint
+    std::atomic<bool> checkpoint_found_no_room_ = false;
     std::atomic<bool> has_backlog_ = false;
     std::atomic<bool> wants_larger_map_ = false;
     mutable std::mutex

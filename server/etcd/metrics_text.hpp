@@ -29,7 +29,7 @@ struct etcd_metrics {
     std::int64_t unhealthy_checks = 0;
 
     std::int64_t quota_bytes = 0;
-    std::int64_t size_bytes = 0; ///< of all keys and values that can be read
+    std::int64_t size_bytes = 0; ///< of all keys with their history
     std::int64_t revision = 0;
     std::int64_t compacted_revision = 0;
     std::int64_t keys = 0;

@@ -247,17 +247,10 @@ void core_loop::on_checkpoint(bool succeeded) {
     });
 }
 
-void core_loop::refuse_writes(bool refused) {
-    asio::post(context(), [this, refused] {
+void core_loop::limit_log_room(std::uint64_t size, std::uint64_t reserve) {
+    asio::post(context(), [this, size, reserve] {
         open_batch();
-        replica_.refuse_writes(refused);
-    });
-}
-
-void core_loop::limit_log_room(std::uint64_t size) {
-    asio::post(context(), [this, size] {
-        open_batch();
-        replica_.limit_log_room(size);
+        replica_.limit_log_room(size, reserve);
     });
 }
 

@@ -118,8 +118,7 @@ public:
 
     void on_persisted(zab::operation_id operation);
     void on_checkpoint(bool succeeded);
-    void refuse_writes(bool refused);
-    void limit_log_room(std::uint64_t size);
+    void limit_log_room(std::uint64_t size, std::uint64_t reserve);
 
     [[nodiscard]] const client_network& network() const { return network_; }
 

@@ -105,6 +105,9 @@ public:
 
     [[nodiscard]] const kv::state& keys() const { return keys_; }
 
+    /// Belongs to this server alone: see `kv::usage`.
+    [[nodiscard]] kv::usage& key_usage() { return keys_.used(); }
+
     /// See `tree::tree::set_time`.
     void set_time(std::int64_t now_ms, bool is_serving) { tree_.set_time(now_ms, is_serving); }
 

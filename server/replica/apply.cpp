@@ -94,6 +94,7 @@ write_result replica::carry_out(const zab::entry& committed, const transaction& 
     const write_result outcome =
         applied ? *std::move(applied) : tolerate(applied.error(), committed.at);
     follow_sessions(what.what);
+    follow_quota(what);
     preparation_.on_applied(committed.at);
     return outcome;
 }

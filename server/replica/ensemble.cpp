@@ -30,6 +30,7 @@ void replica::on_link_up(server_id peer, instant now, std::uint16_t version) {
     }
     core_->advance(now.monotonic, now.wall_ms);
     core_->link_up(peer);
+    note_disk_of(peer, false); // until its first report
     if (is_following() && core_->leader() == peer) {
         refuse_orders();
         // Messages may have been lost with the link. The leader recognises what it has received.
@@ -48,6 +49,7 @@ void replica::on_link_down(server_id peer, zab::link_loss why, instant now) {
     link_versions_.erase(peer);
     configured_.forget(peer);
     core_->link_down(peer, why);
+    note_disk_of(peer, std::nullopt);
     pump();
 }
 

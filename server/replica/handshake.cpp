@@ -123,7 +123,7 @@ bool replica::knows_local_password(const connect_request& request) const {
 }
 
 void replica::open_session_for(connection& from, std::int32_t timeout_ms) {
-    if (writes_refused_) {
+    if (!has_room_for(0)) {
         return clients_.close_after_output(from);
     }
     from.phase = connection_phase::opening;

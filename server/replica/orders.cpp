@@ -1,6 +1,5 @@
 /// Writes of etcd clients: from the call to the answer.
 #include "server/kv/caller.hpp"
-#include "server/kv/examination.hpp"
 #include "server/kv/kv_messages.hpp"
 #include "server/kv/lease_messages.hpp"
 #include "server/replica/keys/member_numbers.hpp"
@@ -58,7 +57,7 @@ bool is_physical(const kv::order& what) {
 // ---- to the leader ----
 
 void replica::submit_order(kv::call_id from, method what, bytes_view user, bytes_view request) {
-    if (writes_refused_) {
+    if (refuses_order(what, request)) {
         return calls_.end(from, kv::error::no_space);
     }
     if (is_following() && lacks_version(core_->leader(), peer_version_of(what))) {
@@ -100,13 +99,17 @@ void replica::refuse_orders() {
 /// Nothing but the order goes into the log, unless it cannot be carried out at this time.
 prepared_write replica::prepare_order(const forwarded_request& request, bytes_view body) {
     const method what = method_of(request.type);
+    // An order about alarms may need all members. This entry changes no replicated row.
+    if (what == method::set_alarm && calls_.disarms_quota_alarm(body)) {
+        return {failure{errc::ok, {}}, {}};
+    }
     const bool begins_access =
         kv::rules_of(what) >= kv::rules_of_access && !state_.keys().access().has_begun();
     if ((begins_access && !do_all_members_know(what)) ||
         (!state_.keys().is_active() && !begin_keys())) {
         return {failure{errc::unimplemented, {}}, {}};
     }
-    if (calls_.exceeds_quota() && kv::examine(what, body).needs_space) {
+    if (!quota_.admit({what, body, core_->last().at}, orders_finished_up_to())) {
         return {failure{errc::quota_exceeded, {}}, {}};
     }
     if (what == method::lease_revoke) {
@@ -169,6 +172,7 @@ void replica::apply_order(const zab::entry& committed, const kv::order& what, kv
     if (core_ != nullptr && what.what == method::lease_revoke && committed.from.sequence == 0) {
         note_lease_expiry(what.request);
     }
+    quota_.on_order(what);
     // At the start no client waits.
     std::size_t steps =
         core_ == nullptr ? std::numeric_limits<std::size_t>::max() : settings_.limits.steps_at_once;
@@ -231,7 +235,23 @@ void replica::complete_order(const own_write& request, const zab::entry& committ
     }
     static_cast<void>(carry_out(committed, decided));
     const auto* const refused = std::get_if<failure>(&decided.what);
+    if (refused != nullptr && refused->error == errc::ok) {
+        return calls_.answer_disarming(request.call);
+    }
     calls_.end(request.call, error_of(refused == nullptr ? errc::ok : refused->error));
+}
+
+/// Entries of etcd clients have no session, unlike those about the quotas of znodes.
+void replica::follow_quota(const transaction& what) {
+    const auto* const refused = std::get_if<failure>(&what.what);
+    if (refused == nullptr || what.session != session_id{}) {
+        return;
+    }
+    if (refused->error == errc::quota_exceeded) {
+        quota_.on_refusal();
+    } else if (refused->error == errc::ok) {
+        quota_.on_disarmed();
+    }
 }
 
 } // namespace conclave::replica

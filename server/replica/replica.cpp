@@ -138,16 +138,8 @@ void replica::on_frame(connection_id from, bytes_view frame, instant now, time_p
 
 bool replica::has_too_much_in_flight() const {
     return writes_.size() > settings_.limits.uncommitted_size_max ||
-           rows_.active_size() > settings_.limits.dirty_backlog_max || lacks_log_room();
-}
-
-/// True if the writes in flight may need all the room that the log certainly has. Beside its body,
-/// a write has its own header, and perhaps the header and padding of a batch and the floor after
-/// it. A write that is refused anyway needs no room.
-bool replica::lacks_log_room() const {
-    constexpr std::uint64_t overhead = 2048;
-    const std::uint64_t count = writes_.count() + forwarded_.count();
-    return !writes_refused_ && writes_.size() + forwarded_.size() + count * overhead >= log_room_;
+           (rows_.active_size() > settings_.limits.dirty_backlog_max && !disk_.cannot_save()) ||
+           lacks_log_room();
 }
 
 /// Writes in flight also wait while there is no leader, which the health checks report as such.
@@ -201,18 +193,6 @@ void replica::on_persisted(zab::operation_id operation, instant now) {
     core_->persisted(operation);
     writes_.note_durable(core_->durable(), now.monotonic);
     pump();
-}
-
-void replica::refuse_writes(bool refused) {
-    writes_refused_ = refused;
-    if (core_ == nullptr) {
-        return;
-    }
-    const bool others_vote = core_->members().voter_count() > 1;
-    core_->set_impaired(refused && others_vote);
-    static_cast<void>(
-        refused && others_vote && core_->transfer_leadership({})
-    ); // they may have room
 }
 
 /// Applies what the replication core has committed, until it has no more events.
@@ -269,6 +249,7 @@ void replica::start_checkpoint_if_due() {
         !checkpoints_.begin(last_applied(), unsaved_size, now_.monotonic)) {
         return;
     }
+    disk_.on_checkpoint_begun(unsaved_rows());
     pending_.checkpoint = state_.freeze();
 }
 
@@ -289,6 +270,8 @@ void replica::on_checkpoint(bool succeeded, instant now) {
         // The log still holds everything; the next attempt includes later changes too.
         rows_.restore_frozen();
     }
+    disk_.on_checkpoint_ended(succeeded, last_applied(), unsaved_rows(), now.monotonic);
+    calls_.on_checkpoint(succeeded);
 }
 
 void replica::take_outputs(outputs& into, instant now) {
@@ -300,6 +283,7 @@ void replica::take_outputs(outputs& into, instant now) {
     divergence_.stop_if_undecided();
     compare_digests();
     resume_stalled();
+    request_early_checkpoint();
     start_checkpoint_if_due();
     input_stall_.note(cause_of_stall(), last_applied(), now.monotonic);
     note_handed_over();

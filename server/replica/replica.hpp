@@ -23,11 +23,13 @@
 #include "server/replica/client_table.hpp"
 #include "server/replica/configured_members.hpp"
 #include "server/replica/connection.hpp"
+#include "server/replica/disk_room.hpp"
 #include "server/replica/divergence_detector.hpp"
 #include "server/replica/forwarded_writes.hpp"
 #include "server/replica/handshake_queue.hpp"
 #include "server/replica/input_stall.hpp"
 #include "server/replica/keys/key_calls.hpp"
+#include "server/replica/keys/key_quota.hpp"
 #include "server/replica/observations.hpp"
 #include "server/replica/outputs.hpp"
 #include "server/replica/peer_message.hpp"
@@ -184,9 +186,11 @@ public:
     /// nothing changed.
     void on_checkpoint(bool succeeded, instant now);
 
-    /// The disk has no room for further log: writes are refused with NotReadOnly until this is
-    /// taken back; reads go on.
+    /// The disk is full: writes that add data are refused with NotReadOnly until this is taken
+    /// back. Reads, deletions and sessions continue.
     void refuse_writes(bool refused);
+
+    void on_disk_space(const disk_space& measured, instant now);
 
     /// Reports the speed of the log's disk to the other servers, so that operators can find the
     /// slow one at any server.
@@ -200,7 +204,10 @@ public:
 
     /// Bytes that the log can certainly take after what was reported persisted. The writes in
     /// flight never need more, so that a disk that fills up leaves no accepted write unanswered.
-    void limit_log_room(std::uint64_t size) { log_room_ = size; }
+    /// `reserve`: further bytes, for the writes that continue on a full disk.
+    void limit_log_room(std::uint64_t size, std::uint64_t reserve = 0) {
+        disk_.set_log_room(size, reserve);
+    }
 
     // ---- time ----
 
@@ -389,9 +396,23 @@ private:
     [[nodiscard]] bool begin_hand_over(server_id to) override;
     void start_checkpoint_if_due();
     [[nodiscard]] bool has_too_much_in_flight() const;
-    [[nodiscard]] bool lacks_log_room() const;
     [[nodiscard]] std::optional<stall_cause> cause_of_stall() const;
     void resume_stalled();
+
+    // full_disk.cpp
+    void note_disk_of(server_id member, std::optional<bool> is_full);
+    void follow_full_disks();
+    [[nodiscard]] disk_load writes_in_flight() const;
+    [[nodiscard]] disk_load unsaved_rows() const;
+    [[nodiscard]] bool lacks_log_room() const;
+    [[nodiscard]] bool has_room_for(std::size_t write_size) const;
+    [[nodiscard]] bool refuses_write(opcode type, bytes_view body) const;
+    [[nodiscard]] bool refuses_order(kv::method what, bytes_view request) const;
+    void request_early_checkpoint();
+
+    [[nodiscard]] bool refuses_growth() const override { return writes_refused_; }
+
+    [[nodiscard]] bool has_quota_alarm() const override { return quota_.has_alarm(); }
 
     // timers.cpp
     [[nodiscard]] bool may_propose_own() const;
@@ -478,6 +499,7 @@ private:
     void propose_order(kv::method what, bytes_view request) override;
     void apply_order(const zab::entry& committed, const kv::order& what, kv::call_id from);
     void complete_order(const own_write& request, const zab::entry& committed);
+    void follow_quota(const transaction& what);
     void continue_orders();
     void finish_order(const unfinished_order& which, kv::outcome result);
     [[nodiscard]] zxid orders_finished_up_to() const;
@@ -630,14 +652,16 @@ private:
     session_touches touches_;
     std::int64_t waiting_count_ = 0;               ///< requests that are not answered yet
     std::optional<own_write> awaiting_activation_; ///< a reconfig that is applied but not in force
-    bool writes_refused_ = false;                  ///< the disk is full
-    std::uint64_t log_room_ = std::numeric_limits<std::uint64_t>::max();
+    bool writes_refused_ = false;                  ///< those that add data: a disk is full
+    bool yields_leadership_ = false;               ///< to a member with room on its disk
+    disk_room disk_;
     /// Resumed sessions whose requests wait until that zxid is applied.
     std::multimap<zxid, connection_id> resumed_;
     std::vector<connection_id> stalled_; ///< the write whose turn it is waits for room in the log
 
     // Calls of etcd clients, and their writes.
     key_calls calls_;
+    key_quota quota_{state_.keys(), state_.key_usage(), calls_.leases(), settings_.keys.quota};
     std::deque<unfinished_order> unfinished_orders_;
     std::deque<digest_point> late_digests_; ///< without the share of the keys
     epoch keys_begun_in_;                   ///< in which this leader has proposed the first order

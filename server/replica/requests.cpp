@@ -34,8 +34,9 @@ void replica::on_request(connection& from, bytes_view frame) {
     // A write that will be refused waits for its turn too: its reply must not show an earlier state
     // than the replies before it.
     const bool may_join_writes = !from.waiting.empty() && is_write(header.type) &&
-                                 !writes_refused_ && !from.waiting.holds_back_writes() &&
-                                 !from.is_held_back && is_whole_write(header.type, in.rest());
+                                 !refuses_write(header.type, in.rest()) &&
+                                 !from.waiting.holds_back_writes() && !from.is_held_back &&
+                                 is_whole_write(header.type, in.rest());
     const bool must_wait = !has_session || (!from.waiting.empty() && !may_join_writes);
     if (must_wait) {
         using state = waiting_request::state;
@@ -109,7 +110,7 @@ void replica::answer_read(
 void replica::submit_write(
     connection& from, const request_header& header, bytes_view body, turn at
 ) {
-    if (writes_refused_) {
+    if (refuses_write(header.type, body)) {
         return answer(from, header, at, {header.id, last_applied(), errc::not_read_only});
     }
     const bool has_joined_writes = !at.is_first && !from.waiting.empty(); // so it is whole

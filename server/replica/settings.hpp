@@ -92,7 +92,7 @@ struct limit_settings {
 /// Of the API for etcd clients.
 struct key_settings {
     std::vector<bytes> client_urls; ///< where clients reach this server; empty: nowhere
-    std::int64_t quota = std::int64_t{2} << 30U; ///< bytes of keys and values that can be read
+    std::int64_t quota = std::int64_t{2} << 30U; ///< bytes of the keys with their history
     std::size_t request_size_max = 1'572'864;    ///< bytes
     /// Old revisions are removed when they are older than this; 0: never.
     std::chrono::milliseconds compaction_period{0};
@@ -147,6 +147,9 @@ struct settings {
     /// something took, nothing is decided by it; without one, what happens within one batch of
     /// inputs takes no time.
     std::chrono::nanoseconds (*stopwatch)() = nullptr;
+    /// Reads from the content of a member's `report` whether its disk is full. Without this, other
+    /// members count as having room.
+    bool (*reports_full_disk)(bytes_view content) = nullptr;
     bool is_audited = false; ///< tell of changes and logins in the outputs
 };
 

@@ -235,6 +235,9 @@ void replica::on_report(server_id from, bytes content) {
     constexpr std::size_t count_max = 256;
     constexpr std::size_t size_max = std::size_t{64} << 10U;
     const bool is_known = core_->members().find(from) != nullptr;
+    if (is_known && content.size() <= size_max && settings_.reports_full_disk != nullptr) {
+        note_disk_of(from, settings_.reports_full_disk(content));
+    }
     if (is_known && content.size() <= size_max && reports_.size() < count_max) {
         reports_.push_back({from, std::move(content), now_.monotonic});
     }

@@ -97,7 +97,7 @@ void replica::reset_connection_statistics() {
 status replica::current_status(instant now) const {
     status current;
     current.serving = is_serving();
-    current.writes_refused = writes_refused_;
+    current.writes_refused = disk_.is_full();
     current.input_stall = input_stall_.describe(now.monotonic);
     current.last_applied = last_applied();
     current.uptime_ms = (now.monotonic - started_.monotonic) / std::chrono::milliseconds{1};

@@ -40,7 +40,7 @@ void replica::on_tick(instant now) {
 /// A proposal of the leader itself must not overtake a request that waits, such as a
 /// reconfiguration after another one: own writes are applied in their order.
 bool replica::may_propose_own() const {
-    return is_leading() && core_->can_propose() && !writes_.has_unsent() && !writes_refused_ &&
+    return is_leading() && core_->can_propose() && !writes_.has_unsent() && has_room_for(0) &&
            !lacks_log_room();
 }
 

@@ -1,5 +1,6 @@
 #include "server/replica/writes.hpp"
 
+#include <algorithm>
 #include <type_traits>
 
 #include "conclave/function_ref.hpp"
@@ -276,6 +277,16 @@ bool is_whole_write(opcode type, bytes_view body) {
     default:
         return true;
     }
+}
+
+bool adds_data(opcode type, bytes_view body) {
+    if (type != opcode::multi) {
+        return type != opcode::remove && type != opcode::close_session && type != opcode::reconfig;
+    }
+    const std::optional<std::vector<opcode>> operations = operations_of(operation_scanner{body});
+    return !operations || std::ranges::any_of(*operations, [](opcode each) {
+        return each != opcode::remove && each != opcode::check;
+    });
 }
 
 close_session

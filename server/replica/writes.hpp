@@ -38,6 +38,10 @@ prepare_close(tree::preparation& preparation, session_id which, std::size_t name
 /// a multi takes one, as in ZooKeeper 3.9, and counts as whole.
 [[nodiscard]] bool is_whole_write(opcode type, bytes_view body);
 
+/// False for the writes that remain possible on a full disk: deletions, also in a multi, the end of
+/// a session, and a change of the members.
+[[nodiscard]] bool adds_data(opcode type, bytes_view body);
+
 /// Validates the request, for which `is_write` is true, against the applied state and everything in
 /// flight. The effects are staged in `preparation` (begun here); the caller proposes the action and
 /// calls `accept`, also for a failure, which has staged nothing.

@@ -84,6 +84,8 @@ public:
 
     [[nodiscard]] std::size_t active_size() const { return active_->size(); }
 
+    [[nodiscard]] std::size_t active_row_count() const { return active_->row_count(); }
+
 private:
     table_reader& base_;
     std::uint64_t hash_seed_;

@@ -198,7 +198,8 @@ class FullDisk:
         self.assertGreater(written, 0)
         self.full_node.await_log("the disk is full: writes are refused, reads go on")
         self.assertEqual(session.call("setData", path="/node-0", data=b"y")["err"], NOT_READ_ONLY)
-        self.assertEqual(session.call("delete", path="/node-0")["err"], NOT_READ_ONLY)
+        written -= 1
+        session.must("delete", path=f"/node-{written}")
         self.assertEqual(session.call("multi", ops=[("create", {"path": "/m"})])["err"], NOT_READ_ONLY)
         self.assertEqual(count_readable(session), written)
         session.must("getChildren", path="/", watch=True)

@@ -57,8 +57,8 @@ std::vector<obstacle> session_obstacles::find(
     if (now.writes_are_refused) {
         found.push_back(
             {"disk_full",
-             "the disk is full: writes are refused, and new clients get no session, because "
-             "opening a session is a write. Reads continue. Free disk space"}
+             "the disk is full: writes that add data are refused. Reads continue; deletions and "
+             "new sessions use a reserve. Delete data, or free disk space"}
         );
     }
     if (now.leader_serves_nobody) {

@@ -42,7 +42,7 @@ function showCards(cards, status) {
 }
 
 function showEtcdCards(cards, etcd) {
-  const used = etcd.size_bytes / etcd.quota_bytes;
+  const used = etcd.stored_bytes / etcd.quota_bytes;
   cards.keys.set(count.format(etcd.key_count), size(etcd.size_bytes) + ', ' + count.format(100 * used) + ' % of the quota')
     .className = 'value ' + (used > 1 ? 'bad' : used > 0.8 ? 'warn' : '');
   cards.revision.set(etcd.revision, etcd.compacted_revision ? 'compacted at ' + etcd.compacted_revision : 'never compacted');

@@ -29,7 +29,8 @@ struct key_facts {
     bool has_port = false;
     bool is_authentication_enabled = false;
     std::int64_t key_count = 0;
-    std::int64_t size = 0; ///< bytes of keys and values
+    std::int64_t size = 0;        ///< bytes of keys and values
+    std::int64_t stored_size = 0; ///< the same with their history; the quota limits this
     std::int64_t quota = 0;
     std::int64_t revision = 0;
     std::int64_t compacted = 0;

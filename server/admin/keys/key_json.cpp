@@ -60,6 +60,7 @@ json key_status_json(const key_facts& of) {
     for (const auto& [name, value] :
          {std::pair<const char*, std::int64_t>{"key_count", of.key_count},
           {"size_bytes", of.size},
+          {"stored_bytes", of.stored_size},
           {"quota_bytes", of.quota},
           {"revision", of.revision},
           {"compacted_revision", of.compacted},

@@ -37,7 +37,8 @@ void add_key_metrics(exposition& out, const key_facts& from) {
     };
     add("conclave_etcd_keys", "Keys of etcd clients", from.key_count);
     add("conclave_etcd_size_bytes", "Size of all keys and their values", from.size);
-    add("conclave_etcd_quota_bytes", "The size above which writes fail", from.quota);
+    add("conclave_etcd_stored_bytes", "Size of all keys with their history", from.stored_size);
+    add("conclave_etcd_quota_bytes", "The stored size above which writes fail", from.quota);
     add("conclave_etcd_revision", "The newest revision", from.revision);
     add("conclave_etcd_compacted_revision", "The revision of the last compaction", from.compacted);
     add("conclave_etcd_leases", "Leases of the ensemble", from.lease_count);

@@ -34,6 +34,11 @@ public:
 
     [[nodiscard]] virtual const zab::membership& members_in_force() const = 0;
 
+    /// True while this server refuses puts because of a full disk.
+    [[nodiscard]] virtual bool refuses_growth() const = 0;
+
+    [[nodiscard]] virtual bool has_quota_alarm() const = 0;
+
     /// Nothing before the first epoch.
     [[nodiscard]] virtual std::optional<secret> ensemble_secret() const = 0;
 

@@ -129,7 +129,7 @@ void key_calls::answer_status(kv::call_id for_whom) {
     const ensemble_place place = host_.place();
     kv::status_response told;
     told.version = {announced_version};
-    told.db_size = keys_.live_size();
+    told.db_size = keys_.stored_size();
     told.db_size_in_use = told.db_size;
     told.leader = place.is_serving() ? number_of(place.leader) : 0;
     told.raft_index = static_cast<std::uint64_t>(place.applied.value);

@@ -146,6 +146,8 @@ void key_calls::forget(kv::call_id gone) {
     ranges_.forget(gone);
     awaiting_leader_.erase(gone);
     std::erase(snapshot_calls_, gone);
+    std::erase(awaiting_checkpoint_, gone);
+    std::erase(in_checkpoint_, gone);
     questions_.forget(gone);
     std::erase_if(awaiting_sweep_, [gone](const kv::call_output& each) { return each.to == gone; });
 }

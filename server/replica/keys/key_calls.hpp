@@ -65,6 +65,9 @@ public:
     /// An order was refused by the leader.
     void end(kv::call_id which, kv::error why);
 
+    /// The entry is applied that ends the alarm about the quota for this call.
+    void answer_disarming(kv::call_id to);
+
     // ---- what happens in the ensemble ----
 
     /// The server has not started yet, and reads its log.
@@ -122,6 +125,14 @@ public:
     /// There is nothing to remove any more.
     void on_swept();
 
+    /// A Defragment call waits for a checkpoint that has not begun.
+    [[nodiscard]] bool wants_checkpoint() const { return !awaiting_checkpoint_.empty(); }
+
+    /// The checkpoint that begins now is the one that those calls wait for.
+    void assign_checkpoint();
+
+    void on_checkpoint(bool succeeded);
+
     // ---- time ----
 
     /// `leaderless_since`: nothing while there is a leader.
@@ -138,8 +149,8 @@ public:
 
     // ---- the leader checks orders ----
 
-    /// Writes that need space are refused until keys are deleted.
-    [[nodiscard]] bool exceeds_quota() const;
+    /// True if the request of an order `set_alarm` ends a NOSPACE that no client has raised.
+    [[nodiscard]] bool disarms_quota_alarm(bytes_view request) const;
 
     void mark_closing(kv::lease_id which) { leases_.mark_closing(which); }
 
@@ -241,6 +252,8 @@ private:
     lock_service locks_;
     std::vector<kv::call_output> awaiting_sweep_;      ///< answers to compactions
     std::map<kv::call_id, server_id> awaiting_leader_; ///< MoveLeader, with its target
+    std::vector<kv::call_id> awaiting_checkpoint_;     ///< Defragment
+    std::vector<kv::call_id> in_checkpoint_;           ///< Defragment
     std::vector<kv::call_id> snapshot_calls_;
     std::vector<kv::call_output> output_;
     range_streams ranges_{keys_, output_};

@@ -5,7 +5,10 @@
 #include "server/replica/keys/member_change.hpp"
 
 #include <algorithm>
+#include <iterator>
+#include <utility>
 
+#include "conclave/log_line.hpp"
 #include "conclave/text.hpp"
 
 namespace conclave::replica {
@@ -69,8 +72,8 @@ void key_calls::begin_maintenance_call(const kv::call& what) {
         return snapshot_calls_.push_back(what.id);
     case method::move_leader:
         return move_leader(what);
-    case method::defragment: // the checkpoint reuses its free pages
-        return answer(what.id, {});
+    case method::defragment:
+        return awaiting_checkpoint_.push_back(what.id);
     case method::downgrade:
         return end(what.id, downgrade_error(what.request));
     default:
@@ -78,23 +81,53 @@ void key_calls::begin_maintenance_call(const kv::call& what) {
     }
 }
 
-// ---- alarms ----
-
-/// Writes that need space are refused until keys are deleted. This ends by itself.
-bool key_calls::exceeds_quota() const {
-    return keys_.live_size() > settings_.keys.quota;
+void key_calls::assign_checkpoint() {
+    std::ranges::copy(std::exchange(awaiting_checkpoint_, {}), std::back_inserter(in_checkpoint_));
 }
+
+/// Defragment ends when the pages of all compacted changes are free for new data.
+void key_calls::on_checkpoint(bool succeeded) {
+    if (succeeded && !in_checkpoint_.empty()) {
+        log(log_level::info,
+            "defragmentation finished: new data reuses the space of compacted revisions; the file "
+            "of the checkpoint keeps its size");
+    }
+    for (const kv::call_id each : std::exchange(in_checkpoint_, {})) {
+        succeeded ? answer(each, {}) : end(each, kv::error::no_space);
+    }
+}
+
+// ---- alarms ----
 
 std::vector<kv::alarm_member> key_calls::alarms() const {
     std::vector<kv::alarm_member> all = keys_.alarms();
+    const auto add_no_space = [&](server_id of) {
+        const kv::alarm_member raised{number_of(of), kv::alarm_type::no_space};
+        if (std::ranges::count(all, raised) == 0) {
+            all.push_back(raised);
+        }
+    };
     // All members have the same keys, so all would raise this one: the leader's stands for them.
-    const ensemble_place place = host_.place();
-    const kv::alarm_member of_quota{
-        number_of(place.is_serving() ? place.leader : settings_.self), kv::alarm_type::no_space};
-    if (exceeds_quota() && std::ranges::count(all, of_quota) == 0) {
-        all.push_back(of_quota);
+    if (const ensemble_place place = host_.place(); host_.has_quota_alarm()) {
+        add_no_space(place.is_serving() ? place.leader : settings_.self);
+    }
+    if (host_.refuses_growth()) {
+        add_no_space(settings_.self);
     }
     return all;
+}
+
+bool key_calls::disarms_quota_alarm(bytes_view request) const {
+    const auto asked = kv::decode<kv::alarm_request>(request);
+    return asked && asked->action == kv::alarm_action::deactivate &&
+           asked->alarm == kv::alarm_type::no_space &&
+           std::ranges::count(keys_.alarms(), kv::alarm_member{asked->member_id, asked->alarm}) ==
+               0;
+}
+
+void key_calls::answer_disarming(kv::call_id to) {
+    const kv::alarm_member ended{number_of(host_.place().leader), kv::alarm_type::no_space};
+    answer(to, kv::encode(kv::alarm_response{{}, {ended}}));
 }
 
 void key_calls::begin_alarm_call(const kv::call& what) {
@@ -116,8 +149,10 @@ void key_calls::begin_alarm_call(const kv::call& what) {
         return answer(what.id, kv::encode(raised));
     }
     // The first order about an alarm excludes earlier versions, so none is given in vain.
+    const bool ends_quota_alarm = asked->alarm == alarm_type::no_space && host_.has_quota_alarm();
     const bool has_none_to_end = asked->action == alarm_action::deactivate &&
-                                 host_.place().is_serving() && keys_.alarms().empty();
+                                 host_.place().is_serving() && keys_.alarms().empty() &&
+                                 !ends_quota_alarm;
     if (asked->alarm == alarm_type::none || has_none_to_end) {
         return answer(what.id, {});
     }

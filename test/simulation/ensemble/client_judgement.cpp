@@ -247,6 +247,9 @@ std::optional<errc> client::outcome_demanded(const asked_request& request, zxid 
 void client::judge_write(const test::received_frame& frame, const asked_request& request) {
     const zxid at = frame.header.at;
     if (frame.header.error == errc::not_read_only) {
+        if (request.type == opcode::remove || request.type == opcode::close_session) {
+            violated("a full disk refuses a write of {} that frees space", name());
+        }
         ++reached_.writes_refused_by_full_disk;
         return;
     }

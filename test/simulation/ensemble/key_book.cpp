@@ -35,6 +35,11 @@ void add_tag(bytes& request, std::uint64_t tag) {
     kv::append(request, tagged_request{tag});
 }
 
+std::int64_t charge_for(bytes_view request) {
+    constexpr std::int64_t overhead_of_several_puts = 1000;
+    return static_cast<std::int64_t>(request.size()) + overhead_of_several_puts;
+}
+
 // ---- orders ----
 
 void key_book::append(zxid at, const kv::order& what) {
@@ -46,6 +51,8 @@ void key_book::append(zxid at, const kv::order& what) {
         grants_[kv::decode<kv::lease_grant_request>(what.request)->id] = orders_.size();
     }
     has_changed_ = false;
+    const std::int64_t charged_before = orders_.empty() ? 0 : orders_.back().charged_size;
+    const std::int64_t written_before = keys_.written_size();
     result done = carry_out(at, what);
     revision_ = present();
     has_changed_ = false;
@@ -56,7 +63,8 @@ void key_book::append(zxid at, const kv::order& what) {
          std::move(done.answer),
          revision_,
          compacted_,
-         keys_.live_size()}
+         keys_.live_size(),
+         charged_before + std::max(charge_for(what.request), keys_.written_size() - written_before)}
     );
 }
 

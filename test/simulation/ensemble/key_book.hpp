@@ -28,7 +28,11 @@ struct decided_order {
     std::int64_t revision = 1; ///< after it, as the rest
     std::int64_t compacted{};
     std::int64_t live_size{};
+    std::int64_t charged_size{}; ///< the most that the quota can have counted up to here
 };
+
+/// The most that the quota may count for a request while it is in flight.
+[[nodiscard]] std::int64_t charge_for(bytes_view request);
 
 /// Clients mark their writes with a number that no other request has, in a field that the server
 /// does not know and therefore keeps. 0: none.

@@ -202,9 +202,12 @@ bool key_client::may_fail(const asked_call& asked, error failed) const {
         return orders.empty() || orders.front().at > asked.floor;
     }
     if (failed == error::no_space) {
-        return scene_.has_full_disks || std::ranges::any_of(orders, [&](const decided_order& each) {
-                   return plan_.quota > 0 && each.live_size > plan_.quota;
-               });
+        const std::int64_t charged = orders.empty() ? 0 : orders.back().charged_size;
+        const bool may_exceed_quota =
+            plan_.quota > 0 && charged + charge_for(request.message) > plan_.quota;
+        const bool may_add_data = request.what == method::put || request.what == method::txn ||
+                                  request.what == method::lease_grant;
+        return may_add_data && (scene_.has_full_disks || may_exceed_quota);
     }
     if (!is_read(request)) {
         const decided_order* const made = order_of(asked, {});

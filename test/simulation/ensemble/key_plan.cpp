@@ -25,7 +25,7 @@ key_plan draw_key_plan(random_source random) {
     plan.slow_network = up_to(0.5, 0.05);
     plan.steps_at_once = random.chance(0.5) ? 1 + random.below(30) : 1000;
     plan.stream_unsent_max = random.chance(0.5) ? 100 + random.below(3000) : 0;
-    plan.quota = random.chance(0.15) ? 1000 + static_cast<std::int64_t>(random.below(5000)) : 0;
+    plan.quota = random.chance(0.15) ? 3000 + static_cast<std::int64_t>(random.below(30'000)) : 0;
     const nanoseconds period = random.between(seconds{1}, seconds{10});
     plan.compaction_period = random.chance(0.2) ? period : nanoseconds{};
     plan.progress_interval = random.between(milliseconds{100}, seconds{5});

@@ -86,6 +86,8 @@ void key_versions::write(bytes_view key, key_version now) {
     }
     std::vector<key_version>& versions = known->second;
     live_size_ += size_of(key, now) - (versions.empty() ? 0 : size_of(key, versions.back()));
+    constexpr std::int64_t overhead = 100;
+    written_size_ += std::max(size_of(key, now), static_cast<std::int64_t>(key.size())) + overhead;
     events_.push_back({known->first, now});
     if (!versions.empty() && versions.back().since == now.since) {
         versions.back() = std::move(now); // a Txn may change a key twice

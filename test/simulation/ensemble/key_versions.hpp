@@ -66,12 +66,16 @@ public:
     /// Bytes of the keys that exist, with their values.
     [[nodiscard]] std::int64_t live_size() const { return live_size_; }
 
+    /// Bytes of all changes, with more overhead for each than a server counts.
+    [[nodiscard]] std::int64_t written_size() const { return written_size_; }
+
 private:
     [[nodiscard]] bool satisfy(const kv::compare& condition, std::int64_t revision) const;
 
     std::map<bytes, std::vector<key_version>, std::less<>> keys_;
     std::vector<key_event> events_;
     std::int64_t live_size_ = 0;
+    std::int64_t written_size_ = 0;
 };
 
 } // namespace conclave::ensemble

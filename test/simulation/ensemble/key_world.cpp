@@ -252,9 +252,25 @@ void key_world::check_final_state(const server& of) const {
     for (const std::int64_t part : {0, 1, 2, 3, 4}) {
         check_reads(of, oldest + (expected.revision - oldest) * part / 4);
     }
+    check_size(of);
     check_changes(of);
     check_leases(of);
     check_watches(of);
+}
+
+/// A server counts what it keeps, and the puts since the last compaction are within the quota.
+void key_world::check_size(const server& of) const {
+    const kv::state& keys = of.running->keys();
+    keys.check_rows([] {});
+    std::int64_t size = 0;
+    keys.for_each_change({keys.compacted() + 1, 0}, [&](const kv::change& each) {
+        const bool is_put = each.type == kv::event_type::put;
+        size += is_put ? static_cast<std::int64_t>(each.now.key.size() + each.now.value.size()) : 0;
+        return true;
+    });
+    if (plan_.quota > 0 && size > plan_.quota) {
+        violated("server {} keeps {} bytes of puts, more than the quota", of.id.value, size);
+    }
 }
 
 /// K7: all servers give the same answers, however much of the old history each has removed.

@@ -131,6 +131,7 @@ private:
     [[nodiscard]] seen_server& seen(const server& of);
     void upgrade(server_id which);
     void check_reads(const server& of, std::int64_t revision) const;
+    void check_size(const server& of) const;
     void check_changes(const server& of) const;
     void check_leases(const server& of) const;
     void check_watches(const server& of) const;

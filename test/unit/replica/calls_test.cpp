@@ -140,26 +140,6 @@ TEST_CASE("calls: a request that is refused takes no place in the history", "[re
     CHECK(server.server().last_applied() == before);
 }
 
-TEST_CASE(
-    "calls: writes that need space are refused beyond the quota until keys are deleted",
-    "[replica][calls]"
-) {
-    settings configured;
-    configured.keys.quota = 1000;
-    replica_disk disk;
-    replica_driver server{disk, configured};
-    const bytes large(1001, 'x');
-    must_put(server, "a", large);
-
-    CHECK(server.ask_in_vain(method::put, put_of("b", "1")) == kv::error::no_space);
-    CHECK(server.ask<kv::alarm_response>(method::alarm, kv::alarm_request{})->alarms.size() == 1);
-    kv::delete_range_request removal;
-    removal.key = "a";
-    CHECK(server.ask<kv::delete_range_response>(method::delete_range, removal)->deleted == 1);
-    must_put(server, "b", "1");
-    CHECK(server.ask<kv::alarm_response>(method::alarm, kv::alarm_request{})->alarms.empty());
-}
-
 TEST_CASE("calls: nothing is compacted before the first write", "[replica][calls]") {
     settings compacting;
     compacting.keys.compaction_period = 10s;

@@ -1,0 +1,63 @@
+#include "server/daemon/storage_space.hpp"
+
+#include <algorithm>
+
+namespace conclave {
+
+namespace {
+
+/// Writes resume only with this much more room than they were refused with, so that the state does
+/// not change with every checkpoint.
+constexpr std::uint64_t resuming_margin = std::uint64_t{512} << 10U;
+
+/// Below this free space, checkpoints are written as soon as they let the log shrink.
+constexpr std::uint64_t tight_free_size = 8 * segment_size_min;
+
+} // namespace
+
+bool storage_space::shortage::update(bool exists, bool may_end, clock::time_point now) {
+    if (!exists) {
+        full_from.reset();
+    } else if (!full_from) {
+        full_from = may_end ? now + patience : now;
+    }
+    return full_from && now >= *full_from;
+}
+
+replica::disk_space
+storage_space::update(const space_measurement& measured, clock::time_point now) {
+    const std::uint64_t room_min = measured.checkpoint_reserve + usual_transaction_size_max;
+    const bool is_checkpoint_short =
+        measured.checkpoint_room < room_min + (is_full_ ? resuming_margin : 0);
+    const bool may_end = measured.log_has_old_segments && !is_full_;
+    const bool is_checkpoint_full = of_checkpoint_.update(is_checkpoint_short, may_end, now);
+    const bool is_log_full =
+        of_log_.update(measured.log_lacks_segment, measured.log_has_old_segments, now);
+    is_full_ = is_checkpoint_full || is_log_full || measured.checkpoint_found_no_room;
+
+    const bool is_log_short = measured.log_lacks_segment;
+    log_retention_max_ = is_log_short ? 0 : measured.log_free_size / 2;
+
+    replica::disk_space limits;
+    if (is_full_) {
+        limits.checkpoint_room =
+            std::max(measured.checkpoint_room, measured.checkpoint_reserve) / 2;
+    } else if (is_checkpoint_short) {
+        limits.checkpoint_room = 0;
+    } else {
+        // Some room is left at `room_min`: writes are refused before they become slow.
+        limits.checkpoint_room =
+            measured.checkpoint_room - room_min + usual_transaction_size_max / 2;
+    }
+    limits.checkpoint_size = measured.checkpoint_size;
+    // A larger write needs a log segment of its own, and as much room in the checkpoint.
+    limits.write_size_max = std::max(
+        usual_transaction_size_max, std::min(limits.checkpoint_room, measured.log_free_size) / 2
+    );
+    limits.log_can_grow = !is_log_full;
+    limits.log_awaits_checkpoint =
+        measured.log_has_old_segments && (is_log_short || measured.log_free_size < tight_free_size);
+    return limits;
+}
+
+} // namespace conclave

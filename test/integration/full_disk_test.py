@@ -1,0 +1,166 @@
+#!/usr/bin/python3
+"""Clients fill a small disk and make room on it again: full_disk_test.py CONCLAVED
+
+Needs the right to mount a small tmpfs, and is skipped without it.
+"""
+
+import os
+import shutil
+import subprocess
+
+import harness
+from ensembles import Ensemble, write_id
+from harness import await_that, main
+from key_clients import EVERYTHING, Refused, keys_of, open_port
+
+NOT_READ_ONLY = -119
+MEBIBYTE = 1 << 20
+
+
+def accepts_put(keys, value=b"x"):
+    try:
+        return keys.put(b"key", value)
+    except Refused as refusal:
+        if "database space exceeded" not in str(refusal):
+            raise
+        return None
+
+
+def health_status(keys):
+    keys.connection.request("GET", "/health")
+    response = keys.connection.getresponse()
+    response.read()
+    return response.status
+
+
+class SmallDisks(harness.TestCase):
+
+    def mount(self, node, size_mib=32):
+        os.makedirs(node.data_directory, exist_ok=True)
+        command = ["mount", "-t", "tmpfs", "-o", f"size={size_mib}m", "conclave-test", node.data_directory]
+        if subprocess.run(command, capture_output=True, check=False).returncode != 0:
+            self.skipTest("no right to mount a small disk")
+        self.addCleanup(subprocess.run, ["umount", "-l", node.data_directory], check=True)
+        open_port(node)
+        return node
+
+    def take_free_space(self, node):
+        """As another program does."""
+        with open(os.path.join(node.data_directory, "filler"), "ab", buffering=0) as file:
+            with self.assertRaises(OSError):
+                while True:
+                    file.write(b"x" * 65536)
+
+    def fill_with_history(self, keys):
+        """The bytes that were accepted."""
+        size = 0
+        while accepts_put(keys, b"x" * 300000):
+            size += 300000
+        self.assertEqual(health_status(keys), 503)
+        self.assertEqual([each["alarm"] for each in keys.call("maintenance/alarm")["alarms"]], ["NOSPACE"])
+        return size
+
+    def run_three_commands(self, keys):
+        keys.call("kv/compaction", revision=keys.revision())
+        keys.call("maintenance/defragment")
+        for alarm in keys.call("maintenance/alarm").get("alarms", []):
+            keys.call("maintenance/alarm", **alarm, action="DEACTIVATE")
+
+    def fill_with_nodes(self, session):
+        """Their paths."""
+        paths = []
+        while True:
+            answer = session.call("create", path="/node-", data=b"x" * 50000, flags=2)
+            if answer["err"] != 0:
+                self.assertEqual(answer["err"], NOT_READ_ONLY)
+                return paths
+            paths.append(answer["path"])
+
+    def delete_and_await_room(self, node, paths):
+        session = self.session(node)
+        for path in paths:
+            session.must("delete", path=path)
+        await_that(lambda: session.call("setData", path="/", data=b"")["err"] == 0, "writes are accepted again")
+        session.must("closeSession")
+
+
+class Standalone(SmallDisks):
+
+    def test_three_commands_of_etcd_end_a_full_disk_each_time(self):
+        node = self.mount(self.node()).start()
+        for restart in (None, node.kill, node.stop):
+            self.assertGreater(self.fill_with_history(keys_of(self, node)), 8 * MEBIBYTE)
+            if restart:
+                restart()
+                node.start()
+            keys = keys_of(self, node)
+            self.assertIsNone(accepts_put(keys))
+            self.run_three_commands(keys)
+            self.assertTrue(accepts_put(keys, b"x" * 300000))
+            self.assertEqual(health_status(keys), 200)
+
+    def test_deleted_nodes_make_room_while_another_program_takes_all_free_space(self):
+        node = self.mount(self.node()).start()
+        for _ in range(3):
+            paths = self.fill_with_nodes(self.session(node))
+            self.assertGreater(len(paths), 100)
+            self.take_free_space(node)
+            node.kill()
+            node.start()
+            self.delete_and_await_room(node, paths)
+
+    def test_root_logs_in_and_deletes_many_small_keys(self):
+        node = self.mount(self.node({"etcd.bcryptCost": 4}), size_mib=24).start()
+        keys = keys_of(self, node)
+        keys.call("auth/user/add", name="root", password="secret")
+        keys.call("auth/user/grant", user="root", role="root")
+        keys.call("auth/enable")
+        keys.log_in("root", "secret")
+        with self.assertRaisesRegex(Refused, "database space exceeded"):
+            for batch in range(1000):
+                keys.call("kv/txn", success=[
+                    {"request_put": {"key": f"{batch * 100 + number:0120}", "value": "AAAA"}} for number in range(100)])
+        keys.log_in("root", "secret")
+        keys.call("kv/deleterange", **EVERYTHING)
+        self.run_three_commands(keys)
+        self.assertTrue(accepts_put(keys), "the deletions stay until a newer revision is compacted")
+        self.run_three_commands(keys)
+        self.assertEqual(health_status(keys), 200)
+        self.assertTrue(accepts_put(keys, b"x" * 300000))
+
+    def test_only_a_large_write_takes_a_large_log_file(self):
+        node = self.mount(self.node({"jute.maxbuffer": 100 * MEBIBYTE, "preAllocSize": 64}), size_mib=64).start()
+        session = self.session(node)
+        self.assertLess(shutil.disk_usage(node.data_directory).used, 16 * MEBIBYTE)
+        self.assertEqual(session.call("create", path="/huge", data=b"x" * 60 * MEBIBYTE)["err"], NOT_READ_ONLY)
+        session.must("create", path="/large", data=b"x" * 6 * MEBIBYTE)
+        node.kill()
+        node.start()
+        self.assertEqual(len(self.session(node).must("getData", path="/large")["data"]), 6 * MEBIBYTE)
+
+
+class AllDisksOfAnEnsemble(SmallDisks):
+
+    def setUp(self):
+        super().setUp()
+        self.ensemble = Ensemble(self)
+        for number, node in enumerate(self.ensemble.nodes, 1):
+            write_id(self.mount(node), number)
+        self.ensemble.start()
+
+    def test_compactions_and_deletions_make_room_on_all_members(self):
+        nodes = self.ensemble.nodes
+        self.fill_with_history(keys_of(self, self.ensemble.leader()))
+        self.ensemble.kill()
+        self.ensemble.start()
+        self.run_three_commands(keys_of(self, self.ensemble.followers()[0]))
+        for keys in [keys_of(self, node) for node in nodes]:
+            await_that(lambda: accepts_put(keys, b"x" * 1000), "puts are accepted again")
+
+        self.delete_and_await_room(nodes[1], self.fill_with_nodes(self.session(nodes[0])))
+        for keys in [keys_of(self, node) for node in nodes]:
+            await_that(lambda: accepts_put(keys), "puts are accepted again")
+
+
+if __name__ == "__main__":
+    main()
