@@ -295,6 +295,7 @@ void replica::close_sessions() {
 
 void replica::resign(instant now) {
     now_ = now;
+    has_resigned_ = true;
     core_->set_impaired(true);
     static_cast<void>(core_->transfer_leadership({}));
 }

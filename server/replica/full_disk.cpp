@@ -47,7 +47,7 @@ void replica::follow_full_disks() {
     const bool should_yield = core_ != nullptr && disk_.is_full() && !is_quorum_full &&
                               core_->members().voter_count() > 1;
     if (std::exchange(yields_leadership_, should_yield) != should_yield) {
-        core_->set_impaired(should_yield);
+        core_->set_impaired(should_yield || has_resigned_);
         static_cast<void>(should_yield && core_->transfer_leadership({})); // the core tries again
     }
 }

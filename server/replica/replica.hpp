@@ -679,6 +679,7 @@ private:
     epoch served_epoch_;
     std::optional<time_point> leaderless_since_ = time_point{};
     bool was_leading_ = false;
+    bool has_resigned_ = false;
     bool is_read_only_ = false;
     configured_members configured_;
     bytes other_lines_; ///< how the own server lines differ from the members, as last logged

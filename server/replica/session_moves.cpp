@@ -135,11 +135,11 @@ void replica::on_revalidated(const revalidate_answer& what) {
 /// In an ensemble, an empty multi is committed first. It follows everything that the leader has
 /// proposed, and it makes a server that was cut off drop what it still holds of the session, before
 /// that server can forward it to a later leader. A standalone server only has to apply its own
-/// proposals. A server with a full disk can do no more than that.
+/// proposals. A server whose log has no room left can do no more.
 void replica::await_earlier_writes(connection& of) {
     using state = waiting_request::state;
     const turn first{now_.monotonic, {}, true};
-    if (!is_alone() && !writes_refused_) {
+    if (!is_alone() && has_room_for(0)) {
         bytes no_operations;
         jute::writer{no_operations}(multi_header{-1, true, -1});
         const std::uint64_t sequence = submit(of, opcode::multi, no_operations, first);

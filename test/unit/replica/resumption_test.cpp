@@ -88,7 +88,10 @@ TEST_CASE("resumption: a read on any member sees the proposed write", "[replica]
     trio.hold_logs(true);
     trio[from].send(first, create_frame(1, "/a"));
     trio.servers.settle();
-    trio[to].server().refuse_writes(is_disk_full);
+    if (is_disk_full) {
+        trio[to].server().refuse_writes(true);
+        trio[to].server().limit_log_room(0);
+    }
 
     const auto second = resume_and_ask(trio[to], *trio[from].log_of(first).handshake);
     trio.servers.settle();
