@@ -153,6 +153,8 @@ void h2_session::stop() {
     if (is_broken_) {
         return;
     }
+    // nghttp2 admits new streams until the GOAWAY has left, and their clients would repeat them.
+    is_stopping_ = true;
     nghttp2_submit_goaway(
         native_.get(),
         NGHTTP2_FLAG_NONE,

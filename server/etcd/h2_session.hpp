@@ -146,7 +146,8 @@ private:
     bool has_sent_since_ping_ = false;
     bytes* out_ = nullptr; ///< during `take_output`
     std::size_t out_size_max_ = 0;
-    bool is_broken_ = false; ///< nghttp2 must not be used any more
+    bool is_stopping_ = false; ///< the GOAWAY is submitted, and perhaps not sent yet
+    bool is_broken_ = false;   ///< nghttp2 must not be used any more
     bytes failure_;
 };
 

@@ -260,6 +260,18 @@ TEST_CASE("h2: a stop ends streams and lets calls finish", "[h2]") {
     CHECK(pair.server.failure().empty());
 }
 
+TEST_CASE("h2: a call that arrives before the GOAWAY has left is not begun", "[h2]") {
+    h2_pair pair;
+    pair.client.call(put, as_message("a"));
+    pair.run();
+    pair.server.stop();
+    pair.client.call(put, as_message("late"));
+    pair.server.receive(pair.client.take_output(), pair.now, pair.asked);
+    pair.run();
+    CHECK(pair.client.is_told_to_leave());
+    CHECK(pair.asked.calls.size() == 1);
+}
+
 // ---- bounds ----
 
 TEST_CASE("h2: a client may send 1 MiB ahead of the replica", "[h2]") {
