@@ -93,7 +93,8 @@ txnlog::data_directory_options directory_options(const configuration::settings& 
 } // namespace
 
 std::uint64_t log_size_at_first_start(const configuration::settings& configured) {
-    return first_segment_size_for(configured) + segment_size_for(configured);
+    // The first segment, the reserves of the log and of the checkpoint, and the next segment.
+    return 3 * segment_size_min + mebibyte + segment_size_for(configured);
 }
 
 void set_state_aside(const configuration::settings& configured, const std::string& reason) {

@@ -185,7 +185,7 @@ class SettingsTest(StandaloneCase):
         self.check(0, {"admin.enableServer": "false"}, "note: .*set admin.enableServer=true")
         self.check(0, {"admin.serverPort": self.old.port}, "note: .*set admin.serverPort to a port that ZooKeeper does not use")
         self.check(1, {"etcd.clientPort": self.old.port}, "problem: .*cannot listen on .* for etcd clients")
-        self.check(0, {"preAllocSize": 1024}, r"and \d MiB for its log")
+        self.check(0, {"preAllocSize": 1024}, "and 17 MiB for its log")
         code, text = conclaved("switch", f"{LOOPBACK}:{free_port()}")
         self.assertEqual(code, 1)
         self.assertIn("admin.enableServer=true", text)
