@@ -102,9 +102,9 @@ void core_loop::close_batch() {
 }
 
 /// Behind everything that is ready now, so that a long piece of work delays no client by more than
-/// one of its parts.
+/// one of its parts. The next batch may be open already; under a steady load it always is.
 void core_loop::work_when_idle() {
-    if (stopping_ != stop_phase::stopped && !is_batch_open_ && replica_.has_work()) {
+    if (stopping_ != stop_phase::stopped && replica_.has_work()) {
         open_batch();
         replica_.on_idle(now_);
     }
