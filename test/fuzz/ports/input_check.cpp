@@ -15,10 +15,10 @@ namespace conclave::fuzz {
 
 namespace {
 
-// The limits are for unoptimized code with sanitizers, which is about 100 times slower than a
-// release. They are several times what the most expensive linear input takes.
+// The limits are for unoptimized code with sanitizers, in which the most expensive linear input
+// takes about 20 microseconds for each byte.
 constexpr std::chrono::microseconds time_base{1'000'000};
-constexpr std::chrono::microseconds time_per_byte{200};
+constexpr std::chrono::microseconds time_per_byte{40};
 constexpr std::int64_t memory_base = std::int64_t{4} << 20U;
 constexpr std::int64_t memory_per_byte = 500;
 

@@ -6,6 +6,8 @@
 #include <conclave/jute.hpp>
 
 #include <algorithm>
+#include <array>
+#include <random>
 #include <string>
 
 namespace conclave::fuzz {
@@ -16,6 +18,7 @@ constexpr std::size_t work_max = std::size_t{64} << 10U; ///< bytes and marks
 constexpr std::size_t step_count_max = 32;
 constexpr std::size_t connection_count_max = 8;
 constexpr int depth_max = 32;
+constexpr bytes_view digits = "0123456789";
 
 bytes four_bytes(std::size_t value) {
     bytes written;
@@ -102,6 +105,47 @@ private:
     std::size_t work_ = 0;
 };
 
+/// The beginnings of the runs of digits in `input`: the counts of marks, or all others.
+std::vector<std::size_t> find_numbers(bytes_view input, bool of_marks) {
+    std::vector<std::size_t> found;
+    for (std::size_t at = input.find_first_of(digits); at != bytes_view::npos;
+         at = input.find_first_of(digits, input.find_first_not_of(digits, at))) {
+        if (input.substr(0, at).ends_with("<<") == of_marks) {
+            found.push_back(at);
+        }
+    }
+    return found;
+}
+
+/// Makes a repetition large or a number extreme. Coverage does not lead a fuzzer to either, and
+/// changes of single bytes seldom do. @return false if this mutation is left to the fuzzer
+bool exaggerate(bytes& input, unsigned seed) {
+    constexpr std::array<bytes_view, 8> extremes{
+        "0",
+        "-1",
+        "2147483648",
+        "9223372036854775807",
+        "18446744073709551616",
+        "0.5",
+        "1e-999",
+        "1e999"};
+    std::mt19937 random{seed};
+    const auto choice = random() % 64; // large inputs are slow, so they are rare
+    const bool of_marks = choice == 0;
+    const std::vector<std::size_t> places = find_numbers(input, of_marks);
+    if (choice > 4 || places.empty()) {
+        return false;
+    }
+    const std::size_t at = places[random() % places.size()];
+    if (of_marks) {
+        input[at] = '9';
+    } else {
+        const std::size_t size = input.find_first_not_of(digits, at) - at;
+        input.replace(at, size, extremes.at(random() % extremes.size()));
+    }
+    return true;
+}
+
 } // namespace
 
 std::vector<script_step> read_script(bytes_view input) {
@@ -109,3 +153,14 @@ std::vector<script_step> read_script(bytes_view input) {
 }
 
 } // namespace conclave::fuzz
+
+extern "C" std::size_t LLVMFuzzerMutate(std::uint8_t* data, std::size_t size, std::size_t size_max);
+
+extern "C" std::size_t
+LLVMFuzzerCustomMutator(std::uint8_t* data, std::size_t size, std::size_t size_max, unsigned seed) {
+    conclave::bytes input{reinterpret_cast<const char*>(data), size};
+    if (!conclave::fuzz::exaggerate(input, seed) || input.size() > size_max) {
+        return LLVMFuzzerMutate(data, size, size_max);
+    }
+    return input.copy(reinterpret_cast<char*>(data), size_max);
+}

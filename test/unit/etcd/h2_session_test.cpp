@@ -438,6 +438,7 @@ TEST_CASE("h2: a connection may be cut anywhere and byte by byte", "[h2]") {
 TEST_CASE("h2: the replica gets requests and messages without groups", "[h2]") {
     h2_pair pair;
     pair.client.call(put, as_message("\x7b\x7c\x0a\x01k"));
+    pair.run();
     pair.client.call(keep_alive, as_message("\x08\x07\x7b\x7c"), {}, false);
     pair.run();
     CHECK(pair.asked.calls.at(0).request == "\x0a\x01k");
