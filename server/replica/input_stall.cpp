@@ -16,7 +16,8 @@ bytes_view explanation_of(stall_cause cause) {
         return "too many writes wait to be committed; check the disks of the transaction logs and "
                "the links between the servers";
     case stall_cause::log_room:
-        return "the transaction log has no room for more writes; check the disk of dataLogDir";
+        return "the log or the checkpoint has no room for more writes; check the disks of dataDir "
+               "and dataLogDir";
     case stall_cause::unsaved_changes:
         break;
     }

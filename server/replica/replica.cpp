@@ -144,14 +144,19 @@ bool replica::has_too_much_in_flight() const {
 
 /// Writes in flight also wait while there is no leader, which the health checks report as such.
 std::optional<stall_cause> replica::cause_of_stall() const {
-    if (rows_.active_size() > settings_.limits.dirty_backlog_max ||
-        (!unfinished_orders_.empty() && !has_room_for_long_work())) {
+    if (!unfinished_orders_.empty() && !has_room_for_long_work()) {
         return stall_cause::unsaved_changes;
     }
-    if (!is_serving() || !has_too_much_in_flight()) {
+    if (!has_too_much_in_flight()) {
         return std::nullopt;
     }
-    return lacks_log_room() ? stall_cause::log_room : stall_cause::writes_in_flight;
+    if (writes_.size() > settings_.limits.uncommitted_size_max) {
+        return is_serving() ? std::optional{stall_cause::writes_in_flight} : std::nullopt;
+    }
+    if (lacks_log_room()) {
+        return is_serving() ? std::optional{stall_cause::log_room} : std::nullopt;
+    }
+    return stall_cause::unsaved_changes;
 }
 
 /// Continues with the connections whose next request was a write that had to wait for room in the

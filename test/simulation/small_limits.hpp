@@ -14,6 +14,7 @@ struct drawn_limits {
     replica::limit_settings limits;
     std::size_t dirty_size_max = replica::checkpoint_settings{}.dirty_size_max;
     std::uint64_t log_room = std::numeric_limits<std::uint64_t>::max();
+    std::uint64_t log_reserve = 0; ///< ample where the room is small, so that deletions always fit
 };
 
 /// Each limit that stops input is small in about half of the draws, so that no limit hides another.
@@ -34,6 +35,7 @@ inline drawn_limits draw_small_limits(function_ref<std::uint64_t(std::uint64_t)>
     draw(limits.deferred_per_connection_max, 1, 10);
     draw(limits.waiting_content_max, 100, 5000);
     draw(drawn.log_room, 1, 50'000);
+    drawn.log_reserve = drawn_limits{}.log_room - drawn.log_room;
     return drawn;
 }
 

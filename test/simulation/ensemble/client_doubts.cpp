@@ -44,19 +44,14 @@ void client::check_unanswered_writes() const {
                 effect.value
             );
         }
-        // A server without room in its log promises the order only as long as the leader stays.
-        const bool may_lack_room = plan_.full_disk_every != nanoseconds{} &&
-                                   plan_.drawn.log_room != simulation::drawn_limits{}.log_room;
-        if (!may_lack_room || effect.in_epoch() == each.latest_effect.in_epoch()) {
-            violated(
-                "D1: write {} of {} took effect at 0x{:x}, after a later request was answered at "
-                "0x{:x}",
-                each.tag,
-                name(),
-                effect.value,
-                each.latest_effect.value
-            );
-        }
+        violated(
+            "D1: write {} of {} took effect at 0x{:x}, after a later request was answered at "
+            "0x{:x}",
+            each.tag,
+            name(),
+            effect.value,
+            each.latest_effect.value
+        );
     }
 }
 

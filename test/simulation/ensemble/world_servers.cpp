@@ -64,7 +64,7 @@ void world::start(server& of) {
     install_snapshot(of);
     of.tables.reopen();
     of.running = std::make_unique<replica::replica>(settings_of(of), of.tables);
-    of.running->limit_log_room(plan_.drawn.log_room);
+    of.running->limit_log_room(plan_.drawn.log_room, plan_.drawn.log_reserve);
     of.is_stopping = false;
     of.armed_for = nanoseconds::max();
     of.was_leading = false;
