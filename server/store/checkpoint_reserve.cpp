@@ -54,7 +54,8 @@ void checkpoint_reserve::replenish() {
     } else if (refused == ENOSPC || refused == EDQUOT) {
         free_size_ = 0; // the quota of a user or group shows in no other way
     }
-    allocated_size_ = allocated_size_of(file);
+    // A file system that compresses reports fewer bytes than the pages of the file have.
+    allocated_size_ = std::max<std::uint64_t>(allocated_size_of(file), file_size_);
     // The log may take the other half of the free space.
     room_ = excess_over(allocated_size_, occupied_size_) + excess_over(free_size_, margin_) / 2;
 }
