@@ -109,8 +109,13 @@ prepared_write replica::prepare_order(const forwarded_request& request, bytes_vi
         (!state_.keys().is_active() && !begin_keys())) {
         return {failure{errc::unimplemented, {}}, {}};
     }
-    if (!quota_.admit({what, body, core_->last().at}, orders_finished_up_to())) {
+    switch (quota_.admit({what, body, core_->last().at}, orders_finished_up_to())) {
+    case key_quota::admission::exceeds_quota:
         return {failure{errc::quota_exceeded, {}}, {}};
+    case key_quota::admission::meets_alarm:
+        return {failure{errc::quota_exceeded, {errc::ok}}, {}};
+    case key_quota::admission::admitted:
+        break;
     }
     if (what == method::lease_revoke) {
         const auto asked = kv::decode<kv::lease_request>(body);
@@ -247,7 +252,7 @@ void replica::follow_quota(const transaction& what) {
     if (refused == nullptr || what.session != session_id{}) {
         return;
     }
-    if (refused->error == errc::quota_exceeded) {
+    if (refused->error == errc::quota_exceeded && refused->operations.empty()) {
         quota_.on_refusal();
     } else if (refused->error == errc::ok) {
         quota_.on_disarmed();

@@ -28,21 +28,24 @@ bool key_quota::has_alarm() const {
     return used_size() > size_max_ || usage_.alarm_quota() >= size_max_;
 }
 
-bool key_quota::admit(const proposal& next, zxid finished) {
+key_quota::admission key_quota::admit(const proposal& next, zxid finished) {
     while (!promises_.empty() && promises_.front().previous < finished) {
         promised_size_ -= promises_.front().size;
         promises_.pop_front();
     }
     const std::int64_t needed = keys_.space_needed(next.what, next.request);
     if (needed == 0) {
-        return true;
+        return admission::admitted;
     }
-    if (has_alarm() || (!usage_.is_exempt() && used_size() + promised_size_ + needed > size_max_)) {
-        return false;
+    if (used_size() + (usage_.is_exempt() ? 0 : promised_size_ + needed) > size_max_) {
+        return admission::exceeds_quota;
+    }
+    if (has_alarm()) {
+        return admission::meets_alarm;
     }
     promises_.push_back({next.previous, needed});
     promised_size_ += needed;
-    return true;
+    return admission::admitted;
 }
 
 /// The leader decides: if it has accepted a write that needs space, it has no alarm.
@@ -81,9 +84,11 @@ bool key_quota::review_exemption(bool is_leading) {
     // The leader of a follower may be an earlier version, under which the history still grows.
     if (has_room && (is_leading || keys_.compacted() > compacted_at_start_)) {
         usage_.end_exemption();
-        if (has_warned_) {
-            log(log_level::info, "etcd.quotaBackendBytes counts the history of keys from now on");
-        }
+        log(log_level::warning,
+            "etcd.quotaBackendBytes counts the history of keys from now on size_bytes={} "
+            "quota_bytes={}. It must hold all changes between two compactions",
+            usage_.size(),
+            size_max_);
         return true;
     }
     if (usage_.size() > size_max_ && !std::exchange(has_warned_, true)) {

@@ -35,9 +35,16 @@ public:
         zxid previous; ///< the entry before it
     };
 
+    enum class admission {
+        admitted,
+        exceeds_quota,
+        /// Its refusal must not raise the alarm: an earlier entry may end it in the meantime.
+        meets_alarm,
+    };
+
     /// Decides about the write, and sets its space aside until it is finished.
     /// `finished`: all orders up to here are.
-    [[nodiscard]] bool admit(const proposal& next, zxid finished);
+    [[nodiscard]] admission admit(const proposal& next, zxid finished);
 
     // ---- entries, in the order of the log ----
 

@@ -170,6 +170,23 @@ TEST_CASE("quota: the alarm refuses small writes too until it is disarmed", "[qu
     CHECK_FALSE(servers.keys().access().has_begun());
 }
 
+TEST_CASE("quota: a put that meets the alarm does not undo its disarming", "[quota]") {
+    limited_ensemble servers;
+    REQUIRE(servers.put(small_quota) == kv::error::no_space);
+    const kv::alarm_member raised = servers.alarms().at(0);
+
+    const kv::call_id disarming = servers.begin(
+        method::alarm,
+        kv::alarm_request{kv::alarm_action::deactivate, raised.member_id, raised.alarm}
+    );
+    const kv::call_id retry = servers.begin(method::put, kv::put_request{"a", "1"});
+    CHECK(servers.await(disarming).end == kv::error::none);
+    CHECK(servers.await(retry).end == kv::error::no_space);
+
+    CHECK(servers.alarms().empty());
+    CHECK(servers.put(1) == kv::error::none);
+}
+
 TEST_CASE("quota: a follower shows and disarms the alarm", "[quota]") {
     limited_ensemble servers{3};
     servers.put(small_quota);
