@@ -101,9 +101,8 @@ bool replica::lacks_version(server_id member, std::uint16_t version) const {
 
 /// One small order can change millions of rows, which stay in memory until a checkpoint has them.
 bool replica::has_room_for_long_work() const {
-    return disk_.cannot_save() ||
-           (rows_.active_size() <= settings_.limits.long_work_backlog_max() &&
-            !disk_.fills_checkpoint(unsaved_rows()));
+    return disk_.cannot_save() || (backlog_size() <= settings_.limits.long_work_backlog_max() &&
+                                   !disk_.fills_checkpoint(unsaved_rows()));
 }
 
 bool replica::has_work() const {

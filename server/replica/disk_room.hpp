@@ -67,6 +67,11 @@ public:
     /// fit, so they must not wait for it.
     [[nodiscard]] bool cannot_save() const { return is_full_ && failure_.has_value(); }
 
+    [[nodiscard]] bool has_checkpoint_failed() const { return failure_.has_value(); }
+
+    /// Bytes of the running checkpoint if it repeats one that has failed; else 0.
+    [[nodiscard]] std::uint64_t repeated_size() const { return failure_ ? saving_.size : 0; }
+
     // ---- writes ----
 
     /// True if further writes must wait until those in flight are durable, the log has its next

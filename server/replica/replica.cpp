@@ -136,15 +136,22 @@ void replica::on_frame(connection_id from, bytes_view frame, instant now, time_p
     pump();
 }
 
+/// The rows of a repeated checkpoint still count, or each attempt would admit as many again.
+std::size_t replica::backlog_size() const {
+    return rows_.active_size() + disk_.repeated_size();
+}
+
 bool replica::has_too_much_in_flight() const {
     return writes_.size() > settings_.limits.uncommitted_size_max ||
-           (rows_.active_size() > settings_.limits.dirty_backlog_max && !disk_.cannot_save()) ||
+           (backlog_size() > settings_.limits.dirty_backlog_max && !disk_.cannot_save()) ||
            lacks_log_room();
 }
 
 /// Writes in flight also wait while there is no leader, which the health checks report as such.
 std::optional<stall_cause> replica::cause_of_stall() const {
-    if (!unfinished_orders_.empty() && !has_room_for_long_work()) {
+    // A deletion that waits for a slow checkpoint is normal while other requests are taken.
+    if (!unfinished_orders_.empty() && !has_room_for_long_work() &&
+        (disk_.has_checkpoint_failed() || !wants_calls())) {
         return stall_cause::unsaved_changes;
     }
     if (!has_too_much_in_flight()) {

@@ -396,6 +396,7 @@ private:
     [[nodiscard]] bool begin_hand_over(server_id to) override;
     void start_checkpoint_if_due();
     [[nodiscard]] bool has_too_much_in_flight() const;
+    [[nodiscard]] std::size_t backlog_size() const;
     [[nodiscard]] std::optional<stall_cause> cause_of_stall() const;
     void resume_stalled();
 

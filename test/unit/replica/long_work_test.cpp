@@ -114,4 +114,27 @@ TEST_CASE("long work: it continues after a checkpoint has failed", "[replica][ch
     CHECK(filled.server.log_of(call).end == kv::error::none);
 }
 
+TEST_CASE(
+    "long work: checkpoints that keep failing bound it and are reported", "[replica][stall]"
+) {
+    filled_server filled;
+    filled.server.hold_checkpoints = true;
+    filled.begin_long_work(kv::method::delete_range);
+    filled.server.advance(std::chrono::seconds{11});
+    const auto report = [&] {
+        return filled.server.server().current_status(filled.server.now()).input_stall;
+    };
+    CHECK(report().empty()); // the first one is only slow
+
+    filled.server.complete_checkpoint(false);
+    const std::size_t size_at_first_failure = filled.unsaved_size();
+    for (int attempt = 0; attempt < 6; ++attempt) {
+        filled.server.advance(std::chrono::seconds{4});
+        filled.server.complete_checkpoint(false);
+    }
+
+    CHECK(filled.unsaved_size() < size_at_first_failure + 1000);
+    CHECK_THAT(report(), Catch::Contains("for a checkpoint"));
+}
+
 } // namespace conclave::replica
