@@ -11,7 +11,7 @@ import harness
 from admin_keys_test import WithKeys
 from certificates import Authority
 from event_streams import Stream
-from harness import LOOPBACK, four_letter_word, free_port
+from harness import LOOPBACK, await_that, four_letter_word, free_port
 
 KEY, KEY_VALUE, NODE_DATA, CHILD = b"hidden-key", b"hidden-value", b"hidden-data", b"hidden-child"
 QUERY = "?key=hidden-key/1&name=hidden-key&from=0x100000001&details&data&streaming=true"
@@ -25,7 +25,7 @@ SNAPSHOT_ROUTES = {"/commands/snapshot"}
 
 class Protections(WithKeys):
 
-    settings = {"admin.enableWrites": "true"}
+    settings = {"admin.enableWrites": "true", "slowRequestThresholdMs": 1}
 
     def setUp(self):
         super().setUp()
@@ -85,13 +85,16 @@ class Protections(WithKeys):
         self.assertLessEqual(KEY_ROUTES | BACKUP_ROUTES, self.showing_keys(self.operator))
 
     def assert_only_operators_see_nodes(self):
-        for headers, refusal in ((self.stranger, 401), (self.user, 403)):
+        for headers, refusal in ((self.stranger, 401), (self.user, 403), (self.owner_of_root, 403)):
             self.assertEqual(self.showing_nodes(headers), set(), headers)
             self.assertEqual(self.first_event(headers), refusal)
             self.assertEqual(self.ask("/v1/znodes/n", "PUT", b"x", headers).status, refusal)
         self.assertLessEqual(NODE_ROUTES | SNAPSHOT_ROUTES, self.showing_nodes(self.operator))
         self.assertEqual(self.first_event(self.operator), "ready")
         self.assertEqual(self.ask("/v1/znodes/n", "PUT", b"x", self.operator).status, 200)
+        await_that(lambda: self.ask("/v1/znodes/hidden-path", "POST", b"x" * 900_000, self.operator) and
+                   {"/v1/top", "/v1/why/slow"} <= self.revealing([b"hidden-path"], self.operator), "a slow request")
+        self.assertEqual(self.revealing([b"hidden-path"], self.stranger), set())
 
     def test_an_open_server_shows_everything_but_backups_to_strangers(self):
         self.assertEqual(self.showing_keys(self.stranger) - {"/v1/top", "/v1/why/slow"}, KEY_ROUTES)

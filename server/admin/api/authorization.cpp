@@ -133,7 +133,8 @@ verdict authorize(const access_policy& policy, const caller& by, operation what)
     if (what == operation::write_node && !policy.writes_enabled) {
         return verdict::writes_disabled;
     }
-    const bool is_about_nodes = what == operation::read_node || what == operation::write_node;
+    const bool is_about_nodes =
+        what == operation::read_node || what == operation::write_node || what == operation::back_up;
     if (by.is < needed_for(what, policy) || (is_about_nodes && !may_see_nodes(policy, by))) {
         return by.is == role::anybody ? verdict::not_authenticated : verdict::not_permitted;
     }

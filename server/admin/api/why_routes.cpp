@@ -175,10 +175,13 @@ void why_slow(const route_context& context, const routed_request& asked) {
                 seen.slow_count(),
                 call_report{view.calls(), may_see_keys(view, by)}};
         },
-        [asked](const slow_facts& facts) {
+        [asked, shows_paths = may_see_nodes(context.policy, asked.by)](const slow_facts& facts) {
             json requests = json::array();
             for (const replica::slow_request& each : facts.requests) {
                 requests.push_back(slow_json(each));
+                if (!shows_paths) {
+                    requests.back()["path"] = nullptr;
+                }
             }
             respond_json(
                 asked,
@@ -296,6 +299,9 @@ void get_top(const route_context& context, const routed_request& asked) {
         },
         [&context, asked](const std::pair<talk_facts, call_report>& facts) {
             json top = talk_json(facts.first);
+            if (!may_see_nodes(context.policy, asked.by)) {
+                top["prefixes"] = json::array();
+            }
             top["etcd"] = facts.second.top_json();
             context.core.ask_in_slices(
                 connection_listing{},
