@@ -3,6 +3,7 @@
 #include "server/daemon/descriptor_plan.hpp"
 #include "server/daemon/tls_settings.hpp"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -25,6 +26,13 @@ net::network_settings make_network_settings(const configuration::settings& confi
     made.uses_io_uring = configured.uses_io_uring;
     made.limits.frame_size_max = configured.jute_buffer_size_bytes_max;
     made.common.descriptor_count_max = plan_descriptors(configured).client_count_max;
+    // An operator who raises the size of a request must not lose writers for it.
+    constexpr std::size_t large_request_count = 64;
+    const std::size_t request_size = std::max<std::size_t>(
+        configured.jute_buffer_size_bytes_max, configured.etcd.request_size_bytes_max
+    );
+    std::size_t& budget = made.common.requests.size_max;
+    budget = std::max(budget, large_request_count * request_size);
     return made;
 }
 

@@ -371,8 +371,8 @@ void connection::report_sent() {
     }
 }
 
-/// Not at once, also on the core thread: that would open the next batch of the core at the end of
-/// each one, and the core does its long work only between two batches.
+/// Not at once, also on the core thread, so that other sockets get their turn before the core makes
+/// the next large answers.
 void connection::report_large_answers() {
     net::asio::post(
         lane_.shard.context(),

@@ -32,6 +32,8 @@ protected:
 
     [[nodiscard]] json_splitter& documents() { return documents_; }
 
+    [[nodiscard]] const json_splitter& documents() const { return documents_; }
+
     /// The next request in protobuf, or why there cannot be one. Nothing: it has not arrived.
     [[nodiscard]] std::optional<result<bytes, grpc_status>> take_request();
 

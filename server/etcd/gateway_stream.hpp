@@ -31,6 +31,12 @@ public:
         return gateway_exchange::wants_body() && renewal_count() < unanswered_count_max;
     }
 
+    /// White space after a document, such as a line end, begins no message.
+    [[nodiscard]] bool awaits_rest_of_message() const override {
+        constexpr std::size_t ignored_size_max = 1024;
+        return takes_input() && wants_body() && documents().size() > ignored_size_max;
+    }
+
 private:
     [[nodiscard]] bool is_keep_alive() const {
         return method().what == kv::method::lease_keep_alive;

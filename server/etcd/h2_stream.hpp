@@ -78,7 +78,11 @@ struct h2_stream {
 
     [[nodiscard]] bool awaits_rest() const {
         if (exchange != nullptr) {
-            return !has_ended && !exchange->has_calls() && exchange->response() == nullptr;
+            return !has_ended && ((!exchange->has_calls() && exchange->response() == nullptr) ||
+                                  exchange->awaits_rest_of_message());
+        }
+        if (is == role::streaming) { // unless the server withholds the window
+            return !input.is_at_start() && unread_size == 0 && withheld_size == 0;
         }
         return is == role::undecided || is == role::unary || is == role::health;
     }

@@ -278,7 +278,8 @@ bool http1_session::wants_input() const {
 }
 
 bool http1_session::awaits_rest_of_request() const {
-    const bool is_served = exchange_ != nullptr && exchange_->has_calls();
+    const bool is_served =
+        exchange_ != nullptr && exchange_->has_calls() && !exchange_->awaits_rest_of_message();
     return !is_finished_ && parser_ != nullptr && !parser_->is_done() && !is_served;
 }
 

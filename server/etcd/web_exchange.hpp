@@ -79,6 +79,9 @@ public:
     /// or because too many of its messages are unanswered.
     [[nodiscard]] virtual bool wants_body() const;
 
+    /// True if a stream whose call has begun holds a part of a further message.
+    [[nodiscard]] virtual bool awaits_rest_of_message() const { return false; }
+
     /// Ends the exchange with an error, and frees what `held_size` counts.
     virtual void refuse(kv::error /*why*/, session_requests& /*into*/) {}
 

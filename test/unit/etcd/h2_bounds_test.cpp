@@ -67,6 +67,24 @@ TEST_CASE("h2: unfinished JSON counts against the bound of the connection", "[h2
     CHECK(pair.server.input_size() < 65'000);
 }
 
+TEST_CASE("h2: half a message on a stream is an unfinished request", "[h2]") {
+    const bool is_json = GENERATE(false, true);
+    h2_pair pair;
+    const bytes whole = is_json ? R"({"create_request": {"key": ")" + bytes(4000, 'A') + "\"}}\n"
+                                : as_message(bytes(4000, 'x'));
+    const std::uint32_t stream =
+        is_json ? pair.client.request(web_head("POST", "/v3/watch"), whole, false)
+                : pair.client.call(watch, whole, {}, false);
+    pair.run();
+    CHECK_FALSE(pair.server.awaits_rest_of_request());
+    pair.client.send(stream, whole.substr(0, 2000));
+    pair.run();
+    CHECK(pair.server.awaits_rest_of_request());
+    pair.client.send(stream, whole.substr(2000));
+    pair.run();
+    CHECK_FALSE(pair.server.awaits_rest_of_request());
+}
+
 TEST_CASE("h2: paths and header fields count while their stream is open", "[h2]") {
     h2_pair pair;
     h2_client::fields head = web_head("GET", "/health?" + std::string(10'000, 'x'));
