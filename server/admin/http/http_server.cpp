@@ -170,15 +170,15 @@ private:
         has_place ? added->start() : added->turn_away();
     }
 
-    /// Closes a connection that does nothing, so that it cannot keep a health check out.
+    /// Closes a connection that does nothing, so that it cannot keep a health check out. One that
+    /// has waited for long goes first: a new one may look unused while its request is being read.
     bool try_make_room() {
         std::shared_ptr<http_connection> chosen;
         auto chosen_since = std::chrono::steady_clock::now() - shared_.limits.replacement_delay;
         for (const auto& each : connections_) {
             const auto connection = each.lock();
-            if (connection != nullptr && connection->is_unused()) {
+            if (chosen == nullptr && connection != nullptr && connection->is_unused()) {
                 chosen = connection;
-                break;
             }
             if (connection != nullptr && connection->waiting_since() <= chosen_since) {
                 chosen = connection;

@@ -182,6 +182,23 @@ TEST_CASE("http server: an idle connection gives its place to a new one", "[admi
     CHECK(idle.receive_all().empty());
 }
 
+TEST_CASE("http server: a long idle connection goes before a new one", "[admin][http]") {
+    constexpr bytes_view request = "GET /livez HTTP/1.1\r\nHost: a\r\n\r\n";
+    http_limits limits;
+    limits.connection_count_max = 2;
+    limits.replacement_delay = {};
+    scene at{limits};
+    raw_client idle{at.port()};
+    idle.send(request);
+    REQUIRE_THAT(idle.receive_one(), Catch::EndsWith("here"));
+    raw_client first{at.port()};
+    raw_client second{at.port()};
+    for (raw_client* each : {&second, &first}) {
+        each->send(request);
+        CHECK_THAT(each->receive_one(), Catch::EndsWith("here"));
+    }
+}
+
 TEST_CASE("http server: the oldest unread response is given up for a new one", "[admin][http]") {
     http_limits limits;
     limits.response_sum_max = large_size;
