@@ -23,7 +23,7 @@ void replica::on_call_message(kv::call_id from, bytes_view message, instant now)
 
 void replica::on_call_sent(kv::call_id of, std::size_t size, instant now) {
     now_ = now;
-    calls_.on_sent(of, size);
+    calls_.on_sent(of, size, now.monotonic);
 }
 
 void replica::on_call_gone(kv::call_id gone, instant now) {

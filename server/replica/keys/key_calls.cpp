@@ -73,7 +73,7 @@ void key_calls::dispatch(const kv::call& what, time_point now) {
     case method::member_list:
         return list_members(what.id);
     case method::range_stream:
-        return ranges_.begin(what, header());
+        return ranges_.begin(what, header(), now);
     default:
         return is_member_change(what.what) ? change_members(what) : begin_maintenance_call(what);
     }
@@ -131,10 +131,10 @@ void key_calls::receive(kv::call_id from, bytes_view message, time_point now) {
     }
 }
 
-void key_calls::on_sent(kv::call_id of, std::size_t size) {
+void key_calls::on_sent(kv::call_id of, std::size_t size, time_point now) {
     reads_.on_sent(of);
     watches_.on_sent(of, size);
-    ranges_.on_sent(of, size);
+    ranges_.on_sent(of, size, now);
     locks_.on_sent(of, size);
 }
 

@@ -50,7 +50,7 @@ public:
     void begin(const kv::call& what, time_point now);
     void receive(kv::call_id from, bytes_view message, time_point now);
 
-    void on_sent(kv::call_id of, std::size_t size);
+    void on_sent(kv::call_id of, std::size_t size, time_point now);
     void forget(kv::call_id gone);
 
     /// Bytes of requests that wait.

@@ -8,23 +8,30 @@
 
 namespace conclave::replica {
 
-void range_streams::begin(const kv::call& what, const kv::response_header& as) {
-    if (streams_.size() == count_max) { // the stream whose client has not read for longest ends
-        const auto unread = std::ranges::find_if(streams_, [this](const stream& each) {
-            return !can_continue(each);
-        });
-        if (unread != streams_.end()) {
-            output_.push_back({unread->id, {}, nullptr, kv::error::too_many_requests});
-            streams_.erase(unread);
-        }
+bool range_streams::try_make_room(time_point now) {
+    const auto unread = std::ranges::find_if(streams_, [&](const stream& each) {
+        return !can_continue(each) && now - each.taken_at >= silence_max;
+    });
+    if (unread == streams_.end()) {
+        return false;
     }
-    std::optional<kv::error> end = streams_.size() < count_max
-                                       ? kv::examine(kv::method::range, what.request).objection
-                                       : kv::error::too_many_requests;
+    output_.push_back({unread->id, {}, nullptr, kv::error::too_many_requests});
+    streams_.erase(unread);
+    return true;
+}
+
+void range_streams::begin(const kv::call& what, const kv::response_header& as, time_point now) {
+    std::optional<kv::error> end = kv::examine(kv::method::range, what.request).objection;
+    if (end == kv::error::none && streams_.size() == count_max && !try_make_room(now)) {
+        end = kv::error::too_many_requests;
+    }
     if (end == kv::error::none) {
         const std::int64_t asked = kv::decode<kv::range_request>(what.request).value().revision;
         stream begun{
-            what.id, {keys_, what.what, what.request, as}, asked > 0 ? asked : keys_.revision()};
+            what.id,
+            {keys_, what.what, what.request, as},
+            asked > 0 ? asked : keys_.revision(),
+            now};
         begun.read.own_request();
         end = advance(begun, 1); // the first step fixes the revision
         if (!end) {
@@ -34,9 +41,10 @@ void range_streams::begin(const kv::call& what, const kv::response_header& as) {
     output_.push_back({what.id, {}, nullptr, end});
 }
 
-void range_streams::on_sent(kv::call_id of, std::size_t size) {
+void range_streams::on_sent(kv::call_id of, std::size_t size, time_point now) {
     if (const auto found = std::ranges::find(streams_, of, &stream::id); found != streams_.end()) {
         found->unsent_size -= std::min(size, found->unsent_size);
+        found->taken_at = now;
     }
 }
 

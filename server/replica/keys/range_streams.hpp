@@ -3,7 +3,9 @@
 
 #include "server/kv/call.hpp"
 #include "server/kv/reading.hpp"
+#include "server/replica/connection.hpp"
 
+#include <chrono>
 #include <cstdint>
 #include <list>
 #include <vector>
@@ -19,15 +21,17 @@ public:
     static constexpr std::size_t count_max = 256;
     static constexpr std::size_t part_size = std::size_t{256} << 10U;
     static constexpr std::size_t unsent_size_max = 4 * part_size;
+    /// At `count_max`, a stream whose client has taken nothing for so long gives way to a new one.
+    static constexpr std::chrono::seconds silence_max{5};
 
     /// Both must outlive this.
     range_streams(const kv::state& keys, std::vector<kv::call_output>& output)
         : keys_(keys), output_(output) {}
 
     /// Precondition: rights are checked, and a linearizable call has passed its barrier.
-    void begin(const kv::call& what, const kv::response_header& as);
+    void begin(const kv::call& what, const kv::response_header& as, time_point now);
 
-    void on_sent(kv::call_id of, std::size_t size);
+    void on_sent(kv::call_id of, std::size_t size, time_point now);
     void forget(kv::call_id gone);
 
     [[nodiscard]] bool has_work() const;
@@ -40,10 +44,12 @@ private:
         kv::call_id id;
         kv::reading read;
         std::int64_t revision{};
+        time_point taken_at{}; ///< when it began, or its client last took a part
         bytes part{};
         std::size_t unsent_size{};
     };
 
+    [[nodiscard]] bool try_make_room(time_point now);
     [[nodiscard]] bool can_continue(const stream& which) const;
 
     /// @return the end of the call, if it is over

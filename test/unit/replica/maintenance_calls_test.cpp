@@ -144,11 +144,11 @@ TEST_CASE_METHOD(
     const auto whole = server->ask<kv::range_response>(method::range, asked);
     std::vector<kv::call_output> output;
     range_streams streams{server->server().keys(), output};
-    streams.begin({{1, 1}, method::range_stream, kv::encode(asked)}, *whole->header);
+    streams.begin({{1, 1}, method::range_stream, kv::encode(asked)}, *whole->header, {});
     put("5", "too late");
     while (streams.has_work()) {
         streams.work(10);
-        streams.on_sent({1, 1}, range_streams::unsent_size_max);
+        streams.on_sent({1, 1}, range_streams::unsent_size_max, {});
     }
     bytes merged;
     for (const kv::call_output& each : output) {
@@ -168,7 +168,7 @@ TEST_CASE_METHOD(
     put_several_parts();
     std::vector<kv::call_output> output;
     range_streams streams{server->server().keys(), output};
-    streams.begin({{1, 1}, method::range_stream, kv::encode(all_keys)}, {});
+    streams.begin({{1, 1}, method::range_stream, kv::encode(all_keys)}, {}, {});
     while (streams.has_work()) {
         streams.work(10);
     }
@@ -187,15 +187,21 @@ TEST_CASE_METHOD(
     put_several_parts();
     std::vector<kv::call_output> output;
     range_streams streams{server->server().keys(), output};
-    streams.begin({{1, 1}, method::range_stream, kv::encode(all_keys)}, {});
+    streams.begin({{1, 1}, method::range_stream, kv::encode(all_keys)}, {}, {});
     while (streams.has_work()) {
         streams.work(10);
     }
     output.clear();
     for (std::uint32_t stream = 1; stream <= range_streams::count_max; ++stream) {
-        streams.begin({{2, stream}, method::range_stream, kv::encode(all_keys)}, {});
+        streams.begin({{2, stream}, method::range_stream, kv::encode(all_keys)}, {}, {});
     }
     std::erase_if(output, [](const kv::call_output& each) { return !each.end; });
+    REQUIRE(output.size() == 1);
+    CHECK(output.front().to.connection == 2); // the first client may only be slow
+
+    output.clear();
+    const time_point later = range_streams::silence_max;
+    streams.begin({{3, 1}, method::range_stream, kv::encode(all_keys)}, {}, later);
     REQUIRE(output.size() == 1);
     CHECK(output.front().to == kv::call_id{1, 1});
     CHECK(output.front().end == kv::error::too_many_requests);
