@@ -131,7 +131,12 @@ void replica::leave_moved_session(const transaction& what, zxid at) {
     }
     connection* here = clients_.of_session(what.session);
     if (here != nullptr && at > here->owned_since) {
-        clients_.close_after_output(*here);
+        // After a resumption alone, the old connection may still read, as in ZooKeeper.
+        const auto* const changes = std::get_if<tree_changes>(&what.what);
+        here->is_left_behind = true;
+        if (changes == nullptr || !changes->changes.empty()) {
+            clients_.close_after_output(*here);
+        }
     }
 }
 

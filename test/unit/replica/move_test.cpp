@@ -216,12 +216,8 @@ TEST_CASE("move: what a client has left at a leader is not asked of the next one
     servers.settle();
     const connect_outcome opened = servers[leader].log_of(first).handshake.value();
     replica_driver& other = servers[leader % 3 + 1];
-    other.server().refuse_writes(true);
-    other.server().limit_log_room(0); // so that the move leaves no entry in the history
     const auto second = other.resume(opened.session, opened.password);
     servers.settle();
-    other.server().limit_log_room(replica::disk_space::unlimited);
-    other.server().refuse_writes(false);
     REQUIRE(other.log_of(second).handshake->session == opened.session);
     CHECK_FALSE(servers[leader].log_of(first).closed); // it may still read here
     servers[leader].server().resign(servers[leader].now());
