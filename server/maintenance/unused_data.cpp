@@ -2,6 +2,7 @@
 
 #include "server/log/log_relocation.hpp"
 #include "server/log/posix_file_system.hpp"
+#include "server/log/segment_format.hpp"
 #include "server/maintenance/log_examination.hpp"
 #include "server/replica/history_row.hpp"
 #include "server/store/idle_checkpoint.hpp"
@@ -26,7 +27,7 @@ struct unused_files {
 /// Any other file may hold data: a state that was set aside, for example.
 bool has_only_files_of_a_first_start(const fs::path& folder) {
     const std::set<fs::path> usual{
-        "checkpoint", "identity", "lock", "log", "log-begun", "log-place"};
+        "checkpoint", "identity", "lock", "log", "log-begun", "log-place", txnlog::reserve_name};
     for (const fs::directory_entry& each : fs::directory_iterator{folder}) {
         if (!usual.contains(each.path().filename())) {
             return false;
@@ -87,6 +88,7 @@ void remove_unused_data(const data_place& where) {
         return;
     }
     fs::remove_all(found->log);
+    fs::remove(found->log.parent_path() / txnlog::reserve_name);
     fs::remove_all(found->folder);
     if (!where.log_directory.empty()) {
         // A log that was never begun has left an empty directory. One with files stays.
