@@ -18,6 +18,9 @@ bytes_view explanation_of(stall_cause cause) {
     case stall_cause::log_room:
         return "the log or the checkpoint has no room for more writes; check the disks of dataDir "
                "and dataLogDir";
+    case stall_cause::log_write:
+        return "the transaction log is not being written; the disk of dataLogDir is full or does "
+               "not respond";
     case stall_cause::unsaved_changes:
         break;
     }
@@ -27,9 +30,9 @@ bytes_view explanation_of(stall_cause cause) {
 
 } // namespace
 
-void input_stall::note(std::optional<stall_cause> cause, zxid applied, time_point now) {
+void input_stall::note(std::optional<stall_cause> cause, zxid reached, time_point now) {
     // Applied entries make room for further writes, but they add to the unsaved changes.
-    const bool has_progress = cause != stall_cause::unsaved_changes && applied != applied_;
+    const bool has_progress = cause != stall_cause::unsaved_changes && reached != reached_;
     if (!cause || !cause_ || has_progress) {
         if (std::exchange(is_logged_, false)) {
             log(log_level::info,
@@ -37,7 +40,7 @@ void input_stall::note(std::optional<stall_cause> cause, zxid applied, time_poin
                 (now - since_) / std::chrono::milliseconds{1});
         }
         since_ = now;
-        applied_ = applied;
+        reached_ = reached;
     }
     cause_ = cause;
     if (now - since_ >= tolerated && !std::exchange(is_logged_, true)) {

@@ -155,7 +155,8 @@ std::optional<stall_cause> replica::cause_of_stall() const {
         return stall_cause::unsaved_changes;
     }
     if (!has_too_much_in_flight()) {
-        return std::nullopt;
+        const bool awaits_log = core_->durable() < core_->last().at;
+        return awaits_log ? std::optional{stall_cause::log_write} : std::nullopt;
     }
     if (writes_.size() > settings_.limits.uncommitted_size_max) {
         return is_serving() ? std::optional{stall_cause::writes_in_flight} : std::nullopt;
@@ -297,7 +298,9 @@ void replica::take_outputs(outputs& into, instant now) {
     resume_stalled();
     request_early_checkpoint();
     start_checkpoint_if_due();
-    input_stall_.note(cause_of_stall(), last_applied(), now.monotonic);
+    const std::optional<stall_cause> stall = cause_of_stall();
+    const zxid reached = stall == stall_cause::log_write ? core_->durable() : last_applied();
+    input_stall_.note(stall, reached, now.monotonic);
     note_handed_over();
     clients_.take_output(into.clients);
     zab::core_outputs wanted;

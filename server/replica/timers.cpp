@@ -18,6 +18,10 @@ void replica::on_tick(instant now) {
     pump();
     close_silent_handshakes();
     close_abandoned_connections();
+    // A follower whose full log takes nothing would serve old data without end.
+    if (is_following() && disk_.is_full() && !input_stall_.describe(now.monotonic).empty()) {
+        close_sessions();
+    }
     enter_read_only_if_due();
     calls_.on_tick(leaderless_since_, now.monotonic);
     expiry_.on_input(has_too_much_in_flight(), now.monotonic);

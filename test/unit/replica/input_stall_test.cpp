@@ -1,7 +1,7 @@
 /// The report of a server that has taken no requests for a long time.
 #include "server/replica/input_stall.hpp"
 #include "test/support/log_capture.hpp"
-#include "test/support/replica_driver.hpp"
+#include "test/support/replica_ensemble.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -58,6 +58,29 @@ TEST_CASE("input stall: a server reports a disk that does not finish", "[replica
     server.hold_log = server.hold_checkpoints = false;
     server.settle();
     CHECK(report().empty());
+}
+
+TEST_CASE("input stall: a follower whose log is full lets its clients go", "[replica][stall]") {
+    test::replica_ensemble servers{3};
+    for (const std::uint32_t id : {1U, 2U, 3U}) {
+        servers.start(id);
+    }
+    const std::uint32_t leader = servers.elect();
+    test::replica_driver& follower = servers[leader % 3 + 1];
+    const auto client = follower.open(60'000);
+    servers.settle();
+    follower.server().refuse_writes(true);
+    follower.hold_log = true;
+    servers.ask(leader, test::create_frame(1, "/a"));
+
+    servers.run_for(9s);
+    CHECK_FALSE(follower.log_of(client).closed);
+    servers.run_for(3s);
+    CHECK(follower.log_of(client).closed);
+    CHECK_THAT(
+        follower.server().current_status(follower.now()).input_stall,
+        Catch::Contains("log is not being written")
+    );
 }
 
 } // namespace conclave::replica
