@@ -66,7 +66,8 @@ void take_endpoint(
             "{} uses TLS neither on this port nor for its admin endpoint: omit the options for TLS",
             server.host
         );
-    } else if (shares_host(*endpoint, server, said)) {
+    } else if (shares_host(*endpoint, server, said) ||
+               (wants_tls && !said.is_encrypted && !is_loopback(endpoint->at.host))) {
         endpoint->at.host = server.host;
     } else if (is_loopback(endpoint->at.host) && !said.is_this_machine) {
         obstacle = fmt::format(
@@ -75,8 +76,6 @@ void take_endpoint(
             server.host,
             identity.admin
         );
-    } else if (wants_tls && !said.is_encrypted && !is_loopback(endpoint->at.host)) {
-        endpoint->at.host = server.host;
     }
     if (obstacle.empty()) {
         to.found.push_back(*endpoint);

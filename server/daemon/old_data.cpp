@@ -78,7 +78,8 @@ std::optional<found_data> find_in_directories(const configuration::settings& con
         const bool is_version_folder = (each / "").parent_path().filename() == "version-2";
         const std::filesystem::path folder = is_version_folder ? each : each / "version-2";
         if (has_zookeeper_files(folder)) {
-            return found_data{"ZooKeeper", folder, data == log ? data : data + ' ' + log};
+            return found_data{
+                "ZooKeeper", folder, data == log ? data : fmt::format("{} {}", data, log)};
         }
         if (const auto member = find_etcd_member(each)) {
             return found_data{"etcd", *member, member->string()};

@@ -47,6 +47,7 @@ admin::endpoint_settings settings_for(net::core_loop& core) {
 
 } // namespace
 
+// NOLINTNEXTLINE(readability-identifier-naming): libFuzzer calls this name
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     fuzz::memory_server server;
     add_nodes(server);

@@ -196,6 +196,7 @@ void prepare(test::replica_ensemble& all) {
 
 } // namespace
 
+// NOLINTNEXTLINE(readability-identifier-naming): libFuzzer calls this name
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     test::replica_ensemble all{3};
     prepare(all);

@@ -22,6 +22,7 @@ void check_frames(bytes_view received) {
 
 } // namespace
 
+// NOLINTNEXTLINE(readability-identifier-naming): libFuzzer calls this name
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     fuzz::memory_server server;
     fuzz::socket_clients clients{server, server.core().network().local_endpoints().front().port()};

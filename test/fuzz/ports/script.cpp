@@ -154,9 +154,11 @@ std::vector<script_step> read_script(bytes_view input) {
 
 } // namespace conclave::fuzz
 
+// NOLINTNEXTLINE(readability-identifier-naming): libFuzzer defines this name
 extern "C" std::size_t LLVMFuzzerMutate(std::uint8_t* data, std::size_t size, std::size_t size_max);
 
 extern "C" std::size_t
+// NOLINTNEXTLINE(readability-identifier-naming): libFuzzer calls this name
 LLVMFuzzerCustomMutator(std::uint8_t* data, std::size_t size, std::size_t size_max, unsigned seed) {
     conclave::bytes input{reinterpret_cast<const char*>(data), size};
     if (!conclave::fuzz::exaggerate(input, seed) || input.size() > size_max) {

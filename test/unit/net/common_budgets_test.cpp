@@ -143,7 +143,8 @@ TEST_CASE("common budgets: unread replies cost their clients the connection", "[
     settings.limits.stall_timeout = 1h;
     test::network_fixture server{settings};
     server.core.react = [&](const connection_pointer& from, const std::vector<bytes>&) {
-        server.core.deliver(from, bytes(20'000'000, 'x'), delivery::next_step::read);
+        constexpr std::size_t answer_size = 20'000'000;
+        server.core.deliver(from, bytes(answer_size, 'x'), delivery::next_step::read);
     };
     server.start();
     const test::log_capture captured;
