@@ -67,10 +67,12 @@ void storage::recover_into(replica::replica& server, storage_reports reports) {
         replayed_count_,
         report.segments.size() - report.first_read,
         (std::chrono::steady_clock::now() - started) / std::chrono::milliseconds{1});
-    start_log(report, std::move(reports));
+    // The log has removed its prepared segment, and takes that space again when it starts.
     constexpr std::uint64_t small_files_size = std::uint64_t{256} << 10U;
-    reserve_ =
-        std::make_unique<store::checkpoint_reserve>(*store_, segment_size_min + small_files_size);
+    reserve_ = std::make_unique<store::checkpoint_reserve>(
+        *store_, segment_size_min + small_files_size, segment_size_min
+    );
+    start_log(report, std::move(reports));
     checkpoints_ = std::make_unique<store::checkpoint_thread>(*store_, reserve_.get());
 }
 

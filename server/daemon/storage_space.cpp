@@ -1,6 +1,7 @@
 #include "server/daemon/storage_space.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace conclave {
 
@@ -27,8 +28,10 @@ bool storage_space::shortage::update(bool exists, bool may_end, clock::time_poin
 replica::disk_space
 storage_space::update(const space_measurement& measured, clock::time_point now) {
     const std::uint64_t room_min = measured.checkpoint_reserve + usual_transaction_size_max;
+    // The disk may have been full before the start, and a restart alone frees nothing.
+    const bool may_be_full = is_full_ || !std::exchange(has_measured_, true);
     const bool is_checkpoint_short =
-        measured.checkpoint_room < room_min + (is_full_ ? resuming_margin : 0);
+        measured.checkpoint_room < room_min + (may_be_full ? resuming_margin : 0);
     const bool may_end = measured.log_has_old_segments && !is_full_;
     const bool is_checkpoint_full = of_checkpoint_.update(is_checkpoint_short, may_end, now);
     const bool is_log_full =

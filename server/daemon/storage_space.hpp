@@ -58,6 +58,7 @@ private:
     shortage of_log_;
     shortage of_checkpoint_;
     bool is_full_ = false;
+    bool has_measured_ = false;
     std::uint64_t log_retention_max_ = replica::disk_space::unlimited;
 };
 

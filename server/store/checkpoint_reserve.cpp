@@ -23,12 +23,14 @@ constexpr std::uint64_t excess_over(std::uint64_t size, std::uint64_t limit) {
 
 } // namespace
 
-checkpoint_reserve::checkpoint_reserve(checkpoint_store& store, std::uint64_t margin)
+checkpoint_reserve::checkpoint_reserve(
+    checkpoint_store& store, std::uint64_t margin, std::uint64_t claimed_size
+)
     : store_(store), margin_(margin) {
     measure_file();
     // A file that an earlier run has given its reserve needs no more, however full the disk is.
     allocated_end_ = allocated_size_of(data_file(store.directory()));
-    replenish();
+    replenish_leaving(margin + claimed_size);
 }
 
 std::uint64_t checkpoint_reserve::size() const {
@@ -40,12 +42,12 @@ void checkpoint_reserve::measure_file() {
     occupied_size_ = store_.occupied_size();
 }
 
-void checkpoint_reserve::replenish() {
+void checkpoint_reserve::replenish_leaving(std::uint64_t margin) {
     const std::filesystem::path file = data_file(store_.directory());
     const std::uint64_t begin = std::max<std::uint64_t>(allocated_end_, file_size_);
     free_size_ = std::min(free_size_of(store_.directory()).value_or(ample_size), ample_size);
     const std::uint64_t added = std::min(
-        excess_over(file_size_ + size() + lead_size, begin), excess_over(free_size_, margin_)
+        excess_over(file_size_ + size() + lead_size, begin), excess_over(free_size_, margin)
     );
     const int refused = added == 0 ? 0 : allocate_range(file, begin, begin + added);
     if (refused == 0) {
@@ -57,7 +59,7 @@ void checkpoint_reserve::replenish() {
     // A file system that compresses reports fewer bytes than the pages of the file have.
     allocated_size_ = std::max<std::uint64_t>(allocated_size_of(file), file_size_);
     // The log may take the other half of the free space.
-    room_ = excess_over(allocated_size_, occupied_size_) + excess_over(free_size_, margin_) / 2;
+    room_ = excess_over(allocated_size_, occupied_size_) + excess_over(free_size_, margin) / 2;
 }
 
 result<void, store_error> checkpoint_reserve::commit(const rows::change_set& changes) {

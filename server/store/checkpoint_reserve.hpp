@@ -18,13 +18,16 @@ class checkpoint_reserve {
 public:
     /// Replenishes once. `store` must outlive this, and no commit may be running.
     /// `margin`: bytes of the disk that are left to other files, above all the next log segment.
-    checkpoint_reserve(checkpoint_store& store, std::uint64_t margin);
+    /// `claimed_size`: further bytes that it leaves this time, because they are about to be taken.
+    checkpoint_reserve(
+        checkpoint_store& store, std::uint64_t margin, std::uint64_t claimed_size = 0
+    );
 
     /// See `checkpoint_store::commit`.
     [[nodiscard]] result<void, store_error> commit(const rows::change_set& changes);
 
     /// Allocates what is missing, as far as the disk has it, and measures the room.
-    void replenish();
+    void replenish() { replenish_leaving(margin_); }
 
     /// Bytes that commits can use, the reserve included.
     [[nodiscard]] std::uint64_t room() const { return room_; }
@@ -41,6 +44,7 @@ public:
 
 private:
     void measure_file();
+    void replenish_leaving(std::uint64_t margin);
 
     checkpoint_store& store_;
     const std::uint64_t margin_;
