@@ -66,6 +66,11 @@ h2_session::~h2_session() = default;
 
 void h2_session::receive(bytes_view data, time_point now, session_requests& into) {
     now_ = now;
+    filter_.read(data, [this](bytes_view part) { read_frames(part); });
+    hand_over(into);
+}
+
+void h2_session::read_frames(bytes_view data) {
     if (!is_broken_) {
         const ssize_t taken = nghttp2_session_mem_recv(
             native_.get(), reinterpret_cast<const std::uint8_t*>(data.data()), data.size()
@@ -79,7 +84,6 @@ void h2_session::receive(bytes_view data, time_point now, session_requests& into
             fail("it does not read the replies to its frames");
         }
     }
-    hand_over(into);
 }
 
 void h2_session::on_begun(std::uint32_t stream) {

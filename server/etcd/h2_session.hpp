@@ -2,6 +2,7 @@
 #pragma once
 
 #include "server/etcd/call_gate.hpp"
+#include "server/etcd/h2_frame_filter.hpp"
 #include "server/etcd/h2_stream.hpp"
 #include "server/etcd/session.hpp"
 #include "server/etcd/web_exchange.hpp"
@@ -81,6 +82,7 @@ private:
     using role = h2_stream::role;
 
     // h2_session.cpp: the connection
+    void read_frames(bytes_view data);
     [[nodiscard]] h2_stream* find(std::uint32_t stream);
     [[nodiscard]] h2_stream* stream_of(std::int32_t id);
     void fail(bytes_view why);
@@ -132,6 +134,7 @@ private:
 
     const h2_settings& settings_;
     std::unique_ptr<nghttp2_session, deleter> native_;
+    h2_frame_filter filter_;
     std::list<h2_stream> streams_;
     h2_stream* recent_ = nullptr; ///< the one found last: most callbacks come in rows for a stream
     call_gate gate_;

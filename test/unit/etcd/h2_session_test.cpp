@@ -272,6 +272,42 @@ TEST_CASE("h2: a call that arrives before the GOAWAY has left is not begun", "[h
     CHECK(pair.asked.calls.size() == 1);
 }
 
+TEST_CASE("h2: stray frames of gRPC clients end no call", "[h2]") {
+    using namespace std::string_literals;
+    const bytes stray = GENERATE(
+        "\0\0\x08\x07\0\0\0\0\0\0\0\0\x01\0\0\0\0"s, // a GOAWAY that names stream 1
+        "\0\0\x04\x03\0\0\0\0\x09\0\0\0\x08"s,       // a reset of stream 9
+        "\0\0\x04\x08\0\0\0\0\x09\0\0\x01\0"s        // a window update of stream 9
+    );
+    const std::size_t piece_size = GENERATE(1U, 4U, 10U, 1000U);
+    h2_pair pair;
+    pair.run();
+    const std::uint32_t first = pair.client.call(put, as_message("a"));
+    bytes input = stray + pair.client.take_output() + stray + stray;
+    const std::uint32_t second = pair.client.call(put, as_message("b"));
+    input += pair.client.take_output() + stray;
+
+    for (std::size_t at = 0; at < input.size(); at += piece_size) {
+        pair.server.receive(bytes_view{input}.substr(at, piece_size), pair.now, pair.asked);
+    }
+    pair.run();
+    REQUIRE(pair.asked.calls.size() == 2);
+    pair.answer(first, "one");
+    pair.answer(second, "two");
+    CHECK(pair.client.answer_to(first).body == as_message("one"));
+    CHECK(pair.client.answer_to(second).body == as_message("two"));
+    CHECK(pair.server.failure().empty());
+}
+
+TEST_CASE("h2: a reset of the wrong size ends the connection", "[h2]") {
+    using namespace std::string_literals;
+    h2_pair pair;
+    pair.run();
+    pair.server.receive("\0\0\x01\x03\0\0\0\0\x09x"s, pair.now, pair.asked);
+    pair.run();
+    CHECK(pair.server.failure() == "FRAME_SIZE_ERROR");
+}
+
 // ---- bounds ----
 
 TEST_CASE("h2: a client may send 1 MiB ahead of the replica", "[h2]") {
