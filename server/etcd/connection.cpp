@@ -387,7 +387,9 @@ void connection::report_large_answers() {
 void connection::report_cost() {
     request_memory_.hold(session_->input_size() + handed_size_);
     answer_memory_.hold(session_->answer_size() + output_.size());
-    socket_.lease().set_busy(session_->is_busy() || !output_.empty());
+    socket_.lease().set_busy(
+        (session_->is_busy() || !output_.empty()) && !answer_memory_.is_stalled()
+    );
 }
 
 // ---- end ----

@@ -19,7 +19,7 @@ namespace conclave::net {
 /// When it is full, a new connection replaces another one. In this order:
 ///
 /// 1. the oldest that has made no request, unless there are only a few and they are all new;
-/// 2. one without a call in progress, new ones first;
+/// 2. one without a call in progress, or whose client does not read; new ones first;
 /// 3. one of a source that has more than twice as many as the source of the new connection.
 ///
 /// Otherwise the new one is refused. A source is an address at one port.

@@ -81,7 +81,7 @@ public:
         size -= size % unit_size;
         if (size != size_) {
             quiet_sweep_count_ = size == 0 ? 0 : quiet_sweep_count_;
-            budget_->update(*this, size, quiet_sweep_count_ == stall_sweep_count);
+            budget_->update(*this, size, is_stalled());
         }
     }
 
@@ -98,6 +98,8 @@ public:
     void on_sweep(bool waits_for_client);
 
     [[nodiscard]] bool is_empty() const { return size_ == 0; }
+
+    [[nodiscard]] bool is_stalled() const { return quiet_sweep_count_ == stall_sweep_count; }
 
 private:
     friend class memory_budget;

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <stdexcept>
 #include <utility>
@@ -183,7 +184,17 @@ void peer_network::limit_handshakes() {
     if (static_cast<std::size_t>(count) < settings_.limits.handshake_count_max) {
         return;
     }
-    const auto oldest = std::find_if(handshakes_.begin(), handshakes_.end(), is_accepted);
+    // Only the address with the most handshakes loses one, so a flood keeps no member out.
+    std::map<asio::ip::address, std::size_t> counts;
+    std::size_t count_max = 0;
+    for (const peer_connection_pointer& each : handshakes_) {
+        if (is_accepted(each)) {
+            count_max = std::max(count_max, ++counts[each->remote().address()]);
+        }
+    }
+    const auto oldest = std::ranges::find_if(handshakes_, [&](const peer_connection_pointer& each) {
+        return is_accepted(each) && counts[each->remote().address()] == count_max;
+    });
     ++counters_.crowded_out;
     complaints_.log(
         log_level::warning,

@@ -35,7 +35,7 @@ struct peer_limits {
     std::size_t queue_size_max = std::size_t{64} << 20U;
     /// Links with servers that `set_peers` does not name.
     std::size_t stranger_count_max = 16;
-    /// Accepted connections that are no link yet; beyond that the oldest is given up.
+    /// Accepted connections that are no link yet; beyond that one of the busiest address ends.
     std::size_t handshake_count_max = 64;
 
     std::chrono::milliseconds handshake_timeout{2'000};

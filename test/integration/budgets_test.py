@@ -8,6 +8,7 @@ keeps its memory and its files, and serves the others.
 import base64
 import http.client
 import json
+import re
 import socket
 import struct
 
@@ -90,6 +91,18 @@ class Descriptors(BudgetCase):
             sessions[0].must("create", path=f"/n{number}", data=bytes(500_000))
         self.assertEqual(self.status(self.web(self.etcd_port), "/health"), 200)
         self.assertNotIn("Too many open files", self.server.log())
+
+    def test_etcd_clients_that_never_read_give_their_places_to_new_ones(self):
+        self.serve()
+        self.put(self.web(self.etcd_port), b"a", 100_000)
+        request = frame(HEADERS, END_HEADERS, 1, call_head(b"/etcdserverpb.KV/Range")) + frame(
+            DATA, END_STREAM, 1, message(ALL_KEYS))
+        for _ in range(int(re.search(r"client_connections_max=(\d+)", self.server.log())[1])):
+            client = Client(self.etcd_port)
+            self.addCleanup(client.close)
+            client.send(request)
+            client.await_frame(HEADERS)
+        await_that(lambda: harness.connects(self.server), "a new client is served")
 
     def test_the_soft_limit_is_raised_to_the_hard_one(self):
         self.serve(limits="256:1000")

@@ -83,6 +83,30 @@ TEST_CASE("peer intruder: many silent connections do not shut a peer out", "[net
     REQUIRE(loop.await([&] { return are_linked(one, two); }));
 }
 
+TEST_CASE("peer intruder: a flood ends no handshake of another address", "[net][peer]") {
+    event_loop loop;
+    net::peer_limits limits = quick_limits();
+    limits.handshake_count_max = 4;
+    limits.handshake_timeout = 1h;
+    peer_server two{loop, 2, limits};
+    two.start();
+    net::tcp_socket other{
+        loop.context, net::tcp::endpoint{net::asio::ip::make_address("127.0.0.2"), 0}};
+    other.connect({net::asio::ip::address_v4::loopback(), two.port()});
+    std::vector<std::unique_ptr<hand_made_peer>> silent;
+    while (silent.size() < limits.handshake_count_max) {
+        silent.push_back(std::make_unique<hand_made_peer>(loop, two.port()));
+    }
+    REQUIRE(loop.await([&] { return two.network->counters().crowded_out == 1; }));
+
+    CHECK(silent.front()->is_closed());
+    other.non_blocking(true);
+    char unread = 0;
+    net::error_code failed;
+    other.read_some(net::asio::buffer(&unread, 1), failed);
+    CHECK(failed == net::asio::error::would_block);
+}
+
 TEST_CASE("peer intruder: a bad frame ends the link and reaches nobody", "[net][peer]") {
     event_loop loop;
     peer_server two{loop, 2};
