@@ -52,6 +52,11 @@ void replica::follow_full_disks() {
     }
 }
 
+/// Such a follower would serve old data without end.
+bool replica::is_stuck_on_full_log() const {
+    return is_following() && disk_.is_full() && !input_stall_.describe(now_.monotonic).empty();
+}
+
 // ---- writes ----
 
 disk_load replica::writes_in_flight() const {

@@ -26,7 +26,7 @@ void replica::on_handshake(connection& from, bytes_view frame, bool may_wait) {
     const std::optional<connect_request> request = decode_connect_request(frame);
     const bool is_answered =
         serves_clients() || (is_read_only_ && request && request->read_only.value_or(false));
-    if (!request || !is_answered) {
+    if (!request || !is_answered || is_stuck_on_full_log()) {
         return clients_.close_after_output(from);
     }
     if (may_wait && hold_handshake(from, *request, frame)) {

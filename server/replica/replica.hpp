@@ -403,6 +403,7 @@ private:
     // full_disk.cpp
     void note_disk_of(server_id member, std::optional<bool> is_full);
     void follow_full_disks();
+    [[nodiscard]] bool is_stuck_on_full_log() const;
     [[nodiscard]] disk_load writes_in_flight() const;
     [[nodiscard]] disk_load unsaved_rows() const;
     [[nodiscard]] bool lacks_log_room() const;

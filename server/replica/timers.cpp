@@ -18,8 +18,7 @@ void replica::on_tick(instant now) {
     pump();
     close_silent_handshakes();
     close_abandoned_connections();
-    // A follower whose full log takes nothing would serve old data without end.
-    if (is_following() && disk_.is_full() && !input_stall_.describe(now.monotonic).empty()) {
+    if (is_stuck_on_full_log()) {
         close_sessions();
     }
     enter_read_only_if_due();

@@ -77,6 +77,8 @@ TEST_CASE("input stall: a follower whose log is full lets its clients go", "[rep
     CHECK_FALSE(follower.log_of(client).closed);
     servers.run_for(3s);
     CHECK(follower.log_of(client).closed);
+    const auto newcomer = follower.open(60'000);
+    CHECK(follower.log_of(newcomer).closed);
     CHECK_THAT(
         follower.server().current_status(follower.now()).input_stall,
         Catch::Contains("log is not being written")
