@@ -157,7 +157,20 @@ std::vector<reply_to<Operation>> connection::await_all(pending_replies<Operation
 template <class Operation>
 std::vector<reply_to<Operation>>
 connection::ask_all(std::vector<Operation> what, std::optional<std::chrono::milliseconds> limit) {
-    return await_all(*start_all(std::move(what), limit));
+    // A large request travels alone: the connection may end for it, and must take no other along.
+    std::vector<reply_to<Operation>> replies;
+    for (auto first = what.begin(); first != what.end();) {
+        const auto end =
+            is_large(*first) ? first + 1 : std::find_if(first, what.end(), is_large<Operation>);
+        std::vector<Operation> part{std::make_move_iterator(first), std::make_move_iterator(end)};
+        const auto pending = start_all(std::move(part), limit);
+        std::ranges::move(await_all(*pending), std::back_inserter(replies));
+        first = pending->is_abandoned ? what.end() : end;
+    }
+    while (replies.size() < what.size()) {
+        replies.emplace_back(unexpected{interrupted()});
+    }
+    return replies;
 }
 
 template <class First, class Second>

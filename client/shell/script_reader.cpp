@@ -1,5 +1,7 @@
 #include "client/shell/script_reader.hpp"
 
+#include "client/shell/words.hpp"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -13,6 +15,12 @@ namespace conclave::shell {
 namespace {
 
 constexpr std::size_t line_size_max = std::size_t{64} << 20U;
+
+/// CR ends lines only in an input without LF, and not if it is part of a quoted value.
+bool has_cr_line_ends(std::string_view input) {
+    const std::string_view first = input.substr(0, input.find('\r'));
+    return first.starts_with('#') || !has_open_quotation(first);
+}
 
 } // namespace
 
@@ -75,8 +83,7 @@ std::optional<std::string> script_reader::next() {
         end = buffer_.find('\n', searched);
     }
     const bool is_whole = has_ended_ && !damage_;
-    if (end == std::string::npos && is_whole && line_count_ == 0) {
-        // CR ends lines only in an input without LF. Elsewhere it may be part of the data.
+    if (end == std::string::npos && is_whole && line_count_ == 0 && has_cr_line_ends(buffer_)) {
         std::replace(buffer_.begin(), buffer_.end(), '\r', '\n');
         end = buffer_.find('\n');
     }

@@ -75,6 +75,10 @@ class Values(WithShell):
                 self.assertNotRegex(self.on_terminal("-o", look, *words), "[\x80-\x9f\u2028]")
         self.assertEqual(json.loads(self.on_terminal("-o", "json", "kv", "get", name + "/1"))["value"]["value"], name)
 
+    def test_a_line_separator_in_a_key_reaches_a_pipe_unchanged(self):
+        self.must("kv", "put", "a\u2028", "1")
+        self.assertEqual(self.must("kv", "get", "--prefix", "--keys-only", "a").output, "a\u2028\n")
+
     def test_a_prefix_selects_keys_beyond_one_page(self):
         keys = [f"p/{number:03}" for number in range(700)]
         self.put_all([key.encode() for key in keys] + [b"p0", b"\xff"], value=b"v")

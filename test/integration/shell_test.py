@@ -659,6 +659,13 @@ class LargeNodes(harness.TestCase):
         self.assertEqual((done.code, done.lines[-1]), (3, "kept"), done)
         self.assertIn("larger than a server accepts (jute.maxbuffer", done.errors)
 
+    def test_an_import_names_the_node_that_is_too_large(self):
+        file = os.path.join(self.scratch, "export.json")
+        script = f"create /a\ncreate /a/large {self.DATA}\ncreate /a/small\nexport /a {file}\n"
+        self.assertEqual(shells.run(self.node({"jute.maxbuffer": 4 << 20}).start(), stdin=script).code, 0)
+        done = shells.run(self.node().start(), "import", "/b", file)
+        self.assertRegex(done.errors, "/b/large: .*larger than a server accepts")
+
     def test_many_long_paths_are_deleted_within_the_usual_limit(self):
         server = self.node().start()
         client = self.session(server)
@@ -677,6 +684,11 @@ class EditedFiles(harness.TestCase):
         with open(path, "w", encoding="utf-8", newline="") as file:
             file.write(text)
         return path
+
+    def test_a_quoted_cr_in_the_only_line_of_a_script_is_data(self):
+        server = self.node().start()
+        self.assertEqual(shells.run(server, stdin='create /a "x\ry"').code, 0)
+        self.assertEqual(self.session(server).must("getData", path="/a")["data"], b"x\ry")
 
     def test_cr_alone_ends_lines_and_no_break_spaces_are_spaces(self):
         jaas = self.file("jaas", (section("Server", DIGEST, user_bob="secret")

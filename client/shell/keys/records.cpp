@@ -1,5 +1,6 @@
 #include "client/shell/keys/records.hpp"
 
+#include <conclave/control_characters.hpp>
 #include <conclave/identity.hpp>
 #include <conclave/path.hpp>
 #include <conclave/text.hpp>
@@ -81,7 +82,8 @@ outcome<std::int64_t> parse_lease(std::string_view text) {
 
 std::string shown(bytes_view data) {
     if (utf8::is_valid(data)) {
-        return text::without_controls(data);
+        // The line separators stay as they are in a pipe. The screen escapes them on a terminal.
+        return text::with_byte_escapes(data, "\t\u2028\u2029");
     }
     std::string escaped;
     for (const char each : data) {
