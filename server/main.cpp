@@ -3,6 +3,7 @@
 #include "server/configuration/load.hpp"
 #include "server/daemon/daemon.hpp"
 #include "server/daemon/file_check.hpp"
+#include "server/daemon/import_check.hpp"
 #include "server/daemon/log_output.hpp"
 #include "server/daemon/old_data.hpp"
 #include "server/daemon/port_list.hpp"
@@ -69,7 +70,11 @@ int check(const configuration::loaded& read) {
         std::ranges::move(port_conflicts(read.values), std::back_inserter(problems));
     }
     const std::string& file = read.values.configuration_file;
-    if (const auto old = find_old_data_before_first_start(read.values); old && read.usable()) {
+    for (const auto& old :
+         {find_bad_import(read.values), find_old_data_before_first_start(read.values)}) {
+        if (!old || !read.usable()) {
+            continue;
+        }
         if (old->prevents_start) {
             problems.push_back(old->text);
         } else {
@@ -112,10 +117,14 @@ int serve(const configuration::loaded& read, const arguments& given) {
         takeover.needs_review(takeover_source_text(read.values.takeover))) {
         return follow_zookeeper(read.values.configuration_file, given.properties);
     }
-    const auto old = find_old_data_before_first_start(read.values);
+    const auto bad_import = find_bad_import(read.values);
+    const auto old = bad_import ? bad_import : find_old_data_before_first_start(read.values);
     if (old && old->prevents_start) {
         log(log_level::error, "not started: {}", old->text);
         return exit_bad_configuration;
+    }
+    if (bad_import) {
+        log_line(log_level::warning, bad_import->text);
     }
     conclave::daemon server{read};
     const std::jthread guard = fence::guard_old_servers(takeover);

@@ -4,11 +4,14 @@
 #include "server/commands/progress_display.hpp"
 #include "server/configuration/binary_file.hpp"
 #include "server/configuration/data_directory.hpp"
+#include "server/daemon/import_check.hpp"
 #include "server/log/posix_file_system.hpp"
+#include "server/maintenance/durable_file.hpp"
 #include "server/maintenance/import.hpp"
 #include "server/maintenance/zookeeper_files.hpp"
 #include "server/migration/etcd_import.hpp"
 #include "server/migration/key_restore.hpp"
+#include "server/takeover/log_tail.hpp"
 
 #include <fmt/format.h>
 
@@ -32,6 +35,18 @@ int import_from_zookeeper(const import_order& order) {
     if (!from) {
         return exit_bad_usage;
     }
+    const bool reads_log =
+        !order.is_snapshot_only && std::filesystem::is_directory(from->data_directory);
+    const maintenance::zookeeper_listing source =
+        reads_log ? maintenance::list_zookeeper_files(from->data_directory, from->log_directory)
+                  : maintenance::zookeeper_listing{};
+    if (takeover::is_log_in_use(source).value_or(false)) {
+        return failure(fmt::format(
+            "ZooKeeper is running on {}, and the import would lack its further writes. Stop it "
+            "first; for a rehearsal, import a copy of its files",
+            from->data_directory
+        ));
+    }
     txnlog::posix_file_system files;
     const auto report = [&] {
         const progress_display display;
@@ -48,7 +63,14 @@ int import_from_zookeeper(const import_order& order) {
         return failure(report.error());
     }
     fmt::print("{}", to_text(*report));
-    return EXIT_SUCCESS;
+    if (source.logs.empty()) {
+        return EXIT_SUCCESS;
+    }
+    const auto noted = maintenance::write_text_durably(
+        import_source_file(order.into.data_directory),
+        import_source_text(std::max(report->last, source.logs.back().at), source.folders)
+    );
+    return noted ? EXIT_SUCCESS : failure(noted.error());
 }
 
 int import_from_etcd(migration::etcd_files from, const import_order& order) {

@@ -35,7 +35,8 @@ std::string objection_to(const std::string& directory) {
         if (each.path().filename() != lock_name) {
             return fmt::format(
                 "{} holds data of a server already ({}/{}): name an empty directory, or move the "
-                "folder {} away first",
+                "folder {} away first. If it is left from a rehearsal, empty the other servers of "
+                "that ensemble too",
                 directory,
                 own_folder,
                 each.path().filename().string(),

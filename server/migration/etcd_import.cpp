@@ -128,6 +128,15 @@ std::string import_etcd(const etcd_files& from, const maintenance::data_place& i
             copy.note("the write-ahead log was not read: the last writes may be missing");
         }
         note_v2_keys(from, logged_v2_key, copy);
+        if (const auto present = find_etcd_files(into.data_directory);
+            present && !fs::equivalent(present->database, from.database)) {
+            copy.note(fmt::format(
+                "{} may have newer writes than these. To keep them, remove the folder conclave "
+                "beside it and import {} instead",
+                present->database.string(),
+                into.data_directory
+            ));
+        }
         if (!database.alarms().empty()) {
             copy.note("etcd had raised an alarm, which was not imported");
         }

@@ -173,9 +173,12 @@ std::string mirror::finish(finish_mode how) {
             copy.note(std::string{no_v3_keys_note});
         }
         copy.note(
-            stops_writes ? "etcd refuses all writes now. Stop it and start Conclave; to return to "
-                           "etcd instead, run etcdctl alarm disarm"
-                         : "etcd still accepts writes, and the copy does not get them"
+            stops_writes
+                ? "etcd refuses all writes now. Stop it and start Conclave; to return to "
+                  "etcd instead, run etcdctl alarm disarm. The other Conclave servers must "
+                  "be empty: with the data of a rehearsal, they would serve that"
+                : "etcd still accepts writes, and the copy does not get them. Before the "
+                  "real move, remove the folder conclave on all servers that got this copy"
         );
         return "copied " + directory_.finish(secret_origin::random);
     } catch (...) {

@@ -80,7 +80,7 @@ finish_answer request_finish(const std::filesystem::path& data_directory, finish
         ::send(socket.get(), &how, 1, MSG_NOSIGNAL) != 1) {
         return unexpected{fmt::format(
             "cannot reach a mirror in {}: {}. Start conclaved mirror ENDPOINTS DATADIR first, as "
-            "the same user",
+            "the same user. If it was killed, remove the folder conclave there before that",
             data_directory.string(),
             std::strerror(errno)
         )};

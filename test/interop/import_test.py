@@ -131,6 +131,29 @@ class ImportTest(harness.TestCase):
         self.assert_same_tree(zookeeper, node)
         self.assertEqual(conclaved("doctor", node.data_directory)[0], 0)
 
+    def test_a_running_zookeeper_is_not_imported(self):
+        zookeeper = self.zookeeper()
+        self.session(zookeeper).must("create", path="/a", data=b"")
+        node, text = self.imported(zookeeper, expect=1)
+        self.assert_says(text, "ZooKeeper is running on")
+        self.assertFalse(os.path.exists(node.own_directory))
+
+    def test_an_import_is_outdated_once_zookeeper_has_written_again(self):
+        zookeeper = self.zookeeper()
+        self.session(zookeeper).must("create", path="/a", data=b"")
+        zookeeper.kill()
+        elsewhere, _ = self.imported(zookeeper)
+        in_place = self.node({"dataDir": zookeeper.data_directory})
+        self.assertEqual(conclaved("import", zookeeper.data_directory, zookeeper.data_directory)[0], 0)
+        in_place.start().stop()
+        self.session(zookeeper.start()).must("create", path="/later", data=b"")
+        zookeeper.kill()
+
+        self.assert_says(elsewhere.start().log(), "warning ZooKeeper has written to .* since the import")
+        self.assert_says(in_place.refuses_to_start(), "not started: ZooKeeper has written to .* since the import")
+        os.remove(os.path.join(zookeeper.data_directory, "conclave", "import-source"))
+        self.session(in_place.start()).must("exists", path="/a")
+
     def test_a_client_goes_on_with_its_session_and_its_nodes(self):
         zookeeper = self.zookeeper()
         owner, silent = self.session(zookeeper), self.session(zookeeper, timeout_ms=4000)

@@ -49,6 +49,13 @@ class Import(ServerCase):
             with self.subTest(version):
                 self.check_copy(version, self.scratch / version / "snapshot.db")
 
+    def test_a_snapshot_that_is_imported_beside_other_files_of_etcd_names_them(self):
+        data = self.scratch / VERSIONS[-1] / "data"
+        report = self.succeeds(run(self.conclaved, "import", data.parent / "snapshot.db", data))
+        self.assertIn("member/snap/db may have newer writes", report)
+        shutil.rmtree(data / "conclave")
+        self.assertNotIn("newer writes", self.succeeds(run(self.conclaved, "import", data, data)))
+
     def test_a_data_directory_gives_the_same_state_as_a_snapshot(self):
         for version in VERSIONS:
             reports = [self.succeeds(self.import_into(self.make_conclave(), self.scratch / version / source))

@@ -122,6 +122,15 @@ class Mirror(ServerCase):
         self.assertEqual(self.mirror.wait(TIMEOUT_S), 130)
         self.assertEqual(os.listdir(self.copy.data_directory), [])
 
+    def test_no_server_starts_on_the_directory_of_a_killed_mirror(self):
+        self.start_mirror(self.start_etcd().url)
+        self.mirror.kill()
+        self.mirror.wait()
+        configuration = self.scratch / "copy.cfg"
+        configuration.write_text(f"dataDir={self.copy.data_directory}\nclientPort={free_port()}\n")
+        for arguments in ([], [], ["--check"]):
+            self.fails(run(self.conclaved, *arguments, configuration), "still running or was killed", 2)
+
     def test_mistakes_are_explained(self):
         self.fails(self.run_mirror(f"{LOOPBACK}:{free_port()}"), "Check the client URL")
         self.fails(self.run_mirror(self.make_conclave().start().url), "The source must be etcd")

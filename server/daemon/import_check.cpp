@@ -1,0 +1,92 @@
+#include "server/daemon/import_check.hpp"
+
+#include <conclave/text.hpp>
+
+#include <fmt/format.h>
+
+#include <fstream>
+
+namespace conclave {
+
+namespace {
+
+/// `maintenance::founding` builds the checkpoint under another name, and renames it last.
+bool has_unfinished_import(const std::filesystem::path& folder) {
+    std::error_code ignored; // the start reports a folder that it cannot read
+    const auto has = [&](const char* name) {
+        return std::filesystem::exists(folder / name, ignored);
+    };
+    return !has("checkpoint") && (has("checkpoint.building") || has("checkpoint.building.staging"));
+}
+
+/// ZooKeeper begins a new log at each start, and names it after its first transaction.
+bool has_log_after(const std::filesystem::path& folder, std::uint64_t newest) {
+    constexpr std::string_view prefix = "log.";
+    std::error_code ignored; // ZooKeeper's files may be gone
+    for (const auto& each : std::filesystem::directory_iterator{folder, ignored}) {
+        const std::string name = each.path().filename();
+        if (name.starts_with(prefix) &&
+            text::to_number<std::uint64_t>(name.substr(prefix.size()), 16) > newest) {
+            return true;
+        }
+    }
+    return false;
+}
+
+std::optional<old_data_warning> find_outdated_import(const configuration::settings& configured) {
+    const std::filesystem::path note = import_source_file(configured.data_directory);
+    std::ifstream file{note};
+    std::string line;
+    std::getline(file, line);
+    const auto newest = text::to_number<std::uint64_t>(line, 16);
+    while (newest && std::getline(file, line)) {
+        if (!has_log_after(line, *newest)) {
+            continue;
+        }
+        const auto is_here = [&line](const std::string& directory) {
+            std::error_code ignored; // a missing directory is another one
+            return std::filesystem::equivalent(directory + "/version-2", line, ignored);
+        };
+        std::string text = fmt::format(
+            "ZooKeeper has written to {} since the import, so this server lacks those writes. To "
+            "get them, stop ZooKeeper, remove {} on all servers and import again. To keep the data "
+            "of this server instead, remove {}",
+            line,
+            note.parent_path().string(),
+            note.string()
+        );
+        const bool is_own = is_here(configured.data_directory) || is_here(configured.log_directory);
+        return old_data_warning{std::move(text), is_own};
+    }
+    return std::nullopt;
+}
+
+} // namespace
+
+std::filesystem::path import_source_file(const std::string& data_directory) {
+    return std::filesystem::path{data_directory} / "conclave" / "import-source";
+}
+
+std::string import_source_text(zxid newest, const std::vector<std::string>& folders) {
+    std::string text = fmt::format("{:x}\n", newest.value);
+    for (const std::string& each : folders) {
+        text += std::filesystem::absolute(each).string() + '\n';
+    }
+    return text;
+}
+
+std::optional<old_data_warning> find_bad_import(const configuration::settings& configured) {
+    const auto folder = import_source_file(configured.data_directory).parent_path();
+    if (!has_unfinished_import(folder)) {
+        return find_outdated_import(configured);
+    }
+    std::string text = fmt::format(
+        "an import, restore or mirror into {} is still running or was killed. Let it finish; or "
+        "remove {} and repeat it",
+        configured.data_directory,
+        folder.string()
+    );
+    return old_data_warning{std::move(text), true};
+}
+
+} // namespace conclave

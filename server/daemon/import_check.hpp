@@ -1,0 +1,26 @@
+/// Keeps a server from starting on an import that is unfinished, or older than its source.
+#pragma once
+
+#include "server/daemon/old_data.hpp"
+
+#include <conclave/types.hpp>
+
+#include <filesystem>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace conclave {
+
+/// The file in which an import from ZooKeeper names its source (docs/formats/log.md).
+[[nodiscard]] std::filesystem::path import_source_file(const std::string& data_directory);
+
+/// Returns the content of that file. No log in `folders` began after `newest` during the import.
+[[nodiscard]] std::string import_source_text(zxid newest, const std::vector<std::string>& folders);
+
+/// An outdated import prevents the start only in ZooKeeper's own directory. Elsewhere it may be
+/// meant for a rehearsal.
+[[nodiscard]] std::optional<old_data_warning>
+find_bad_import(const configuration::settings& configured);
+
+} // namespace conclave
