@@ -141,8 +141,17 @@ std::string apply_old_logs(
     const zxid before = copy.reached();
     const maintenance::data_place* newest = nullptr;
     zxid newest_end = before;
+    std::string notes;
     for (const maintenance::data_place& each : places) {
-        if (const zxid end = examine_old_log(each, copy, verifies); end > newest_end) {
+        const zxid end = examine_old_log(each, copy, verifies);
+        if (end < before) {
+            notes += fmt::format(
+                "note: the log of {} ends before this copy, so it cannot have the last writes. "
+                "That server stopped early, or the directory is an old copy\n",
+                each.data_directory
+            );
+        }
+        if (end > newest_end) {
             newest = &each;
             newest_end = end;
         }
@@ -167,8 +176,9 @@ std::string apply_old_logs(
         }
     }
     return fmt::format(
-        "read {} more transactions from ZooKeeper's log\n{}",
+        "read {} more transactions from ZooKeeper's log\n{}{}",
         count,
+        notes,
         covers_every_quorum(copy, places)
             ? ""
             : "note: only the logs of a majority hold every write. Finish each new server with the "

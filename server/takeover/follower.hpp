@@ -57,12 +57,14 @@ private:
     [[nodiscard]] bool is_copy_final() const;
     [[nodiscard]] bool is_old_ensemble_gone() const;
     [[nodiscard]] std::string objection_to(const finish_order& order) const;
+    [[nodiscard]] bool may_switch_unasked();
     [[nodiscard]] result<void, std::string> hold_ports();
     void finish_with(const finish_order& order);
     [[nodiscard]] fence::takeover_record make_record(fence::takeover_ending ending) const;
 
     // follower_status.cpp
     void publish();
+    [[nodiscard]] findings review_new_server() const;
     void describe_copy(status& to);
     void describe_servers(status& to) const;
     void describe_state(status& to) const;
@@ -78,7 +80,7 @@ private:
     bool has_early_servers_ = false; ///< other new servers ran while ZooKeeper accepted writes
     std::string link_problem_;
     std::string members_problem_; ///< see `objection_to_members`
-    std::string port_problem_;
+    std::string obstacle_;        ///< to the switch, although ZooKeeper is stopped
     std::optional<instant> first_link_due_;
     std::optional<instant> mismatch_since_;
     instant save_due_;

@@ -37,6 +37,16 @@ std::string name_of_old_server(const status& in, std::int64_t id) {
 
 } // namespace
 
+/// The findings that a stop of ZooKeeper does not change. Precondition: there is a copy.
+findings follower::review_new_server() const {
+    findings found = copy_->nodes().totals().counted.review(settings_.server);
+    review_start(settings_, 0, found);
+    if (!members_problem_.empty()) {
+        found.objections.push_back(members_problem_);
+    }
+    return found;
+}
+
 void follower::describe_copy(status& to) {
     using namespace std::chrono_literals;
     const state_mark newest = copy_->current_mark();
@@ -59,12 +69,8 @@ void follower::describe_copy(status& to) {
     to.node_count = counted.node_count;
     to.session_count = static_cast<std::int64_t>(copy_->nodes().sessions().size());
     to.verified_count = copy_->verified_count();
-    findings found = counted.review(settings_.server);
+    findings found = review_new_server();
     review_network(proof_, settings_, found);
-    review_start(settings_, 0, found);
-    if (!members_problem_.empty()) {
-        found.objections.push_back(members_problem_);
-    }
     if (const std::int64_t id = hints_.running_new_server; id >= 0 && proof_.may_have_quorum()) {
         found.objections.push_back(early_server_text(id));
     }
@@ -94,7 +100,14 @@ void follower::describe_servers(status& to) const {
         for (const auto& [id, server] : own->members.servers) {
             if (is_voter(server)) {
                 to.new_voters.push_back(id.value);
+                to.new_ensemble +=
+                    fmt::format("server.{}={} ", id.value, quorum_address(server).port);
             }
+        }
+        if (to.new_voters.empty()) {
+            to.new_ensemble = standalone_text;
+        } else if (own->has_peer_tls) {
+            to.new_ensemble += fmt::format("sslQuorum={}", *own->has_peer_tls);
         }
     }
 }
@@ -107,7 +120,7 @@ void follower::describe_state(status& to) const {
         to.state = "proved";
         to.summary = "ZooKeeper accepts no more writes, and this copy has all that it acknowledged";
         to.next_step = to.stop_next >= 0        ? stop + " now: clients are waiting"
-                       : settings_.is_automatic ? port_problem_
+                       : settings_.is_automatic ? obstacle_
                                                 : "run conclaved follow --finish now";
     } else if (proof_.is_linked()) {
         to.state = "following";
@@ -144,7 +157,8 @@ void follower::publish() {
     const std::shared_ptr<const status> before = published_.load();
     if (next.summary != before->summary || next.next_step != before->next_step) {
         const bool has_step = !next.next_step.empty();
-        log(next.state == "looking" && has_step ? log_level::warning : log_level::info,
+        const bool is_stuck = (next.state == "looking" && has_step) || !obstacle_.empty();
+        log(is_stuck ? log_level::warning : log_level::info,
             "{}{}{}",
             next.summary,
             has_step ? "; " : "",

@@ -5,6 +5,7 @@
 #include "server/takeover/refusal.hpp"
 
 #include <conclave/log_line.hpp>
+#include <conclave/text.hpp>
 
 namespace conclave::takeover {
 
@@ -51,11 +52,11 @@ result<void, std::string> follower::hold_ports() {
             held.push_back(std::move(*port));
             numbers.insert(each.port);
         } else if (port.error() == std::errc::address_in_use && !numbers.contains(each.port)) {
-            port_problem_ = fmt::format(
+            obstacle_ = fmt::format(
                 "{} is in use; stop the ZooKeeper server or other program that has it",
                 to_string(each)
             );
-            return unexpected{port_problem_};
+            return unexpected{obstacle_};
         }
     }
     held_ports_ = std::move(held);
@@ -101,9 +102,23 @@ std::string follower::objection_to(const finish_order& order) const {
     return order.old_data.empty() ? std::string{no_proof_text} : "";
 }
 
+/// Starting ZooKeeper again undoes this refusal. Clients that a switch locks out may not recover.
+bool follower::may_switch_unasked() {
+    const findings found = review_new_server();
+    if (!found.objections.empty()) {
+        obstacle_ = fmt::format(
+            "not switching: {}. Start ZooKeeper again and mend that; or switch all the same with "
+            "conclaved follow --finish",
+            found.objections.front()
+        );
+    }
+    return found.objections.empty();
+}
+
 void follower::advance_switch(instant now) {
-    port_problem_.clear();
-    if (settings_.is_automatic && is_copy_final() && is_old_ensemble_gone() && hold_ports()) {
+    obstacle_.clear();
+    if (settings_.is_automatic && is_copy_final() && is_old_ensemble_gone() &&
+        may_switch_unasked() && hold_ports()) {
         return finish_with({});
     }
     if (!request_ || request_->is_withdrawn()) {
@@ -117,7 +132,7 @@ void follower::advance_switch(instant now) {
     // quorum needs a tick to step down.
     const bool is_under_way = proof_.holds() || (proof_.is_linked() && !proof_.may_have_quorum());
     if (now > requested_at_ + (is_under_way ? 60s : 1s)) {
-        request_->answer(unexpected{objection.empty() ? port_problem_ : objection});
+        request_->answer(unexpected{objection.empty() ? obstacle_ : objection});
         request_.reset();
     }
 }
@@ -145,7 +160,9 @@ void follower::finish_with(const finish_order& order) {
     }
     source_.request_stop(); // it would dial the new servers
     const std::string installed = install(settings_.folder, std::move(copy_), make_record(ending));
-    log_line(log_level::info, installed);
+    for (const std::string_view line : text::split(installed, '\n')) {
+        log_line(log_level::info, line);
+    }
     is_finished_ = true;
     if (request_) {
         request_->answer(report + installed);

@@ -71,6 +71,7 @@ public:
         check_coverage();
         if (std::none_of(current_.begin(), current_.end(), has_proof)) {
             await_readiness();
+            compare_ensembles();
             compare_copies();
             end_writes();
         }
@@ -161,6 +162,27 @@ private:
         };
         if (!await(10s, [&] { return count(is_ready) == current_.size(); })) {
             refuse("nothing was switched: not every new server is ready\n{}", describe_servers());
+        }
+    }
+
+    /// Otherwise the servers would elect no leader, or each would serve a tree of its own.
+    void compare_ensembles() const {
+        for (std::size_t one = 0; one < current_.size(); ++one) {
+            for (std::size_t other = 0; other < one; ++other) {
+                const std::string& left = current_[other].new_ensemble;
+                const std::string& right = current_[one].new_ensemble;
+                const bool agree = left.starts_with(right) || right.starts_with(left);
+                if (!agree || (left == standalone_text && right == standalone_text)) {
+                    refuse(
+                        "nothing was switched: {} ({}) and {} ({}) would not form one ensemble. "
+                        "Give all new servers the same server.N lines and sslQuorum",
+                        order_.servers[other].name,
+                        left,
+                        order_.servers[one].name,
+                        right
+                    );
+                }
+            }
         }
     }
 

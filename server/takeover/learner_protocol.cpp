@@ -74,6 +74,9 @@ public:
             const bool is_its_own = copy && copy->last.in_epoch() == received_.of_leader;
             return is_its_own ? learner_end::behind : learner_end::truncated;
         }
+        if (in_.ok() && method.type == packet_type::diff && copy && copy->was_ahead) {
+            return learner_end::needs_snapshot;
+        }
         if (method.type == packet_type::snapshot) {
             read_snapshot(method.at);
         } else if (method.type != packet_type::diff || !copy) {

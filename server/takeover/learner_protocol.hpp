@@ -22,6 +22,10 @@ struct copy_position {
     epoch followed; ///< of the newest leader
 
     static void fields(auto& archive, auto& record) { archive(record.last, record.followed); }
+
+    /// A leader has lacked `last`. It may have reached that zxid with other transactions since,
+    /// because an ensemble that is set up again repeats its epochs.
+    bool was_ahead = false;
 };
 
 /// Holds what a leader has sent to bring an observer up to date. All of it is committed.
@@ -55,6 +59,7 @@ enum class learner_end {
     /// The leader that has sent the newest transactions of the copy says that it lacks them. It
     /// informs observers before it applies a transaction, so that may pass.
     behind,
+    needs_snapshot, ///< the leader offers to continue a copy that `was_ahead`
 };
 
 /// Follows a leader until the input fails. Asks for a snapshot if there is no copy to continue.

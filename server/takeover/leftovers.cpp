@@ -1,6 +1,8 @@
 #include "server/takeover/leftovers.hpp"
 
+#include "server/fence/old_server_guard.hpp"
 #include "server/fence/sockets.hpp"
+#include "server/takeover/control_socket.hpp"
 #include "server/takeover/discovery.hpp"
 #include "server/takeover/finishing.hpp"
 #include "server/takeover/log_tail.hpp"
@@ -38,8 +40,6 @@ std::string find_running_source(const follower_settings& settings) {
     return {};
 }
 
-} // namespace
-
 std::string objection_to_running_source(const follower_settings& settings) {
     const std::string running = find_running_source(settings);
     return running.empty()
@@ -50,6 +50,27 @@ std::string objection_to_running_source(const follower_settings& settings) {
                      "the clients have moved already, stop ZooKeeper and mask its units",
                      running
                  );
+}
+
+} // namespace
+
+result<status, std::string> read_reviewed_status(const follower_settings& settings) {
+    result<status, std::string> found = read_status(settings.folder);
+    if (!found) {
+        return found;
+    }
+    const auto record = settings.folder.read_record().value_or(fence::takeover_record{});
+    for (const endpoint& each : record.old_servers) {
+        if (fence::dial(each)) {
+            found->objections.push_back(fence::running_again_text(each));
+        }
+    }
+    if (found->state == "finished" && found->objections.empty()) {
+        if (std::string running = objection_to_running_source(settings); !running.empty()) {
+            found->objections.push_back(std::move(running));
+        }
+    }
+    return found;
 }
 
 void require_real_takeover(const follower_settings& settings) {

@@ -2,14 +2,17 @@
 #pragma once
 
 #include "server/takeover/settings.hpp"
+#include "server/takeover/status.hpp"
+
+#include <conclave/result.hpp>
 
 #include <string>
 
 namespace conclave::takeover {
 
-/// Returns an objection if the ZooKeeper of `settings` still accepts writes; else an empty text.
-/// Needs no credentials, and takes a few seconds if a host does not answer.
-[[nodiscard]] std::string objection_to_running_source(const follower_settings& settings);
+/// Returns `read_status`, with an objection if the takeover is finished and ZooKeeper runs all the
+/// same. Needs no credentials, and takes a few seconds if a host does not answer.
+[[nodiscard]] result<status, std::string> read_reviewed_status(const follower_settings& settings);
 
 /// Checks a directory with a record of a takeover, before a server starts on it whose configuration
 /// names a ZooKeeper. @throws refusal if the server would serve outdated data, or none

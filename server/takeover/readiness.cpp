@@ -178,10 +178,21 @@ void review_directory(const follower_settings& settings, const census& counted, 
 } // namespace
 
 std::string objection_to_members(const server_list& old, const follower_settings& settings) {
-    const std::string steps =
-        settings.server && !settings.source.files
-            ? describe_difference(old, settings.server->members, settings.source.dead_servers)
-            : "";
+    if (!settings.server || settings.source.files) {
+        return {};
+    }
+    if (settings.server->members.servers.empty() && old.servers.size() > 1 &&
+        std::filesystem::exists(settings.folder.data_directory / "myid")) {
+        return "the new server has a myid but no server.N lines, so it would serve a tree of its "
+               "own. Add the lines, which ZooKeeper may have in its dynamicConfigFile. If one "
+               "server is to replace the ensemble, remove myid";
+    }
+    // ZooKeeper also serves an observer that only its own file lists.
+    server_list configured = settings.server->members;
+    std::erase_if(configured.servers, [&](const auto& each) {
+        return !is_voter(each.second) && !old.servers.contains(each.first);
+    });
+    const std::string steps = describe_difference(old, configured, settings.source.dead_servers);
     return steps.empty() ? steps
                          : fmt::format(
                                "the server lines of the new server differ from ZooKeeper's present "

@@ -52,7 +52,8 @@ struct principal_rules {
 /// Holds what the configuration of the new server says.
 struct new_server {
     server_id id;
-    server_list members; ///< empty for a standalone server
+    server_list members;              ///< empty for a standalone server
+    std::optional<bool> has_peer_tls; ///< nothing if it accepts servers with and without
     std::vector<endpoint> listeners;
     std::vector<endpoint> secure_listeners;
     std::set<std::string> acl_schemes; ///< for which its clients can authenticate

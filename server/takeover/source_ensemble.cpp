@@ -251,6 +251,10 @@ private:
             end == learner_end::behind) {
             return unexpected{reject_history(address, end)};
         }
+        if (end == learner_end::needs_snapshot) {
+            task_.copy.reset();
+            return follow(address);
+        }
         if (end == learner_end::not_greeted) {
             advice_ = "With sslQuorum=true, ZooKeeper requires a certificate that it trusts (--ca "
                       "and --key, or the keys ssl.quorum.*); with quorum.auth.serverRequireSasl, a "
@@ -283,6 +287,7 @@ private:
             );
         }
         if (end == learner_end::behind) {
+            task_.copy->was_ahead = true;
             return fmt::format("it has not applied zxid 0x{:x} yet", task_.copy->last.value);
         }
         return fmt::format(

@@ -7,7 +7,8 @@ namespace conclave::takeover {
 
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(old_server_status, id, host, role, state)
 
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(
+// A follower of an earlier release lacks some fields.
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(
     status,
     state,
     summary,
@@ -29,6 +30,7 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(
     ping_count,
     server_id,
     new_voters,
+    new_ensemble,
     client_address
 )
 
@@ -45,7 +47,8 @@ std::string to_json_text(const status& of) {
 
 std::optional<status> parse_status(std::string_view json_text) {
     try {
-        return nlohmann::json::parse(json_text).get<status>();
+        const nlohmann::json parsed = nlohmann::json::parse(json_text);
+        return parsed.contains("is_ready") ? std::optional{parsed.get<status>()} : std::nullopt;
     } catch (const nlohmann::json::exception&) {
         return std::nullopt;
     }

@@ -16,6 +16,8 @@ struct old_server_status {
     std::string state; ///< running, stopped or unreachable
 };
 
+inline constexpr std::string_view standalone_text = "no server lines";
+
 /// The names are those of the JSON fields (docs/migration.md).
 struct status {
     /// looking, copying, following, proved or finished
@@ -42,6 +44,8 @@ struct status {
 
     std::int64_t server_id = -1; ///< of the new server; -1 without a configuration
     std::vector<std::int64_t> new_voters;
+    /// The ports of the voters, then whether they use TLS. Empty if that is unknown.
+    std::string new_ensemble;
     std::string client_address; ///< at which it serves after the switch; may be empty
 };
 

@@ -1,6 +1,7 @@
 #include "server/commands/takeover/configuration_review.hpp"
 
 #include "server/commands/takeover/java_process.hpp"
+#include "server/commands/takeover/peer_tls_trial.hpp"
 #include "server/configuration/data_directory.hpp"
 #include "server/configuration/known_keys.hpp"
 #include "server/configuration/properties.hpp"
@@ -80,13 +81,25 @@ public:
     takeover::findings run(const takeover::follower_settings& settings) {
         review_logins(settings.server->acl_schemes.contains("sasl"));
         review_client_ports();
+        if (std::string objection = objection_to_peer_keys(configured_); !objection.empty()) {
+            found_.objections.push_back(std::move(objection));
+        }
         review_admin_port(takeover::read_status(settings.folder).has_value());
         review_old_file(configured_.takeover.files);
+        bool has_seen_flags = false;
         for (const zookeeper_process& each : find_zookeeper_processes()) {
             if (is_followed(configuration::load(each.configuration_file).values, settings.source)) {
                 review_old_file(each.configuration_file);
                 review_flags(each.flags);
+                has_seen_flags = true;
             }
+        }
+        if (!has_seen_flags) {
+            found_.notes.emplace_back(
+                "ZooKeeper's Java flags were not compared with the new file, because its process "
+                "was not visible. Compare them yourself, or run conclaved follow --check with "
+                "this file as root on ZooKeeper's host"
+            );
         }
         return std::move(found_);
     }

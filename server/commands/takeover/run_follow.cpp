@@ -6,7 +6,6 @@
 #include "server/commands/takeover/takeover_settings.hpp"
 #include "server/daemon/file_check.hpp"
 #include "server/daemon/log_output.hpp"
-#include "server/fence/old_server_guard.hpp"
 #include "server/maintenance/progress.hpp"
 #include "server/takeover/disk_space.hpp"
 #include "server/takeover/follower.hpp"
@@ -163,21 +162,8 @@ void override_keys(
 }
 
 int show_status(const configuration::settings& configured, bool is_json) {
-    const fence::takeover_folder folder{configured.data_directory};
-    takeover::status shown = takeover::or_refuse(takeover::read_status(folder));
-    const fence::takeover_record record = folder.read_record().value_or(fence::takeover_record{});
-    for (const endpoint& each : record.old_servers) {
-        if (fence::dial(each)) {
-            shown.objections.push_back(fence::running_again_text(each));
-        }
-    }
-    if (shown.state == "finished" && shown.objections.empty()) {
-        const std::string running =
-            takeover::objection_to_running_source(make_review_settings(configured));
-        if (!running.empty()) {
-            shown.objections.push_back(running);
-        }
-    }
+    const takeover::status shown =
+        takeover::or_refuse(takeover::read_reviewed_status(make_review_settings(configured)));
     fmt::print("{}", is_json ? to_json_text(shown) + '\n' : to_text(shown));
     const bool is_past = shown.state == "proved" || shown.state == "finished";
     return shown.is_ready || (is_past && shown.objections.empty()) ? EXIT_SUCCESS : exit_failed;

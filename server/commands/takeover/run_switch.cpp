@@ -7,6 +7,7 @@
 #include "server/daemon/operator_token.hpp"
 #include "server/takeover/control_socket.hpp"
 #include "server/takeover/guided_switch.hpp"
+#include "server/takeover/leftovers.hpp"
 #include "server/takeover/refusal.hpp"
 #include "server/takeover/way_back.hpp"
 
@@ -49,16 +50,18 @@ takeover::switched_server remote_server(const admin_address& address) {
     return {name, address.host, ask};
 }
 
-takeover::switched_server local_server(const std::string& name, const std::string& directory) {
+takeover::switched_server
+local_server(const std::string& name, const configuration::settings& configured) {
     takeover::follower_settings settings;
-    settings.folder = {directory};
-    return {
-        name,
-        "127.0.0.1",
-        [settings] { return takeover::read_status(settings.folder); },
-        [settings] {
-            return takeover::finish(settings, {});
-        }};
+    settings.folder = {configured.data_directory};
+    // Only the first answer is reviewed: that takes time, and ZooKeeper is just stopping later on.
+    const auto ask = [reviewed = make_review_settings(configured), is_first = true]() mutable {
+        return std::exchange(is_first, false) ? takeover::read_reviewed_status(reviewed)
+                                              : takeover::read_status(reviewed.folder);
+    };
+    return {name, "127.0.0.1", ask, [settings] {
+                return takeover::finish(settings, {});
+            }};
 }
 
 } // namespace
@@ -130,7 +133,7 @@ int run_switch(int count, char** values) {
                 token_file.empty() ? "" : "Bearer " + read_operator_token(token_file).text;
             order.servers.push_back(remote_server(*address));
         } else if (const auto read = load_new_server(each)) {
-            order.servers.push_back(local_server(each, read->values.data_directory));
+            order.servers.push_back(local_server(each, read->values));
         } else {
             return exit_bad_usage;
         }

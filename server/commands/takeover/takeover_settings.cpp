@@ -95,6 +95,9 @@ takeover::new_server server_of(const configuration::settings& configured) {
     takeover::new_server made;
     made.id = configured.server;
     made.members = configuration::is_ensemble(configured) ? configured.members : server_list{};
+    if (!configured.quorum_ports_are_unified) {
+        made.has_peer_tls = configured.quorum_uses_tls;
+    }
     made.listeners = configured.listeners;
     made.secure_listeners = configured.secure_listeners;
     made.acl_schemes = {"world", "ip"};

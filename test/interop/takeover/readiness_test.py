@@ -13,6 +13,7 @@ from moves import OldServer, conclaved, give_id, server_lines, serves
 from takeover_test import TakeoverCase
 
 import harness
+from certificates import Authority
 from servers import LOOPBACK, free_port
 from trio import await_that
 
@@ -36,8 +37,8 @@ class StandaloneCase(TakeoverCase):
     def follower(self, settings=None):
         return self.new_server({"takeover.files": self.old.configuration, **(settings or {})})
 
-    def check(self, code, settings, *patterns):
-        new = self.follower(settings)
+    def check(self, code, settings, *patterns, number=None):
+        new = give_id(self.follower(settings), number) if number else self.follower(settings)
         Path(new.configuration).write_text("".join(f"{key}={value}\n" for key, value in new.settings.items()))
         self.expect(code, ["follow", "--check", new.configuration], *patterns)
 
@@ -68,6 +69,7 @@ class LeftoverTest(StandaloneCase):
         Path(new.data_directory, "takeover", "ending").unlink()  # as earlier releases have left it
         self.assert_refuses(new, "holds data of a server already.*ZooKeeper still serves")
         self.expect(1, ["follow", "--status", new.configuration], "problem: .*ZooKeeper still serves")
+        self.expect(1, ["switch", new.configuration], "data of an earlier takeover")
         self.old.kill()
         self.session(new.start()).must("exists", path="/first")
         new.stop()
@@ -180,6 +182,31 @@ class SettingsTest(StandaloneCase):
         self.client.must("delete", path="/hashed", version=-1)
         new.await_ready()
 
+    def test_a_server_with_a_problem_switches_only_on_command(self):
+        self.start_old()
+        new = self.follower({"authProvider.1": SASL_PROVIDER})
+        new.launch()
+        new.await_status(lambda status: status["state"] == "following", "it follows")
+        self.old.kill()
+        new.await_log("not switching: authProvider.1 shows that clients log in with SASL")
+        self.assertFalse(serves(new))
+        self.expect(0, ["follow", "--finish", new.configuration])
+        self.session(new.await_serving()).must("exists", path="/first")
+
+    def test_the_check_says_if_it_has_not_seen_the_java_flags(self):
+        self.start_old()
+        self.old.kill()
+        self.check(1, {}, "note: ZooKeeper's Java flags were not compared")
+
+    def test_the_certificate_for_other_servers_is_tried_before_the_switch(self):
+        self.start_old()
+        authority, stranger = Authority(self.scratch), Authority(Path(self.scratch, "stranger"))
+        for issued, code, says in ((authority.issue("good"), 0, "ready"),
+                                   (authority.issue("far", alternative_names="DNS:far"), 1, "problem: .*not name the host"),
+                                   (stranger.issue("foreign"), 1, "problem: .*would reject the certificate")):
+            self.check(code, {**server_lines(3), "sslQuorum": "true", "ssl.quorum.keyStore.location": issued + ".pem",
+                              "ssl.quorum.trustStore.location": authority.certificate}, says, number=1)
+
     def test_the_check_finds_what_the_first_start_and_the_switch_need(self):
         self.start_old()
         self.check(0, {"admin.enableServer": "false"}, "note: .*set admin.enableServer=true")
@@ -231,6 +258,22 @@ class EnsembleTest(TakeoverCase):
         self.expect(0, [*back[:2], Path(self.scratch, "elsewhere")], "note: ZooKeeper takes its members from its own files")
         self.expect(0, [*back, "--force"], "note: ZooKeeper takes its members")
 
+    def test_new_servers_that_would_not_form_one_ensemble_do_not_switch(self):
+        move = self.move()
+
+        def follower(number, settings):
+            made = self.new_server({"takeover.from": move.connect_string, **settings})
+            (give_id(made, number) if number else made).launch()
+            return made
+
+        follower(1, {}).await_status(has_problem("has a myid but no server.N lines"), "the lines are missed")
+        for servers in ([follower(None, {}) for _ in range(2)], [follower(number, server_lines(2)) for number in (1, 2)]):
+            for server in servers:
+                server.await_ready()
+            self.expect(1, ["switch", *(each.admin for each in servers), "--stop", move.stop_command],
+                        "would not form one ensemble")
+        self.assertTrue(all(map(serves, move.old)))
+
     def test_a_follower_waits_for_a_leader_that_has_not_applied_its_last_transaction(self):
         move = self.move({"standaloneEnabled": "false"}, count=1)
         self.session(move.old[0]).must("create", path="/a", data=b"")
@@ -254,6 +297,7 @@ class EnsembleTest(TakeoverCase):
             follower.follow("--quorum", f"{LOOPBACK}:{listener.getsockname()[1]},{real}")
             follower.await_status(lambda status: status["state"] == "following", "it follows again")
             busy.join()
+            self.assertIn("snapshot received", follower.log().rsplit("stopped following", 1)[-1])
 
 
 if __name__ == "__main__":

@@ -321,6 +321,8 @@ class StandaloneTest(TakeoverCase):
         self.client.must("createTTL", path="/ttl", data=b"", ttl=3600000)
         page.await_text("extendedTypesEnabled=true")
         page.await_text("not ready", "#health")
+        self.client.must("delete", path="/ttl", version=-1)
+        page.await_text("ready for the switch", "#health")
         self.old.kill()
         page.await_text("healthy", "#health")
 

@@ -122,6 +122,12 @@ TEST_CASE("learner: a leader may still be applying a transaction that it has sen
     CHECK(played_leader{greeting + snapshot_at(4)}.end == learner_end::behind);
 }
 
+TEST_CASE("learner: a copy that was ahead of its leader continues only with a snapshot") {
+    copy_position doubtful = known_position;
+    doubtful.was_ahead = true;
+    CHECK(played_leader{greeting + difference, doubtful}.end == learner_end::needs_snapshot);
+}
+
 TEST_CASE("learner: a packet that breaks the protocol ends the link") {
     const bytes wrong = GENERATE(
         leader_packet(99),
