@@ -95,11 +95,17 @@ forbid_starts() {
     fi
 }
 
+# A service of the administrator may have the name of one that a package brings, such as etcd.service.
+earlier_services=$(ls /{etc,run,lib,usr/local/lib}/systemd/system /etc/init.d 2>/dev/null | sed 's/\.service$//' || true)
+
 # Packages enable their services without asking the policy. Only those that this script has installed are disabled.
 disable_services() {
     local file now=()
     [ ! -d /run/systemd/system ] || now=(--now)
-    for file in $(dpkg-query --listfiles "${missing[@]}" 2>/dev/null); do
+    for file in $(dpkg-query --listfiles "${missing[@]}" 2>/dev/null | grep -E '\.service$|^/etc/init\.d/'); do
+        if grep --quiet --line-regexp --fixed-strings -e "$(basename "$file" .service)" <<<"$earlier_services"; then
+            continue
+        fi
         case $file in
         *@.service) ;;
         */systemd/system/*.service)

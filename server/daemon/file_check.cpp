@@ -12,8 +12,12 @@
 #include <cstring>
 #include <exception>
 #include <filesystem>
+#include <pwd.h>
 #include <stdexcept>
+#include <sys/stat.h>
 #include <unistd.h>
+
+#include "conclave/log_line.hpp"
 
 namespace conclave {
 
@@ -24,8 +28,22 @@ namespace {
         fmt::format("{}={} cannot be written: {}", key, path, std::strerror(why))};
 }
 
+/// The unit of systemd closes the directories of its user to all others, who may check a file too.
+bool belongs_to_service(const std::string& path) {
+    const passwd* const user = ::getpwnam("conclave");
+
+    struct ::stat status {};
+
+    return user != nullptr && user->pw_uid != ::getuid() && ::stat(path.c_str(), &status) == 0 &&
+           status.st_uid == user->pw_uid;
+}
+
 /// The server writes to its own folder in it. Missing directories pass: it or systemd creates them.
 void check_directory(std::string_view key, const std::string& path) {
+    if (::access(path.c_str(), W_OK | X_OK) != 0 && belongs_to_service(path)) {
+        log(log_level::warning, "{}={} is not checked: run this as the user conclave", key, path);
+        return;
+    }
     for (const std::string& each : {path + "/conclave/.", path + "/."}) {
         if (::access(each.c_str(), W_OK | X_OK) == 0) {
             return;
@@ -46,7 +64,8 @@ void check_audit_file(const configuration::settings& configured) {
     if (std::filesystem::is_directory(path, ignored)) {
         throw_not_writable(key, path, EISDIR);
     }
-    if (::access(path.c_str(), W_OK) == 0) {
+    if (belongs_to_service(std::filesystem::path{path}.parent_path()) ||
+        ::access(path.c_str(), W_OK) == 0) {
         return;
     }
     if (errno != ENOENT) {

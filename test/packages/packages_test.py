@@ -167,6 +167,10 @@ class PackagesTest(unittest.TestCase):
                 printed = sandbox.run(f"{disable} && {configure} && ! {IS_ENABLED}")
                 self.assertIn(f"neither enabled nor started: {reason}", printed)
         sandbox.run(f"{configure} 0.0.1 && ! {IS_ENABLED}")
+        enable = f"{disable} && {disable.replace('purge', 'enable')}"
+        self.assertIn("now disabled: another program", sandbox.run(f"{enable} && {configure} 0.0.1 && ! {IS_ENABLED}"))
+        sandbox.run(f"echo takeover.from=localhost:2181 >>/etc/conclave/conclave.cfg && {enable} && {configure} 0.0.1 && "
+                    + IS_ENABLED)
 
     def replace_zookeeper(self, preparation):
         sandbox = self.sandbox()
@@ -179,14 +183,22 @@ class PackagesTest(unittest.TestCase):
     def test_the_scripts_keep_the_configuration_and_the_id_of_zookeeper(self):
         sandbox = self.replace_zookeeper(
             "printf '%s\\n' clientPort=2191 dataDir=/var/lib/zookeeper >/etc/zookeeper/conf/zoo.cfg && "
-            "echo 7 >/etc/zookeeper/conf/myid && install -D /dev/null /var/lib/zookeeper/version-2/snapshot.0")
+            "echo 7 >/etc/zookeeper/conf/myid && install -D /dev/null /var/lib/zookeeper/version-2/snapshot.1")
         self.assertEqual(sandbox.run("cat /var/lib/zookeeper/myid"), "7\n")
         script = f"setpriv --reuid zookeeper --regid zookeeper --clear-groups {SCRIPTS}/zkServer.sh"
         code, printed = sandbox.try_run(f"{script} start")
         self.assertEqual(code, 1, printed)
-        self.assertIn("Run conclaved import /etc/zookeeper/conf/zoo.cfg", printed)
-        self.assertIn("STARTED", sandbox.run(f"rm -r /var/lib/zookeeper/version-2 && {script} start"))
+        self.assertIn("conclaved import /var/lib/zookeeper /etc/zookeeper/conf/zoo.cfg", printed)
+        printed = sandbox.run(f"touch /var/lib/zookeeper/initialize && {script} start")
+        self.assertRegex(printed, "purge of the removed package zookeeper would delete /var/lib/zookeeper.*\n.*STARTED")
         sandbox.run("conclave -s localhost:2191 --wait-for-connection stat /")
+
+    def test_the_scripts_control_the_service_that_has_replaced_zookeeper(self):
+        sandbox = self.replace_zookeeper(
+            "mkdir -p /var/lib/zookeeper/version-2 && "
+            f"dpkg --force-unsafe-io --install /mnt/{self.packages['conclave-server'].name} && "
+            "DPKG_MAINTSCRIPT_PACKAGE=conclave-server deb-systemd-helper enable conclave.service")
+        self.assertIn("Using config: /etc/conclave/conclave.cfg", sandbox.run(f"{SCRIPTS}/zkServer.sh print-cmd"))
 
     def test_the_scripts_start_no_server_if_they_cannot_tell_the_configuration(self):
         sandbox = self.replace_zookeeper("true")
@@ -203,6 +215,22 @@ class PackagesTest(unittest.TestCase):
         printed = sandbox.run(f"bash -c {shlex.quote(script)} install-dependencies.sh bench")
         self.assertIn("enabled\nthe policy says 101\n", printed)
         sandbox.run("test ! -e /etc/systemd/system/multi-user.target.wants/etcd.service && test ! -e /usr/sbin/policy-rc.d")
+
+    def test_the_dependencies_of_the_tests_leave_a_service_of_the_same_name_enabled(self):
+        sandbox = self.sandbox()
+        wanted = "/etc/systemd/system/multi-user.target.wants/etcd.service"
+        sandbox.run("cat >/usr/local/bin/apt-get <<'END'\n" + FAKE_APT + "END\n"
+                    "chmod +x /usr/local/bin/apt-get && cp /lib/systemd/system/etcd.service /etc/systemd/system/ && "
+                    f"dpkg --force-depends --purge etcd-server && ln -sf /etc/systemd/system/etcd.service {wanted}")
+        script = (ROOT / "scripts" / "install-dependencies.sh").read_text(encoding="utf-8")
+        sandbox.run(f"bash -c {shlex.quote(script)} install-dependencies.sh bench && test -e {wanted}")
+
+    def test_another_user_can_check_the_configuration_of_the_service(self):
+        sandbox = self.sandbox()
+        self.install(sandbox, "conclave-server")
+        printed = sandbox.run("install -d -o conclave -m 0700 /var/lib/conclave && "
+                              "setpriv --reuid 65534 conclaved --check /etc/conclave/conclave.cfg")
+        self.assertIn("warning: dataDir=/var/lib/conclave is not checked", printed)
 
     def test_a_purge_keeps_the_data_and_says_so(self):
         sandbox = self.sandbox()

@@ -38,7 +38,9 @@ debian_variable() {
 }
 
 if [ -f "$ZOOCFGDIR/environment" ]; then
-    ZOO_LOG_DIR=${ZOO_LOG_DIR:-$(debian_variable ZOO_LOG_DIR)}
+    if [ -z "${ZOO_LOG_DIR:-}" ] && [ -w "$(debian_variable ZOO_LOG_DIR)" ]; then
+        ZOO_LOG_DIR=$(debian_variable ZOO_LOG_DIR)
+    fi
     JVMFLAGS=${JVMFLAGS:-$(debian_variable JVMFLAGS)}
     SERVER_JVMFLAGS="$(debian_variable JAVA_OPTS) ${SERVER_JVMFLAGS:-$(debian_variable SERVER_JVMFLAGS)}"
 fi

@@ -86,15 +86,19 @@ check_start() {
     if [ -n "$unlinked_configuration" ] && ! { is_service && systemctl --quiet is-enabled conclave; }; then
         echo "/etc/zookeeper/conf/zoo.cfg is missing, but ZooKeeper has left $unlinked_configuration." \
             "Link its directory to /etc/zookeeper/conf, or name the file to use: $0 start $service_configuration" >&2
-    elif compgen -G "$data_directory/version-2/snapshot.*" >/dev/null && [ ! -d "$data_directory/conclave" ] &&
-        [ -z "$(setting 'takeover\.from')$(setting 'takeover\.files')" ]; then
-        echo "$data_directory holds the data of ZooKeeper, which Conclave has not imported: the server would be empty." \
-            "Run conclaved import $ZOOCFG $data_directory, or set another dataDir" >&2
-    else
-        return
+    elif ! "$server" --check "$ZOOCFG" "${sasl_flags[@]}" 2>&1 >/dev/null | grep 'error: .* holds data of ' >&2; then
+        return 0
     fi
     echo "Starting zookeeper ... FAILED TO START"
     exit 1
+}
+
+warn_of_purge() {
+    if [[ $data_directory/ == /var/lib/zookeeper/* ]] &&
+        [ "$(dpkg-query --show --showformat='${db:Status-Status}' zookeeper 2>/dev/null)" = config-files ]; then
+        echo "A purge of the removed package zookeeper would delete $data_directory, with the data of this server." \
+            "Move the data to another dataDir before that" >&2
+    fi
 }
 
 start() {
@@ -192,7 +196,10 @@ status() {
 }
 
 case ${1:-} in
-start | start-foreground | restart) check_start ;;
+start | start-foreground | restart)
+    check_start
+    warn_of_purge
+    ;;
 esac
 
 case ${1:-} in
