@@ -2,6 +2,8 @@
 
 #include "server/admin/values.hpp"
 
+#include <conclave/text.hpp>
+
 #include <fmt/format.h>
 
 #include <map>
@@ -41,7 +43,7 @@ bytes wchc_text(const std::vector<watched_path>& watches) {
     for (const auto& [session, paths] : by_session(watches)) {
         out += hex(session.value) + "\n";
         for (const bytes_view path : paths) {
-            out.append("\t").append(path).append("\n");
+            out.append("\t").append(text::without_controls(path)).append("\n");
         }
     }
     return out + "\n";
@@ -53,7 +55,7 @@ bytes wchp_text(const std::vector<watched_path>& watches) {
     for (const watched_path& each : watches) {
         if (&each == &watches.front() || each.path != current) {
             current = each.path;
-            out.append(current).append("\n");
+            out.append(text::without_controls(current)).append("\n");
         }
         out += "\t" + hex(each.session.value) + "\n";
     }

@@ -26,3 +26,11 @@ TEST_CASE("watch text: wchp lists by path", "[admin]") {
     CHECK(wchp_text(example) == "/a\n\t0x1\n\t0x2\n/b\n\t0x1\n\n");
     CHECK(wchp_text({}) == "\n");
 }
+
+TEST_CASE("watch text: a watched path cannot forge a line", "[admin]") {
+    // As in ZooKeeper, any bytes can be watched, whether or not a node could have that path.
+    std::vector<watched_path> forged{example.front()};
+    forged.front().path = "/a\n0x7\x1b";
+    CHECK(wchc_text(forged) == "0x1\n\t/a\\x0a0x7\\x1b\n\n");
+    CHECK(wchp_text(forged) == "/a\\x0a0x7\\x1b\n\t0x1\n\n");
+}
