@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(conclave VERSION 0.1.0 LANGUAGES CXX
+project(conclave VERSION 0.3.0 LANGUAGES CXX
     DESCRIPTION "A ZooKeeper-compatible coordination server")
 
 # A project that adds this one (FetchContent, add_subdirectory) gets the client library, and builds only what it links.
@@ -9,6 +9,7 @@ option(CONCLAVE_SHELL "Build the command conclave" ${PROJECT_IS_TOP_LEVEL})
 option(CONCLAVE_EXAMPLES "Build the example programs of the client library" ${PROJECT_IS_TOP_LEVEL})
 option(CONCLAVE_INSTALL "Make rules for cmake --install" ${PROJECT_IS_TOP_LEVEL})
 option(CONCLAVE_KERBEROS "Support Kerberos logins, if the headers of MIT Kerberos are found" ON)
+option(CONCLAVE_QUICK_BUILD "Compile code that is not on the path of requests for size, which takes less time" OFF)
 option(CONCLAVE_WARNINGS_AS_ERRORS "Treat compiler warnings as errors" OFF)
 cmake_dependent_option(CONCLAVE_TESTS "Build the unit, simulation and integration tests"
     ${PROJECT_IS_TOP_LEVEL} CONCLAVE_SERVER OFF)
@@ -40,6 +41,7 @@ endif()
 include(cmake/ConclaveTargets.cmake)
 include(cmake/ConclaveDependencies.cmake)
 include(cmake/ConclavePackage.cmake)
+include(cmake/ConclaveVersion.cmake)
 
 add_subdirectory(common)
 add_subdirectory(server)

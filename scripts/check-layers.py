@@ -28,7 +28,7 @@ def room(rooms: str = "", libraries: str = "") -> Room:
 
 
 # "os" stands for files, sockets, processes; "threads" for threads and locks. server/daemon joins all that a running
-# server consists of. The room "server" is main.cpp and the generated server/version.hpp.
+# server consists of. The room "server" is main.cpp and the version.
 ALL_ROOMS = "common server/zab server/rows server/tree server/kv server/session server/replica server/log server/store " \
             "server/tls server/ownership server/addresses server/net server/admin server/etcd server/configuration " \
             "server/archive server/sasl server/fence"

@@ -34,11 +34,9 @@ add_subdirectory(zookeeper)
 add_subdirectory(fence)
 add_subdirectory(takeover)
 
-# With a time and a zone, as the Go client wants it; always the same time, so that one day's builds are alike.
-string(TIMESTAMP CONCLAVE_BUILD_DATE "%Y-%m-%d 00:00 UTC" UTC) # honours SOURCE_DATE_EPOCH
-configure_file(${PROJECT_SOURCE_DIR}/cmake/version.hpp.in ${PROJECT_BINARY_DIR}/generated/server/version.hpp @ONLY)
-add_library(conclave-version INTERFACE)
-target_include_directories(conclave-version INTERFACE ${PROJECT_BINARY_DIR}/generated)
+add_library(conclave-version STATIC version.cpp)
+target_include_directories(conclave-version PUBLIC ${PROJECT_SOURCE_DIR})
+conclave_stamp_version(version.cpp)
 
 add_subdirectory(command_line)
 add_subdirectory(commands)

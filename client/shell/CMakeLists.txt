@@ -13,7 +13,7 @@ set_target_properties(conclave-shell PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH
 conclave_compile_alone(stat_json.cpp subtree_file.cpp subtree_import.cpp)
 # It takes the files that are put together for headers, in which names without linkage would be a mistake.
 target_compile_options(conclave-shell PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
-target_compile_definitions(conclave-shell PRIVATE CONCLAVE_VERSION="${PROJECT_VERSION}")
+conclave_stamp_version(version.cpp)
 
 add_executable(conclave program/main.cpp)
 target_link_libraries(conclave PRIVATE conclave-shell conclave-warnings)

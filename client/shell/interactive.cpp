@@ -2,6 +2,7 @@
 
 #include "client/shell/keys/command.hpp"
 #include "client/shell/path_text.hpp"
+#include "client/shell/version.hpp"
 #include "client/shell/word_probe.hpp"
 #include "client/shell/words.hpp"
 
@@ -149,7 +150,7 @@ completion complete_key_word(shell& of, std::string_view line, const std::string
 std::string prompt::greeting() {
     const auto connected = of_.await_connected(greeting_limit);
     look_around();
-    const std::string program = "conclave " CONCLAVE_VERSION;
+    const std::string program = version_text;
     if (!connected) {
         return fmt::format("{}: {}. Type help, or exit.", program, connected.error().text);
     }

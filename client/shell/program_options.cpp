@@ -1,6 +1,7 @@
 #include "client/shell/program_options.hpp"
 
 #include "client/shell/manual.hpp"
+#include "client/shell/version.hpp"
 
 #include <conclave/nearest_word.hpp>
 #include <conclave/text.hpp>
@@ -209,7 +210,7 @@ void add_output_options(CLI::App& app, raw_options& to) {
         "--zkcli", to.is_zkcli, "Print exactly what zkCli.sh prints, and exit with its codes"
     );
     app.add_flag("--no-history", to.keeps_no_history, "Do not read or write the history file");
-    app.set_version_flag("-V,--version", "conclave " CONCLAVE_VERSION, "Show the version");
+    app.set_version_flag("-V,--version", version_text, "Show the version");
     app.set_help_flag("-h,--help", "Show this text");
 }
 

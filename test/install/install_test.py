@@ -68,7 +68,7 @@ class InstallTest(unittest.TestCase):
         if not (Path(BUILD) / "bin" / "conclave").exists():
             self.skipTest("the shell was not built")
         run(CMAKE, "--install", BUILD, "--prefix", self.prefix, "--component", "shell")
-        self.assertRegex(run(self.prefix / "bin" / "conclave", "--version"), r"^conclave \d+\.\d+\.\d+\n$")
+        self.assertRegex(run(self.prefix / "bin" / "conclave", "--version"), r"^conclave \d+\.\d+\.\d+-\w+\n$")
 
     def test_the_server_and_what_operators_start_from(self):
         run(CMAKE, "--install", BUILD, "--prefix", self.prefix, "--component", "server")
@@ -132,4 +132,4 @@ class InstallTest(unittest.TestCase):
 
 if __name__ == "__main__":
     CMAKE, BUILD, COMPILER, SCRATCH = sys.argv[1], sys.argv[2], sys.argv[3], Path(sys.argv[4])
-    unittest.main(argv=sys.argv[:1] + sys.argv[5:])
+    unittest.main(argv=sys.argv[:1] + sys.argv[5:], verbosity=2)

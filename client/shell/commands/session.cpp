@@ -3,6 +3,7 @@
 #include "client/shell/commands/commands.hpp"
 #include "client/shell/completion.hpp"
 #include "client/shell/manual.hpp"
+#include "client/shell/version.hpp"
 
 #include <conclave/nearest_word.hpp>
 #include <conclave/text.hpp>
@@ -49,9 +50,7 @@ outcome<> quit(shell& in, const arguments&) {
 }
 
 outcome<> version(shell& in, const arguments&) {
-    const std::string text = in.is_zkcli()
-                                 ? "ZooKeeper CLI version: 3.9.0-conclave-" CONCLAVE_VERSION
-                                 : "conclave " CONCLAVE_VERSION;
+    const std::string text = in.is_zkcli() ? zkcli_version_text : version_text;
     in.print(answer::named_text{"version", text, std::nullopt});
     return {};
 }
