@@ -41,8 +41,12 @@ function(conclave_compile_coroutines_together)
 endfunction()
 
 # conclave_optimize_for_size(NAME [EXCEPT file...])
-# For code that is not on the path of a client's request: with -Os, a release compiles it in two thirds of the time.
+# For code that is not on the path of a client's request: with -Os, it compiles in two thirds of the time. Only the
+# first start makes that trade (CONCLAVE_QUICK_BUILD).
 function(conclave_optimize_for_size name)
+    if(NOT CONCLAVE_QUICK_BUILD)
+        return()
+    endif()
     cmake_parse_arguments(arg "" "" "EXCEPT" ${ARGN})
     target_compile_options(${name} PRIVATE $<$<CONFIG:Release,RelWithDebInfo>:-Os>)
     if(arg_EXCEPT)
@@ -67,4 +71,12 @@ function(conclave_unit_test module)
     target_link_libraries(unit-${module} PRIVATE ${arg_USES} conclave-test-main conclave-warnings)
     add_test(NAME unit-${module} COMMAND unit-${module})
     set_tests_properties(unit-${module} PROPERTIES LABELS unit TIMEOUT 300)
+endfunction()
+
+# conclave_background_test(NAME LABEL command...)
+# A test that compiles for minutes on all processors. These tests start first, run one after the other, and take only the
+# time that the other tests leave idle. Their label `full` keeps them for scripts/test.sh --all.
+function(conclave_background_test name label)
+    add_test(NAME ${name} COMMAND nice -n 19 ${ARGN})
+    set_tests_properties(${name} PROPERTIES LABELS "${label};full" COST 1000 RESOURCE_LOCK idle-time TIMEOUT 3600)
 endfunction()

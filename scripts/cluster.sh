@@ -70,7 +70,8 @@ build() {
     "$root/scripts/install-dependencies.sh" build
     (
         cd "$root" # presets are looked up in the working directory
-        cmake --preset release >/dev/null
+        # As scripts/start.sh, whose build this shares.
+        grep -qs '^CONCLAVE_QUICK_BUILD:BOOL=OFF' build/release/CMakeCache.txt || cmake --preset first-start >/dev/null
         cmake --build --preset release --target conclaved
     )
 }

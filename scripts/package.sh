@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Builds Debian packages of this checkout: conclave-server, conclave-cli, conclave-zookeeper and libconclave-dev.
+# Builds Debian packages of this checkout: conclave-server, conclave-cli, conclave-zookeeper and libconclave-dev,
+# and the debug symbols of the first three in packages -dbgsym.
 #
 #   scripts/package.sh                     builds the release, packs it, and prints the paths of the packages
 #   scripts/package.sh --build DIR [TO]    packs what was built in DIR; writes the packages to TO (build/packages)
@@ -33,8 +34,8 @@ if [ -z "$build" ]; then
 fi
 
 # Later commits have higher versions, so that apt upgrades from one build to the next.
-version=$("$build/bin/conclaved" --version | cut -d ' ' -f 2)
-if commit=$(TZ=UTC git -C "$root" show --no-patch --format=%cd --date=format-local:%Y%m%d.%H%M%S 2>/dev/null); then
+version=$("$build/bin/conclaved" --version | cut -d ' ' -f 2 | cut -d - -f 1)
+if commit=$(TZ=UTC git -C "$root" show --no-patch --abbrev=7 --format=%cd.%h --date=format-local:%Y%m%d.%H%M%S 2>/dev/null); then
     version+=+git$commit
 fi
 
@@ -52,7 +53,6 @@ conclave ($version) UNRELEASED; urgency=medium
 END
 
 export CONCLAVE_SOURCE=$root CONCLAVE_BUILD=$build
-export DEB_BUILD_OPTIONS="noautodbgsym ${DEB_BUILD_OPTIONS:-}"
 if ! (cd "$scratch/conclave" && dpkg-buildpackage --build=binary --no-sign --no-check-builddeps) >"$output/log" 2>&1; then
     tail -n 40 "$output/log" >&2
     echo "the packages were not built; the whole log is in $output/log" >&2

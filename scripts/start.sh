@@ -24,7 +24,8 @@ build_shell() {
 
 "$root/scripts/install-dependencies.sh" build
 cd "$root" # presets are looked up in the working directory
-cmake --preset release >/dev/null
+# A full release, as the packages have it, stays one.
+grep -qs '^CONCLAVE_QUICK_BUILD:BOOL=OFF' build/release/CMakeCache.txt || cmake --preset first-start >/dev/null
 if [ ! -e "$programs/conclaved" ]; then
     echo "Building the server. On two cores this takes 2 to 5 minutes, the first time only"
 fi

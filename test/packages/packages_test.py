@@ -5,6 +5,7 @@ The packages contain the programs of the build directory BUILD. They are install
 root. Exits with 77, which ctest calls skipped, where a tool is missing.
 """
 
+import json
 import os
 import re
 import shlex
@@ -88,7 +89,7 @@ class PackagesTest(unittest.TestCase):
 
     def test_lintian_finds_nothing(self):
         # Libraries without optimisation, and several programs for each manual page, would take it minutes.
-        programs = [file for name, file in self.packages.items() if name != "libconclave-dev"]
+        programs = [file for name, file in self.packages.items() if name != "libconclave-dev" and "dbgsym" not in name]
         self.assertEqual(run("lintian", "--allow-root", "--dont-check-part", "documentation/manual", *programs), "")
 
     def test_the_manual_pages_can_be_formatted(self):
@@ -117,10 +118,31 @@ class PackagesTest(unittest.TestCase):
             | {"/usr/libexec/conclave/zookeeper-files"},
             "libconclave-dev": {"/usr/include/conclave/client.hpp", "/usr/lib/cmake/Conclave/ConclaveConfig.cmake"},
         }
-        self.assertEqual(self.packages.keys(), expected.keys())
+        self.assertEqual({name for name in self.packages if not name.endswith("-dbgsym")}, expected.keys())
         for name, files in expected.items():
             with self.subTest(name):
                 self.assertEqual(files - self.files_of(name), set())
+
+    def test_each_program_has_its_symbols_in_a_package_of_their_own(self):
+        for name, program in (("conclave-server", "conclaved"), ("conclave-server", "conclaved-tools"),
+                              ("conclave-cli", "conclave"), ("conclave-zookeeper", "zookeeper-files")):
+            build_id = re.search(r"Build ID: (\w+)", run("readelf", "--notes", BUILD / "bin" / program))[1]
+            self.assertIn(f"/usr/lib/debug/.build-id/{build_id[:2]}/{build_id[2:]}.debug", self.files_of(f"{name}-dbgsym"))
+
+    def test_the_release_is_compiled_for_speed_and_with_debug_information(self):
+        build = SCRATCH / "release"
+        run("cmake", "--preset", "release", "-B", build, "-DCONCLAVE_TESTS=OFF", cwd=ROOT)
+        for entry in json.loads((build / "compile_commands.json").read_text(encoding="utf-8")):
+            flags = [word for word in entry["command"].split() if word.startswith(("-O", "-g"))]
+            self.assertEqual(flags, ["-O2", "-g"], entry["file"])
+
+    def test_programs_and_packages_name_their_version_and_commit(self):
+        commit = run("git", "rev-parse", "--short=7", "HEAD", cwd=ROOT).strip()
+        version = re.search(r"^## (\S+)", (ROOT / "CHANGELOG.md").read_text(encoding="utf-8"), re.MULTILINE)[1]
+        for program in ("conclaved", "conclave"):
+            self.assertEqual(run(BUILD / "bin" / program, "--version"), f"{program} {version}-{commit}\n")
+        packed = run("dpkg-deb", "--field", self.packages["conclave-server"], "Version")
+        self.assertRegex(packed, rf"^{re.escape(version)}\+git[\d.]+{commit}$")
 
     def test_the_installed_server_serves_the_installed_shells(self):
         sandbox = self.sandbox()
@@ -256,4 +278,4 @@ if __name__ == "__main__":
         sys.exit(SKIPPED)
     shutil.rmtree(SCRATCH, ignore_errors=True)
     SCRATCH.mkdir(parents=True)
-    unittest.main(argv=sys.argv[:1] + sys.argv[3:])
+    unittest.main(argv=sys.argv[:1] + sys.argv[3:], verbosity=2)
