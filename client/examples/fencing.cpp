@@ -18,7 +18,7 @@ private:
     std::int64_t highest_token_ = 0;
 };
 
-int main(int argc, char** argv) {
+int main(int argc, char** argv) { // NOLINT(bugprone-exception-escape): a refused write ends it
     report_storage storage;
     conclave::client::blocking_session zk{{.servers = argc > 1 ? argv[1] : "localhost:2181"}};
     const conclave::recipes::blocking_lock lock{zk, "/locks/report"};

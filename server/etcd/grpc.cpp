@@ -163,8 +163,8 @@ bytes message_reader::take() {
 }
 
 void message_queue::push(bytes first, std::shared_ptr<const bytes> rest) {
-    const std::size_t shared_size =
-        rest == nullptr ? 0 : rest->size() / static_cast<std::size_t>(rest.use_count());
+    const auto holders = static_cast<std::size_t>(rest.use_count());
+    const std::size_t shared_size = holders == 0 ? 0 : rest->size() / holders;
     const std::size_t memory_size = sizeof(message) + first.size() + shared_size;
     messages_.push_back({std::move(first), std::move(rest), memory_size});
     memory_size_ += memory_size;

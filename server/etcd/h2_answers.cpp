@@ -102,7 +102,8 @@ void h2_session::end(h2_stream& of, grpc_status how) {
         if (of.counted) {
             of.counted->end(how.code);
         }
-        of.end = {how.code, how.text.substr(0, status_size_max)};
+        how.text = how.text.substr(0, status_size_max);
+        of.end = std::move(how);
         send(of);
     }
 }

@@ -88,6 +88,7 @@ public:
     // ---- the replica ----
 
     /// Takes an answer to one of the calls of this exchange. See `exchange_of`.
+    // NOLINTNEXTLINE(performance-unnecessary-value-param): overrides move from it
     virtual void deliver(kv::call_output /*what*/, session_requests& /*into*/) {}
 
     /// Takes the page that `session_requests::metrics` asked for.

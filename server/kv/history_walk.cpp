@@ -245,8 +245,7 @@ bool history_walk::send(gathered_events& batch, receiver receive) {
 /// Lets all but one group read this revision again later. Each time one more gets through.
 void history_walk::save_memory() {
     bool is_first = true;
-    for (std::size_t index = 0; index < gathered_.size(); ++index) {
-        const gathered_events& batch = gathered_[index];
+    for (const gathered_events& batch : gathered_) {
         if (batch.group == nullptr || batch.events.empty()) {
             continue;
         }

@@ -175,7 +175,7 @@ template <class Element>
 struct recursive_vector : std::vector<Element> {
     using std::vector<Element>::vector;
 
-    recursive_vector() noexcept {} // not "= default", which is the same as a plain vector
+    recursive_vector() noexcept {} // NOLINT(modernize-use-equals-default): that is a plain vector
 
     recursive_vector(std::vector<Element> from) : std::vector<Element>(std::move(from)) {}
 };

@@ -37,7 +37,7 @@ inline void close_field(bytes& in, std::size_t begin) {
         *next++ = static_cast<char>(((size >> (7 * index)) & 0x7fU) | (is_last ? 0 : 0x80U));
     }
     if (length_size != length_size_max) {
-        std::memmove(next, in.data() + begin, size);
+        std::memmove(next, in.data() + begin, size); // NOLINT(bugprone-not-null-*): no C string
         in.resize(in.size() - (length_size_max - length_size));
     }
 }

@@ -28,7 +28,7 @@ public:
     stream_socket(stream_socket&& other) noexcept;
     stream_socket& operator=(stream_socket&&) = delete;
 
-    ~stream_socket() { close(); }
+    ~stream_socket() { close(); } // NOLINT(bugprone-exception-escape): only without any memory
 
     /// `eof` when the other side sends nothing more.
     std::size_t read_some(std::span<char> into, error_code& failed);

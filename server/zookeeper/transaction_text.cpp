@@ -159,6 +159,7 @@ private:
         std::vector<bytes_view> paths;
         in_(paths);
         std::vector<std::string> found;
+        found.reserve(paths.size());
         for (const bytes_view path : paths) {
             found.push_back(quoted(path));
         }
@@ -186,6 +187,7 @@ private:
         std::vector<acl_record> access;
         in_(access);
         std::vector<std::string> entries;
+        entries.reserve(access.size());
         for (const acl_record& each : access) {
             entries.push_back("s{" + quoted(each) + "}");
         }

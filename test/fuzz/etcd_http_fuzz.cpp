@@ -75,6 +75,7 @@ private:
 } // namespace
 
 /// The first byte says into how large pieces the rest is cut.
+// NOLINTNEXTLINE(readability-identifier-naming): libFuzzer calls this name
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     if (size == 0) {
         return 0;

@@ -84,6 +84,7 @@ private:
 } // namespace
 
 /// Each piece stands behind what to do after it and its size.
+// NOLINTNEXTLINE(readability-identifier-naming): libFuzzer calls this name
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     bytes_view rest{reinterpret_cast<const char*>(data), size};
     connection under_test;

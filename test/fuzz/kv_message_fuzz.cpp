@@ -119,6 +119,7 @@ void check_watch(bytes_view message) {
 
 } // namespace
 
+// NOLINTNEXTLINE(readability-identifier-naming): libFuzzer calls this name
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     const bytes_view input(reinterpret_cast<const char*>(data), size);
     check_message<range_request>(input);

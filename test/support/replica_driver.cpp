@@ -96,6 +96,7 @@ received_frame replica_driver::call(connection from, bytes_view frame) {
     return log_of(from).take();
 }
 
+// NOLINTNEXTLINE(performance-unnecessary-value-param): all callers pass a temporary
 kv::call_id replica_driver::begin_call(kv::method what, bytes request, bool needs_leader) {
     const kv::call_id id{1, static_cast<std::uint32_t>(calls_.size() + 1)};
     calls_[id];

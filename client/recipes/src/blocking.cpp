@@ -20,6 +20,7 @@ struct blocking_ownership::state {
     state(std::shared_ptr<client::detail::loop_thread> on, ownership acquired)
         : loop(std::move(on)), held(std::move(acquired)), timer(context_of(*loop)) {}
 
+    // NOLINTNEXTLINE(bugprone-exception-escape): only without any memory
     ~state() {
         run_on(*loop, [this] { held = ownership{}; });
     }

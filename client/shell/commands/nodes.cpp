@@ -99,6 +99,7 @@ std::vector<std::string> missing_ancestors(shell& in, const std::string& path) {
 outcome<> create_parents(shell& in, const std::string& path) {
     const std::vector<std::string> missing = missing_ancestors(in, path);
     std::vector<operation::create> parents;
+    parents.reserve(missing.size());
     for (const std::string& each : missing) {
         parents.push_back({each, std::nullopt, client::create_options{create_mode::persistent}});
     }

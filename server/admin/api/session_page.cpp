@@ -44,6 +44,7 @@ std::vector<host_count> busiest_hosts(const session_page& page) {
         }
     }
     std::vector<host_count> hosts;
+    hosts.reserve(counted.size());
     for (const auto& [host, count] : counted) {
         hosts.push_back({host, count});
     }

@@ -133,6 +133,7 @@ void key_calls::on_lease_questions(
     leases_.receive(from, what, now);
 }
 
+// NOLINTNEXTLINE(performance-unnecessary-value-param): its elements are moved
 void key_calls::send_answers(std::vector<lease_registry::addressed_answers> all) {
     const ensemble_place place = host_.place();
     for (auto& [to, answers] : all) {

@@ -106,7 +106,7 @@ TEST_CASE("gRPC queue: messages leave in parts of any size", "[grpc]") {
         while (queue.size() > 0) {
             completed += queue.move(std::min(part, queue.size()), out);
         }
-        CHECK(out == framed_abc + bytes(5, '\0') + framed_abc);
+        CHECK(out == bytes{framed_abc}.append(5, '\0').append(framed_abc));
         CHECK(completed == 6);
     }
 }

@@ -344,6 +344,7 @@ TEST_CASE("h2: requests of the largest size arrive side by side", "[h2]") {
 TEST_CASE("h2: requests beyond the bound of a connection are refused until there is room", "[h2]") {
     h2_pair pair{{.input_size_max = 4'096, .web = {}}};
     std::vector<std::uint32_t> streams;
+    streams.reserve(5);
     for (int count = 0; count < 5; ++count) {
         streams.push_back(pair.client.call(watch, {}, {}, false));
     }

@@ -9,7 +9,7 @@ namespace conclave::etcd {
 namespace {
 
 /// The response to a health check of a server with these alarms, whose read ends so.
-bytes check(bytes target, kv::error reading, std::vector<kv::alarm_type> alarms = {}) {
+bytes check(bytes target, kv::error reading, const std::vector<kv::alarm_type>& alarms = {}) {
     web_client client{"GET", std::move(target), {}, ""};
     CHECK(client.asked.calls.size() == 2);
     kv::alarm_response answer;

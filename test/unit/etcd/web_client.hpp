@@ -51,7 +51,7 @@ public:
         if (exchange->response() == nullptr) {
             return "none";
         }
-        const bytes text = fmt::format(
+        bytes text = fmt::format(
             "{} {}{}",
             exchange->response()->status,
             exchange->body(),

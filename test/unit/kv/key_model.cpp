@@ -203,7 +203,7 @@ std::string key_model::put(const put_request& what) {
     if (what.prev_kv) {
         response.prev_kv = before;
     }
-    const std::string text = describe(response);
+    std::string text = describe(response);
     version next;
     next.at = next_place();
     next.create_revision = before ? before->create_revision : next.at.revision;
@@ -226,8 +226,9 @@ std::string key_model::remove(const delete_range_request& what) {
     delete_range_response response;
     response.deleted = static_cast<std::int64_t>(found.size());
     response.prev_kvs = what.prev_kv ? found : std::vector<key_value>{};
-    const std::string text = describe(response);
+    std::string text = describe(response);
     std::vector<bytes> names;
+    names.reserve(found.size());
     for (const key_value& each : found) {
         names.emplace_back(each.key);
     }

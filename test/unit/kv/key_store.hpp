@@ -40,6 +40,7 @@ inline std::string to_text(const key_value& of) {
 
 inline std::vector<std::string> to_text(const std::vector<key_value>& keys) {
     std::vector<std::string> texts;
+    texts.reserve(keys.size());
     for (const key_value& each : keys) {
         texts.push_back(to_text(each));
     }

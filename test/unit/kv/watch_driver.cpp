@@ -40,7 +40,7 @@ call_id watch_driver::open(std::uint32_t connection) {
     return opened;
 }
 
-bool watch_driver::send(call_id from, watch_request message) {
+bool watch_driver::send(call_id from, const watch_request& message) {
     return streams_.receive(from, encode(message), now_);
 }
 

@@ -29,7 +29,7 @@ public:
     kv::call_id open(std::uint32_t connection = 1);
 
     /// @return what `receive` says
-    bool send(kv::call_id from, kv::watch_request message);
+    bool send(kv::call_id from, const kv::watch_request& message);
 
     void create(kv::call_id from, const kv::watch_create_request& request);
     void cancel(kv::call_id from, std::int64_t watch_id);
