@@ -25,7 +25,7 @@ container_packages=(mmdebstrap python3)
 test_packages=(
     catch2
     clang-14 libclang-rt-14-dev
-    clang-format-14 clang-tidy-14 flake8 mypy
+    clang-format-14 clang-tidy-14 flake8 mypy shellcheck
     collectd-core
     debhelper lintian
     default-jdk-headless doxygen etcd-client etcd-server libcurator-discovery-java libcurator-recipes-java
@@ -96,7 +96,8 @@ forbid_starts() {
 }
 
 # A service of the administrator may have the name of one that a package brings, such as etcd.service.
-earlier_services=$(ls /{etc,run,lib,usr/local/lib}/systemd/system /etc/init.d 2>/dev/null | sed 's/\.service$//' || true)
+earlier_services=$(find /{etc,run,lib,usr/local/lib}/systemd/system/ /etc/init.d/ -maxdepth 1 -printf '%f\n' 2>/dev/null |
+    sed 's/\.service$//' || true)
 
 # Packages enable their services without asking the policy. Only those that this script has installed are disabled.
 disable_services() {

@@ -1,23 +1,23 @@
 #!/usr/bin/env python3
-"""Checks new files and added lines: format, clang-tidy, flake8, types of Python programs, and plain English.
+"""Checks new files and added lines: format, clang-tidy with its analyzer, flake8, mypy, shellcheck, and plain English.
 
     scripts/lint.py [OPTION...] [PATH...]     all files of the checkout, or the given files and folders
 
-    --fast            without clang-tidy: a second or two
+    --fast            without clang-tidy: some seconds
     --whole           all lines, not only those that are new since the record
     --build DIR       a configured build directory, for clang-tidy; default: the newest in build/
-    --seconds N       start no further run of clang-tidy after that time; default 600
-    --record          record all present lines as known, if they are clean: at a release, by a commit of its own
+    --seconds N       start no further run of clang-tidy after that time; the next run continues there
 
-Prints one line per finding as FILE:LINE: TEXT; the exit code is 1 if there is any. A finding that is wrong is
-silenced in its line (NOLINT for clang-tidy, noqa for flake8, type: ignore for mypy), or in
-scripts/linting/accepted-phrases.txt.
+Prints one line per finding as FILE:LINE: TEXT; the exit code is 1 if there is any. A file that could not be checked is
+a finding too. A finding that is wrong is silenced in its line (NOLINT for clang-tidy, noqa for flake8, type: ignore for
+mypy, a directive for shellcheck), or in scripts/linting/accepted-phrases.txt.
 
-Lines that are older than this check are in scripts/linting/known-lines.bin. They are left alone until they change,
-also in a renamed file.
+Lines that are older than this check are in scripts/linting/known-lines.bin, which never changes. They are left alone
+until they change, also in a renamed file.
 """
 
 import argparse
+import math
 import os
 import subprocess
 import sys
@@ -27,13 +27,13 @@ from pathlib import Path
 from typing import List, Optional, Sequence
 
 from linting import simple_checks
-from linting.clang_tidy import Outcome, Tidy
-from linting.findings import CannotCheck
-from linting.known_lines import SourceFile, read_record, write_record, RECORD
+from linting.clang_tidy import Tidy
+from linting.findings import WHOLE_FILE, CannotCheck, Finding
+from linting.known_lines import SourceFile, read_record
 from linting.prose_text import SUFFIXES
 
 SIMPLE_CHECKS = (simple_checks.check_format, simple_checks.check_python, simple_checks.check_types,
-                 simple_checks.check_prose)
+                 simple_checks.check_shell, simple_checks.check_prose)
 
 
 def parse_arguments() -> argparse.Namespace:
@@ -42,8 +42,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--fast", action="store_true")
     parser.add_argument("--whole", action="store_true")
     parser.add_argument("--build", type=Path)
-    parser.add_argument("--seconds", type=float, default=600)
-    parser.add_argument("--record", action="store_true")
+    parser.add_argument("--seconds", type=float, default=math.inf)
     parser.add_argument("--root", type=Path, default=Path(__file__).resolve().parent.parent, help=argparse.SUPPRESS)
     return parser.parse_args()
 
@@ -64,50 +63,46 @@ def read_files(root: Path, paths: Sequence[str], whole: bool) -> List[SourceFile
     return [record.compare(path, text) for path, text in texts]
 
 
-def find_build(root: Path) -> Optional[Path]:
+def find_build(root: Path) -> Path:
     databases = sorted(root.glob("build/*/compile_commands.json"), key=lambda file: file.stat().st_mtime)
-    return databases[-1].parent if databases else None
+    if not databases:
+        raise CannotCheck("clang-tidy needs a build directory: run cmake --preset dev, or omit clang-tidy with --fast")
+    return databases[-1].parent
 
 
-def check_all(root: Path, files: Sequence[SourceFile], build: Optional[Path], seconds: float) -> Outcome:
-    """Runs all checks at once, and keeps what they find in new lines."""
+def check_all(root: Path, files: Sequence[SourceFile], build: Optional[Path], seconds: float) -> List[Finding]:
+    """Runs all checks at once, and keeps what they find in new lines or about a whole file."""
     with ThreadPoolExecutor(os.cpu_count()) as executor:
         simple = [executor.submit(lambda check=check: list(check(root, files))) for check in SIMPLE_CHECKS]
-        tidy = Tidy(root, build, seconds).check(files, executor) if build else Outcome([], [])
-        found = tidy.findings + [finding for each in simple for finding in each.result()]
-    new_lines = {file.path: file.new_lines for file in files}
-    return Outcome(sorted({each for each in found if each.line in new_lines[each.file]}), tidy.notes)
+        found = Tidy(root, build, seconds).check(files, executor) if build else []
+        found += [finding for each in simple for finding in each.result()]
+    new_lines = {file.path: file.new_lines | {WHOLE_FILE} for file in files}
+    return sorted({each for each in found if each.line in new_lines.get(each.file, ())})
 
 
-def main() -> int:
-    arguments = parse_arguments()
+def lint(arguments: argparse.Namespace) -> int:
     root = arguments.root.resolve()
     began = time.monotonic()
     if not (root / ".git").exists():
-        print("lint: this is no git checkout, nothing is checked")
-        return 0
-    files = read_files(root, list_files(root, arguments.paths), arguments.whole)
-    changed = [file for file in files if file.new_lines]
+        raise CannotCheck(f"{root} is no git checkout, so its files cannot be listed")
+    changed = [file for file in read_files(root, list_files(root, arguments.paths), arguments.whole) if file.new_lines]
     build = None if arguments.fast else arguments.build or find_build(root)
-    is_first_record = arguments.record and not (root / RECORD).exists()
-    problems: List[str] = []
-    if not is_first_record:
-        try:
-            outcome = check_all(root, changed, build, arguments.seconds)
-            commits = [] if arguments.paths else list(simple_checks.check_commits(root))
-        except CannotCheck as error:
-            print(f"lint: {error}", file=sys.stderr)
-            return 2
-        problems = [f"{each.file}:{each.line}: {each.text}" for each in outcome.findings] + commits
-        print("".join(f"{line}\n" for line in outcome.notes + problems), end="")
-    if arguments.record and not problems:
-        write_record(root, files)
-    if not build and not arguments.fast:
-        print("lint: clang-tidy was not run, it needs a build directory: cmake --preset dev")
+    problems = [str(each) for each in check_all(root, changed, build, arguments.seconds)]
+    if not arguments.paths:
+        problems += simple_checks.check_commits(root)
     new = sum(file.is_new for file in changed)
+    print("".join(f"{line}\n" for line in problems), end="")
     print(f"lint: {len(problems)} findings in {new} new and {len(changed) - new} changed files, "
           f"{time.monotonic() - began:.1f} s")
     return 1 if problems else 0
+
+
+def main() -> int:
+    try:
+        return lint(parse_arguments())
+    except CannotCheck as error:
+        print(f"lint: {error}", file=sys.stderr)
+        return 2
 
 
 if __name__ == "__main__":

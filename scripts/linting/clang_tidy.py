@@ -1,11 +1,13 @@
 """Runs clang-tidy on many files at once.
 
-Most of its time goes into system headers, so up to `BATCH_SIZE` files are included in one translation unit: ten files
-cost little more than one. The compiler flags come from the build directory, and results are cached.
+Most of its time goes into system headers, so up to `BATCH_SIZE` files of a module are included in one
+translation unit: ten files cost little more than one. The compiler flags come from the build directory, and
+results are cached.
 """
 
 import hashlib
 import json
+import os
 import re
 import shlex
 import tempfile
@@ -13,13 +15,18 @@ import time
 from collections import defaultdict
 from concurrent.futures import Executor
 from pathlib import Path
-from typing import DefaultDict, Dict, Iterator, List, NamedTuple, Optional, Sequence, Set, Tuple
+from typing import DefaultDict, Dict, Iterator, List, Optional, Sequence, Set, Tuple
 
-from .findings import CannotCheck, Finding, run
+from .findings import WHOLE_FILE, CannotCheck, Finding, run
 from .known_lines import SourceFile
 
-BATCH_SIZE = 16
-CACHE = ".cache/lint"
+BATCH_SIZE = 128
+# The analyzer skips the functions of included files, unless the name of the including file begins like this.
+BATCH_NAME = "UnifiedSource.cpp"
+# The steps that the analyzer may take for each function. Its default, 225,000, takes hours for the templates of Asio.
+ANALYZER_OPTIONS = ("-Xclang", "-analyzer-config", "-Xclang", "max-nodes=10000")
+# Shared by all checkouts, as the cache of the compiler is.
+CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "conclave" / "lint"
 CACHE_DAYS = 30
 
 INCLUDE = re.compile(r'^\s*#\s*include\s*[<"]([^>"]+)[>"]', re.MULTILINE)
@@ -31,10 +38,10 @@ CATCH_ASSERTION = re.compile(r"\b(REQUIRE|CHECK)(_FALSE)?\(.*std::move\(")
 Flags = Tuple[str, ...]
 
 
-class Outcome(NamedTuple):
-    findings: List[Finding]
-    notes: List[str]
-    """Files that were not checked, each with the reason."""
+def module_of(path: str) -> str:
+    """Such as server/kv or test/unit/kv. Files of different modules often define the same names."""
+    folders = path.split("/")[:-1]
+    return "/".join(folders[:3 if path.startswith("test/") else 2])
 
 
 def flags_of(command: str) -> Flags:
@@ -81,62 +88,60 @@ class Tidy:
         self.root = root
         self.flags = read_flags(root, build)
         self.deadline = time.monotonic() + seconds
-        self.late: List[str] = []
         self.included: Dict[Tuple[str, Flags], List[str]] = {}
-        self.configuration = (root / ".clang-tidy").read_bytes()
+        self.configuration = (root / ".clang-tidy").read_bytes() + repr((BATCH_NAME, ANALYZER_OPTIONS)).encode()
 
-    def check(self, files: Sequence[SourceFile], executor: Executor) -> Outcome:
-        outcome = Outcome([], [])
-        groups: DefaultDict[Tuple[bool, Flags], List[str]] = defaultdict(list)
+    def check(self, files: Sequence[SourceFile], executor: Executor) -> List[Finding]:
+        found: List[Finding] = []
+        groups: DefaultDict[Tuple[str, Flags], List[str]] = defaultdict(list)
         for file in files:
             if file.path.endswith((".cpp", ".hpp")):
                 flags = nearest_flags(self.flags, file.path)
                 cached = self.read_cache(file.path, flags)
                 if cached is None:
-                    groups[not file.is_new, flags].append(file.path)  # new files are checked first
+                    groups[module_of(file.path), flags].append(file.path)
                 else:
-                    outcome.findings.extend(cached)
-        batches = [(paths[start:start + BATCH_SIZE], flags) for (_, flags), paths in sorted(groups.items())
+                    found += cached
+        batches = [(paths[start:start + BATCH_SIZE], flags) for (_, flags), paths in groups.items()
                    for start in range(0, len(paths), BATCH_SIZE)]
+        batches.sort(key=lambda batch: -len(batch[0]))  # so that no processor waits for a long one at the end
         for each in executor.map(lambda batch: self.check_batch(*batch), batches):
-            outcome.findings.extend(each.findings)
-            outcome.notes.extend(each.notes)
-        if self.late:
-            outcome.notes.append(f"clang-tidy had no time for {len(self.late)} files, such as {self.late[0]}: "
-                                 "run scripts/lint.py, which continues there")
+            found += each
         self.prune_cache()
-        return outcome
+        return found
 
-    def check_batch(self, paths: List[str], flags: Flags) -> Outcome:
+    def check_batch(self, paths: List[str], flags: Flags) -> List[Finding]:
         if time.monotonic() > self.deadline:
-            self.late += paths
-            return Outcome([], [])
+            return [Finding(path, WHOLE_FILE, "not checked, as clang-tidy had no time") for path in paths]
+        entries = {path: self.cache_entry(path, flags) for path in paths}  # before: a file may change meanwhile
         found, errors = self.run_tool(paths, flags)
         if not errors:
-            for path in paths:
-                self.write_cache(path, flags, [each for each in found if each.file == path])
-            return Outcome(found, [])
-        if len(paths) == 1:  # g++ compiles it, so this is no fault of the file
-            note = f"{paths[0]}: not checked by clang-tidy, as clang cannot compile it: {errors[0].text}"
-            return Outcome([], [note])
+            for path, entry in entries.items():
+                self.write_cache(entry, [each for each in found if each.file == path])
+            return found
+        if len(paths) == 1:
+            return [Finding(paths[0], WHOLE_FILE, f"not checked, as clang cannot compile it: {errors[0]}")]
         # Files that define the same name cannot share a translation unit: those with errors get one of their own.
-        apart = [path for path in paths if any(error.file == path for error in errors)]
+        apart = [path for path in paths if any(error.startswith(f"{path}:") for error in errors)]
         if len(apart) in (0, len(paths)):
             apart = paths[len(paths) // 2:]
-        together = [path for path in paths if path not in apart]
-        first, second = self.check_batch(together, flags), self.check_batch(apart, flags)
-        return Outcome(first.findings + second.findings, first.notes + second.notes)
+        return self.check_batch([path for path in paths if path not in apart], flags) + self.check_batch(apart, flags)
 
-    def run_tool(self, paths: List[str], flags: Flags) -> Tuple[List[Finding], List[Finding]]:
+    def run_tool(self, paths: List[str], flags: Flags) -> Tuple[List[Finding], List[str]]:
         """The findings in the given files, and the errors of the compiler anywhere."""
         with tempfile.TemporaryDirectory() as directory:
-            unit = Path(directory) / "batch.cpp"
+            unit = Path(directory) / BATCH_NAME
             unit.write_text("".join(f'#include "{self.root / path}"\n' for path in paths), encoding="utf-8")
+            # The compiler finds files that do not fit together in a fifth of the time that clang-tidy takes.
+            compiler = ["clang++-14", "-fsyntax-only", "-w", "-ferror-limit=0", str(unit), *flags]
+            compiled = run(compiler, self.root) if len(paths) > 1 else []
+            errors = [line.replace(f"{self.root}/", "") for line in compiled if "error: " in line]
+            if errors:
+                return [], errors
             options = [f"--config-file={self.root / '.clang-tidy'}", "--header-filter=.*",
                        "--line-filter=" + json.dumps([{"name": f"/{path}"} for path in paths])]
-            lines = run(["clang-tidy-14", "--quiet", *options, str(unit), "--", *flags], self.root)
+            lines = run(["clang-tidy-14", "--quiet", *options, str(unit), "--", *flags, *ANALYZER_OPTIONS], self.root)
         found: Set[Finding] = set()
-        errors: List[Finding] = []
         for line in lines:
             diagnostic = DIAGNOSTIC.match(line)
             if not diagnostic:
@@ -144,7 +149,7 @@ class Tidy:
             path, number, text, check = diagnostic.groups()
             file = str(Path(path).relative_to(self.root)) if Path(path).is_relative_to(self.root) else path
             if check.startswith("clang-diagnostic-error"):
-                errors.append(Finding(file, int(number), text))
+                errors.append(f"{file}:{number}: {text}")
             elif file in paths and not ("use-after-move" in check and self.is_assertion(file, int(number))):
                 found.add(Finding(file, int(number), f"{text} ({check.split(',')[0]})"))
         return sorted(found), errors
@@ -171,10 +176,10 @@ class Tidy:
             fresh = set(self.headers_of(waiting.pop(), flags)) - reached
             reached |= fresh
             waiting += fresh
-        digest = hashlib.sha256(self.configuration + repr((path, flags)).encode())
+        digest = hashlib.sha256(self.configuration + repr((path, flags)).replace(str(self.root), "").encode())
         for each in sorted(reached):
             digest.update(hashlib.sha256((self.root / each).read_bytes()).digest())
-        return self.root / CACHE / digest.hexdigest()
+        return CACHE / digest.hexdigest()
 
     def read_cache(self, path: str, flags: Flags) -> Optional[List[Finding]]:
         entry = self.cache_entry(path, flags)
@@ -183,8 +188,8 @@ class Tidy:
         entry.touch()
         return [Finding(path, line, text) for line, text in json.loads(entry.read_text(encoding="utf-8"))]
 
-    def write_cache(self, path: str, flags: Flags, findings: List[Finding]) -> None:
-        entry = self.cache_entry(path, flags)
+    @staticmethod
+    def write_cache(entry: Path, findings: List[Finding]) -> None:
         entry.parent.mkdir(parents=True, exist_ok=True)
         entry.write_text(json.dumps([(each.line, each.text) for each in findings]), encoding="utf-8")
 
@@ -194,4 +199,4 @@ class Tidy:
 
     def old_entries(self) -> Iterator[Path]:
         limit = time.time() - CACHE_DAYS * 24 * 3600
-        return (entry for entry in (self.root / CACHE).glob("*") if entry.stat().st_mtime < limit)
+        return (entry for entry in CACHE.glob("*") if entry.stat().st_mtime < limit)

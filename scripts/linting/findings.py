@@ -4,9 +4,12 @@ import subprocess
 from pathlib import Path
 from typing import List, NamedTuple, Sequence
 
+WHOLE_FILE = 0
+"""The line of a finding that says why its file was not checked."""
+
 
 class CannotCheck(Exception):
-    """A program or a build directory that the lint step needs is missing."""
+    """A program or a build directory that the lint step needs is missing or does not work."""
 
 
 class Finding(NamedTuple):
@@ -15,11 +18,16 @@ class Finding(NamedTuple):
     line: int
     text: str
 
+    def __str__(self) -> str:
+        return f"{self.file}: {self.text}" if self.line == WHOLE_FILE else f"{self.file}:{self.line}: {self.text}"
+
 
 def run(command: Sequence[str], root: Path) -> List[str]:
-    """The lines that a program prints; its exit code says only whether it found something."""
+    """The lines that a program prints; its exit code must say only whether it found something."""
     try:
         done = subprocess.run(command, cwd=root, capture_output=True, text=True, errors="replace", check=False)
     except FileNotFoundError as error:
         raise CannotCheck(f"{command[0]} is not installed: run scripts/install-dependencies.sh") from error
+    if done.returncode not in (0, 1) or "Traceback (most recent call last)" in done.stderr:
+        raise CannotCheck(f"{command[0]} has failed with exit code {done.returncode}:\n{(done.stdout + done.stderr)[-2000:]}")
     return (done.stdout + done.stderr).splitlines()

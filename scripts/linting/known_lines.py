@@ -2,11 +2,12 @@
 
 `known-lines.bin` is a compressed bitmap with one bit per 24-bit hash, for each line and each path. So it needs no git
 history, a line that moves to another file stays known, and a new line is taken for a known one once in 150 times.
+No program writes it, and a test of the lint step holds its checksum.
 """
 
 import zlib
 from pathlib import Path
-from typing import Iterable, NamedTuple, Set
+from typing import NamedTuple, Set
 
 RECORD = "scripts/linting/known-lines.bin"
 HASH_BITS = 24
@@ -40,9 +41,6 @@ class KnownLines:
     def has(self, key: int) -> bool:
         return bool(self.bitmap[key >> 3] & 1 << (key & 7))
 
-    def add(self, key: int) -> None:
-        self.bitmap[key >> 3] |= 1 << (key & 7)
-
     def compare(self, path: str, text: str) -> SourceFile:
         """Finds the lines to check: all lines of a new file, the added ones of any other."""
         lines = text.splitlines()
@@ -62,12 +60,3 @@ def read_record(root: Path) -> KnownLines:
     """The record of a repository; an empty one if it has none, so that every line is new."""
     file = root / RECORD
     return KnownLines(bytearray(zlib.decompress(file.read_bytes()))) if file.exists() else empty_record()
-
-
-def write_record(root: Path, files: Iterable[SourceFile]) -> None:
-    record = empty_record()
-    for file in files:
-        record.add(hash_of_path(file.path))
-        for line in file.text.splitlines():
-            record.add(hash_of(line))
-    (root / RECORD).write_bytes(zlib.compress(bytes(record.bitmap), 9))

@@ -1,4 +1,4 @@
-"""The checks that take a second: clang-format, flake8, mypy, and the English of texts and commit subjects."""
+"""The checks that take a second: clang-format, flake8, mypy, shellcheck, and the English of texts and commit subjects."""
 
 import re
 from collections import defaultdict
@@ -52,6 +52,16 @@ def check_types(root: Path, files: Sequence[SourceFile]) -> Iterator[Finding]:
             found = re.match(r"(.+?):(\d+): error: (.*)", line)
             if found:
                 yield Finding(found.group(1), int(found.group(2)), f"{found.group(3)} (mypy)")
+
+
+def check_shell(root: Path, files: Sequence[SourceFile]) -> Iterator[Finding]:
+    paths = [file.path for file in files if file.path.endswith(".sh")]
+    if not paths:
+        return
+    for line in run(["shellcheck", "--format=gcc", "--external-sources", *paths], root):
+        found = re.match(r"(.+?):(\d+):\d+: \w+: (.*)", line)
+        if found:
+            yield Finding(found.group(1), int(found.group(2)), f"{found.group(3)} (shellcheck)")
 
 
 def check_prose(_: Path, files: Sequence[SourceFile]) -> Iterator[Finding]:

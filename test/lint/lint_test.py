@@ -1,16 +1,20 @@
 """Tests scripts/lint.py on small repositories that have one fault of each kind."""
 
+import hashlib
 import json
+import os
 import shutil
 import subprocess
 import sys
 import tempfile
 import unittest
+import zlib
 from pathlib import Path
 
 SOURCE = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(SOURCE / "scripts"))
 
+from linting.known_lines import HASH_BITS, RECORD, hash_of, hash_of_path  # noqa: E402
 from linting.prose_rules import odd_constructions  # noqa: E402
 from linting.prose_text import passages  # noqa: E402
 from linting.simple_checks import problems_of_subject  # noqa: E402
@@ -19,6 +23,18 @@ BAD_FORMAT = "int  doubled(int value);\n"
 BAD_NAME = "int DoubledValue(int value);\n"
 BAD_PYTHON = "import os\n"
 BAD_TYPES = "def double(value):\n    return value * 2\n"
+BAD_SHELL = "echo $1\n"
+# For each check of clang-tidy that must run: the name of the check, the line with the fault, and the code.
+BAD_CODE = (
+    ("clang-analyzer-core.NullDereference", 3, "int through_null() {\n    int* none = nullptr;\n    return *none;\n}\n"),
+    ("clang-analyzer-cplusplus.NewDelete", 4,
+     "int after_delete() {\n    int* gone = new int{};\n    delete gone;\n    return *gone;\n}\n"),
+    ("bugprone-use-after-move", 5,
+     "#include <utility>\n\nint after_move(std::pair<int, int> one) {\n    const auto other = std::move(one);\n"
+     "    return one.first + other.first;\n}\n"),
+    ("performance-unnecessary-value-param", 3,
+     "#include <string>\n\nbool is_blank(std::string text) {\n    return text.empty();\n}\n"),
+)
 BAD_COMMENT = "// Whoever waits is told nothing.\n"
 
 
@@ -36,10 +52,18 @@ class Checkout(unittest.TestCase):
         self.git("init", "--quiet", "--initial-branch=main")
         self.write("old.cpp", BAD_COMMENT + BAD_FORMAT + BAD_NAME + "int wanted(int);\n")
         self.write("old.py", BAD_PYTHON + "\n\n" + BAD_TYPES)
+        self.write("old.sh", "#!/bin/sh\n" + BAD_SHELL)
         self.configure()
         self.write(".gitignore", "/build/\n/.cache/\n")
-        self.lint("--record")
+        self.record("old.cpp", "old.py", "old.sh")
         self.commit("lint: record the known lines")
+
+    def record(self, *names):
+        bitmap = bytearray(1 << (HASH_BITS - 3))
+        for name in names:
+            for key in (hash_of_path(name), *map(hash_of, (self.root / name).read_text(encoding="utf-8").splitlines())):
+                bitmap[key >> 3] |= 1 << (key & 7)
+        (self.root / RECORD).write_bytes(zlib.compress(bitmap))
 
     def configure(self):
         self.write("build/test/compile_commands.json", json.dumps([
@@ -60,10 +84,14 @@ class Checkout(unittest.TestCase):
     def append(self, name, text):
         self.write(name, (self.root / name).read_text(encoding="utf-8") + text)
 
+    def run_lint(self, *arguments, env=None):
+        env = dict(env or os.environ, XDG_CACHE_HOME=str(self.root / ".cache"))
+        return subprocess.run([sys.executable, "-B", SOURCE / "scripts/lint.py", "--root", self.root, *arguments],
+                              capture_output=True, text=True, check=False, env=env)
+
     def lint(self, *arguments):
         """The lines that are printed, without the summary."""
-        done = subprocess.run([sys.executable, "-B", SOURCE / "scripts/lint.py", "--root", self.root, *arguments],
-                              capture_output=True, text=True, check=False)
+        done = self.run_lint(*arguments)
         self.assertEqual(done.stderr, "")
         lines = done.stdout.splitlines()
         self.assertEqual(done.returncode, 0 if lines[-1].startswith("lint: 0 findings") else 1, done.stdout)
@@ -83,16 +111,28 @@ class Files(Checkout):
     def test_each_kind_of_fault_in_a_new_file_is_reported_with_its_line(self):
         self.write("new.cpp", "// The caller hears of it.\nint  tripled(int);\nint Quadrupled(int);\n")
         self.write("tools/new.py", "import sys\n\n\ndef triple(value):\n    return value * 3\n")
+        self.write("new.sh", "#!/bin/sh\nls $2\n")
         self.expect('new.cpp:1: "hears": ', "new.cpp:2: not formatted: ",
-                    "new.cpp:3: invalid case style for function 'Quadrupled'",
+                    "new.cpp:3: invalid case style for function 'Quadrupled'", "new.sh:2: Double quote ",
                     "tools/new.py:1: F401 ", "tools/new.py:4: Function is missing a type annotation")
 
     def test_faults_in_lines_added_to_an_old_file_are_reported(self):
         self.append("old.cpp", "// Nobody reads this.\nint  tripled(int);\nint Quadrupled(int);\n")
-        self.append("old.py", "import sys\n")
+        self.append("old.py", "import sys\n\n\ndef triple(value):\n    return value * 3\n")
+        self.append("old.sh", "ls $2\n")
         self.expect('old.cpp:5: "Nobody": ', "old.cpp:6: not formatted: ",
                     "old.cpp:7: invalid case style for function 'Quadrupled'",
-                    "old.py:6: E305 ", "old.py:6: E402 ", "old.py:6: F401 ")
+                    "old.py:6: E305 ", "old.py:6: E402 ", "old.py:6: F401 ",
+                    "old.py:9: Function is missing a type annotation", "old.sh:3: Double quote ")
+
+    def test_the_analyzer_and_each_group_of_checks_see_new_files_and_new_lines(self):
+        old = (self.root / "old.cpp").read_text(encoding="utf-8") + "\n"
+        for check, line, code in BAD_CODE:
+            with self.subTest(check):
+                self.write("new/new.cpp", code)
+                self.write("old.cpp", old + code)
+                places = {each.split(": ")[0] for each in self.lint() if each.endswith(f"({check})")}
+                self.assertEqual(places, {f"new/new.cpp:{line}", f"old.cpp:{len(old.splitlines()) + line}"})
 
     def test_a_renamed_file_stays_old(self):
         (self.root / "old.cpp").rename(self.root / "renamed.cpp")
@@ -124,12 +164,12 @@ class Files(Checkout):
         self.write("new.hpp", "#pragma once\n\nusing number = int;\n")
         self.write("new.cpp", '#include "new.hpp"\n\nnumber DoubledValue(number value);\n')
         self.expect("new.cpp:3: invalid case style")
-        entries = list((self.root / ".cache/lint").iterdir())
+        entries = list((self.root / ".cache/conclave/lint").iterdir())
         self.expect("new.cpp:3: invalid case style")
-        self.assertEqual(list((self.root / ".cache/lint").iterdir()), entries)
+        self.assertEqual(list((self.root / ".cache/conclave/lint").iterdir()), entries)
         self.append("new.hpp", "using counter = int;\n")
         self.expect("new.cpp:3: invalid case style")
-        self.assertEqual(len(list((self.root / ".cache/lint").iterdir())), len(entries) + 2)
+        self.assertEqual(len(list((self.root / ".cache/conclave/lint").iterdir())), len(entries) + 2)
 
     def test_an_assertion_that_moves_its_operand_is_right(self):
         self.write("test/new_test.cpp", "#include <utility>\n\n#define REQUIRE(x) (void)(x), (void)(x)\n\n"
@@ -139,15 +179,33 @@ class Files(Checkout):
                                         "    taken(std::move(other));\n}\n")
         self.expect("test/new_test.cpp:12: 'other' used after it was moved")
 
-    def test_files_without_time_for_clang_tidy_are_counted(self):
-        self.write("new.cpp", "int Quadrupled(int);\n")
-        self.assertEqual(self.lint("--seconds", "-1"), [
-            "clang-tidy had no time for 1 files, such as new.cpp: run scripts/lint.py, which continues there"])
+    def test_a_file_without_time_for_clang_tidy_is_a_finding(self):
+        self.write("new.cpp", "int quadrupled(int);\n")
+        self.assertEqual(self.lint("--seconds", "0"), ["new.cpp: not checked, as clang-tidy had no time"])
 
-    def test_a_record_is_not_renewed_over_findings(self):
-        self.append("old.cpp", "// Nobody reads this.\n")
-        self.assertEqual(len(self.lint("--record")), 1)
-        self.assertEqual(len(self.lint()), 1)
+    def test_a_file_that_clang_cannot_compile_is_a_finding(self):
+        self.write("new.cpp", "unknown_type quadrupled(int);\n")
+        self.write("other.cpp", '#include "missing.hpp"\n')
+        self.expect("new.cpp: not checked, as clang cannot compile it", "other.cpp: not checked, as clang cannot compile it")
+
+    def test_a_missing_build_directory_or_history_is_an_error(self):
+        for folder, reason in (("build", "needs a build directory"), (".git", "is no git checkout")):
+            shutil.rmtree(self.root / folder)
+            done = self.run_lint()
+            self.assertEqual(done.returncode, 2)
+            self.assertIn(reason, done.stderr)
+
+    def test_a_tool_that_crashes_is_an_error(self):
+        self.write("new.cpp", "int quadrupled(int);\n")
+        self.write("build/tools/clang-tidy-14", "#!/bin/sh\nkill -SEGV $$\n")
+        (self.root / "build/tools/clang-tidy-14").chmod(0o755)
+        done = self.run_lint(env=dict(os.environ, PATH=f"{self.root}/build/tools:{os.environ['PATH']}"))
+        self.assertEqual(done.returncode, 2)
+        self.assertIn("clang-tidy-14 has failed", done.stderr)
+
+    def test_the_record_of_this_repository_is_the_one_of_commit_527fa18(self):
+        self.assertEqual(hashlib.sha256((SOURCE / RECORD).read_bytes()).hexdigest(),
+                         "6cb4d57176b3852cab5e1373466404f8f3dcd02ac034c059c1c0f48e54e52d5b")
 
     def test_files_that_are_named_can_be_checked_whole(self):
         found = self.lint("--fast", "--whole", str(self.root / "old.cpp"))
