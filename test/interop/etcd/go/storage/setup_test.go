@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/client/v3/kubernetes"
 	"go.uber.org/zap"
@@ -79,10 +80,24 @@ func connect(t *testing.T) *kubernetes.Client {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { client.Close() })
+	t.Cleanup(func() { revokeLeases(t, client) })
 	recorder := storagetesting.NewKubernetesRecorder(client.Kubernetes)
 	client.KV = storagetesting.NewKVRecorder(client.KV, recorder)
 	client.Kubernetes = recorder
 	return client
+}
+
+// revokeLeases ends the leases of a test. RunTestGet leaves a key that would expire during a later test and raise the revision.
+func revokeLeases(t *testing.T, client *kubernetes.Client) {
+	listed, err := client.Leases(context.Background())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, lease := range listed.Leases {
+		if _, err := client.Revoke(context.Background(), lease.ID); err != nil && err != rpctypes.ErrLeaseNotFound {
+			t.Fatal(err)
+		}
+	}
 }
 
 func open(t *testing.T) (context.Context, *store, *kubernetes.Client) {
