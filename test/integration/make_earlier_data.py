@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Writes the data directory that upgrade_test.py opens: make_earlier_data.py EARLIER_CONCLAVED
+"""Writes the data directory that earlier_data_test.py opens: make_earlier_data.py EARLIER_CONCLAVED
 
 earlier_data.tar.xz comes from the program of commit 9dec38b, before there were tables for keys of etcd clients. A part of
 the data is in the checkpoint, the rest in the log of a killed server. expected.json says what clients saw last.

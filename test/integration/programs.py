@@ -64,4 +64,4 @@ def main():
         print("the real ZooKeeper is not installed")
         sys.exit(SKIPPED)
     os.makedirs(SCRATCH, exist_ok=True)
-    unittest.main(module="__main__", argv=sys.argv[:1] + sys.argv[4:])
+    unittest.main(module="__main__", argv=sys.argv[:1] + sys.argv[4:], verbosity=2)

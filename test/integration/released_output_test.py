@@ -30,19 +30,30 @@ def pattern_of(expected):
     return "".join(r"\S+" if part == "…" else " {2,}" if part.startswith("  ") else re.escape(part) for part in parts)
 
 
+def differences(test, program, replacements=None):
+    """Runs the transcript with the server and the shell in the folder of `program`. Returns the commands that print
+    something else, each with its output, what was recorded, and its standard error."""
+    server = test.node({"admin.enableServer": "true", "admin.serverPort": harness.free_port(),
+                        "etcd.clientPort": harness.free_port()})
+    server.binary = program
+    environment = dict(os.environ, TZ="UTC", CONCLAVE_SERVERS=server.start().connect_string,
+                       HOME=server.directory, PATH=os.path.dirname(program) + os.pathsep + os.environ["PATH"])
+    found = []
+    for command, expected in records():
+        line = (replacements or {}).get(command, command)
+        done = subprocess.run(["bash", "-o", "pipefail", "-c", line], stdin=subprocess.DEVNULL, capture_output=True,
+                              text=True, check=False, cwd=server.directory, env=environment, timeout=harness.WAIT_S)
+        printed = done.stdout + (f"[exit code {done.returncode}]\n" if done.returncode else "")
+        if not re.fullmatch(pattern_of(expected), printed):
+            found.append((command, printed, expected, done.stderr))
+    return found
+
+
 class ReleasedOutput(harness.TestCase):
     def test_each_command_prints_what_it_printed(self):
-        server = self.node({"admin.enableServer": "true", "admin.serverPort": harness.free_port(),
-                            "etcd.clientPort": harness.free_port()}).start()
-        environment = dict(os.environ, TZ="UTC", CONCLAVE_SERVERS=server.connect_string,
-                           HOME=self.scratch, PATH=os.path.dirname(harness.PROGRAM) + os.pathsep + os.environ["PATH"])
-        for command, expected in records():
-            done = subprocess.run(["bash", "-o", "pipefail", "-c", command], stdin=subprocess.DEVNULL, capture_output=True,
-                                  text=True, check=False, cwd=self.scratch, env=environment, timeout=harness.WAIT_S)
-            printed = done.stdout + (f"[exit code {done.returncode}]\n" if done.returncode else "")
+        for command, printed, expected, errors in differences(self, harness.PROGRAM):
             with self.subTest(command):
-                if not re.fullmatch(pattern_of(expected), printed):
-                    self.assertEqual(printed, expected, done.stderr)
+                self.assertEqual(printed, expected, errors)
 
     def test_each_command_of_the_shell_is_recorded(self):
         names = {row["command"] for row in shells.run("127.0.0.1:1", "help", options=("-o", "json")).json[0]}

@@ -1,90 +1,23 @@
 #!/usr/bin/python3
-"""From an earlier version to this one, and back as long as that is possible: upgrade_test.py CONCLAVED
+"""From release 0.1.0 to this program, and back as long as that is possible: upgrade_test.py CONCLAVED
 
-One test opens data of an earlier version, which make_earlier_data.py has written. The others run the earlier program
-itself, if the variable CONCLAVE_EARLIER_PROGRAM has its path: any `conclaved` without the API for etcd clients.
+That release has no API for etcd clients.
 """
 
-import json
 import os
 import shutil
 import subprocess
-import tarfile
-import threading
-import unittest
+
+from kazoo.client import KazooClient
+from kazoo.retry import KazooRetry
 
 import harness
-from backup_test import BackupTest, conclaved, tree_of
+from backup_test import BackupTest
 from ensembles import Ensemble, pause
 from harness import await_that, main
 from key_clients import Keys, Refused, keys_of, open_port
-from make_earlier_data import ARCHIVE, described
-
-try:
-    import lmdb
-except ImportError:
-    lmdb = None
-
-try:
-    from kazoo.client import KazooClient
-    from kazoo.exceptions import NodeExistsError
-    from kazoo.retry import KazooRetry
-except ImportError:
-    KazooClient = None
-
-EARLIER = os.environ.get("CONCLAVE_EARLIER_PROGRAM")
-
-needs_earlier_program = unittest.skipUnless(EARLIER, "needs CONCLAVE_EARLIER_PROGRAM")
-
-
-def format_of(node):
-    """Of the checkpoint of a server that is not running."""
-    environment = lmdb.open(os.path.join(node.own_directory, "checkpoint"), max_dbs=16, readonly=True, lock=False)
-    with environment.begin() as transaction:
-        found = transaction.get(b"format_version", db=environment.open_db(b"meta", transaction, create=False))
-    environment.close()
-    return int.from_bytes(found, "big")
-
-
-class EarlierData(harness.TestCase):
-
-    def setUp(self):
-        super().setUp()
-        self.earlier = self.node()
-        with tarfile.open(ARCHIVE) as archive:
-            archive.extractall(self.earlier.data_directory)
-        with open(os.path.join(self.earlier.data_directory, "expected.json"), encoding="ascii") as file:
-            self.expected = json.load(file)
-
-    def assert_has_everything(self):
-        found = described(tree_of(self.session(self.earlier)))
-        self.assertEqual(json.loads(json.dumps(found)), self.expected["tree"])
-
-    def test_it_opens_whole(self):
-        code, text = conclaved("doctor", self.earlier.data_directory)
-        self.assertEqual(code, 0, text)
-        self.earlier.start()
-        self.assert_has_everything()
-        number, password = self.expected["session"]
-        client = self.connect(self.earlier)
-        client.send_handshake(timeout_ms=40000, session_id=number, password=bytes.fromhex(password))
-        self.assertEqual(client.receive().fields["sessionId"], number)
-
-    @unittest.skipIf(lmdb is None, "needs python3-lmdb")
-    def test_its_format_rises_with_the_first_write_of_an_etcd_client(self):
-        open_port(self.earlier)
-        self.earlier.start()
-        client = keys_of(self, self.earlier)
-        self.assertEqual((client.revision(), client.values()), (1, {}))
-        self.earlier.terminate()
-        self.assertEqual(format_of(self.earlier), 1)
-        self.earlier.start()
-        keys_of(self, self.earlier).put(b"a", b"1")
-        self.earlier.terminate()
-        self.assertEqual(format_of(self.earlier), 2)
-        self.earlier.start()
-        self.assertEqual(keys_of(self, self.earlier).values(), {b"a": b"1"})
-        self.assert_has_everything()
+from releases import program_of
+from steady_writers import ZnodeWriter
 
 
 class Programs(harness.TestCase):
@@ -92,14 +25,13 @@ class Programs(harness.TestCase):
     def becomes_earlier(self, node):
         """From the next start on. Earlier programs do not know the port."""
         node.settings.pop("etcd.clientPort", None)
-        node.binary = os.path.abspath(EARLIER)
+        node.binary = program_of("0.1.0")
 
     def becomes_present(self, node):
         open_port(node)
         node.binary = harness.PROGRAM
 
 
-@needs_earlier_program
 class OneServer(Programs):
 
     def setUp(self):
@@ -138,13 +70,21 @@ class OneServer(Programs):
     def test_the_earlier_program_refuses_the_data_of_a_server_that_was_killed_after_the_first_write(self):
         self.refuses_after(self.server.kill)
 
+    def test_the_earlier_program_refuses_the_data_after_a_session_with_a_way_back(self):
+        self.server.stop()
+        self.server.settings["takeover.wayBack"] = "true"
+        self.session(self.server.start())
+        self.server.stop()
+        self.becomes_earlier(self.server)
+        self.assert_says(self.server.refuses_to_start(), "written by a (later|newer) version")
 
-@needs_earlier_program
+
 class Backups(Programs, BackupTest):
 
     def restore_with_earlier_program(self, backup):
         data = os.path.join(self.scratch, "restored")
-        done = subprocess.run([EARLIER, "restore", backup, data], capture_output=True, text=True, timeout=120, check=False)
+        done = subprocess.run([program_of("0.1.0"), "restore", backup, data], capture_output=True, text=True, timeout=120,
+                              check=False)
         return done.returncode, done.stdout + done.stderr
 
     def test_the_earlier_program_restores_backups_from_before_the_first_write_of_an_etcd_client(self):
@@ -167,8 +107,6 @@ class Backups(Programs, BackupTest):
         self.assertEqual(code, 0, text)
 
 
-@needs_earlier_program
-@unittest.skipIf(KazooClient is None, "needs python3-kazoo")
 class ThreeServers(Programs):
 
     def setUp(self):
@@ -216,6 +154,27 @@ class ThreeServers(Programs):
             self.assertEqual(set(session.must("getChildren", path="/written")["children"]), set(writer.acknowledged))
             self.assertEqual(keys_of(self, node).values(), {b"first": b"1"})
 
+    def test_a_way_back_at_the_leader_ends_no_member_with_the_earlier_program(self):
+        *earlier, upgraded = self.ensemble.nodes
+        for node in earlier:
+            self.becomes_earlier(node)
+        upgraded.settings["takeover.wayBack"] = "true"
+        self.ensemble.start()
+        earlier[0].stop()
+        self.session(upgraded).must("create", path="/newer")
+        earlier[1].kill()
+        earlier[0].start()  # it lacks that node, so the upgraded server leads
+        earlier[1].start()
+        self.assertIs(self.ensemble.leader(), upgraded)
+
+        self.session(upgraded).must("create", path="/a")
+
+        upgraded.await_log("session opened without a way back")
+        for node in earlier:
+            session = self.session(node)
+            session.must("sync", path="/")
+            session.must("exists", path="/a")
+
     @staticmethod
     def is_put(client):
         """The servers may still be about to connect."""
@@ -261,39 +220,6 @@ class ThreeServers(Programs):
         self.becomes_present(late)
         late.start()
         self.assertEqual(keys_of(self, late).values(), {b"first": b"1"})
-
-
-class ZnodeWriter:
-    """Creates numbered nodes with a client that comes back by itself. A repeated create may find its own node."""
-
-    def __init__(self, client):
-        self.client, self.acknowledged, self.failure = client, [], None
-        self.retry = KazooRetry(max_tries=-1, delay=0.05, max_delay=0.5)
-        self.is_stopping = threading.Event()
-        self.thread = threading.Thread(target=self.run)
-        self.thread.start()
-
-    def run(self):
-        try:
-            while not self.is_stopping.is_set():
-                name = f"{len(self.acknowledged):06}"
-                try:
-                    self.retry(self.client.create, "/written/" + name)
-                except NodeExistsError:
-                    pass
-                self.acknowledged.append(name)
-        except Exception as failure:  # pylint: disable=broad-except
-            self.failure = failure
-
-    def await_more(self, count):
-        wanted = len(self.acknowledged) + count
-        await_that(lambda: self.failure or len(self.acknowledged) >= wanted, f"{count} further writes")
-        if self.failure:
-            raise AssertionError(self.failure)
-
-    def stop(self):
-        self.is_stopping.set()
-        self.thread.join()
 
 
 if __name__ == "__main__":

@@ -1,0 +1,45 @@
+#!/usr/bin/env bash
+# Builds the programs of the earlier releases from the history of this repository, for the tests of upgrades.
+#
+#   scripts/build-releases.sh              all releases
+#   scripts/build-releases.sh VERSION...   only these
+#
+# The programs of each are built once, and stay in ~/.cache/conclave/releases/VERSION/bin.
+set -euo pipefail
+
+root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
+cache=${XDG_CACHE_HOME:-$HOME/.cache}/conclave/releases
+declare -A commits=([0.1.0]=9dec38b [0.2.0]=7796eca)
+declare -A programs=([0.1.0]="conclaved conclave" [0.2.0]="conclaved conclaved-tools conclave")
+
+build() {
+    local version=$1 folder=$cache/$1
+    if ! git -C "$root" cat-file -e "${commits[$version]}^{commit}" 2>/dev/null; then
+        echo "$0: cannot build release $version: this clone lacks commit ${commits[$version]}. Run git fetch --unshallow" >&2
+        exit 1
+    fi
+    rm -rf "$folder"
+    mkdir -p "$folder/source"
+    git -C "$root" archive "${commits[$version]}" | tar --extract --directory "$folder/source"
+    cd "$folder/source" # presets are looked up in the working directory
+    cmake --preset test -DCMAKE_CXX_FLAGS_DEBUG=-O0 -DCONCLAVE_TESTS=OFF -DCONCLAVE_BENCH=OFF >/dev/null
+    # shellcheck disable=SC2086 # several names
+    cmake --build --preset test --target ${programs[$version]}
+    cd "$root"
+    mv "$folder/source/build/test/bin" "$folder/bin" # last, so that it shows a complete build
+    rm -rf "$folder/source"
+}
+
+mkdir -p "$cache"
+exec 9>"$cache/lock" # another checkout may be building them
+flock 9
+if [ $# -eq 0 ]; then
+    set -- "${!commits[@]}"
+fi
+for version in "$@"; do
+    if [ -z "${commits[$version]:-}" ]; then
+        echo "$0: unknown release '$version', expected one of: ${!commits[*]}" >&2
+        exit 2
+    fi
+    [ -d "$cache/$version/bin" ] || build "$version"
+done

@@ -1,0 +1,71 @@
+"""Writers of both protocols that keep running while servers stop and start."""
+
+import threading
+
+from kazoo.exceptions import NodeExistsError
+from kazoo.retry import KazooRetry
+
+from harness import await_that
+from key_clients import Keys, Refused
+
+
+class ZnodeWriter:
+    """Creates numbered nodes with a client that comes back by itself. A repeated create may find its own node."""
+
+    def __init__(self, client):
+        self.client, self.acknowledged, self.failure = client, [], None
+        self.retry = KazooRetry(max_tries=-1, delay=0.05, max_delay=0.5)
+        self.is_stopping = threading.Event()
+        self.thread = threading.Thread(target=self.run)
+        self.thread.start()
+
+    def run(self):
+        try:
+            while not self.is_stopping.is_set():
+                name = f"{len(self.acknowledged):06}"
+                try:
+                    self.retry(self.client.create, "/written/" + name)
+                except NodeExistsError:
+                    pass
+                self.acknowledged.append(name)
+        except Exception as failure:
+            self.failure = failure
+
+    def await_more(self, count):
+        wanted = len(self.acknowledged) + count
+        await_that(lambda: self.failure or len(self.acknowledged) >= wanted, f"{count} further writes")
+        if self.failure:
+            raise AssertionError(self.failure)
+
+    def stop(self):
+        self.is_stopping.set()
+        self.thread.join()
+
+
+class KeyWriters:
+    """Puts numbered keys at one server after the other, and repeats a put that fails."""
+
+    def __init__(self, nodes):
+        self.clients, self.acknowledged = [Keys(node, timeout_s=2) for node in nodes], {}
+        self.is_stopping = threading.Event()
+        self.thread = threading.Thread(target=self.run)
+        self.thread.start()
+
+    def run(self):
+        while not self.is_stopping.wait(0.005):
+            self.clients.append(self.clients.pop(0))
+            key = b"%06d" % len(self.acknowledged)
+            try:
+                self.acknowledged[key] = int(self.clients[0].call_once("kv/put", {"key": key})["header"]["revision"])
+            except (ConnectionError, Refused):
+                pass
+
+    def await_more(self, count):
+        wanted = len(self.acknowledged) + count
+        await_that(lambda: len(self.acknowledged) >= wanted, f"{count} further puts")
+
+    def stop(self):
+        self.is_stopping.set()
+        self.thread.join()
+        for client in self.clients:
+            client.close()

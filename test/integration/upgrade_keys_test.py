@@ -1,0 +1,210 @@
+#!/usr/bin/python3
+"""From release 0.2.0 to this program, and back at any time: upgrade_keys_test.py CONCLAVED
+
+Both store the same formats, for znodes and for keys.
+"""
+
+import base64
+import json
+import os
+import shutil
+import subprocess
+
+from kazoo.client import KazooClient
+from kazoo.retry import KazooRetry
+
+import harness
+from backup_test import BackupTest, tree_of
+from ensembles import Ensemble
+from harness import await_that, main
+from key_clients import Keys, Refused, keys_of, open_port
+from releases import program_of
+from steady_writers import KeyWriters, ZnodeWriter
+
+EPHEMERAL = 1
+
+
+class Versions(harness.TestCase):
+
+    def setUp(self):
+        super().setUp()
+        self.earlier, self.present = program_of("0.2.0"), harness.PROGRAM
+
+    def run_with(self, program, *arguments):
+        done = subprocess.run([program, *arguments], capture_output=True, text=True, timeout=120, check=False)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+
+    def start_with(self, program, node):
+        node.binary = program
+        if "etcd.clientPort" not in node.settings:
+            open_port(node)
+        return node.start()
+
+    def root(self, node):
+        client = Keys(node)
+        self.addCleanup(client.close)
+
+        def logs_in():
+            try:
+                client.log_in("root", "secret")
+                return True
+            except (ConnectionError, Refused):
+                return False
+        await_that(logs_in, "root logs in")
+        return client
+
+    def fill(self, node):
+        """Writes each kind of data. Returns the session that owns an ephemeral node."""
+        session, keys = self.session(node), keys_of(self, node)
+        session.must("create", path="/plain", data=b"plain")
+        session.must("create", path="/guarded", data=b"x", acl=[(1, "world", "anyone")])
+        session.must("create", path="/mine", flags=EPHEMERAL)
+        for number in range(20):
+            keys.put(b"key-%d" % (number % 7), b"value %d" % number)
+        keys.put(b"long" * 200, b"x" * 100_000)
+        keys.call("kv/deleterange", key=b"key-0")
+        keys.call("kv/compaction", revision=10)
+        keys.call("lease/grant", ID=7, TTL=3600)
+        keys.put(b"leased", b"1", lease=7)
+        keys.call("auth/user/add", name="root", password="secret")
+        keys.call("auth/user/grant", user="root", role="root")
+        keys.call("auth/role/add", name="reader")
+        keys.call("auth/enable")
+        return session
+
+    def content_of(self, node):
+        keys = self.root(node)
+        return {"nodes": tree_of(self.session(node)), "keys": keys.read(), "history": keys.read(revision=12),
+                "leases": keys.call("lease/leases")["leases"], "roles": keys.call("auth/role/list")["roles"]}
+
+
+class OneServer(Versions):
+
+    def test_each_version_opens_what_the_other_has_stored(self):
+        for way_to_end in ("stop", "kill"):
+            with self.subTest(way_to_end):
+                node = self.start_with(self.earlier, self.node({"etcd.bcryptCost": 4}))
+                owner = self.fill(node)
+                for number, program in enumerate((self.present, self.earlier, self.present)):
+                    self.root(node).put(b"key-1", b"before step %d" % number)
+                    self.session(node).must("create", path=f"/before-step-{number}")
+                    expected = self.content_of(node)
+                    getattr(node, way_to_end)()
+                    self.run_with(program, "doctor", node.data_directory)
+                    self.start_with(program, node)
+                    self.assertEqual(self.content_of(node), expected)
+                    self.session(node, resume=owner).must("exists", path="/mine")
+
+    def test_a_history_above_the_quota_stops_no_write_after_the_upgrade(self):
+        node = self.start_with(self.earlier, self.node({"etcd.quotaBackendBytes": 1_000_000}))
+        keys = keys_of(self, node)
+        for _ in range(30):
+            keys.put(b"key", b"x" * 50_000)
+        node.stop()
+        self.start_with(self.present, node).await_log("the keys with their history exceed the quota")
+        self.assertEqual(keys_of(self, node).put(b"key", b"x" * 50_000), 32)
+
+
+class Files(Versions, BackupTest):
+
+    def filled_server(self, program):
+        node = self.start_with(program, self.node(self.settings(**{"etcd.bcryptCost": 4})))
+        self.fill(node)
+        return node
+
+    def restored_with(self, program, *arguments):
+        node = self.node()
+        self.run_with(program, "restore", *arguments, node.data_directory)
+        return self.start_with(program, node)
+
+    def test_each_version_restores_the_backups_of_the_other(self):
+        for writer, reader in ((self.earlier, self.present), (self.present, self.earlier)):
+            node, backup = self.filled_server(writer), os.path.join(self.scratch, f"backup-{writer == self.earlier}")
+            for number in range(2):  # a snapshot, then the transactions after it
+                self.root(node).put(b"key-1", b"before backup %d" % number)
+                self.run_with(writer, "backup", "--admin", self.admin(node), "--token-file", self.token_file, backup)
+            copy = self.restored_with(reader, backup)
+            self.assertEqual(self.root(copy).read(), self.root(node).read())
+            self.assertEqual(self.session(copy).must("getData", path="/plain")["data"], b"plain")
+
+    def test_each_version_restores_the_key_snapshots_of_the_other(self):
+        file = os.path.join(self.scratch, "keys.db")
+        for writer, reader in ((self.earlier, self.present), (self.present, self.earlier)):
+            keys = self.root(self.filled_server(writer))
+            keys.connection.request("POST", "/v3/maintenance/snapshot", "{}", keys.headers)
+            with open(file, "wb") as saved:
+                for line in keys.connection.getresponse().read().splitlines():
+                    saved.write(base64.b64decode(json.loads(line)["result"]["blob"]))
+            self.assertEqual(self.root(self.restored_with(reader, file)).read(), keys.read())
+
+
+class ThreeServers(Versions):
+
+    def setUp(self):
+        super().setUp()
+        self.ensemble = Ensemble(self, {"4lw.commands.whitelist": "*"})
+        open_port(*self.ensemble.nodes)
+        for node in self.ensemble.nodes:
+            node.binary = self.earlier
+        self.ensemble.start()
+
+    def replace(self, node, program):
+        node.stop()
+        node.binary = program
+        node.start()
+        self.ensemble.await_all_serve()
+
+    def test_a_rolling_upgrade_and_the_way_back_lose_no_write_and_no_session(self):
+        client = KazooClient(self.ensemble.addresses(), timeout=40.0, connection_retry=KazooRetry(max_tries=-1, delay=0.05))
+        client.start(harness.WAIT_S)
+        self.addCleanup(client.close)
+        self.addCleanup(client.stop)
+        client.create("/written")
+        client.create("/mine", ephemeral=True)
+        writers = ZnodeWriter(client), KeyWriters(self.ensemble.nodes)
+        for writer in writers:
+            self.addCleanup(writer.stop)
+            writer.await_more(20)
+
+        for program in (self.present, self.earlier):
+            leader = self.ensemble.leader()
+            for node in (*self.ensemble.followers(leader), leader):  # so each version leads the other
+                self.replace(node, program)
+                for writer in writers:
+                    writer.await_more(20)
+
+        for writer in writers:
+            writer.stop()
+        for node in self.ensemble.nodes:
+            session = self.session(node)
+            session.must("sync", path="/")
+            session.must("exists", path="/mine")
+            self.assertEqual(set(session.must("getChildren", path="/written")["children"]), set(writers[0].acknowledged))
+            revisions = {key: record.mod for key, record in keys_of(self, node).read().items()}
+            self.assertEqual({key: revisions.get(key) for key in writers[1].acknowledged}, writers[1].acknowledged)
+            self.assertFalse([name for name in os.listdir(node.own_directory) if ".damaged-" in name])
+
+    def test_this_version_takes_the_state_from_the_earlier_one(self):
+        self.assert_catches_up(self.present)
+
+    def test_the_earlier_version_takes_the_state_from_this_one(self):
+        for node in self.ensemble.nodes:
+            self.replace(node, self.present)
+        self.assert_catches_up(self.earlier)
+
+    def assert_catches_up(self, program):
+        await_that(lambda: self.accepts_put(self.ensemble.leader()), "the first write of an etcd client")
+        emptied = self.ensemble.followers()[0]
+        emptied.stop()
+        shutil.rmtree(emptied.own_directory)
+        self.assertEqual(keys_of(self, self.start_with(program, emptied)).values(), {b"key": b"1"})
+
+    def accepts_put(self, node):
+        try:
+            return keys_of(self, node).put(b"key", b"1")
+        except Refused:
+            return None
+
+
+if __name__ == "__main__":
+    main()
