@@ -1,40 +1,78 @@
 #!/usr/bin/env bash
-# Installs what is missing, builds everything and runs the tests. Ends with ctest's summary; the exit code is ctest's.
+# Installs what is missing, builds everything and runs the tests. Ends with the time of each phase, the slowest tests
+# and all that was skipped. The exit code is ctest's.
 #
-#   scripts/test.sh                          all tests, built with preset test: as dev, several files to a compilation
+#   scripts/test.sh                          the unit, simulation, integration and interop tests
+#   scripts/test.sh --all                    also those with builds of their own (label `full`): clang-tidy, fuzz
+#                                            targets, earlier releases, Go's clients, a project that fetches the library
 #   scripts/test.sh --preset asan|tsan       unit, simulation and integration tests under sanitizers
-#   scripts/test.sh [...] CTEST_ARGUMENT...  such as -R unit-tree, or -j2
+#   scripts/test.sh [...] CTEST_ARGUMENT...  such as -R unit-tree, or -j2; a test that is named runs without --all too
+#
+# With CI=true, a skip fails the run unless test/allowed_skips.txt gives its reason.
 set -euo pipefail
 
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 preset=test
-if [ "${1:-}" = --preset ]; then
-    preset=${2:-}
-    shift $(($# < 2 ? $# : 2))
-fi
+runs_all=false
+while [ $# -gt 0 ]; do
+    case $1 in
+    --all) runs_all=true ;;
+    --preset)
+        preset=${2:-}
+        [ $# -lt 2 ] || shift
+        ;;
+    -h | --help)
+        sed -n '2,/^set /s/^# \?//p' "${BASH_SOURCE[0]}"
+        exit
+        ;;
+    *) break ;;
+    esac
+    shift
+done
 
-selection=()
+options=()
 case $preset in
 test | dev) ;;
-asan | tsan) selection=(--label-regex '^(unit|simulation|integration)$') ;;
+asan | tsan) options+=(--label-regex '^(unit|simulation|integration)$') ;;
 *)
     echo "$0: unknown preset '$preset', expected test, dev, asan or tsan" >&2
     exit 2
     ;;
 esac
+if ! $runs_all && ! [[ " $*" =~ \ (-R|-L|--tests-regex|--label-regex) ]]; then
+    options+=(--label-exclude '^full$')
+fi
 
-# On the shared machines of CI a test with real processes may be starved of time: there a test that fails is run once
-# more, and the log shows both runs.
-again=()
+report=(/usr/bin/python3 -B "$root/scripts/test_report.py")
 if [ "${CI:-}" = true ]; then
-    again=(--repeat until-pass:2)
+    report+=(--allowed "$root/test/allowed_skips.txt")
+    # On the shared machines of CI a test with real processes may be starved of time: there a test that fails is run
+    # once more, and the report names it.
+    options+=(--repeat until-pass:2)
 fi
 # All that is drawn at random is drawn from this, in the second run too: what a seed has found is not lost by chance.
 export CONCLAVE_TEST_SEED=${CONCLAVE_TEST_SEED:-$((RANDOM + 1))}
 echo "CONCLAVE_TEST_SEED=$CONCLAVE_TEST_SEED"
 
-"$root/scripts/install-dependencies.sh"
+# phase NAME COMMAND...
+phase() {
+    local began=$EPOCHSECONDS code=0
+    "${@:2}" || code=$?
+    report+=(--phase "$1" $((EPOCHSECONDS - began)))
+    return $code
+}
+
 cd "$root" # presets are looked up in the working directory
-cmake --preset "$preset"
-cmake --build --preset "$preset"
-exec ctest --preset "$preset" "${again[@]}" "${selection[@]}" "$@"
+phase packages scripts/install-dependencies.sh
+phase configuration cmake --preset "$preset"
+phase build cmake --build --preset "$preset"
+
+results=$root/build/$preset/results
+rm -f "$results".{xml,log}
+code=0
+phase tests ctest --preset "$preset" "${options[@]}" --output-junit "$results.xml" --output-log "$results.log" \
+    --test-output-size-passed 10000000 "$@" || code=$?
+if [ -f "$results.xml" ]; then # ctest -N writes none
+    "${report[@]}" "$results.xml" "$results.log" || [ $code -ne 0 ] || code=1
+fi
+exit $code

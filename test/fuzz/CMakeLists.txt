@@ -4,12 +4,11 @@
 # it, in the form of ports/script.hpp, and have the words of their protocol in dictionaries/NAME.dict.
 
 if(NOT CONCLAVE_FUZZ)
-    # Takes minutes of what the other tests leave idle: it is begun before them (COST), at the lowest priority.
-    add_test(NAME fuzz-build COMMAND nice -n 19 ${PROJECT_SOURCE_DIR}/scripts/fuzz.sh build)
-    set_tests_properties(fuzz-build PROPERTIES LABELS fuzz COST 1000 TIMEOUT 1500 SKIP_RETURN_CODE 77)
+    conclave_background_test(fuzz-build fuzz ${PROJECT_SOURCE_DIR}/scripts/fuzz.sh build)
+    set_tests_properties(fuzz-build PROPERTIES SKIP_RETURN_CODE 77)
     add_test(NAME fuzz COMMAND ${PROJECT_SOURCE_DIR}/scripts/fuzz.sh)
     set_tests_properties(fuzz PROPERTIES
-        LABELS fuzz DEPENDS fuzz-build RUN_SERIAL ON TIMEOUT 900 SKIP_RETURN_CODE 77)
+        LABELS "fuzz;full" DEPENDS fuzz-build RUN_SERIAL ON TIMEOUT 900 SKIP_RETURN_CODE 77)
     return()
 endif()
 

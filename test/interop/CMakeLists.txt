@@ -52,7 +52,7 @@ if(TARGET conclaved AND CONCLAVE_PYTHON3)
     endforeach()
     foreach(group client storage failover)
         conclave_interop_test(etcd-go-${group} 1500 etcd/go_test.py $<TARGET_FILE:conclaved> ${scratch}/etcd-go ${group})
-        set_tests_properties(etcd-go-${group} PROPERTIES SKIP_RETURN_CODE 77)
+        set_tests_properties(etcd-go-${group} PROPERTIES LABELS "interop;full" SKIP_RETURN_CODE 77)
     endforeach()
 
     set_tests_properties(interop-curator interop-admin-server interop-audit interop-monitors PROPERTIES SKIP_RETURN_CODE 77)

@@ -187,4 +187,4 @@ if __name__ == "__main__":
         print("the real ZooKeeper is not installed")
         sys.exit(SKIPPED)
     os.makedirs(SCRATCH, exist_ok=True)
-    unittest.main(argv=sys.argv[:1] + sys.argv[4:])
+    unittest.main(argv=sys.argv[:1] + sys.argv[4:], verbosity=2)

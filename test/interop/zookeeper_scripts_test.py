@@ -258,4 +258,4 @@ if __name__ == "__main__":
     CMAKE, BUILD, SCRATCH = sys.argv[1], sys.argv[2], Path(sys.argv[3])
     shutil.rmtree(SCRATCH, ignore_errors=True)
     SCRATCH.mkdir(parents=True)
-    unittest.main(argv=sys.argv[:1])
+    unittest.main(argv=sys.argv[:1], verbosity=2)

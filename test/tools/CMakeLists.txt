@@ -8,3 +8,6 @@ if(CONCLAVE_PYTHON3)
         ${CONCLAVE_PYTHON3} -B ${CMAKE_CURRENT_SOURCE_DIR}/check_history_test.py $<TARGET_FILE:check-history>)
     set_tests_properties(check-history PROPERTIES LABELS unit TIMEOUT 300)
 endif()
+
+add_test(NAME test-report COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/test_report_test.py)
+set_tests_properties(test-report PROPERTIES LABELS unit TIMEOUT 120)

@@ -1,0 +1,93 @@
+#!/usr/bin/env python3
+"""Sums up a run of ctest: the time of each phase, the slowest tests, what ran twice, and all that was skipped.
+
+A skip is a test that ctest did not run, or a line in the output of a test: a skip of Python's unittest or of Go, or a
+WARN of Catch2, which has no skips. With --allowed, the exit code is 1 if that file does not list each skip.
+"""
+
+import argparse
+import re
+import sys
+from pathlib import Path
+from typing import Iterator, List, NamedTuple, Sequence
+from xml.etree import ElementTree
+
+SLOWEST_COUNT = 10
+
+PYTHON_SKIP = re.compile(r"\bskipped (['\"])(.*)\1$", re.MULTILINE)
+PYTHON_TOTAL = re.compile(r"^(?:OK|FAILED) \(.*\bskipped=(\d+)", re.MULTILINE)
+GO_SKIP = re.compile(r"^\s*--- SKIP: (\S+)", re.MULTILINE)
+CATCH_WARNING = re.compile(r": warning:\n\s+(.*)$", re.MULTILINE)
+FAILED_TRY = re.compile(r"Test +#\d+: (\S+) .*\*\*\*(?:Failed|Timeout|Exception)")
+
+
+class Result(NamedTuple):
+    name: str
+    seconds: float
+    status: str  # run, fail, notrun or disabled
+    output: str
+
+
+def read_results(junit: Path) -> List[Result]:
+    return [Result(case.attrib["name"], float(case.attrib["time"]), case.attrib["status"],
+                   case.findtext("system-out", "")) for case in ElementTree.parse(junit).iter("testcase")]
+
+
+def reasons_of_skips(result: Result) -> Iterator[str]:
+    if result.status in ("notrun", "disabled"):
+        yield "the whole test: " + (result.output.strip().splitlines() or ["it gives no reason"])[-1]
+        return
+    named = [reason for _, reason in PYTHON_SKIP.findall(result.output)]
+    yield from named
+    unnamed = sum(map(int, PYTHON_TOTAL.findall(result.output))) - len(named)
+    if unnamed > 0:
+        yield f"{unnamed} without a reason: run unittest with verbosity=2"
+    yield from GO_SKIP.findall(result.output)
+    yield from CATCH_WARNING.findall(result.output)
+
+
+def read_allowed(file: Path) -> List[str]:
+    lines = file.read_text(encoding="utf-8").splitlines()
+    return [line for line in lines if line and not line.startswith("#")]
+
+
+def show(title: str, lines: Sequence[str]) -> None:
+    print(f"\n{title}:" if lines else f"\n{title}: none")
+    for line in lines:
+        print(f"  {line}")
+
+
+def duration(seconds: float) -> str:
+    return f"{int(seconds) // 60:3}:{int(seconds) % 60:02}"
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("junit", type=Path, help="from ctest --output-junit")
+    parser.add_argument("log", type=Path, help="from ctest --output-log")
+    parser.add_argument("--phase", nargs=2, action="append", default=[], metavar=("NAME", "SECONDS"))
+    parser.add_argument("--allowed", type=Path, help="a file with one line for each skip that may happen")
+    arguments = parser.parse_args()
+    results = read_results(arguments.junit)
+
+    phases = [(name, float(seconds)) for name, seconds in arguments.phase]
+    phases.append(("total", sum(seconds for _, seconds in phases)))
+    show("Phases (minutes)", [f"{duration(seconds)}  {name}" for name, seconds in phases])
+    slowest = sorted(results, key=lambda result: -result.seconds)[:SLOWEST_COUNT]
+    show("Slowest tests", [f"{duration(result.seconds)}  {result.name}" for result in slowest])
+    failed_once = set(FAILED_TRY.findall(arguments.log.read_text(encoding="utf-8", errors="replace")))
+    show("Passed only at the second try", [each.name for each in results if each.status == "run" and each.name in failed_once])
+    skips = [f"{result.name}: {reason}" for result in results for reason in reasons_of_skips(result)]
+    show("Skipped", skips)
+
+    if arguments.allowed is None:
+        return 0
+    allowed = read_allowed(arguments.allowed)
+    refused = [skip for skip in skips if skip not in allowed]
+    if refused:
+        show(f"These skips fail the run. Install what they lack, or give their reason in {arguments.allowed}", refused)
+    return 1 if refused else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
