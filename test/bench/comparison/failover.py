@@ -8,8 +8,8 @@ WRITER_COUNT = 9
 PACE_S = 0.005  # between an acknowledgement and the next write of the same writer
 LEAD_TIME_S = 2.0  # of undisturbed load
 WATCH_S = 12.0  # after the kill
-CALL_PATIENCE_S = 10.0
-OPEN_PATIENCE_S = 1.0
+# The same for all systems. etcd holds a call for 7 s if its leader dies, so a longer one would measure the writers' patience.
+DEADLINE_S = 0.25
 RETRY_S = 0.005
 
 
@@ -35,9 +35,9 @@ async def write_for_ever(ensemble, number, record):
         member = ensemble.members[at % len(ensemble.members)]
         client = None
         try:
-            client = await asyncio.wait_for(ensemble.client.open(member.client_port), OPEN_PATIENCE_S)
+            client = await asyncio.wait_for(ensemble.client.open(member.client_port), DEADLINE_S)
             while not record.is_over:
-                await asyncio.wait_for(client.write(key, b"x" * 100), CALL_PATIENCE_S)
+                await asyncio.wait_for(client.write(key, b"x" * 100), DEADLINE_S)
                 record.acknowledged_at.append(time.monotonic())
                 await asyncio.sleep(PACE_S)
         except (OSError, asyncio.TimeoutError):
