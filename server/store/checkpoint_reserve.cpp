@@ -49,7 +49,12 @@ void checkpoint_reserve::replenish_leaving(std::uint64_t margin) {
     const std::uint64_t added = std::min(
         excess_over(file_size_ + size() + lead_size, begin), excess_over(free_size_, margin)
     );
-    const int refused = added == 0 ? 0 : allocate_range(file, begin, begin + added);
+    // Where changed blocks move, a commit would fit into the reserve and then fail on LMDB's first
+    // pages, which ends the server. Without a reserve it fails earlier, and is repeated.
+    const int refused = added == 0 ? 0
+                        : moves_changed_blocks(store_.directory())
+                            ? EOPNOTSUPP
+                            : allocate_range(file, begin, begin + added);
     if (refused == 0) {
         allocated_end_ = begin + added;
         free_size_ -= added;

@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 namespace conclave::store {
@@ -71,6 +72,17 @@ int allocate_range(const fs::path& file, std::uint64_t begin, std::uint64_t end)
                                                                                            : errno;
     ::close(descriptor);
     return reason;
+}
+
+bool moves_changed_blocks(const std::filesystem::path& directory) {
+    constexpr auto btrfs = 0x9123683eU;
+    constexpr auto bcachefs = 0xca451a4eU;
+
+    struct statfs status {};
+
+    const int done = ::statfs(directory.c_str(), &status);
+    const auto type = static_cast<std::uint32_t>(status.f_type);
+    return done == 0 && (type == btrfs || type == bcachefs);
 }
 
 } // namespace conclave::store

@@ -22,4 +22,7 @@ namespace conclave::store {
 [[nodiscard]] int
 allocate_range(const std::filesystem::path& file, std::uint64_t begin, std::uint64_t end);
 
+/// True for btrfs and bcachefs, where even a change to an allocated block needs free space.
+[[nodiscard]] bool moves_changed_blocks(const std::filesystem::path& directory);
+
 } // namespace conclave::store

@@ -1,11 +1,12 @@
 #include "server/store/lock_table.hpp"
 
+#include "server/store/file_room.hpp"
+
 #include <cerrno>
 #include <cstdlib>
 #include <fcntl.h>
 #include <string>
 #include <sys/stat.h>
-#include <sys/vfs.h>
 #include <unistd.h>
 
 namespace conclave::store {
@@ -16,17 +17,6 @@ namespace fs = std::filesystem;
 
 /// What LMDB makes for its 126 readers; it takes a longer file as it is.
 constexpr off_t table_size = 8192;
-
-bool moves_changed_blocks(const fs::path& directory) {
-    constexpr auto btrfs = 0x9123683eU;
-    constexpr auto bcachefs = 0xca451a4eU;
-
-    struct statfs status {};
-
-    const int done = ::statfs(directory.c_str(), &status);
-    const auto type = static_cast<std::uint32_t>(status.f_type);
-    return done == 0 && (type == btrfs || type == bcachefs);
-}
 
 /// 0, or an errno. A file system that cannot reserve room gets the file as LMDB makes it.
 int reserve_table(const fs::path& directory) {
