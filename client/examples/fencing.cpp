@@ -18,12 +18,17 @@ private:
     std::int64_t highest_token_ = 0;
 };
 
-int main(int argc, char** argv) { // NOLINT(bugprone-exception-escape): a refused write ends it
-    report_storage storage;
-    conclave::client::blocking_session zk{{.servers = argc > 1 ? argv[1] : "localhost:2181"}};
-    const conclave::recipes::blocking_lock lock{zk, "/locks/report"};
+int main(int argc, char** argv) {
+    try {
+        report_storage storage;
+        conclave::client::blocking_session zk{{.servers = argc > 1 ? argv[1] : "localhost:2181"}};
+        const conclave::recipes::blocking_lock lock{zk, "/locks/report"};
 
-    auto held = lock.acquire();
-    storage.write(held.fencing_token().value, "sales of today");
-    held.release();
+        auto held = lock.acquire();
+        storage.write(held.fencing_token().value, "sales of today");
+        held.release();
+    } catch (const std::exception& failure) {
+        std::cerr << failure.what() << "\n";
+        return 1;
+    }
 }
