@@ -8,6 +8,7 @@ WARN of Catch2, which has no skips. With --allowed, the exit code is 1 if that f
 import argparse
 import re
 import sys
+from collections import Counter
 from pathlib import Path
 from typing import Iterator, List, NamedTuple, Sequence
 from xml.etree import ElementTree
@@ -77,8 +78,8 @@ def main() -> int:
     show("Slowest tests", [f"{duration(result.seconds)}  {result.name}" for result in slowest])
     failed_once = set(FAILED_TRY.findall(arguments.log.read_text(encoding="utf-8", errors="replace")))
     show("Passed only at the second try", [each.name for each in results if each.status == "run" and each.name in failed_once])
-    skips = [f"{result.name}: {reason}" for result in results for reason in reasons_of_skips(result)]
-    show("Skipped", skips)
+    skips = Counter(f"{result.name}: {reason}" for result in results for reason in reasons_of_skips(result))
+    show("Skipped", [skip if count == 1 else f"{skip} ({count} times)" for skip, count in skips.items()])
 
     if arguments.allowed is None:
         return 0

@@ -92,7 +92,9 @@ class Protections(WithKeys):
         self.assertLessEqual(NODE_ROUTES | SNAPSHOT_ROUTES, self.showing_nodes(self.operator))
         self.assertEqual(self.first_event(self.operator), "ready")
         self.assertEqual(self.ask("/v1/znodes/n", "PUT", b"x", self.operator).status, 200)
-        await_that(lambda: self.ask("/v1/znodes/hidden-path", "POST", b"x" * 900_000, self.operator) and
+        self.ask("/v1/znodes/hidden-path", "POST", b"", self.operator)
+        # Each attempt must write: a refusal takes less than the threshold.
+        await_that(lambda: self.ask("/v1/znodes/hidden-path", "PUT", b"x" * 900_000, self.operator).status == 200 and
                    {"/v1/top", "/v1/why/slow"} <= self.revealing([b"hidden-path"], self.operator), "a slow request")
         self.assertEqual(self.revealing([b"hidden-path"], self.stranger), set())
 

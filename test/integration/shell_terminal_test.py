@@ -32,7 +32,7 @@ class ShellTerminal(harness.TestCase):
         terminal.await_screen(lambda lines: "created /a" in lines and lines[-1] == self.prompt, "it is created")
         terminal.enter("get /a")
         lines = terminal.await_screen(lambda lines: "hello" in lines and lines[-1] == self.prompt, "the data")
-        self.assertRegex(lines[0], rf"^conclave [0-9.]+, connected to {self.server.connect_string} \(standalone\)")
+        self.assertRegex(lines[0], rf"^conclave [0-9.]+-\w+, connected to {self.server.connect_string} \(standalone\)")
         self.assertEqual(lines[-5:], [f"{self.prompt} create /a hello", "created /a", f"{self.prompt} get /a", "hello",
                                       self.prompt])
 

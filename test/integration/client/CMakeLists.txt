@@ -9,7 +9,7 @@ target_link_libraries(client-integration PRIVATE Conclave::client conclave-test-
 # conclave_client_test(NAME SERVER): SERVER is a program or the word zookeeper
 function(conclave_client_test name server)
     add_test(NAME ${name} COMMAND ${CONCLAVE_PYTHON3} -B -W ignore ${CMAKE_CURRENT_SOURCE_DIR}/client_test.py
-        ${server} ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} ${CMAKE_CURRENT_BINARY_DIR}/scratch)
+        ${server} ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} ${CMAKE_CURRENT_BINARY_DIR}/scratch/${name})
     set_tests_properties(${name} PROPERTIES LABELS integration TIMEOUT 600 SKIP_RETURN_CODE 77)
 endfunction()
 

@@ -156,6 +156,7 @@ class SwitchTest(TakeoverCase):
         for server in move.old:
             if server is not leader:
                 server.process.send_signal(signal.SIGSTOP)
+                os.waitid(os.P_PID, server.process.pid, os.WSTOPPED)  # until then, its threads may log the write
         client.start("create", path="/unacknowledged", data=b"")
         logs = Path(leader.data_directory, "version-2")
         await_that(lambda: any(b"/unacknowledged" in each.read_bytes() for each in logs.glob("log.*")), "the leader logs it")

@@ -53,7 +53,7 @@ directory_state& directories() {
 std::optional<std::uint64_t> free_space;
 std::atomic<bool> is_quota_exhausted = false;
 std::atomic<bool> knows_rename_flags = true;
-std::atomic<long> page_size = 0; ///< 0: that of the machine
+long page_size = 0; ///< 0: that of the machine. No std::atomic, whose code a sanitizer changes
 
 template <class Function>
 Function next_definition(const char* name) {
@@ -225,7 +225,8 @@ extern "C" {
 
 long __sysconf(int name) noexcept; // of glibc
 
-long sysconf(int name) noexcept {
+// The thread sanitizer calls this before it can run the code that it adds.
+[[gnu::no_sanitize("thread")]] long sysconf(int name) noexcept {
     const long reported = taps::page_size;
     return name == _SC_PAGESIZE && reported != 0 ? reported : __sysconf(name);
 }
