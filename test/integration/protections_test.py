@@ -14,6 +14,7 @@ from event_streams import Stream
 from harness import LOOPBACK, await_that, four_letter_word, free_port
 
 KEY, KEY_VALUE, NODE_DATA, CHILD = b"hidden-key", b"hidden-value", b"hidden-data", b"hidden-child"
+RESETS = ("/commands/stat_reset", "/commands/connection_stat_reset")
 QUERY = "?key=hidden-key/1&name=hidden-key&from=0x100000001&details&data&streaming=true"
 WORDS = ("admn conf cons crst dirs dump envi gtmk hash isro mntr ruok srst srvr stat wchc wchp wchs").split()
 
@@ -58,7 +59,8 @@ class Protections(WithKeys):
         api = {path for path, methods in self.get("/v1/openapi.json", headers=self.operator)["paths"].items() if "get" in methods}
         commands = set(re.findall(r'href="(/commands/\w+)"', self.ask("/commands", headers=self.operator).body.decode()))
         self.assertIn("/commands/dump", commands)
-        return (api | commands | SNAPSHOT_ROUTES) - {"/v1/watch/{path}"}
+        # The resets would erase what other routes are to show.
+        return sorted((api | commands | SNAPSHOT_ROUTES) - {"/v1/watch/{path}", *RESETS})
 
     def revealing(self, secrets, headers):
         """The routes that show one of the secrets to this caller."""
@@ -93,7 +95,6 @@ class Protections(WithKeys):
         self.assertEqual(self.first_event(self.operator), "ready")
         self.assertEqual(self.ask("/v1/znodes/n", "PUT", b"x", self.operator).status, 200)
         self.ask("/v1/znodes/hidden-path", "POST", b"", self.operator)
-        # Each attempt must write: a refusal takes less than the threshold.
         await_that(lambda: self.ask("/v1/znodes/hidden-path", "PUT", b"x" * 900_000, self.operator).status == 200 and
                    {"/v1/top", "/v1/why/slow"} <= self.revealing([b"hidden-path"], self.operator), "a slow request")
         self.assertEqual(self.revealing([b"hidden-path"], self.stranger), set())

@@ -62,7 +62,15 @@ json configuration_json(const route_context& context) {
 void add_metrics_route(route_table& to, const route_context& context) {
     to.add({"GET", "/metrics", operation::read_metrics, [&context](const routed_request& asked) {
                 context.core.ask(
-                    [](server_view& view, replica::instant now) { return view.measured_now(now); },
+                    [shows_paths = may_see_nodes(context.policy, asked.by)](
+                        server_view& view, replica::instant now
+                    ) {
+                        measured_facts measured = view.measured_now(now);
+                        if (!shows_paths) {
+                            measured.talk.prefixes.clear();
+                        }
+                        return measured;
+                    },
                     [asked](const measured_facts& measured) {
                         asked.exchange->respond(
                             {200,
