@@ -203,9 +203,10 @@ class Files(Checkout):
         self.assertEqual(done.returncode, 2)
         self.assertIn("clang-tidy-14 has failed", done.stderr)
 
-    def test_the_record_of_this_repository_is_the_one_of_commit_527fa18(self):
+    def test_the_record_of_this_repository_does_not_change(self):
+        """It is the one of commit 527fa18, without lines that have left the sources since."""
         self.assertEqual(hashlib.sha256((SOURCE / RECORD).read_bytes()).hexdigest(),
-                         "6cb4d57176b3852cab5e1373466404f8f3dcd02ac034c059c1c0f48e54e52d5b")
+                         "a8a740cbb618f9a02e3541f394aeab482495bf85fe8cae45d68a0a8b55d4d984")
 
     def test_files_that_are_named_can_be_checked_whole(self):
         found = self.lint("--fast", "--whole", str(self.root / "old.cpp"))
