@@ -46,8 +46,8 @@ fi
 report=(/usr/bin/python3 -B "$root/scripts/test_report.py")
 if [ "${CI:-}" = true ]; then
     report+=(--allowed "$root/test/allowed_skips.txt")
-    # On the shared machines of CI a test with real processes may be starved of time: there a test that fails is run
-    # once more, and the report names it.
+    # A test that fails is run once more, and the report names it. One race is known: integration-backup fails if the
+    # server purges its log while a backup reads it. Each name in that report is a fault to mend.
     options+=(--repeat until-pass:2)
 fi
 # All that is drawn at random is drawn from this, in the second run too: what a seed has found is not lost by chance.
