@@ -45,7 +45,7 @@ ROOMS = {
     "server/ownership": room("", "os"),
     "server/log": room("common server/ownership", "fmt os threads"),
     "server/store": room("common server/rows server/ownership", "fmt lmdb os threads"),
-    "server/tls": room("common", "fmt openssl os"),
+    "server/tls": room("common", "fmt boost openssl os"),
     "server/addresses": room("", "os"),
     "server/net": room("common server/rows server/replica server/tls server/addresses",
                        "fmt boost liburing os threads"),

@@ -281,7 +281,7 @@ private:
         if (configured.quorum_certificates_are_reloaded) {
             read->follow_files();
         }
-        return net::make_tls_streams(read, peer_tls_policy(configured));
+        return net::make_tls_streams(loop_.context(), read, peer_tls_policy(configured));
     }
 
     /// A port that is taken does not keep clients from being served, as with ZooKeeper.

@@ -44,6 +44,7 @@ public:
     void start() {
         ++owner_.counters_.handshakes_open;
         place_ = owner_.running_.insert(owner_.running_.end(), this);
+        ++owner_.running_counts_[address()];
         lease_.set_owner(this);
         limit(owner_.settings_.detection_timeout);
         wait(tcp_socket::wait_read, &handshake::on_first_octet);
@@ -56,6 +57,8 @@ public:
             }
         });
     }
+
+    [[nodiscard]] asio::ip::address address() const { return peer_.address(); }
 
     /// The server waits for the client, which has sent nothing at all or has had enough time.
     [[nodiscard]] bool is_stalled(std::chrono::steady_clock::time_point now) const {
@@ -85,10 +88,20 @@ private:
 
     void wait(tcp_socket::wait_type what, step next) {
         socket_.async_wait(what, [self = shared_from_this(), next](error_code failed) {
-            if (failed || self->is_out_of_time_ || self->is_finished_ ||
-                !contain("accepting a TLS connection", [&] { ((*self).*next)(); })) {
-                self->finish();
-            }
+            failed ? self->finish() : self->run(next);
+        });
+    }
+
+    void run(step next) {
+        if (is_out_of_time_ || is_finished_ ||
+            !contain("accepting a TLS connection", [&] { (this->*next)(); })) {
+            finish();
+        }
+    }
+
+    void wait_for_turn() {
+        turn_ = owner_.turns_->wait(address(), [self = shared_from_this()] {
+            self->run(&handshake::shake_hands);
         });
     }
 
@@ -111,6 +124,7 @@ private:
         is_out_of_time_ = true;
         error_code ignored; // what waits for the socket comes to its end now
         socket_.cancel(ignored);
+        owner_.turns_->release(turn_);
     }
 
     void on_first_octet() {
@@ -128,7 +142,7 @@ private:
             session_ = std::make_unique<tls::session>(
                 owner_.keys_->current(), socket_.native_handle(), tls::session::side::acceptor
             );
-            return shake_hands();
+            return wait_for_turn();
         }
         if (through_ == entrance::either) {
             return hand_over();
@@ -140,7 +154,7 @@ private:
         switch (const tls::progress is = session_->shake_hands()) {
         case tls::progress::wants_read:
         case tls::progress::wants_write:
-            return wait(wait_of(is), &handshake::shake_hands);
+            return wait(wait_of(is), &handshake::wait_for_turn);
         case tls::progress::done:
             return on_secured();
         case tls::progress::ended:
@@ -219,6 +233,10 @@ private:
             return;
         }
         owner_.running_.erase(place_);
+        if (--owner_.running_counts_[address()] == 0) {
+            owner_.running_counts_.erase(address());
+        }
+        owner_.turns_->release(turn_);
         deadline_.cancel();
         error_code ignored; // the descriptor is gone in any case
         socket_.close(ignored);
@@ -240,6 +258,7 @@ private:
     std::list<handshake*>::iterator place_{};
     const std::chrono::steady_clock::time_point begun_ = std::chrono::steady_clock::now();
     std::unique_ptr<tls::session> session_;
+    tls::handshake_turns::ticket turn_;
     bool has_failed_ = false;
     bool is_out_of_time_ = false;
     bool is_handed_over_ = false;
@@ -258,7 +277,8 @@ tls_acceptor::tls_acceptor(
     , counters_(counters)
     , release_(std::move(release))
     , start_connection_(std::move(start_connection))
-    , keys_(std::make_shared<tls_keys>(own, own, settings_.keys, "clients")) {
+    , keys_(std::make_shared<tls_keys>(own, own, settings_.keys, "clients"))
+    , turns_(std::make_shared<tls::handshake_turns>(own, 100)) {
     if (settings_.reloads_files) {
         keys_->follow_files(settings_.reload_interval);
     }
@@ -285,7 +305,8 @@ void tls_acceptor::begin(
     io_shard& shard,
     entrance through
 ) {
-    if (counters_.handshakes_open < settings_.handshake_count_max || try_make_room()) {
+    if (counters_.handshakes_open < settings_.handshake_count_max ||
+        try_make_room(peer.address())) {
         const auto added = std::make_shared<handshake>(
             std::move(socket), std::move(lease), peer, shard, through, *this
         );
@@ -305,14 +326,22 @@ void tls_acceptor::begin(
 
 /// Handshakes that make progress are left alone: when all clients reconnect at once, they would
 /// replace each other and none would finish.
-bool tls_acceptor::try_make_room() {
+bool tls_acceptor::try_make_room(const asio::ip::address& newcomer) {
     constexpr std::size_t search_count_max = 16;
     const auto now = std::chrono::steady_clock::now();
+    const auto own = running_counts_.find(newcomer);
+    const std::size_t own_count = 1 + (own == running_counts_.end() ? 0 : own->second);
     auto each = running_.begin();
     for (std::size_t left = std::min(running_.size(), search_count_max); left > 0; --left, ++each) {
         if ((*each)->is_stalled(now)) {
             (*each)->give_up(
                 "it has stalled, and netty.server.outstandingHandshake.limit is reached"
+            );
+            return true;
+        }
+        if (running_counts_.at((*each)->address()) > 2 * own_count) {
+            (*each)->give_up(
+                "its address has many, and netty.server.outstandingHandshake.limit is reached"
             );
             return true;
         }

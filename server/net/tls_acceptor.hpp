@@ -5,11 +5,13 @@
 #include "server/net/io_shard.hpp"
 #include "server/net/settings.hpp"
 #include "server/net/tls_keys.hpp"
+#include "server/tls/handshake_turns.hpp"
 
 #include <conclave/rate_limited_log.hpp>
 
 #include <functional>
 #include <list>
+#include <map>
 #include <memory>
 
 namespace conclave::net {
@@ -19,7 +21,8 @@ namespace conclave::net {
 /// Handshakes compute for a millisecond or more, so they have a thread of their own: a flood of
 /// them takes no time from the clients that are connected. Bounds: so many at once, each within its
 /// time; a client that is silent costs no memory of TLS before its first byte. At the bound,
-/// a new handshake replaces one whose client is silent or has stalled.
+/// a new handshake replaces one whose client is silent or has stalled, or whose address has many
+/// more.
 ///
 /// Lives on the thread of the TLS loop, apart from construction and `accept`; that thread must have
 /// ended before it is destroyed.
@@ -65,7 +68,7 @@ private:
         io_shard& shard,
         entrance through
     );
-    [[nodiscard]] bool try_make_room();
+    [[nodiscard]] bool try_make_room(const asio::ip::address& newcomer);
 
     asio::io_context& own_;
     client_tls_settings settings_;
@@ -73,7 +76,9 @@ private:
     std::function<void(const asio::ip::address&)> release_;
     connection_starter start_connection_;
     std::shared_ptr<tls_keys> keys_;
-    std::list<handshake*> running_; ///< oldest first
+    std::shared_ptr<tls::handshake_turns> turns_;
+    std::list<handshake*> running_;                           ///< oldest first
+    std::map<asio::ip::address, std::size_t> running_counts_; ///< no zero in it
     rate_limited_log log_;
 };
 

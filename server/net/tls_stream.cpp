@@ -2,6 +2,7 @@
 
 #include "server/net/stream_socket.hpp"
 #include "server/net/tls_progress.hpp"
+#include "server/tls/handshake_turns.hpp"
 
 #include <boost/asio/error.hpp>
 #include <boost/asio/post.hpp>
@@ -19,8 +20,16 @@ constexpr std::size_t staging_size = std::size_t{64} << 10U;
 
 class tls_stream final : public peer_stream {
 public:
-    tls_stream(tcp_socket socket, std::shared_ptr<const tls_keys> keys, peer_tls_policy policy)
-        : raw_(std::move(socket)), keys_(std::move(keys)), policy_(policy) {
+    tls_stream(
+        tcp_socket socket,
+        std::shared_ptr<const tls_keys> keys,
+        peer_tls_policy policy,
+        std::shared_ptr<tls::handshake_turns> turns
+    )
+        : raw_(std::move(socket))
+        , keys_(std::move(keys))
+        , policy_(policy)
+        , turns_(std::move(turns)) {
         error_code ignored; // a connection that breaks now is found broken by its first read
         raw_.non_blocking(true, ignored);
     }
@@ -67,6 +76,7 @@ public:
         error_code ignored; // the descriptor is gone in any case
         if (!open_) {
             raw_.close(ignored);
+            turns_->release(turn_);
         } else if (abort) {
             open_->abort();
         } else {
@@ -123,14 +133,29 @@ private:
         const tls::session::side own = side_ == peer_side::acceptor ? tls::session::side::acceptor
                                                                     : tls::session::side::dialer;
         session_ = std::make_unique<tls::session>(keys_->current(), raw_.native_handle(), own);
-        shake_hands(std::move(done));
+        wait_for_turn(std::move(done));
+    }
+
+    /// A connection that this server has dialed does not wait, so no stranger can delay it.
+    void wait_for_turn(started done) {
+        error_code failed;
+        const tcp::endpoint remote = raw_.remote_endpoint(failed);
+        if (failed || side_ == peer_side::dialer) {
+            return shake_hands(std::move(done));
+        }
+        turn_ = turns_->wait(remote.address(), [this, done = std::move(done)]() mutable {
+            shake_hands(std::move(done));
+        });
     }
 
     void shake_hands(started done) {
+        if (!raw_.is_open()) { // the number of its descriptor may be another connection's by now
+            return done(asio::error::operation_aborted);
+        }
         switch (const tls::progress is = session_->shake_hands()) {
         case tls::progress::wants_read:
         case tls::progress::wants_write:
-            return wait(wait_of(is), std::move(done), &tls_stream::shake_hands);
+            return wait(wait_of(is), std::move(done), &tls_stream::wait_for_turn);
         case tls::progress::done:
             return open(std::move(done));
         case tls::progress::ended:
@@ -190,6 +215,8 @@ private:
     tcp_socket raw_; ///< until it is open
     std::shared_ptr<const tls_keys> keys_;
     const peer_tls_policy policy_;
+    std::shared_ptr<tls::handshake_turns> turns_;
+    tls::handshake_turns::ticket turn_;
     peer_side side_{};
     std::unique_ptr<tls::session> session_; ///< until it is open
     std::string failure_;
@@ -199,9 +226,13 @@ private:
 
 } // namespace
 
-peer_stream_factory make_tls_streams(std::shared_ptr<const tls_keys> keys, peer_tls_policy policy) {
-    return [keys = std::move(keys), policy](tcp_socket socket) {
-        return std::make_unique<tls_stream>(std::move(socket), keys, policy);
+peer_stream_factory make_tls_streams(
+    asio::io_context& context, std::shared_ptr<const tls_keys> keys, peer_tls_policy policy
+) {
+    constexpr int percent_max = 20;
+    auto turns = std::make_shared<tls::handshake_turns>(context, percent_max);
+    return [keys = std::move(keys), policy, turns = std::move(turns)](tcp_socket socket) {
+        return std::make_unique<tls_stream>(std::move(socket), keys, policy, turns);
     };
 }
 

@@ -16,8 +16,10 @@ struct peer_tls_policy {
     bool verifies_accepted = true; ///< as well that of one that has dialed
 };
 
-/// Streams that follow the policy. Both sides show certificates, always.
-[[nodiscard]] peer_stream_factory
-make_tls_streams(std::shared_ptr<const tls_keys> keys, peer_tls_policy policy);
+/// Streams that follow the policy. Both sides show certificates, always. The handshakes of
+/// accepted connections take at most a fifth of the time of `context`, which is the core's.
+[[nodiscard]] peer_stream_factory make_tls_streams(
+    asio::io_context& context, std::shared_ptr<const tls_keys> keys, peer_tls_policy policy
+);
 
 } // namespace conclave::net

@@ -86,6 +86,7 @@ void http_connection::secure() {
         if (is_tls) {
             return self->stream_.begin_tls(
                 *self->door_.security.keys,
+                *self->shared_.handshakes,
                 [self](const beast::error_code& refused) {
                     refused || self->phase_ == phase::closed ? self->close() : self->read_head();
                 }

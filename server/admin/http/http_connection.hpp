@@ -41,6 +41,7 @@ public:
     struct surroundings {
         http_limits limits;
         http_service* service = nullptr;
+        tls::handshake_turns* handshakes = nullptr;
         std::size_t connection_count = 0;
         std::size_t stream_count = 0;
         stream_backlog backlog;

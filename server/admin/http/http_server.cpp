@@ -23,6 +23,9 @@ using acceptor = asio::basic_socket_acceptor<tcp, http_connection::executor>;
 
 constexpr std::chrono::milliseconds accept_retry_interval{100};
 
+/// Health checks and the acceptance of new connections need the rest of the thread's time.
+constexpr int handshake_percent_max = 50;
+
 /// All addresses of that name that this machine has: "localhost" may be two.
 std::vector<tcp::endpoint> endpoints_of(asio::io_context& context, const http_door& door) {
     boost::system::error_code failed;
@@ -48,6 +51,7 @@ public:
         : stop_timer_(context_) {
         shared_.limits = limits;
         shared_.service = &service;
+        shared_.handshakes = handshakes_.get();
         for (std::size_t index = 0; index < doors.size(); ++index) {
             open(doors[index], index);
         }
@@ -223,6 +227,8 @@ private:
     std::vector<std::weak_ptr<http_connection>> connections_;
     std::vector<std::uint16_t> ports_;
     asio::io_context context_{1};
+    std::shared_ptr<tls::handshake_turns> handshakes_ =
+        std::make_shared<tls::handshake_turns>(context_, handshake_percent_max);
     std::vector<std::unique_ptr<entrance>> entrances_;
     asio::steady_timer stop_timer_;
     std::thread thread_;

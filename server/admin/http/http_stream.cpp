@@ -26,9 +26,21 @@ void http_stream::detect_tls(asio::any_completion_handler<void(error_code, bool 
     );
 }
 
-void http_stream::begin_tls(const tls::context& keys, completed then) {
+void http_stream::begin_tls(const tls::context& keys, tls::handshake_turns& turns, completed then) {
     tls_.emplace(keys, socket_.native_handle(), tls::session::side::acceptor);
-    shake_hands(std::move(then));
+    turns_ = &turns;
+    wait_for_turn(std::move(then));
+}
+
+void http_stream::wait_for_turn(completed then) {
+    error_code failed;
+    const tcp::endpoint peer = socket_.remote_endpoint(failed);
+    if (failed) {
+        return std::move(then)(failed);
+    }
+    turn_ = turns_->wait(peer.address(), [this, then = std::move(then)]() mutable {
+        shake_hands(std::move(then));
+    });
 }
 
 /// What was posted before the end comes behind it; the number of the descriptor, which TLS keeps,
@@ -51,7 +63,7 @@ void http_stream::shake_hands(completed then) {
     socket_.async_wait(
         reached == tls::progress::wants_read ? socket::wait_read : socket::wait_write,
         [this, then = std::move(then)](const error_code& failed) mutable {
-            failed ? std::move(then)(failed) : shake_hands(std::move(then));
+            failed ? std::move(then)(failed) : wait_for_turn(std::move(then));
         }
     );
 }
@@ -143,6 +155,9 @@ void http_stream::cancel() {
 void http_stream::close() {
     error_code ignored; // the descriptor is gone in any case
     socket_.close(ignored);
+    if (!turn_.expired()) {
+        turns_->release(turn_);
+    }
 }
 
 } // namespace conclave::admin

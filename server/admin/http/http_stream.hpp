@@ -1,6 +1,7 @@
 /// The octets under an HTTP connection: a socket, with or without TLS. Private to this folder.
 #pragma once
 
+#include "server/tls/handshake_turns.hpp"
 #include "server/tls/session.hpp"
 
 #include <boost/asio/any_completion_handler.hpp>
@@ -39,8 +40,8 @@ public:
     /// Whether the peer begins as TLS does. Completes once its first octet is there.
     void detect_tls(asio::any_completion_handler<void(error_code, bool is_tls)> then);
 
-    /// Speaks TLS from now on. Before any read or write.
-    void begin_tls(const tls::context& keys, completed then);
+    /// Speaks TLS from now on. Before any read or write. `turns` must outlive the handshake.
+    void begin_tls(const tls::context& keys, tls::handshake_turns& turns, completed then);
 
     template <class Buffers, class Handler>
     void async_read_some(const Buffers& into, Handler&& then) {
@@ -65,6 +66,7 @@ public:
 private:
     [[nodiscard]] bool is_over() const;
     void complete(transferred then, error_code failure);
+    void wait_for_turn(completed then);
     void shake_hands(completed then);
     void read(asio::mutable_buffer into, transferred then);
     void write(asio::const_buffer from, transferred then);
@@ -74,6 +76,8 @@ private:
 
     socket socket_;
     std::optional<tls::session> tls_;
+    tls::handshake_turns* turns_ = nullptr;
+    tls::handshake_turns::ticket turn_;
 };
 
 } // namespace conclave::admin

@@ -226,7 +226,10 @@ TEST_CASE("http stream: once closed, TLS touches no descriptor any more", "[admi
     connected.assign(tcp::v4(), first[0]);
     http_stream stream{std::move(connected)};
     boost::system::error_code shaken;
-    stream.begin_tls(keys, [&](const boost::system::error_code& failed) { shaken = failed; });
+    const auto turns = std::make_shared<tls::handshake_turns>(context, 100);
+    stream.begin_tls(keys, *turns, [&](const boost::system::error_code& failed) {
+        shaken = failed;
+    });
     stream.close();
     int second[2];
     REQUIRE(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, second) == 0);
