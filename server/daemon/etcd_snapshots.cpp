@@ -1,6 +1,7 @@
 #include "server/daemon/etcd_snapshots.hpp"
 
 #include "server/daemon/snapshot_messages.hpp"
+#include "server/kv/call_shares.hpp"
 
 #include <boost/asio/post.hpp>
 
@@ -26,7 +27,7 @@ etcd_snapshots::etcd_snapshots(
 void etcd_snapshots::after_batch(std::vector<kv::call_output>& answers) {
     constexpr std::size_t count_max = 8;
     for (const kv::call_id each : server_.take_snapshot_calls()) {
-        if (transfers_.size() == count_max) {
+        if (transfers_.size() == count_max && !try_make_room(each)) {
             answers.push_back({each, {}, nullptr, kv::error::too_many_requests});
             continue;
         }
@@ -39,6 +40,26 @@ void etcd_snapshots::after_batch(std::vector<kv::call_output>& answers) {
     }
     std::move(output_.begin(), output_.end(), std::back_inserter(answers));
     output_.clear();
+}
+
+/// Ends a transfer whose client has stalled, or one of a connection that has many.
+bool etcd_snapshots::try_make_room(kv::call_id newcomer) {
+    constexpr std::chrono::seconds silence_max{5};
+    const auto now = std::chrono::steady_clock::now();
+    std::optional<kv::call_id> stalled;
+    kv::call_shares shares;
+    for (const auto& [id, each] : transfers_) {
+        shares.set(id, 1);
+        if (each.unsent_size > 0 && now - each.last_progress >= silence_max) {
+            stalled = id;
+        }
+    }
+    const auto yielding = stalled ? stalled : shares.yielding_to(newcomer, 1);
+    if (yielding) {
+        output_.push_back({*yielding, {}, nullptr, kv::error::too_many_requests});
+        transfers_.erase(*yielding);
+    }
+    return yielding.has_value();
 }
 
 void etcd_snapshots::start_timer() {

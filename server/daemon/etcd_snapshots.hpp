@@ -50,6 +50,7 @@ private:
         std::size_t unsent_size = 0;
     };
 
+    [[nodiscard]] bool try_make_room(kv::call_id newcomer);
     void start_timer();
     void on_timer();
 

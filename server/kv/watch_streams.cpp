@@ -75,6 +75,7 @@ void watch_streams::close(call_id stream) {
     }
     watch_count_ -= closed->watches.size();
     cost_ -= closed->cost;
+    shares_.set(stream, 0);
     parked_.erase(stream);
     asked_progress_.erase(stream);
     schedule_progress(*closed, std::nullopt);
@@ -115,6 +116,9 @@ void watch_streams::create(watch_stream& in, const watch_create_request& request
     if (const bytes_view reason = objection_to(in, request, range); !reason.empty()) {
         return refuse(in, reason);
     }
+    if (!try_make_room(in, cost)) {
+        return refuse(in, status_of(error::too_many_requests).text);
+    }
     auto made = std::make_unique<watch>();
     made->id = request.watch_id != 0 ? request.watch_id : in.draw_id();
     made->range = std::make_shared<const watched_range>(std::move(range));
@@ -130,6 +134,7 @@ void watch_streams::create(watch_stream& in, const watch_create_request& request
     ++watch_count_;
     cost_ += cost;
     in.cost += cost;
+    shares_.set(in.id, in.cost);
     if (request.progress_notify && !in.progress_due) {
         schedule_progress(in, now);
     }
@@ -160,10 +165,22 @@ bytes_view watch_streams::objection_to(
     if (request.watch_id != 0 && in.find(request.watch_id) != nullptr) {
         return duplicate_id;
     }
-    const std::size_t cost = cost_of(range);
-    const bool has_room =
-        in.cost + cost <= settings_.stream_cost_max && cost_ + cost <= settings_.total_cost_max;
-    return has_room ? bytes_view{} : status_of(error::too_many_requests).text;
+    return {};
+}
+
+bool watch_streams::try_make_room(const watch_stream& in, std::size_t cost) {
+    if (in.cost + cost > settings_.stream_cost_max) {
+        return false;
+    }
+    while (cost_ + cost > settings_.total_cost_max) {
+        const std::optional<call_id> yielding = shares_.yielding_to(in.id, cost);
+        if (!yielding) {
+            return false;
+        }
+        evicted_.push_back(*yielding);
+        close(*yielding);
+    }
+    return true;
 }
 
 void watch_streams::cancel(watch_stream& in, std::int64_t watch_id) {
@@ -221,6 +238,7 @@ void watch_streams::detach(watch& which) {
 void watch_streams::forget(const watch& ended) {
     const std::size_t cost = cost_of(*ended.range);
     ended.stream->cost -= cost;
+    shares_.set(ended.stream->id, ended.stream->cost);
     cost_ -= cost;
     --watch_count_;
     ended.stream->erase(ended);

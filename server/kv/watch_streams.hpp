@@ -2,6 +2,7 @@
 #pragma once
 
 #include "server/kv/call.hpp"
+#include "server/kv/call_shares.hpp"
 #include "server/kv/messages.hpp"
 #include "server/kv/state.hpp"
 #include "server/kv/watch_messages.hpp"
@@ -14,6 +15,7 @@
 #include <optional>
 #include <set>
 #include <unordered_map>
+#include <utility>
 #include <vector>
 
 namespace conclave::kv {
@@ -68,6 +70,10 @@ public:
     [[nodiscard]] bool
     receive(call_id stream, bytes_view message, time_point now, error denied = error::none);
 
+    /// Returns the streams that `receive` has closed to make room for the watches of other
+    /// connections. Their calls must end.
+    [[nodiscard]] std::vector<call_id> take_evicted() { return std::exchange(evicted_, {}); }
+
     /// The state has finished an order. To be called after each one, before the next begins.
     void on_finished_order(time_point now);
 
@@ -109,6 +115,7 @@ private:
     [[nodiscard]] bytes_view objection_to(
         const watch_stream& in, const watch_create_request& request, const watched_range& range
     ) const;
+    [[nodiscard]] bool try_make_room(const watch_stream& in, std::size_t cost);
     void refuse(watch_stream& in, bytes_view reason);
     void cancel(watch_stream& in, std::int64_t watch_id);
 
@@ -138,6 +145,8 @@ private:
     std::unordered_map<call_id, watch_stream> streams_;
     std::size_t watch_count_ = 0;
     std::size_t cost_ = 0;
+    call_shares shares_;
+    std::vector<call_id> evicted_;
     watch_outbox outbox_;
     watch_walks walks_;
     std::set<call_id> parked_; ///< streams with parked watches

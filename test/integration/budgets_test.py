@@ -161,6 +161,22 @@ class Answers(BudgetCase):
         if not is_instrumented():
             self.assertLess(int(self.server.status()["VmHWM"].split()[0]), 160 * 1024)
 
+    def test_unread_snapshots_give_their_places_to_another_client(self):
+        self.serve()
+        for number in range(4):
+            self.put(self.web(self.etcd_port), b"a%d" % number, 1_000_000)
+
+        def ask_for_snapshots(streams):
+            client = Client(self.etcd_port)
+            self.addCleanup(client.close)
+            for stream in streams:
+                client.begin_call(stream, b"/etcdserverpb.Maintenance/Snapshot")
+                client.send(frame(DATA, END_STREAM, stream, message(b"")))
+            return client
+        greedy = ask_for_snapshots(range(1, 17, 2))
+        greedy.await_frame(DATA)
+        self.assertTrue(ask_for_snapshots([1]).await_frame(DATA, 1))
+
 
 class Requests(BudgetCase):
     def test_the_log_explains_a_request_above_the_limit(self):

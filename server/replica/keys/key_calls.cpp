@@ -122,6 +122,10 @@ void key_calls::receive(kv::call_id from, bytes_view message, time_point now) {
     if (stream.what == method::watch) {
         const bool is_readable = watches_.receive(from, message, now, failed);
         failed = is_readable ? kv::error::none : kv::error::malformed_request;
+        for (const kv::call_id each : watches_.take_evicted()) {
+            end(each, kv::error::too_many_requests);
+            close_stream(each);
+        }
     } else if (failed == kv::error::none) {
         failed = renew_lease(from, message);
     }

@@ -5,6 +5,7 @@
 #include "server/kv/lease_messages.hpp"
 #include "server/kv/lock_requests.hpp"
 
+#include <algorithm>
 #include <iterator>
 
 namespace conclave::replica {
@@ -18,11 +19,27 @@ void lock_service::begin(const kv::call& what) {
     const std::size_t size = 512 + 4 * what.request.size();
     client_call& added = calls_[what.id] = {what.id, what.what, size};
     size_ += size;
-    const bool is_full = kv::is_open_ended(what.what) && size_ > size_max_;
+    const bool is_full = kv::is_open_ended(what.what) && !try_make_room(added);
     const kv::error refused = is_full ? kv::error::too_many_requests : start(added, what);
     if (refused != kv::error::none) {
         end(added, refused);
     }
+}
+
+/// A call that is ended here may keep its memory until its key is written. It counts as free.
+bool lock_service::try_make_room(const client_call& added) {
+    std::size_t missing = std::min(added.size, size_ - std::min(size_, size_max_));
+    while (missing > 0) {
+        const std::optional<kv::call_id> yielding = shares_.yielding_to(added.id, added.size);
+        if (!yielding) {
+            return false;
+        }
+        missing -= std::min(missing, calls_.at(*yielding).size);
+        output_.push_back({*yielding, {}, nullptr, kv::error::too_many_requests});
+        forget(*yielding);
+    }
+    shares_.set(added.id, added.size);
+    return true;
 }
 
 kv::error lock_service::start(client_call& call, const kv::call& what) {
@@ -166,6 +183,7 @@ void lock_service::forget(kv::call_id gone) {
         return;
     }
     client_call& call = found->second;
+    shares_.set(gone, 0);
     if (is_inner(call.awaited) && !call.as.key.empty()) {
         call.is_gone = true; // the answer says whether there is a key to delete
         return;
@@ -182,6 +200,7 @@ void lock_service::remove(client_call& call) {
         release_claim(call.as.key);
     }
     size_ -= call.size;
+    shares_.set(call.id, 0);
     calls_.erase(kv::call_id{call.id});
 }
 

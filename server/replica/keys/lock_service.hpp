@@ -2,6 +2,7 @@
 #pragma once
 
 #include "server/kv/call.hpp"
+#include "server/kv/call_shares.hpp"
 #include "server/kv/state.hpp"
 #include "server/replica/keys/lock_queue.hpp"
 
@@ -99,6 +100,7 @@ private:
     using contest_map = std::map<bytes, contest>;
 
     // lock_service.cpp: the calls of clients
+    [[nodiscard]] bool try_make_room(const client_call& added);
     [[nodiscard]] kv::error start(client_call& call, const kv::call& what);
     [[nodiscard]] kv::error start_claim(client_call& call, const kv::call& what);
     [[nodiscard]] kv::error start_as_leader(client_call& call, const kv::call& what);
@@ -127,6 +129,7 @@ private:
     host host_;
     std::size_t size_max_;
     std::size_t size_ = 0;
+    kv::call_shares shares_; ///< of the calls that may wait for any time
     std::map<kv::call_id, client_call> calls_;
     std::map<bytes, claim> claims_;               ///< by key
     contest_map contests_;                        ///< by name; each has a call

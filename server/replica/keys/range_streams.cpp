@@ -8,21 +8,21 @@
 
 namespace conclave::replica {
 
-bool range_streams::try_make_room(time_point now) {
+bool range_streams::try_make_room(kv::call_id newcomer, time_point now) {
     const auto unread = std::ranges::find_if(streams_, [&](const stream& each) {
         return !can_continue(each) && now - each.taken_at >= silence_max;
     });
-    if (unread == streams_.end()) {
-        return false;
+    const auto yielding = unread != streams_.end() ? unread->id : shares_.yielding_to(newcomer, 1);
+    if (yielding) {
+        output_.push_back({*yielding, {}, nullptr, kv::error::too_many_requests});
+        forget(*yielding);
     }
-    output_.push_back({unread->id, {}, nullptr, kv::error::too_many_requests});
-    streams_.erase(unread);
-    return true;
+    return yielding.has_value();
 }
 
 void range_streams::begin(const kv::call& what, const kv::response_header& as, time_point now) {
     std::optional<kv::error> end = kv::examine(kv::method::range, what.request).objection;
-    if (end == kv::error::none && streams_.size() == count_max && !try_make_room(now)) {
+    if (end == kv::error::none && streams_.size() == count_max && !try_make_room(what.id, now)) {
         end = kv::error::too_many_requests;
     }
     if (end == kv::error::none) {
@@ -35,6 +35,7 @@ void range_streams::begin(const kv::call& what, const kv::response_header& as, t
         begun.read.own_request();
         end = advance(begun, 1); // the first step fixes the revision
         if (!end) {
+            shares_.set(what.id, 1);
             return streams_.push_back(std::move(begun));
         }
     }
@@ -50,6 +51,7 @@ void range_streams::on_sent(kv::call_id of, std::size_t size, time_point now) {
 
 void range_streams::forget(kv::call_id gone) {
     streams_.remove_if([gone](const stream& each) { return each.id == gone; });
+    shares_.set(gone, 0);
 }
 
 bool range_streams::can_continue(const stream& which) const {
@@ -68,7 +70,7 @@ void range_streams::work(std::size_t steps) {
     }
     if (const std::optional<kv::error> end = advance(*next, steps)) {
         output_.push_back({next->id, {}, nullptr, end});
-        streams_.erase(next);
+        forget(next->id);
     } else {
         streams_.splice(streams_.end(), streams_, next);
     }

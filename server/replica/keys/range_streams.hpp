@@ -2,6 +2,7 @@
 #pragma once
 
 #include "server/kv/call.hpp"
+#include "server/kv/call_shares.hpp"
 #include "server/kv/reading.hpp"
 #include "server/replica/connection.hpp"
 
@@ -49,7 +50,7 @@ private:
         std::size_t unsent_size{};
     };
 
-    [[nodiscard]] bool try_make_room(time_point now);
+    [[nodiscard]] bool try_make_room(kv::call_id newcomer, time_point now);
     [[nodiscard]] bool can_continue(const stream& which) const;
 
     /// @return the end of the call, if it is over
@@ -61,6 +62,7 @@ private:
     const kv::state& keys_;
     std::vector<kv::call_output>& output_;
     std::list<stream> streams_;
+    kv::call_shares shares_;
 };
 
 } // namespace conclave::replica

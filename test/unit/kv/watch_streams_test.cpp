@@ -489,6 +489,22 @@ TEST_CASE("watches: a stream and a server have a largest number of watches", "[k
     CHECK(server.take(second) == texts{"1@1 created"});
 }
 
+TEST_CASE("watches: a connection with most of them makes room for another", "[kv][watches]") {
+    watch_settings settings;
+    settings.total_cost_max = 4;
+    watch_driver server{settings};
+    const call_id older = server.open(1);
+    const call_id newer = server.open(1);
+    for (const call_id each : {older, older, newer, newer}) {
+        server.create(each, watching("a"));
+    }
+    const call_id other = server.open(2);
+    server.create(other, watching("a"));
+    CHECK(server.take(other) == texts{"0@1 created"});
+    CHECK(server.streams().take_evicted() == std::vector{newer});
+    CHECK(server.streams().watch_count() == 3);
+}
+
 TEST_CASE("watches: a client that asks without reading loses its stream", "[kv][watches]") {
     watch_settings settings;
     settings.answers_unsent_max = 1000;

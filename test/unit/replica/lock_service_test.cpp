@@ -158,6 +158,31 @@ TEST_CASE("locks: waiters beyond the bound are refused and others continue", "[r
     CHECK_FALSE(all.lock(3).end);
 }
 
+TEST_CASE("locks: a connection with most waiters makes room for another", "[replica][lock]") {
+    contested_lock all{1};
+    constexpr std::size_t room_for_four = 2'200;
+    lock_service locks{
+        all.member().server().keys(),
+        {{},
+         {},
+         [] {
+             return true;
+         }},
+        room_for_four};
+    const bytes request = kv::encode(kv::lock_request{"l", 1});
+    const auto ended_by = [&](kv::call_id newcomer) {
+        locks.begin({newcomer, method::lock, request});
+        std::vector<kv::call_output> output;
+        locks.take_output(output);
+        return output.empty() ? kv::call_id{} : output.front().to;
+    };
+    for (std::uint32_t stream = 1; stream <= 4; ++stream) {
+        CHECK(ended_by({1, stream}) == kv::call_id{});
+    }
+    CHECK(ended_by({1, 5}) == kv::call_id{1, 5});
+    CHECK(ended_by({2, 1}) == kv::call_id{1, 4});
+}
+
 TEST_CASE("locks: random calls on all members never give two holders", "[replica][lock]") {
     constexpr std::int64_t client_count = 6;
     contested_lock all{3, client_count};

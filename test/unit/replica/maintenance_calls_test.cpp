@@ -205,6 +205,11 @@ TEST_CASE_METHOD(
     REQUIRE(output.size() == 1);
     CHECK(output.front().to == kv::call_id{1, 1});
     CHECK(output.front().end == kv::error::too_many_requests);
+
+    output.clear();
+    streams.begin({{4, 1}, method::range_stream, kv::encode(all_keys)}, {}, later);
+    REQUIRE(output.size() == 1);
+    CHECK(output.front().to.connection == 2); // it holds nearly all places
 }
 
 TEST_CASE_METHOD(
