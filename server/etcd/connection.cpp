@@ -472,6 +472,7 @@ bool connection::awaits_rest() const {
 
 bool connection::is_timed() const {
     return deadline_ != time_point::max() || awaits_rest() || !answer_memory_.is_empty() ||
+           (!request_memory_.is_empty() && !request_memory_.is_stalled()) ||
            (session_ != nullptr && session_->has_deadline());
 }
 
@@ -496,7 +497,8 @@ bool connection::on_sweep(time_point now) {
     } else {
         drop("the rest of its request did not come");
     }
-    request_memory_.on_sweep(is_reading_ && awaits_rest());
+    // Open streams that carry nothing count as stalled too: else they would be closed last.
+    request_memory_.on_sweep(is_reading_ && (awaits_rest() || handed_size_ == 0));
     answer_memory_.on_sweep(true);
     is_watched_ = phase_ != phase::closed && is_timed();
     return is_watched_;

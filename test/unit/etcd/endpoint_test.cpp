@@ -1,6 +1,7 @@
 #include "server/etcd/endpoint.hpp"
 #include "server/net/event_loops.hpp"
 #include "test/support/containment_capture.hpp"
+#include "test/support/log_capture.hpp"
 #include "test/unit/etcd/h2_client.hpp"
 #include "test/unit/net/posix_client.hpp"
 
@@ -8,6 +9,7 @@
 #include <catch2/catch.hpp>
 
 #include <array>
+#include <functional>
 
 using namespace conclave;
 using namespace conclave::test;
@@ -62,7 +64,16 @@ net::network_settings on_any_port() {
 /// The port with sockets; the test's thread is the core's.
 class port_fixture {
 public:
-    explicit port_fixture(std::size_t io_threads) : loops(io_threads) {
+    explicit port_fixture(std::size_t io_threads, const net::common_limits& common = {})
+        : loops(io_threads)
+        , shard(
+              loops.io(0),
+              loops.core(),
+              network.limits,
+              counters,
+              [](const net::asio::ip::address&) {},
+              net::common_budgets{common}
+          ) {
         loops.start_io_threads();
         port.start();
     }
@@ -98,15 +109,14 @@ public:
     net::event_loops loops;
     net::network_settings network = on_any_port();
     net::network_counters counters;
-    net::io_shard shard{
-        loops.io(0), loops.core(), network.limits, counters, [](const net::asio::ip::address&) {
-        }};
+    net::io_shard shard;
     etcd::endpoint port{
-        {network, {}}, {&shard}, loops.core(), [this]() -> auto& {return loops.tls();
-}, replica
-}; // namespace
-}
-;
+        {network, {}},
+        {&shard},
+        loops.core(),
+        std::bind_front(&net::event_loops::tls, &loops),
+        replica};
+};
 
 /// An etcd client with a socket.
 class socket_client {
@@ -159,6 +169,22 @@ TEST_CASE(
     }
     CHECK(server.await([&] { return server.port.connection_count() == 0; }));
     CHECK(server.replica.given_up == server.replica.begun);
+}
+
+TEST_CASE("etcd port: streams that carry nothing count as stalled", "[etcd]") {
+    net::common_limits common;
+    common.requests.stalled_size_max = 0;
+    port_fixture server{0, common};
+    const log_capture captured;
+    std::array clients{socket_client{server.number()}, socket_client{server.number()}};
+    for (socket_client& each : clients) {
+        for (int count = 0; count < 20; ++count) {
+            each.protocol.call(watch, {}, {}, false);
+        }
+        each.step();
+    }
+    REQUIRE(server.await([&] { return server.replica.given_up.size() == 20; }));
+    CHECK(captured.await("unfinished requests of all clients take too much memory"));
 }
 
 TEST_CASE("etcd port: calls wait while the replica wants none", "[etcd]") {
