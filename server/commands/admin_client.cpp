@@ -112,6 +112,7 @@ admin_client::download(const std::string& target, function_ref<bool(bytes_view)>
         server.authorization = *token;
         answer = reach(target, sink);
     }
+    was_aborted_ = !answer && answer.error().is_aborted;
     if (!answer) {
         return unexpected{
             answer.error().text + (answer.error().is_unreached ? ". " + advice_ : "")};

@@ -27,12 +27,16 @@ public:
     [[nodiscard]] result<download_outcome, std::string>
     download(const std::string& target, function_ref<bool(bytes_view)> sink);
 
+    /// True if the server has aborted the last download.
+    [[nodiscard]] bool was_aborted() const { return was_aborted_; }
+
 private:
     [[nodiscard]] result<download_outcome, download_failure>
     reach(const std::string& target, function_ref<bool(bytes_view)> sink);
 
     std::vector<admin_address> servers_; ///< those before the first were not reached
     std::string advice_;
+    bool was_aborted_ = false;
 };
 
 /// The authorization with the token in `file`, which a server at `from` has named. Reads nothing

@@ -220,7 +220,8 @@ private:
                 is_unreached ? "cannot be reached" : step_of(ended),
                 reason_of(ended)
             ),
-            is_unreached};
+            is_unreached,
+            status() == status_ok && (ended == CURLE_PARTIAL_FILE || ended == CURLE_RECV_ERROR)};
     }
 
     static std::string detail_of(const bytes& body) {

@@ -100,7 +100,12 @@ answer take_snapshot(backup_directory& into, admin_client& from) {
 result<std::optional<std::string>, std::string>
 take_increment(backup_directory& into, admin_client& from) {
     const zxid end = into.manifest().series.back().end().at;
-    const auto got = fetch(into, from, "/v1/backup/log?from=" + hex_of(end), "log-" + stamp());
+    const std::string target = "/v1/backup/log?from=" + hex_of(end);
+    auto got = fetch(into, from, target, "log-" + stamp());
+    if (!got && from.was_aborted()) {
+        // The server may have purged its log during the transfer. A new request gets that answer.
+        got = fetch(into, from, target, "log-" + stamp());
+    }
     if (!got) {
         return unexpected{got.error()};
     }

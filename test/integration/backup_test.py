@@ -315,6 +315,33 @@ class OfOneServer(BackupTest):
         other.start()
         self.assertEqual(len(self.session(other).must("getChildren", path="/")["children"]), number + 1)
 
+    def test_a_log_that_is_purged_during_its_transfer_makes_the_backup_whole(self):
+        node = self.server()
+        self.take(node)
+        _, fields, snapshot = self.ask(node, "/v1/backup")
+        answers = [(200, 1000, b"CONC"), (410, 0, b""), (200, len(snapshot), snapshot)]
+
+        class Purging(http.server.BaseHTTPRequestHandler):
+            def do_GET(self):
+                status, size, body = answers.pop(0)
+                self.send_response(status)
+                self.send_header("Content-Length", str(size))
+                for name in (each for each in fields if each.startswith("conclave-")):
+                    self.send_header(name, fields[name])
+                self.end_headers()
+                self.wfile.write(body)
+
+            def log_message(self, *_):
+                pass
+
+        with http.server.ThreadingHTTPServer((LOOPBACK, 0), Purging) as server:
+            threading.Thread(target=server.serve_forever, daemon=True).start()
+            code, text = conclaved("backup", "--admin", f"{LOOPBACK}:{server.server_port}", self.backup)
+            server.shutdown()
+        self.assertEqual(code, 0, text)
+        self.assert_says(text, "does not reach back")
+        self.assertEqual(len(self.manifest()["series"]), 2)
+
     def test_damage_in_a_backup_is_found(self):
         node = self.server()
         session = self.session(node)
