@@ -134,15 +134,15 @@ void write_record(const fence::takeover_folder& folder, const fence::takeover_re
     or_refuse(maintenance::write_text_durably(folder.record_file(), to_text(record)));
 }
 
-std::string apply_old_logs(
-    stored_copy& copy, const std::vector<maintenance::data_place>& places, bool verifies
-) {
+std::string
+apply_old_logs(stored_copy& copy, const follower_settings& settings, const finish_order& order) {
+    const bool verifies = settings.source.verifies_digests;
     // A transaction of an older epoch than the last leader's was discarded by that leader.
     const zxid before = copy.reached();
     const maintenance::data_place* newest = nullptr;
     zxid newest_end = before;
     std::string notes;
-    for (const maintenance::data_place& each : places) {
+    for (const maintenance::data_place& each : order.old_data) {
         const zxid end = examine_old_log(each, copy, verifies);
         if (end < before) {
             notes += fmt::format(
@@ -155,6 +155,15 @@ std::string apply_old_logs(
             newest = &each;
             newest_end = end;
         }
+    }
+    const bool is_complete = covers_every_quorum(copy, order.old_data);
+    const bool is_alone = settings.server && settings.server->members.servers.size() <= 1;
+    if (!is_complete && is_alone && !order.is_forced) {
+        refuse(
+            "only the logs of a majority hold every write, and this server has no other that could "
+            "bring the rest. Name the directories of a majority, with their files myid, each with "
+            "--old-data. --force finishes all the same"
+        );
     }
     std::int64_t count = 0;
     if (newest != nullptr) {
@@ -179,7 +188,7 @@ std::string apply_old_logs(
         "read {} more transactions from ZooKeeper's log\n{}{}",
         count,
         notes,
-        covers_every_quorum(copy, places)
+        is_complete
             ? ""
             : "note: only the logs of a majority hold every write. Finish each new server with the "
               "log of another old one; the new servers then elect the newest\n"
@@ -251,10 +260,7 @@ std::string finish_idle_copy(const follower_settings& settings, const finish_ord
             may_write ? writes_possible_text : no_proof_text
         );
     }
-    const std::string read =
-        order.old_data.empty()
-            ? ""
-            : apply_old_logs(*copy, order.old_data, settings.source.verifies_digests);
+    const std::string read = order.old_data.empty() ? "" : apply_old_logs(*copy, settings, order);
     const fence::takeover_record record{
         false,
         election_addresses(may_write ? server_list{} : members),

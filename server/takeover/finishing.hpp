@@ -32,11 +32,10 @@ void write_record(const fence::takeover_folder& folder, const fence::takeover_re
 /// Applies what the newest of the logs holds after the end of the copy. Those transactions may
 /// have been acknowledged, and ZooKeeper itself would keep them.
 /// @return sentences for the operator
-/// @throws refusal if a log is in use or does not continue the copy; the copy must not be saved
-/// then
-[[nodiscard]] std::string apply_old_logs(
-    stored_copy& copy, const std::vector<maintenance::data_place>& places, bool verifies
-);
+/// @throws refusal if a log is in use or does not continue the copy, or if a standalone server
+/// would lack the logs of a majority; the copy must not be saved then
+[[nodiscard]] std::string
+apply_old_logs(stored_copy& copy, const follower_settings& settings, const finish_order& order);
 
 /// Seals the copy and gives it the place of the server's data, in one rename. After a crash the
 /// directory holds the finished data or none, and ZooKeeper can be followed again.

@@ -149,7 +149,7 @@ void follower::finish_with(const finish_order& order) {
     if (!order.old_data.empty() && !is_copy_final()) {
         copy_->save();
         try {
-            report = apply_old_logs(*copy_, order.old_data, settings_.source.verifies_digests);
+            report = apply_old_logs(*copy_, settings_, order);
         } catch (const refusal& problem) {
             std::exchange(request_, std::nullopt)->answer(unexpected{std::string{problem.what()}});
             held_ports_.clear();

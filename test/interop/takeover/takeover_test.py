@@ -146,6 +146,21 @@ class SwitchTest(TakeoverCase):
         move.await_writes()
         self.assertEqual(move.losses(move.new[0]), [])
 
+    def test_a_standalone_server_needs_the_old_logs_of_a_majority(self):
+        move = self.move()
+        new = self.new_server().follow(move.connect_string)
+        new.await_ready()
+        new.kill()
+        self.session(move.old_leader()).must("create", path="/last", data=b"")
+        for server in move.old:
+            server.kill()
+        finish = ["follow", "--finish", new.configuration, "--old-data", move.old[0].configuration]
+        self.expect(1, finish, "only the logs of a majority")
+        self.expect(0, [*finish, "--old-data", move.old[1].configuration], "took over")
+        new.serve()
+        new.await_serving()
+        self.assertIn("/last", self.tree(new))
+
     def test_a_late_copy_gives_up_a_write_that_only_the_old_leader_had_logged(self):
         move = self.move()
         move.add_elsewhere()
