@@ -102,9 +102,8 @@ objection_to_cluster(const std::optional<unique_id>& own, const peer_hello& from
             "server {} belongs to cluster {}, not to {}: check the addresses. The two hold "
             "different data, so decide which to keep. If one side has imported or restored data "
             "and the other began empty or is left from a rehearsal, stop all servers, move the "
-            "data "
-            "directories of the other side away, and start the filled server first. Otherwise move "
-            "away the directory of the server that is to join, and keep it",
+            "data directories of that second side away, and start the filled server first. "
+            "Otherwise move away the directory of the server that is to join, and keep it",
             from.server.value,
             text_of(*from.cluster),
             text_of(*own)

@@ -70,6 +70,7 @@ void peer_network::set_peers(const std::vector<peer_endpoint>& peers) {
     };
     std::erase_if(troubles_, is_unknown);
     std::erase_if(absent_since_, is_unknown);
+    std::erase_if(dialed_addresses_, is_unknown);
     std::erase_if(dialers_, [&](const auto& each) {
         const bool is_gone = !known.contains(each.first);
         if (is_gone) {
@@ -151,6 +152,7 @@ void peer_network::on_accepted(tcp_socket socket, const tcp::endpoint& remote) {
 
 void peer_network::on_connected(server_id peer, tcp_socket socket, const tcp::endpoint& remote) {
     ++counters_.dialed;
+    dialed_addresses_[peer] = remote.address();
     begin(std::move(socket), remote, peer_side::dialer, peer);
 }
 
@@ -184,17 +186,7 @@ void peer_network::limit_handshakes() {
     if (static_cast<std::size_t>(count) < settings_.limits.handshake_count_max) {
         return;
     }
-    // Only the address with the most handshakes loses one, so a flood keeps no member out.
-    std::map<asio::ip::address, std::size_t> counts;
-    std::size_t count_max = 0;
-    for (const peer_connection_pointer& each : handshakes_) {
-        if (is_accepted(each)) {
-            count_max = std::max(count_max, ++counts[each->remote().address()]);
-        }
-    }
-    const auto oldest = std::ranges::find_if(handshakes_, [&](const peer_connection_pointer& each) {
-        return is_accepted(each) && counts[each->remote().address()] == count_max;
-    });
+    const auto oldest = choose_handshake_to_end();
     ++counters_.crowded_out;
     complaints_.log(
         log_level::warning,
@@ -208,6 +200,22 @@ void peer_network::limit_handshakes() {
     );
     (*oldest)->abandon();
     handshakes_.erase(oldest);
+}
+
+/// Returns the oldest accepted one of the address that has most, so a flood keeps no member out.
+std::vector<peer_connection_pointer>::const_iterator peer_network::choose_handshake_to_end() const {
+    std::map<asio::ip::address, std::size_t> counts;
+    for (const peer_connection_pointer& each : handshakes_) {
+        counts[each->remote().address()] += each->side() == peer_side::acceptor ? 1 : 0;
+    }
+    // In a flood from many addresses each has one. The few of a member's address end last.
+    constexpr std::size_t spared_count_max = 4;
+    for (const auto& [id, address] : dialed_addresses_) {
+        counts[address] = counts[address] <= spared_count_max ? 0 : counts[address];
+    }
+    return std::ranges::max_element(handshakes_, {}, [&](const peer_connection_pointer& each) {
+        return std::pair{each->side() == peer_side::acceptor, counts[each->remote().address()]};
+    });
 }
 
 /// Connections to that peer that this server has dialed and that are not open.

@@ -115,6 +115,8 @@ private:
     void on_accepted(tcp_socket socket, const tcp::endpoint& remote);
     void begin(tcp_socket socket, const tcp::endpoint& remote, peer_side side, server_id dialed);
     void limit_handshakes();
+    [[nodiscard]] std::vector<peer_connection_pointer>::const_iterator
+    choose_handshake_to_end() const;
     void abandon_dials_of(server_id peer);
 
     [[nodiscard]] bool is_link(const peer_connection& which) const;
@@ -140,6 +142,7 @@ private:
 
     std::shared_ptr<peer_listeners> listeners_;
     std::map<server_id, std::shared_ptr<peer_dialer>> dialers_; ///< of the known peers
+    std::map<server_id, asio::ip::address> dialed_addresses_;   ///< where each was last reached
     std::map<server_id, trouble> troubles_;                     ///< of the known peers
     std::map<server_id, clock::time_point> absent_since_;       ///< known peers without a link
     std::vector<peer_connection_pointer> handshakes_;           ///< and refusals; the oldest first

@@ -100,7 +100,9 @@ private:
     }
 
     void wait_for_turn() {
-        turn_ = owner_.turns_->wait(address(), [self = shared_from_this()] {
+        const auto queued = std::chrono::steady_clock::now();
+        owner_.turns_->wait(turn_, address(), [self = shared_from_this(), queued] {
+            self->begun_ += std::chrono::steady_clock::now() - queued; // not the client's delay
             self->run(&handshake::shake_hands);
         });
     }
@@ -256,7 +258,7 @@ private:
     tls_acceptor& owner_;
     timer deadline_;
     std::list<handshake*>::iterator place_{};
-    const std::chrono::steady_clock::time_point begun_ = std::chrono::steady_clock::now();
+    std::chrono::steady_clock::time_point begun_ = std::chrono::steady_clock::now();
     std::unique_ptr<tls::session> session_;
     tls::handshake_turns::ticket turn_;
     bool has_failed_ = false;
@@ -341,7 +343,7 @@ bool tls_acceptor::try_make_room(const asio::ip::address& newcomer) {
         }
         if (running_counts_.at((*each)->address()) > 2 * own_count) {
             (*each)->give_up(
-                "its address has many, and netty.server.outstandingHandshake.limit is reached"
+                "too many handshakes from its address (netty.server.outstandingHandshake.limit)"
             );
             return true;
         }

@@ -138,12 +138,15 @@ private:
 
     /// A connection that this server has dialed does not wait, so no stranger can delay it.
     void wait_for_turn(started done) {
-        error_code failed;
-        const tcp::endpoint remote = raw_.remote_endpoint(failed);
-        if (failed || side_ == peer_side::dialer) {
+        if (side_ == peer_side::dialer) {
             return shake_hands(std::move(done));
         }
-        turn_ = turns_->wait(remote.address(), [this, done = std::move(done)]() mutable {
+        error_code failed;
+        const tcp::endpoint remote = raw_.remote_endpoint(failed);
+        if (failed) {
+            return done(failed);
+        }
+        turns_->wait(turn_, remote.address(), [this, done = std::move(done)]() mutable {
             shake_hands(std::move(done));
         });
     }
@@ -229,7 +232,7 @@ private:
 peer_stream_factory make_tls_streams(
     asio::io_context& context, std::shared_ptr<const tls_keys> keys, peer_tls_policy policy
 ) {
-    constexpr int percent_max = 20;
+    constexpr int percent_max = 50;
     auto turns = std::make_shared<tls::handshake_turns>(context, percent_max);
     return [keys = std::move(keys), policy, turns = std::move(turns)](tcp_socket socket) {
         return std::make_unique<tls_stream>(std::move(socket), keys, policy, turns);

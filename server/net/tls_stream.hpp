@@ -17,7 +17,7 @@ struct peer_tls_policy {
 };
 
 /// Streams that follow the policy. Both sides show certificates, always. The handshakes of
-/// accepted connections take at most a fifth of the time of `context`, which is the core's.
+/// accepted connections take at most half of the time of `context`, which is the core's.
 [[nodiscard]] peer_stream_factory make_tls_streams(
     asio::io_context& context, std::shared_ptr<const tls_keys> keys, peer_tls_policy policy
 );

@@ -7,14 +7,15 @@
 
 namespace conclave::tls {
 
-handshake_turns::ticket handshake_turns::wait(const boost::asio::ip::address& from, step what) {
-    ticket added = sources_[from].steps.emplace_back(std::make_shared<step>(std::move(what)));
+void handshake_turns::wait(ticket& own, const boost::asio::ip::address& from, step what) {
+    const auto added = std::make_shared<step>(std::move(what));
+    own.waiting = added;
+    (std::exchange(own.has_begun, true) ? later_steps_ : first_steps_).push(from, added);
     schedule();
-    return added;
 }
 
-void handshake_turns::release(const ticket& which) {
-    if (const std::shared_ptr<step> waiting = which.lock(); waiting != nullptr && *waiting) {
+void handshake_turns::release(const ticket& own) {
+    if (const std::shared_ptr<step> waiting = own.waiting.lock(); waiting != nullptr && *waiting) {
         boost::asio::post(timer_.get_executor(), [what = std::move(*waiting)]() mutable {
             std::move(what)();
         });
@@ -22,7 +23,7 @@ void handshake_turns::release(const ticket& which) {
 }
 
 void handshake_turns::schedule() {
-    if (is_scheduled_ || sources_.empty()) {
+    if (is_scheduled_ || (first_steps_.empty() && later_steps_.empty())) {
         return;
     }
     is_scheduled_ = true;
@@ -43,25 +44,10 @@ void handshake_turns::run_next() {
     }
 }
 
-/// Returns null if all were released.
 std::shared_ptr<handshake_turns::step> handshake_turns::take_next() {
-    std::shared_ptr<step> taken;
-    while (taken == nullptr && !sources_.empty()) {
-        auto next = sources_.upper_bound(last_source_);
-        next = next == sources_.end() ? sources_.begin() : next;
-        last_source_ = next->first;
-        auto& [steps, takes_newest] = next->second;
-        while (taken == nullptr && !steps.empty()) {
-            const std::shared_ptr<step>& end = takes_newest ? steps.back() : steps.front();
-            taken = *end ? end : nullptr;
-            takes_newest ? steps.pop_back() : steps.pop_front();
-        }
-        takes_newest = !takes_newest;
-        if (steps.empty()) {
-            sources_.erase(next);
-        }
-    }
-    return taken;
+    takes_later_step_ = !takes_later_step_;
+    const std::shared_ptr<step> taken = (takes_later_step_ ? later_steps_ : first_steps_).pop();
+    return taken != nullptr ? taken : (takes_later_step_ ? first_steps_ : later_steps_).pop();
 }
 
 void handshake_turns::charge(clock::time_point begun) {
@@ -71,6 +57,36 @@ void handshake_turns::charge(clock::time_point begun) {
     constexpr std::chrono::milliseconds charged_max{20};
     const auto used = std::min<clock::duration>(clock::now() - begun, charged_max);
     allowed_from_ = std::max(allowed_from_, begun - credit) + used * 100 / percent_max_;
+}
+
+void handshake_turns::step_queue::push(
+    const boost::asio::ip::address& from, std::shared_ptr<step> what
+) {
+    if (!sources_.contains(from)) {
+        order_.push_back(from);
+    }
+    sources_[from].steps.push_back(std::move(what));
+}
+
+std::shared_ptr<handshake_turns::step> handshake_turns::step_queue::pop() {
+    std::shared_ptr<step> taken;
+    while (taken == nullptr && !sources_.empty()) {
+        const auto next = sources_.find(order_.front());
+        order_.pop_front();
+        auto& [steps, takes_newest] = next->second;
+        while (taken == nullptr && !steps.empty()) {
+            const std::shared_ptr<step>& end = takes_newest ? steps.back() : steps.front();
+            taken = *end ? end : nullptr;
+            takes_newest ? steps.pop_back() : steps.pop_front();
+        }
+        takes_newest = !takes_newest;
+        if (steps.empty()) {
+            sources_.erase(next);
+        } else {
+            order_.push_back(next->first);
+        }
+    }
+    return taken;
 }
 
 } // namespace conclave::tls

@@ -16,32 +16,51 @@ namespace conclave::tls {
 /// A step of a handshake takes about a millisecond, and a stranger can ask for one with a single
 /// packet. So the steps wait here, and run one at a time between the other work of their thread.
 ///
-/// Addresses take turns. The newest and the oldest step of an address alternate: a client that
-/// comes after a burst does not wait for it, and no step waits forever.
+/// The first steps of handshakes alternate with later ones, so a handshake that has begun ends
+/// soon. Within each kind, addresses take turns. The newest and the oldest step of an address
+/// alternate: a client that comes after a burst does not wait for it, and no step waits forever.
 ///
 /// One thread. Must be owned by a `shared_ptr`.
 class handshake_turns : public std::enable_shared_from_this<handshake_turns> {
 public:
     using step = boost::asio::any_completion_handler<void()>;
-    using ticket = std::weak_ptr<step>;
+
+    /// Each handshake has one, and uses it for all its steps.
+    struct ticket {
+        std::weak_ptr<step> waiting;
+        bool has_begun = false;
+    };
 
     /// `percent_max`: the part of the thread's time that steps may take in the long run.
     handshake_turns(boost::asio::io_context& context, int percent_max)
         : timer_(context), percent_max_(percent_max) {}
 
     /// Runs `what` later, once.
-    [[nodiscard]] ticket wait(const boost::asio::ip::address& from, step what);
+    void wait(ticket& own, const boost::asio::ip::address& from, step what);
 
-    /// For a connection that is closed: its step runs soon, without a turn. No effect if it has
-    /// run.
-    void release(const ticket& which);
+    /// Runs the step of a closed connection soon, without a turn. No effect if none waits.
+    void release(const ticket& own);
 
 private:
     using clock = std::chrono::steady_clock;
 
-    struct source {
-        std::deque<std::shared_ptr<step>> steps; ///< oldest first; released ones are empty
-        bool takes_newest = true;
+    class step_queue {
+    public:
+        void push(const boost::asio::ip::address& from, std::shared_ptr<step> what);
+
+        /// Returns null if there is none, or all were released.
+        [[nodiscard]] std::shared_ptr<step> pop();
+
+        [[nodiscard]] bool empty() const { return order_.empty(); }
+
+    private:
+        struct source {
+            std::deque<std::shared_ptr<step>> steps; ///< oldest first; released ones are empty
+            bool takes_newest = true;
+        };
+
+        std::map<boost::asio::ip::address, source> sources_; ///< each has a step
+        std::deque<boost::asio::ip::address> order_; ///< the keys of `sources_`, by their next turn
     };
 
     void schedule();
@@ -52,9 +71,10 @@ private:
     boost::asio::steady_timer timer_;
     int percent_max_;
     bool is_scheduled_ = false;
+    bool takes_later_step_ = false;
     clock::time_point allowed_from_{};
-    std::map<boost::asio::ip::address, source> sources_; ///< each has a step
-    boost::asio::ip::address last_source_;
+    step_queue first_steps_;
+    step_queue later_steps_;
 };
 
 } // namespace conclave::tls

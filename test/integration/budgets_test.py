@@ -10,9 +10,11 @@ import http.client
 import json
 import re
 import socket
+import ssl
 import struct
 
 import harness
+from certificates import Authority
 from h2_client import DATA, END_HEADERS, END_STREAM, HEADERS, PING, SETTINGS, Client, call_head, frame, message
 from harness import LOOPBACK, TestCase, await_that, free_port, is_instrumented
 
@@ -103,6 +105,33 @@ class Descriptors(BudgetCase):
             client.send(request)
             client.await_frame(HEADERS)
         await_that(lambda: harness.connects(self.server), "a new client is served")
+
+    def test_stalled_handshakes_of_one_address_keep_no_other_out(self):
+        authority, port = Authority(f"{self.scratch}/tls"), free_port()
+        self.serve({"ssl.keyStore.location": authority.issue("own") + ".pem", "secureClientPort": port,
+                    "secureClientPortAddress": LOOPBACK, "ssl.trustStore.location": authority.certificate,
+                    "ssl.clientAuth": "none", "netty.server.outstandingHandshake.limit": 6})
+        context = ssl.create_default_context(cafile=authority.certificate)
+        context.check_hostname = False
+        hello = ssl.MemoryBIO()
+        self.assertRaises(ssl.SSLWantReadError, context.wrap_bio(ssl.MemoryBIO(), hello).do_handshake)
+        hello = hello.read()
+        for _ in range(6):
+            stalled = self.enterContext(socket.create_connection((LOOPBACK, port), harness.WAIT_S, ("127.0.0.2", 0)))
+            stalled.sendall(hello)
+            self.assertEqual(stalled.recv(1), hello[:1])
+        with context.wrap_socket(self.silent(port)) as other:
+            other.sendall(b"srvr")
+            self.assertIn(b"version", other.recv(100))
+
+    def test_one_address_takes_no_place_of_another_at_the_admin_port(self):
+        self.serve({"admin.maxConnections": 8})
+        slow = http.client.HTTPConnection(LOOPBACK, self.admin_port, harness.WAIT_S, ("127.0.0.2", 0))
+        self.addCleanup(slow.close)
+        slow.connect()
+        flood = [self.silent(self.admin_port) for _ in range(20)]
+        self.assertEqual(flood[0].recv(1), b"")
+        self.assertEqual(self.status(slow, "/livez"), 200)
 
     def test_the_soft_limit_is_raised_to_the_hard_one(self):
         self.serve(limits="256:1000")

@@ -118,7 +118,7 @@ class Libraries(Tree):
 
     def test_asio_stays_at_the_edge(self):
         allowed = {name for name, row in check_layers.ROOMS.items() if "boost" in row.libraries}
-        self.assertEqual(allowed, {"server/daemon", "server/net", "server/etcd", "server/admin",
+        self.assertEqual(allowed, {"server/daemon", "server/net", "server/etcd", "server/admin", "server/tls",
                                    "server/testing", "client", "client/recipes", "client/examples", "client/shell"})
 
     def test_lmdb_stays_in_the_store(self):

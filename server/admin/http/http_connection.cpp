@@ -65,14 +65,18 @@ void http_connection::leave() {
     forget_response();
 }
 
-void http_connection::start() {
+std::string peer_ip_of(const http_stream::socket& connected) {
     beast::error_code ignored; // of a connection that breaks now
-    const tcp::endpoint peer = stream_.raw().remote_endpoint(ignored);
+    const tcp::endpoint peer = connected.remote_endpoint(ignored);
     asio::ip::address address = peer.address();
     if (address.is_v6() && address.to_v6().is_v4_mapped()) {
         address = asio::ip::make_address_v4(asio::ip::v4_mapped, address.to_v6());
     }
-    request_.peer_ip = address.to_string();
+    return address.to_string();
+}
+
+void http_connection::start() {
+    request_.peer_ip = peer_ip_of(stream_.raw());
     door_.security.keys == nullptr ? read_head() : secure();
 }
 

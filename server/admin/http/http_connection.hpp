@@ -29,6 +29,8 @@ struct door_facts {
     http_security security;
 };
 
+[[nodiscard]] std::string peer_ip_of(const http_stream::socket& connected);
+
 /// Reads a request, has it answered, reads the next one. Kept alive by what it waits for, and by
 /// the exchange that the service holds while it answers.
 class http_connection final : public http_exchange,

@@ -11,9 +11,12 @@
 #include <boost/asio/post.hpp>
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <map>
 #include <pthread.h>
 #include <stdexcept>
 #include <thread>
+#include <tuple>
 
 namespace conclave::admin {
 
@@ -160,7 +163,8 @@ private:
 
     void admit(http_connection::socket accepted, const door_facts& door) {
         const std::size_t count_max = shared_.limits.connection_count_max;
-        const bool has_place = shared_.connection_count < count_max || try_make_room();
+        const bool has_place =
+            shared_.connection_count < count_max || try_make_room(peer_ip_of(accepted));
         const std::size_t count = shared_.connection_count;
         if (!has_place && count >= count_max + turned_away_count_max(count_max)) {
             return; // the socket closes
@@ -174,25 +178,33 @@ private:
         has_place ? added->start() : added->turn_away();
     }
 
-    /// Closes a connection that does nothing, so that it cannot keep a health check out. One that
-    /// has waited for long goes first: a new one may look unused while its request is being read.
-    bool try_make_room() {
-        std::shared_ptr<http_connection> chosen;
-        auto chosen_since = std::chrono::steady_clock::now() - shared_.limits.replacement_delay;
+    /// Closes a connection that waits for its client, so that it cannot keep a health check out.
+    /// The address with most connections loses one first. Of its connections, one that has waited
+    /// for long goes first: a new one may look unused while its request is being read.
+    bool try_make_room(const std::string& newcomer) {
+        std::vector<std::shared_ptr<http_connection>> waiting;
+        std::map<std::string_view, std::size_t> counts{{newcomer, 0}};
         for (const auto& each : connections_) {
-            const auto connection = each.lock();
-            if (chosen == nullptr && connection != nullptr && connection->is_unused()) {
-                chosen = connection;
-            }
-            if (connection != nullptr && connection->waiting_since() <= chosen_since) {
-                chosen = connection;
-                chosen_since = connection->waiting_since();
+            if (const auto connection = each.lock();
+                connection &&
+                connection->waiting_since() != std::chrono::steady_clock::time_point::max()) {
+                ++counts[waiting.emplace_back(connection)->request().peer_ip];
             }
         }
-        if (chosen != nullptr) {
-            chosen->drop("a new client needs its place (admin.maxConnections)");
+        const auto long_ago = std::chrono::steady_clock::now() - shared_.limits.replacement_delay;
+        const std::size_t own_count = counts[newcomer];
+        const auto rank = [&](const std::shared_ptr<http_connection>& each) {
+            const std::size_t count = counts[each->request().peer_ip];
+            const bool may_end = each->waiting_since() <= long_ago || count > 2 * (own_count + 1) ||
+                                 (count >= own_count && each->is_unused());
+            return std::tuple{may_end, count, long_ago - each->waiting_since()};
+        };
+        const auto chosen = std::ranges::max_element(waiting, {}, rank);
+        if (chosen == waiting.end() || !std::get<bool>(rank(*chosen))) {
+            return false;
         }
-        return chosen != nullptr;
+        (*chosen)->drop("a new client needs its place (admin.maxConnections)");
+        return true;
     }
 
     void begin_stop() {

@@ -38,7 +38,7 @@ void http_stream::wait_for_turn(completed then) {
     if (failed) {
         return std::move(then)(failed);
     }
-    turn_ = turns_->wait(peer.address(), [this, then = std::move(then)]() mutable {
+    turns_->wait(turn_, peer.address(), [this, then = std::move(then)]() mutable {
         shake_hands(std::move(then));
     });
 }
@@ -155,7 +155,7 @@ void http_stream::cancel() {
 void http_stream::close() {
     error_code ignored; // the descriptor is gone in any case
     socket_.close(ignored);
-    if (!turn_.expired()) {
+    if (!turn_.waiting.expired()) {
         turns_->release(turn_);
     }
 }

@@ -107,6 +107,31 @@ TEST_CASE("peer intruder: a flood ends no handshake of another address", "[net][
     CHECK(failed == net::asio::error::would_block);
 }
 
+TEST_CASE("peer intruder: many addresses end no handshake of a member's", "[net][peer]") {
+    event_loop loop;
+    net::peer_limits limits = quick_limits();
+    limits.handshake_count_max = 2;
+    limits.handshake_timeout = 1h;
+    peer_server one{loop, 1, limits};
+    peer_server two{loop, 2, limits};
+    one.start();
+    two.start();
+    two.dial({&one});
+    REQUIRE(loop.await([&] { return two.network->counters().links == 1; }));
+    std::vector<net::tcp_socket> silent;
+    for (const char* from : {"127.0.0.1", "127.0.0.2", "127.0.0.3"}) {
+        silent.emplace_back(loop.context, net::tcp::endpoint{net::asio::ip::make_address(from), 0})
+            .connect({net::asio::ip::address_v4::loopback(), two.port()});
+    }
+    REQUIRE(loop.await([&] { return two.network->counters().crowded_out == 1; }));
+
+    silent.front().non_blocking(true);
+    char unread = 0;
+    net::error_code failed;
+    silent.front().read_some(net::asio::buffer(&unread, 1), failed);
+    CHECK(failed == net::asio::error::would_block);
+}
+
 TEST_CASE("peer intruder: a bad frame ends the link and reaches nobody", "[net][peer]") {
     event_loop loop;
     peer_server two{loop, 2};

@@ -12,8 +12,9 @@ struct waiting_steps {
     explicit waiting_steps(int percent_max = 100)
         : turns(std::make_shared<handshake_turns>(context, percent_max)) {}
 
-    handshake_turns::ticket add(const char* address, char name) {
-        return turns->wait(boost::asio::ip::make_address(address), [this, name] { order += name; });
+    handshake_turns::ticket add(const char* address, char name, handshake_turns::ticket own = {}) {
+        turns->wait(own, boost::asio::ip::make_address(address), [this, name] { order += name; });
+        return own;
     }
 
     boost::asio::io_context context;
@@ -34,12 +35,25 @@ TEST_CASE("handshake turns: the newest and the oldest step of an address alterna
 
 TEST_CASE("handshake turns: addresses take turns", "[tls]") {
     waiting_steps all;
-    all.add("10.0.0.2", 'x');
     for (const char each : std::string{"abc"}) {
         all.add("10.0.0.1", each);
     }
+    all.add("10.0.0.3", 'x');
+    all.add("10.0.0.2", 'y');
     all.context.run();
-    CHECK(all.order == "cxab");
+    CHECK(all.order == "cxyab");
+}
+
+TEST_CASE("handshake turns: a later step does not wait for many first ones", "[tls]") {
+    waiting_steps all;
+    const handshake_turns::ticket begun = all.add("10.0.0.9", 'x');
+    all.context.run();
+    all.add("10.0.0.1", 'a');
+    all.add("10.0.0.2", 'b');
+    all.add("10.0.0.9", 'y', begun);
+    all.context.restart();
+    all.context.run();
+    CHECK(all.order == "xayb");
 }
 
 TEST_CASE("handshake turns: a released step runs once and without a turn", "[tls]") {
@@ -60,10 +74,11 @@ TEST_CASE("handshake turns: steps leave the rest of the time to other work", "[t
     using namespace std::chrono_literals;
     waiting_steps all{10};
     for (int count = 0; count < 31; ++count) {
-        static_cast<void>(all.turns->wait({}, [] {
+        handshake_turns::ticket own;
+        all.turns->wait(own, {}, [] {
             for (const auto end = clock::now() + 1ms; clock::now() < end;) {
             }
-        }));
+        });
     }
     const auto begun = clock::now();
     all.context.run();
