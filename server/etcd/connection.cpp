@@ -315,6 +315,9 @@ bool connection::write_next() {
     }
     lane_.traffic.sent_size.fetch_add(size, std::memory_order_relaxed);
     answer_memory_.on_progress(size);
+    if (!request_memory_.is_empty() && !awaits_rest()) {
+        request_memory_.on_progress(size); // its streams are in use
+    }
     if (!output_.empty()) {
         output_.consume(size);
     } else if (size < all.size()) {

@@ -17,10 +17,10 @@ namespace conclave::kv {
 /// Calls that the server makes itself, with connection 0, are not counted and never yield.
 class call_shares {
 public:
-    /// The call holds so much now; 0 when it has ended.
+    /// Sets the size that the call holds; 0 when it has ended.
     void set(call_id which, std::size_t size);
 
-    /// Returns the newest call of the connection that holds most, if that is more than twice of
+    /// Returns the newest call of the connection that holds most, if that is more than twice
     /// what the connection of `newcomer` would hold with `size` more. Connections with similar
     /// shares therefore do not end each other's calls.
     [[nodiscard]] std::optional<call_id> yielding_to(call_id newcomer, std::size_t size) const;

@@ -123,6 +123,8 @@ status status_of(error which) {
         return {code::failed_precondition, "etcdserver: not leader"};
     case error::bad_transferee:
         return {code::failed_precondition, "etcdserver: bad leader transferee"};
+    case error::watches_evicted:
+        return {code::unavailable, "etcdserver: too many watches, open the stream again"};
     case error::unhealthy:
         return {code::unavailable, "etcdserver: unhealthy cluster"};
     case error::member_not_found:

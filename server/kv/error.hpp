@@ -108,6 +108,9 @@ enum class error : std::uint8_t {
     bad_downgrade_version,
     bad_downgrade_target,
     no_downgrade,
+
+    /// Clients open the stream again, and lose only the watches that do not fit.
+    watches_evicted,
 };
 
 struct status {

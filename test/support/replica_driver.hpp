@@ -129,6 +129,7 @@ public:
     /// The credentials of the next calls: a token, and the encoded caller of a certificate.
     bytes token;
     bytes certified_user;
+    std::uint32_t etcd_connection = 1; ///< of the next calls
 
     call_log& log_of(kv::call_id of) { return calls_[of]; }
 

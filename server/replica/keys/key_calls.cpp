@@ -123,7 +123,7 @@ void key_calls::receive(kv::call_id from, bytes_view message, time_point now) {
         const bool is_readable = watches_.receive(from, message, now, failed);
         failed = is_readable ? kv::error::none : kv::error::malformed_request;
         for (const kv::call_id each : watches_.take_evicted()) {
-            end(each, kv::error::too_many_requests);
+            end(each, kv::error::watches_evicted);
             close_stream(each);
         }
     } else if (failed == kv::error::none) {

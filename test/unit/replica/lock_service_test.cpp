@@ -183,6 +183,23 @@ TEST_CASE("locks: a connection with most waiters makes room for another", "[repl
     CHECK(ended_by({2, 1}) == kv::call_id{1, 4});
 }
 
+TEST_CASE("locks: a watch stream that yields to their watch can be resumed", "[replica][lock]") {
+    settings small;
+    small.keys.watches.total_cost_max = 3;
+    contested_lock all{1, 2, small};
+    all.member().etcd_connection = 2;
+    const kv::call_id greedy = all.begin(method::watch, kv::watch_request{});
+    for (int count = 0; count < 3; ++count) {
+        all.member().send(greedy, kv::watch_request{kv::watch_create_request{}});
+    }
+    all.member().etcd_connection = 1;
+    all.lock(1);
+    CHECK_FALSE(all.lock(2).end);
+    CHECK(
+        kv::status_of(all.member().log_of(greedy).end.value()).code == kv::grpc_code::unavailable
+    );
+}
+
 TEST_CASE("locks: random calls on all members never give two holders", "[replica][lock]") {
     constexpr std::int64_t client_count = 6;
     contested_lock all{3, client_count};
