@@ -76,6 +76,12 @@ bool covers_every_quorum(
     });
 }
 
+/// If the operator has named only the directory, a member of an ensemble shows by its id.
+bool is_for_one_server(const follower_settings& settings) {
+    return settings.server ? settings.server->members.servers.size() <= 1
+                           : !fs::exists(settings.folder.data_directory / "myid");
+}
+
 maintenance::data_place place_of(const follower_settings& settings) {
     return {settings.folder.data_directory, settings.log_directory};
 }
@@ -157,12 +163,13 @@ apply_old_logs(stored_copy& copy, const follower_settings& settings, const finis
         }
     }
     const bool is_complete = covers_every_quorum(copy, order.old_data);
-    const bool is_alone = settings.server && settings.server->members.servers.size() <= 1;
-    if (!is_complete && is_alone && !order.is_forced) {
+    if (!is_complete && is_for_one_server(settings) && !order.is_forced) {
         refuse(
-            "only the logs of a majority hold every write, and this server has no other that could "
-            "bring the rest. Name the directories of a majority, with their files myid, each with "
-            "--old-data. --force finishes all the same"
+            "cannot finish the takeover: --old-data names no majority of ZooKeeper's servers, so "
+            "acknowledged writes may be missing. Name the directories of a majority, with their "
+            "files myid. For a member of a new ensemble, name its configuration file instead of "
+            "its "
+            "directory. --force finishes all the same"
         );
     }
     std::int64_t count = 0;

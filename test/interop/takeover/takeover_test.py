@@ -155,7 +155,8 @@ class SwitchTest(TakeoverCase):
         for server in move.old:
             server.kill()
         finish = ["follow", "--finish", new.configuration, "--old-data", move.old[0].configuration]
-        self.expect(1, finish, "only the logs of a majority")
+        self.expect(1, finish, "names no majority")
+        self.expect(1, ["follow", "--finish", new.data_directory, *finish[3:]], "names no majority")
         self.expect(0, [*finish, "--old-data", move.old[1].configuration], "took over")
         new.serve()
         new.await_serving()
