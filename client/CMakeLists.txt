@@ -12,11 +12,11 @@ else()
     message(STATUS "Conclave::recipes is left out: nlohmann_json was not found (Debian: nlohmann-json3-dev)")
 endif()
 
-if(CONCLAVE_SHELL AND NOT CONCLAVE_FUZZ)
+if(CONCLAVE_SHELL)
     add_subdirectory(shell)
 endif()
 
-if(CONCLAVE_EXAMPLES AND NOT CONCLAVE_FUZZ)
+if(CONCLAVE_EXAMPLES)
     add_subdirectory(examples)
     get_property(examples DIRECTORY examples PROPERTY BUILDSYSTEM_TARGETS)
     foreach(example IN LISTS examples)

@@ -8,9 +8,7 @@ conclave_library(conclave-shell
     PRIVATE_USES CLI11::CLI11 nlohmann_json::nlohmann_json LIBEDIT)
 target_sources(conclave-shell PRIVATE ${command_sources})
 # Small files with costly headers: together they compile in a fifth of the time, in every preset.
-set_target_properties(conclave-shell PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 9)
-# json is a name here, and an output format elsewhere.
-conclave_compile_alone(stat_json.cpp subtree_file.cpp subtree_import.cpp)
+set_target_properties(conclave-shell PROPERTIES UNITY_BUILD ON)
 # It takes the files that are put together for headers, in which names without linkage would be a mistake.
 target_compile_options(conclave-shell PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
 conclave_stamp_version(version.cpp)

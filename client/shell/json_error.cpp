@@ -13,7 +13,7 @@ namespace {
 
 using namespace std::string_view_literals;
 
-constexpr std::string_view white_space = " \t\r\n";
+constexpr std::string_view json_white_space = " \t\r\n";
 
 /// The text around the place where the parser has stopped.
 struct surroundings {
@@ -119,7 +119,7 @@ std::string explain(const json_parse_error& error, text_input& in, std::string_v
         place.line,
         place.column,
         cause_of(
-            {before.substr(0, before.find_last_not_of(white_space) + 1),
+            {before.substr(0, before.find_last_not_of(json_white_space) + 1),
              in.from(offset),
              error.message}
         )

@@ -22,7 +22,7 @@ using boost::system::error_code;
 namespace {
 
 constexpr std::size_t answer_size_max = std::size_t{64} << 20U;
-constexpr std::size_t piece_size = std::size_t{16} << 10U;
+constexpr std::size_t read_size = std::size_t{16} << 10U;
 
 /// One question to one server. Its handlers keep it alive; after `stop` they do nothing more.
 class word_probe : public std::enable_shared_from_this<word_probe> {
@@ -141,7 +141,7 @@ private:
     std::string word_;
     client::settings security_;
     std::string host_;
-    std::array<char, piece_size> piece_{};
+    std::array<char, read_size> piece_{};
     std::string text_;
     bool is_this_machine_ = false;
     std::vector<std::string> addresses_;

@@ -15,7 +15,7 @@ namespace {
 
 using json = nlohmann::ordered_json;
 
-constexpr int format_version = 1;
+constexpr int manifest_version = 1;
 
 std::string hexadecimal(std::uint64_t number) {
     return fmt::format("0x{:x}", number);
@@ -104,7 +104,7 @@ backup_log log_of(const json& told) {
 
 /// @throws nlohmann::json::exception, std::invalid_argument
 backup_manifest manifest_of(const json& told) {
-    if (told.at("format").get<int>() > format_version) {
+    if (told.at("format").get<int>() > manifest_version) {
         throw std::invalid_argument{std::string{later_version}};
     }
     backup_manifest read;
@@ -127,7 +127,8 @@ backup_manifest manifest_of(const json& told) {
 } // namespace
 
 std::string to_json(const backup_manifest& manifest) {
-    json told{{"format", format_version}, {"cluster", manifest.cluster}, {"series", json::array()}};
+    json told{
+        {"format", manifest_version}, {"cluster", manifest.cluster}, {"series", json::array()}};
     for (const backup_series& each : manifest.series) {
         json logs = json::array();
         for (const backup_log& log : each.logs) {

@@ -18,7 +18,7 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::string_view own_folder = "conclave";
-constexpr std::string_view lock_name = "lock";
+constexpr std::string_view data_lock_name = "lock";
 
 txnlog::unique_id random_id() {
     std::random_device source;
@@ -32,7 +32,7 @@ std::string objection_to(const std::string& directory) {
     std::error_code failed;
     for (const fs::directory_entry& each :
          fs::directory_iterator{fs::path{directory} / own_folder, failed}) {
-        if (each.path().filename() != lock_name) {
+        if (each.path().filename() != data_lock_name) {
             return fmt::format(
                 "{} holds data of a server already ({}/{}): name an empty directory, or move the "
                 "folder {} away first. If it is left from a rehearsal, empty the other servers of "

@@ -27,14 +27,14 @@ namespace {
 namespace fs = std::filesystem;
 using json = nlohmann::ordered_json;
 
-constexpr int format_version = 1;
+constexpr int record_version = 1;
 constexpr std::string_view file_name = "restores.json";
-constexpr std::string_view lock_name = "restores.lock";
+constexpr std::string_view record_lock_name = "restores.lock";
 
 /// The highest epoch whose zxids are positive.
 constexpr std::uint64_t epoch_max = 0x7fffffff;
 
-zxid zxid_of(const json& text) {
+zxid parse_zxid(const json& text) {
     const auto digits = text.get<std::string>();
     const auto number = digits.starts_with("0x")
                             ? text::to_number<std::int64_t>(digits.substr(2), 16)
@@ -50,8 +50,8 @@ std::vector<restored_once> restores_of(const json& told) {
     std::vector<restored_once> all;
     for (const json& each : told.at("restores")) {
         all.push_back(
-            {zxid_of(each.at("restored")),
-             zxid_of(each.at("goes_on_behind")),
+            {parse_zxid(each.at("restored")),
+             parse_zxid(each.at("goes_on_behind")),
              each.at("into").get<std::vector<std::string>>()}
         );
     }
@@ -131,7 +131,7 @@ restore_record::~restore_record() {
 }
 
 result<restore_record, record_problem> restore_record::open(const fs::path& backup) {
-    const fs::path lock_file = backup / lock_name;
+    const fs::path lock_file = backup / record_lock_name;
     const int lock = ownership::open_or_create(lock_file.string(), O_RDWR, 0600);
     if (lock < 0 || ::flock(lock, LOCK_EX) != 0) {
         const int why = errno;
@@ -199,7 +199,7 @@ void restore_record::take_back() {
 }
 
 std::string to_json(const std::vector<restored_once>& all) {
-    json told{{"format", format_version}, {"restores", json::array()}};
+    json told{{"format", record_version}, {"restores", json::array()}};
     for (const restored_once& each : all) {
         told["restores"].push_back(
             {{"restored", fmt::format("0x{:x}", each.restored.value)},
@@ -213,7 +213,7 @@ std::string to_json(const std::vector<restored_once>& all) {
 result<std::vector<restored_once>, record_problem> parse_restores(bytes_view text) {
     try {
         const json told = json::parse(text);
-        if (told.at("format").get<int>() > format_version) {
+        if (told.at("format").get<int>() > record_version) {
             return unexpected{record_problem{std::string{later_version}, true}};
         }
         return restores_of(told);

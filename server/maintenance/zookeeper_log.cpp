@@ -12,7 +12,7 @@ namespace conclave::maintenance {
 namespace {
 
 constexpr std::int32_t log_magic = 0x5a4b4c47; // "ZKLG"
-constexpr std::int32_t format_version = 2;
+constexpr std::int32_t log_version = 2;
 constexpr char end_of_record = 'B';
 
 /// How many octets of a body belong to the transaction itself; nothing if it cannot be understood.
@@ -97,10 +97,10 @@ read_zookeeper_log(octet_source& from, zookeeper_log_visitor visit) {
     if (in.is_cut_off() || (in.ok() && magic == 0 && version == 0)) {
         return zookeeper_log_end{0, true};
     }
-    if (in.ok() && (magic != log_magic || version != format_version)) {
+    if (in.ok() && (magic != log_magic || version != log_version)) {
         in.fail(
             magic == log_magic
-                ? fmt::format("unsupported format version {}, expected {}", version, format_version)
+                ? fmt::format("unsupported format version {}, expected {}", version, log_version)
                 : "not a ZooKeeper transaction log"
         );
     }

@@ -5,7 +5,6 @@ find_package(CLI11 REQUIRED)
 file(GLOB bench_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cpp)
 list(FILTER bench_sources EXCLUDE REGEX "_test.cpp$")
 add_executable(conclave-bench ${bench_sources})
-conclave_compile_alone(etcd_channel.cpp etcd_load.cpp etcd_watches.cpp report.cpp)
 target_include_directories(conclave-bench PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(conclave-bench PRIVATE conclave-common conclave-kv fmt::fmt CLI11::CLI11 NGHTTP2 conclave-warnings)
 

@@ -17,7 +17,7 @@ namespace conclave::bench {
 
 namespace {
 
-constexpr std::size_t scratch_size = std::size_t{256} * 1024;
+constexpr std::size_t channel_read_size = std::size_t{256} * 1024;
 
 /// So that the member never waits for leave to send.
 constexpr std::int32_t window_size = 1 << 30;
@@ -69,7 +69,7 @@ etcd_channel::etcd_channel(const endpoint& member, std::size_t slots, listener t
     , socket_(dial(member))
     , calls_(slots)
     , told_(std::move(told))
-    , scratch_(scratch_size) {
+    , scratch_(channel_read_size) {
     start_session();
 }
 

@@ -20,10 +20,10 @@ namespace {
 
 using clock = driver::clock;
 
-constexpr std::chrono::seconds patience{30};
+constexpr std::chrono::seconds reply_timeout{30};
 
 /// So often the loop looks at the clock when no reply comes.
-constexpr int poll_interval_ms = 10;
+constexpr int poll_timeout_ms = 10;
 
 /// A closed loop on one thread, as `driver` is one for the ZooKeeper protocol.
 class key_load final : public load {
@@ -85,7 +85,7 @@ private:
         auto last_reply_at = clock::now();
         while (in_flight_count_ > 0 && tally_.operation_count() < operation_count_max) {
             const int ready = ::epoll_wait(
-                poll_.get(), events.data(), static_cast<int>(events.size()), poll_interval_ms
+                poll_.get(), events.data(), static_cast<int>(events.size()), poll_timeout_ms
             );
             now_ = clock::now();
             for (int at = 0; at < ready; ++at) {
@@ -95,8 +95,8 @@ private:
             }
             if (ready > 0) {
                 last_reply_at = now_;
-            } else if (now_ - last_reply_at > patience) {
-                throw connection_failure(fmt::format("no reply for {} s", patience.count()));
+            } else if (now_ - last_reply_at > reply_timeout) {
+                throw connection_failure(fmt::format("no reply for {} s", reply_timeout.count()));
             }
             if (now_ >= stop_at) {
                 return;
@@ -186,8 +186,8 @@ report measure_etcd_load(const options& asked) {
     result.add("keys", std::uint64_t{asked.nodes});
     if (!asked.skip_load) {
         const auto started_at = clock::now();
-        constexpr auto unlimited = std::numeric_limits<std::uint64_t>::max();
-        key_load{asked, operation::etcd_load, members}.run(clock::time_point::max(), unlimited);
+        constexpr auto no_limit = std::numeric_limits<std::uint64_t>::max();
+        key_load{asked, operation::etcd_load, members}.run(clock::time_point::max(), no_limit);
         const std::chrono::duration<double> took = clock::now() - started_at;
         result.add("load_seconds", took.count());
     }

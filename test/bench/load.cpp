@@ -20,10 +20,6 @@ clock::duration from_seconds(double seconds) {
     return std::chrono::duration_cast<clock::duration>(std::chrono::duration<double>{seconds});
 }
 
-double to_seconds(clock::duration duration) {
-    return std::chrono::duration<double>{duration}.count();
-}
-
 /// CPU times and the moment at which they were read.
 struct meter {
     clock::time_point at = clock::now();

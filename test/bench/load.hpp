@@ -9,6 +9,10 @@
 
 namespace conclave::bench {
 
+inline double to_seconds(driver::clock::duration duration) {
+    return std::chrono::duration<double>{duration}.count();
+}
+
 /// A closed loop of requests, whatever the protocol. It carries on where the last `run` stopped.
 class load {
 public:

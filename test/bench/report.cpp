@@ -18,7 +18,7 @@ std::string plain(const report::figure& value) {
     return std::get<std::string>(value);
 }
 
-std::string quoted(std::string_view text) {
+std::string json_string(std::string_view text) {
     std::string out = "\"";
     for (const char octet : text) {
         if (octet == '"' || octet == '\\') {
@@ -52,7 +52,9 @@ std::string report::as_json() const {
     for (const auto& [key, value] : lines_) {
         const bool is_text = std::holds_alternative<std::string>(value);
         json += json.size() > 1 ? ", " : "";
-        json += fmt::format("{}: {}", quoted(key), is_text ? quoted(plain(value)) : plain(value));
+        json += fmt::format(
+            "{}: {}", json_string(key), is_text ? json_string(plain(value)) : plain(value)
+        );
     }
     return json + "}\n";
 }

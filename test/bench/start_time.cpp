@@ -28,7 +28,7 @@ using clock = std::chrono::steady_clock;
 /// almost nothing.
 constexpr std::chrono::microseconds retry_interval{200};
 
-constexpr std::chrono::seconds patience{120};
+constexpr std::chrono::seconds start_timeout{120};
 
 /// How long one attempt waits for an answer. ZooKeeper, while it starts, may accept a connection
 /// and never serve it.
@@ -43,7 +43,7 @@ void kill_and_wait(pid_t pid) {
         throw failure(fmt::format("cannot kill process {}: {}", pid, std::strerror(errno)));
     }
     pollfd gone{.fd = handle.get(), .events = POLLIN, .revents = 0};
-    ::poll(&gone, 1, static_cast<int>(std::chrono::milliseconds{patience}.count()));
+    ::poll(&gone, 1, static_cast<int>(std::chrono::milliseconds{start_timeout}.count()));
 }
 
 pid_t spawn(const options& asked) {
@@ -105,7 +105,7 @@ std::optional<start_times> try_read(const options& asked, const endpoint& server
 /// Retries as long as the server is alive. It may accept connections before it serves, and then
 /// closes them.
 start_times wait_for_read(const options& asked, const endpoint& server, pid_t child) {
-    const auto give_up_at = clock::now() + patience;
+    const auto give_up_at = clock::now() + start_timeout;
     while (clock::now() < give_up_at) {
         try {
             if (const auto times = try_read(asked, server)) {
@@ -126,7 +126,7 @@ start_times wait_for_read(const options& asked, const endpoint& server, pid_t ch
         }
         std::this_thread::sleep_for(retry_interval);
     }
-    throw failure(fmt::format("no answer within {} s of the start", patience.count()));
+    throw failure(fmt::format("no answer within {} s of the start", start_timeout.count()));
 }
 
 /// Ends the server when the run ends, however it ends, unless the server is released first.

@@ -18,15 +18,11 @@ namespace {
 
 using clock = driver::clock;
 
-constexpr std::uint64_t unlimited = std::numeric_limits<std::uint64_t>::max();
+constexpr std::uint64_t all_operations = std::numeric_limits<std::uint64_t>::max();
 
 /// Creates in flight while loading, all connections together. Twice ZooKeeper's
 /// globalOutstandingLimit: enough to keep any server busy.
 constexpr std::size_t load_in_flight = 2048;
-
-double to_seconds(clock::duration duration) {
-    return std::chrono::duration<double>{duration}.count();
-}
 
 layout layout_of(const options& asked) {
     layout where;
@@ -73,9 +69,9 @@ double load_znodes(
     driver loader{sessions, load_in_flight / session_count};
     const auto started_at = clock::now();
     auto directories = creation::of_directories(where);
-    loader.run(directories, clock::time_point::max(), unlimited);
+    loader.run(directories, clock::time_point::max(), all_operations);
     auto nodes = creation::of_nodes(where, data);
-    loader.run(nodes, clock::time_point::max(), unlimited);
+    loader.run(nodes, clock::time_point::max(), all_operations);
     check_errors(loader.counted(), "loading");
     const double seconds = to_seconds(clock::now() - started_at);
     close_sessions(sessions);

@@ -1,32 +1,4 @@
-conclave_compile_alone(
-    admin/four_letter_words_test.cpp
-    admin/http_server_test.cpp
-    admin/metrics_test.cpp
-    admin/prometheus_test.cpp
-    admin/server_text_test.cpp
-    admin/watch_text_test.cpp
-    configuration/load_test.cpp
-    configuration/odd_values_test.cpp
-    configuration/protection_test.cpp
-    configuration/resolve_tls_test.cpp
-    history/positions_test.cpp
-    history/session_order_test.cpp
-    log/log_crash_test.cpp
-    log/log_thread_test.cpp
-    log/log_writer_test.cpp
-    log/memory_file_system_test.cpp
-    maintenance/zookeeper_log_test.cpp
-    maintenance/zookeeper_snapshot_test.cpp
-    net/peer_addresses_test.cpp
-    replica/requests_test.cpp
-    session/watch_table_test.cpp
-    shell/invocation_test.cpp
-    shell/subtree_file_test.cpp
-    store/power_loss_test.cpp
-    store/snapshot_test.cpp
-    tree/acl_validation_test.cpp
-    zab/ensemble_time.cpp
-)
+# Each program is one compilation. A file whose names another file has too gets a namespace of its own.
 conclave_unit_test(common USES conclave-common)
 conclave_unit_test(zab USES conclave-zab)
 target_sources(unit-zab PRIVATE zab/ensemble.cpp zab/ensemble_core.cpp zab/ensemble_time.cpp ${PROJECT_SOURCE_DIR}/test/simulation/core/disk.cpp
@@ -45,6 +17,8 @@ conclave_unit_test(net USES conclave-net conclave-test-support)
 conclave_unit_test(etcd USES conclave-etcd conclave-test-support NGHTTP2)
 target_sources(unit-etcd PRIVATE etcd/h2_client.cpp)
 conclave_unit_test(admin USES conclave-admin conclave-test-support OpenSSL::SSL)
+# After a file with `using namespace conclave`, the name `stat` would be ambiguous in this header.
+set_target_properties(unit-admin PROPERTIES UNITY_BUILD_CODE_BEFORE_INCLUDE "#include <sys/stat.h>")
 conclave_unit_test(configuration USES conclave-configuration)
 conclave_unit_test(sasl USES conclave-sasl conclave-test-support)
 conclave_unit_test(migration USES conclave-migration conclave-archive conclave-test-support)

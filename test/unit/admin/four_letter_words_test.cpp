@@ -6,6 +6,8 @@
 
 #include <catch2/catch.hpp>
 
+namespace four_letter_words_test {
+
 using namespace conclave;
 using namespace conclave::admin;
 using namespace std::chrono_literals;
@@ -244,3 +246,5 @@ TEST_CASE("four letter words: hash lists points of the digest log", "[admin]") {
     }
     CHECK_THAT(server.ask("hash"), Catch::Matches("100000000: -?[0-9]+\n100000080: -?[0-9]+\n"));
 }
+
+} // namespace four_letter_words_test

@@ -11,6 +11,8 @@
 #include <future>
 #include <mutex>
 
+namespace http_server_test {
+
 using namespace conclave;
 using namespace conclave::admin;
 using conclave::test::raw_client;
@@ -266,3 +268,5 @@ TEST_CASE("http server: its thread continues after an exception", "[admin][http]
     client.send("GET / HTTP/1.0\r\n\r\n");
     CHECK(client.receive_all().ends_with("here"));
 }
+
+} // namespace http_server_test

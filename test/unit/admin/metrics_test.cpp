@@ -4,6 +4,8 @@
 
 #include <set>
 
+namespace metrics_test {
+
 using namespace conclave;
 using namespace conclave::admin;
 
@@ -134,3 +136,5 @@ TEST_CASE("metrics: a leader tells who follows it", "[admin]") {
         Catch::Contains("\nzk_quorum_size\t3\n") && !Catch::Contains("zk_synced_followers")
     );
 }
+
+} // namespace metrics_test

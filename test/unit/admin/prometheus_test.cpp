@@ -6,6 +6,8 @@
 #include <set>
 #include <sstream>
 
+namespace prometheus_test {
+
 using namespace conclave;
 using namespace conclave::admin;
 
@@ -131,3 +133,5 @@ TEST_CASE("exposition: the buckets of a histogram add up", "[admin][metrics]") {
     CHECK_THAT(text, Catch::Contains("h_bucket{le=\"10\"} 2\n"));
     CHECK_THAT(text, Catch::EndsWith("h_count 3\n"));
 }
+
+} // namespace prometheus_test

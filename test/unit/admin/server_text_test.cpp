@@ -2,6 +2,8 @@
 
 #include <catch2/catch.hpp>
 
+namespace server_text_test {
+
 using namespace conclave;
 using namespace conclave::admin;
 
@@ -123,3 +125,5 @@ TEST_CASE("server text: conf is block C", "[admin]") {
 TEST_CASE("server text: dirs names data before log", "[admin]") {
     CHECK(dirs_text({12, 34}) == "datadir_size: 12\nlogdir_size: 34\n");
 }
+
+} // namespace server_text_test

@@ -6,6 +6,8 @@
 
 #include <set>
 
+namespace watch_hub_test {
+
 using namespace conclave;
 using namespace conclave::admin;
 
@@ -539,3 +541,5 @@ TEST_CASE("A heartbeat does not forget how much of a transaction was told", "[wa
     at.server.settle();
     CHECK(newer->last_id() == place);
 }
+
+} // namespace watch_hub_test

@@ -2,6 +2,8 @@
 
 #include <catch2/catch.hpp>
 
+namespace watch_text_test {
+
 using namespace conclave;
 using namespace conclave::admin;
 
@@ -34,3 +36,5 @@ TEST_CASE("watch text: a watched path cannot forge a line", "[admin]") {
     CHECK(wchc_text(forged) == "0x1\n\t/a\\x0a0x7\\x1b\n\n");
     CHECK(wchp_text(forged) == "/a\\x0a0x7\\x1b\n\t0x1\n\n");
 }
+
+} // namespace watch_text_test

@@ -7,6 +7,8 @@
 #include <algorithm>
 #include <array>
 
+namespace load_test {
+
 namespace {
 
 using namespace conclave;
@@ -596,3 +598,5 @@ TEST_CASE("load: a number that ZooKeeper refuses too is an error", "[load]") {
 }
 
 } // namespace
+
+} // namespace load_test

@@ -5,6 +5,8 @@
 
 #include <algorithm>
 
+namespace odd_values_test {
+
 namespace {
 
 using namespace conclave;
@@ -172,3 +174,5 @@ TEST_CASE("odd values: a super user whom no password fits is a warning", "[odd v
 }
 
 } // namespace
+
+} // namespace odd_values_test

@@ -5,6 +5,8 @@
 
 #include <algorithm>
 
+namespace protection_test {
+
 namespace {
 
 using namespace conclave::configuration;
@@ -67,3 +69,5 @@ TEST_CASE("protection: other keys may have the prefix", "[protection]") {
 }
 
 } // namespace
+
+} // namespace protection_test

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+namespace resolve_tls_test {
+
 namespace {
 
 using namespace conclave;
@@ -166,3 +168,5 @@ TEST_CASE("resolve tls: an odd word does not switch a check off", "[tls]") {
 }
 
 } // namespace
+
+} // namespace resolve_tls_test

@@ -3,7 +3,7 @@
 
 #include <catch2/catch.hpp>
 
-namespace conclave::history {
+namespace conclave::history::positions_test {
 
 namespace {
 
@@ -150,4 +150,4 @@ TEST_CASE("positions: an unknown sequential create may have any number", "[histo
     REQUIRE(judge(with_records({one, two}, lost, known)) == verdict::holds);
 }
 
-} // namespace conclave::history
+} // namespace conclave::history::positions_test

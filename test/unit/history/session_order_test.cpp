@@ -3,7 +3,7 @@
 
 #include <catch2/catch.hpp>
 
-namespace conclave::history {
+namespace conclave::history::session_order_test {
 
 namespace {
 
@@ -105,4 +105,4 @@ TEST_CASE("session order: one version has one value", "[history]") {
     );
 }
 
-} // namespace conclave::history
+} // namespace conclave::history::session_order_test

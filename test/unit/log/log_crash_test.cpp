@@ -8,6 +8,8 @@
 
 #include <algorithm>
 
+namespace log_crash_test {
+
 using namespace conclave;
 using namespace conclave::test;
 using namespace conclave::txnlog;
@@ -373,3 +375,5 @@ TEST_CASE("log crash: rot in any octet of a finished log is never silent", "[log
         }
     }
 }
+
+} // namespace log_crash_test

@@ -7,6 +7,8 @@
 #include <mutex>
 #include <thread>
 
+namespace log_thread_test {
+
 using namespace conclave;
 using namespace conclave::test;
 using namespace conclave::txnlog;
@@ -395,8 +397,8 @@ TEST_CASE("log thread: a failing floor is told although nobody waits", "[log][th
     options.on_failed = [&](std::error_code) {
         failed.set();
     };
-    running_log log{options};
     std::atomic<int> writes = 0;
+    running_log log{options};
     log.files.set_fault([&](const operation_view& operation) {
         return operation.kind == file_operation::write && operation.path == first_segment &&
                        ++writes == 2
@@ -488,8 +490,8 @@ TEST_CASE("log thread: a floor that is refused tells of the full disk", "[log][t
     options.on_nearly_full = [&](bool is_full) {
         (is_full ? full : passed).set();
     };
+    std::atomic<bool> is_full = false; // the log's threads read it until they end
     running_log log{options};
-    std::atomic<bool> is_full = false;
     log.files.set_fault([&](const operation_view& operation) {
         if (operation.kind == file_operation::sync_data && log.heard.now().empty()) {
             is_full = true; // from the end of the first group on
@@ -544,8 +546,8 @@ TEST_CASE(
         is_full = full;
         changed.notify_all();
     };
-    running_log log{options};
     const std::int64_t full_after = GENERATE(1, 5, 30, 60);
+    running_log log{options};
     log.files.set_fault([&](const operation_view& operation) {
         if (operation.kind == file_operation::reserve) {
             // Until everything that may be in flight is in flight.
@@ -674,13 +676,13 @@ TEST_CASE(
 }
 
 TEST_CASE("log thread: segments that may go are removed in the background", "[log][thread]") {
+    event removed;
+    std::atomic<int> removals = 0;
     running_log log;
     for (std::int64_t id = 1; id <= 60; ++id) {
         REQUIRE_FALSE(log.submit(id, 400));
         log.heard.await(static_cast<std::size_t>(id));
     }
-    event removed;
-    std::atomic<int> removals = 0;
     log.files.set_fault([&](const operation_view& operation) {
         if (operation.kind == file_operation::remove && operation.path.starts_with("/log/log.0") &&
             ++removals == 3) {
@@ -696,3 +698,5 @@ TEST_CASE("log thread: segments that may go are removed in the background", "[lo
     CHECK(back.records.front().id.value <= 49);
     CHECK(back.records.back().id == zxid{60});
 }
+
+} // namespace log_thread_test

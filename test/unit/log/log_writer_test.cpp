@@ -7,6 +7,8 @@
 #include <cerrno>
 #include <numeric>
 
+namespace log_writer_test {
+
 using namespace conclave;
 using namespace conclave::test;
 using namespace conclave::txnlog;
@@ -728,3 +730,5 @@ TEST_CASE("log writer: a power loss while purging leaves no gap", "[log][purge]"
         }
     }
 }
+
+} // namespace log_writer_test

@@ -4,6 +4,8 @@
 
 #include <set>
 
+namespace memory_file_system_test {
+
 using namespace conclave;
 using namespace conclave::test;
 using txnlog::file;
@@ -250,3 +252,5 @@ TEST_CASE("memory file system: a clone is equal and independent", "[support]") {
     copy->flip_bit("/d/f", 0);
     CHECK(copy->image() != files.image());
 }
+
+} // namespace memory_file_system_test

@@ -2,6 +2,8 @@
 
 #include <catch2/catch.hpp>
 
+namespace zookeeper_log_test {
+
 using namespace conclave;
 using namespace conclave::test;
 using namespace conclave::maintenance;
@@ -89,3 +91,5 @@ TEST_CASE(
     CHECK_THAT(found.end.error(), Contains("fails its checksum"));
     CHECK_FALSE(read("ZKXX something else").end);
 }
+
+} // namespace zookeeper_log_test

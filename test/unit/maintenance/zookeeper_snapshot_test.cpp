@@ -2,6 +2,8 @@
 
 #include <catch2/catch.hpp>
 
+namespace zookeeper_snapshot_test {
+
 using namespace conclave;
 using namespace conclave::test;
 using namespace conclave::maintenance;
@@ -132,3 +134,5 @@ TEST_CASE("zookeeper snapshot: a false length field allocates no memory", "[snap
     octets += jute_of(std::int32_t{0}, std::int32_t{0}, std::int32_t{0x7fffffff});
     CHECK_THAT(refusal_of(octets), Contains("truncated"));
 }
+
+} // namespace zookeeper_snapshot_test

@@ -2,6 +2,8 @@
 
 #include <catch2/catch.hpp>
 
+namespace multi_test {
+
 using namespace conclave;
 using namespace conclave::test;
 
@@ -221,3 +223,5 @@ TEST_CASE("multi: multiRead answers each operation for itself", "[multi]") {
     CHECK(header.done);
     CHECK(test.server.server().watches().watch_count() == 0);
 }
+
+} // namespace multi_test

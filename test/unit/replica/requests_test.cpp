@@ -2,6 +2,8 @@
 
 #include <catch2/catch.hpp>
 
+namespace requests_test {
+
 using namespace conclave;
 using namespace conclave::test;
 
@@ -476,3 +478,5 @@ TEST_CASE(
     server.settle();
     CHECK(server.server().wants_input(client));
 }
+
+} // namespace requests_test

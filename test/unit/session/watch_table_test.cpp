@@ -6,7 +6,7 @@
 #include <set>
 #include <utility>
 
-namespace conclave::session {
+namespace conclave::session::watch_table_test {
 
 namespace {
 
@@ -494,4 +494,4 @@ TEST_CASE("watch table: a long list can be read in pieces", "[session][watch]") 
     CHECK(watch_table{}.visit_some(0, 10, [](bytes_view, watcher_id) {}) == 0);
 }
 
-} // namespace conclave::session
+} // namespace conclave::session::watch_table_test

@@ -3,6 +3,8 @@
 
 #include <catch2/catch.hpp>
 
+namespace invocation_test {
+
 using namespace conclave::shell;
 using words = std::vector<std::string>;
 
@@ -169,3 +171,5 @@ TEST_CASE("configuration: what is not secure stays so", "[shell][configuration]"
     REQUIRE(apply_client_configuration({{"zookeeper.ssl.keyStore.location", "/k.pem"}}, called));
     CHECK_FALSE(called.uses_tls);
 }
+
+} // namespace invocation_test

@@ -5,6 +5,8 @@
 #include <sstream>
 #include <vector>
 
+namespace subtree_file_test {
+
 using namespace conclave;
 using namespace conclave::shell;
 
@@ -221,3 +223,5 @@ TEST_CASE("subtree file: a list that JSON cannot hold is named", "[shell][subtre
     REQUIRE_FALSE(added);
     CHECK(added.error().text.find("/a: ") == 0);
 }
+
+} // namespace subtree_file_test

@@ -7,7 +7,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-namespace conclave::store::testing {
+namespace conclave::store::testing::power_loss_test {
 
 namespace fs = std::filesystem;
 
@@ -179,4 +179,4 @@ TEST_CASE("power loss: what was recorded is all that happened to the file", "[st
     CHECK(power_loss{made.before, made.events}.undisturbed() == made.after);
 }
 
-} // namespace conclave::store::testing
+} // namespace conclave::store::testing::power_loss_test

@@ -10,7 +10,7 @@
 #include <cstring>
 #include <sstream>
 
-namespace conclave::store::testing {
+namespace conclave::store::testing::snapshot_test {
 
 namespace fs = std::filesystem;
 
@@ -477,4 +477,4 @@ TEST_CASE("durable directory: one takes the place of another in one step", "[sto
     CHECK_FALSE(fs::exists(fresh));
 }
 
-} // namespace conclave::store::testing
+} // namespace conclave::store::testing::snapshot_test

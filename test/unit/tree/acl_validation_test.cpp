@@ -2,6 +2,8 @@
 
 #include <catch2/catch.hpp>
 
+namespace acl_validation_test {
+
 using namespace conclave;
 using namespace conclave::tree;
 
@@ -147,3 +149,5 @@ TEST_CASE("acl validation: auth cannot multiply a list without bound", "[tree][a
     }
     CHECK(make_acl(entries, many, {}).error() == errc::invalid_acl);
 }
+
+} // namespace acl_validation_test

@@ -10,7 +10,7 @@ namespace conclave::test {
 namespace {
 
 constexpr milliseconds time_step{10};
-constexpr std::size_t steps_to_quiescence = 100'000;
+constexpr std::size_t ensemble_steps_max = 100'000;
 
 } // namespace
 
@@ -91,7 +91,7 @@ bool ensemble::step() {
 
 void ensemble::stabilize() {
     for (std::size_t steps = 0; step(); ++steps) {
-        must_hold(steps < steps_to_quiescence, "the servers do not come to rest");
+        must_hold(steps < ensemble_steps_max, "the servers do not come to rest");
     }
 }
 
