@@ -4,7 +4,8 @@
 #
 #   scripts/test.sh                          the unit, simulation, integration and interop tests
 #   scripts/test.sh --all                    also those with builds of their own (label `full`): clang-tidy, fuzz
-#                                            targets, earlier releases, Go's clients, a project that fetches the library
+#                                            targets, sanitizers, earlier releases, Go's clients, a project that
+#                                            fetches the library
 #   scripts/test.sh --preset asan|tsan       unit, simulation and integration tests under sanitizers
 #   scripts/test.sh [...] CTEST_ARGUMENT...  such as -R unit-tree, or -j2; a test that is named runs without --all too
 #
@@ -46,11 +47,8 @@ fi
 report=(/usr/bin/python3 -B "$root/scripts/test_report.py")
 if [ "${CI:-}" = true ]; then
     report+=(--allowed "$root/test/allowed_skips.txt")
-    # A test that fails is run once more, and the report names it. One race is known: integration-backup fails if the
-    # server purges its log while a backup reads it. Each name in that report is a fault to mend.
-    options+=(--repeat until-pass:2)
 fi
-# All that is drawn at random is drawn from this, in the second run too: what a seed has found is not lost by chance.
+# All that is drawn at random is drawn from this, so that a failure can be repeated.
 export CONCLAVE_TEST_SEED=${CONCLAVE_TEST_SEED:-$((RANDOM + 1))}
 echo "CONCLAVE_TEST_SEED=$CONCLAVE_TEST_SEED"
 
@@ -64,15 +62,21 @@ phase() {
 
 cd "$root" # presets are looked up in the working directory
 phase packages scripts/install-dependencies.sh
+# Debian's Go is too old for etcd's client. Without Go and micromamba, the tests that need Go report a skip.
+own_go=${XDG_CACHE_HOME:-$HOME/.cache}/conclave/go-toolchain
+PATH=$PATH:/usr/local/go/bin:$own_go/bin
+if $runs_all && ! command -v go >/dev/null && command -v micromamba >/dev/null; then
+    phase go micromamba create --yes --quiet --prefix "$own_go" --channel conda-forge 'go-nocgo>=1.26'
+fi
 phase configuration cmake --preset "$preset"
 phase build cmake --build --preset "$preset"
 
 results=$root/build/$preset/results
-rm -f "$results".{xml,log}
+rm -f "$results.xml"
 code=0
-phase tests ctest --preset "$preset" "${options[@]}" --output-junit "$results.xml" --output-log "$results.log" \
+phase tests ctest --preset "$preset" "${options[@]}" --output-junit "$results.xml" \
     --test-output-size-passed 10000000 "$@" || code=$?
 if [ -f "$results.xml" ]; then # ctest -N writes none
-    "${report[@]}" "$results.xml" "$results.log" || [ $code -ne 0 ] || code=1
+    "${report[@]}" "$results.xml" || [ $code -ne 0 ] || code=1
 fi
 exit $code

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Sums up a run of ctest: the time of each phase, the slowest tests, what ran twice, and all that was skipped.
+"""Sums up a run of ctest: the time of each phase, the slowest tests, and all that was skipped.
 
 A skip is a test that ctest did not run, or a line in the output of a test: a skip of Python's unittest or of Go, or a
 WARN of Catch2, which has no skips. With --allowed, the exit code is 1 if that file does not list each skip.
@@ -19,7 +19,6 @@ PYTHON_SKIP = re.compile(r"\bskipped (['\"])(.*)\1$", re.MULTILINE)
 PYTHON_TOTAL = re.compile(r"^(?:OK|FAILED) \(.*\bskipped=(\d+)", re.MULTILINE)
 GO_SKIP = re.compile(r"^\s*--- SKIP: (\S+)", re.MULTILINE)
 CATCH_WARNING = re.compile(r": warning:\n\s+(.*)$", re.MULTILINE)
-FAILED_TRY = re.compile(r"Test +#\d+: (\S+) .*\*\*\*(?:Failed|Timeout|Exception)")
 
 
 class Result(NamedTuple):
@@ -65,7 +64,6 @@ def duration(seconds: float) -> str:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("junit", type=Path, help="from ctest --output-junit")
-    parser.add_argument("log", type=Path, help="from ctest --output-log")
     parser.add_argument("--phase", nargs=2, action="append", default=[], metavar=("NAME", "SECONDS"))
     parser.add_argument("--allowed", type=Path, help="a file with one line for each skip that may happen")
     arguments = parser.parse_args()
@@ -76,8 +74,6 @@ def main() -> int:
     show("Phases (minutes)", [f"{duration(seconds)}  {name}" for name, seconds in phases])
     slowest = sorted(results, key=lambda result: -result.seconds)[:SLOWEST_COUNT]
     show("Slowest tests", [f"{duration(result.seconds)}  {result.name}" for result in slowest])
-    failed_once = set(FAILED_TRY.findall(arguments.log.read_text(encoding="utf-8", errors="replace")))
-    show("Passed only at the second try", [each.name for each in results if each.status == "run" and each.name in failed_once])
     skips = Counter(f"{result.name}: {reason}" for result in results for reason in reasons_of_skips(result))
     show("Skipped", [skip if count == 1 else f"{skip} ({count} times)" for skip, count in skips.items()])
 

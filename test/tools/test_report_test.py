@@ -30,11 +30,11 @@ class Report(unittest.TestCase):
                           f"set_tests_properties({name} PROPERTIES SKIP_RETURN_CODE 77)"]
             Path(folder, "CTestTestfile.cmake").write_text("\n".join(lines), encoding="utf-8")
             Path(folder, "allowed").write_text(allowed or "", encoding="utf-8")
-            subprocess.run(["ctest", "--output-junit", "results.xml", "--output-log", "results.log", "--repeat", "until-pass:2",
-                            "--test-output-size-passed", "10000000"], cwd=folder, check=True, capture_output=True)
+            subprocess.run(["ctest", "--output-junit", "results.xml", "--test-output-size-passed", "10000000"],
+                           cwd=folder, check=True, capture_output=True)
             options = [] if allowed is None else ["--allowed", "allowed"]
             done = subprocess.run([sys.executable, "-B", REPORT, "--phase", "build", "61", "--phase", "tests", "600", *options,
-                                   "results.xml", "results.log"], cwd=folder, check=False, capture_output=True, text=True)
+                                   "results.xml"], cwd=folder, check=False, capture_output=True, text=True)
         self.assertEqual(done.stderr, "")
         return done.returncode, done.stdout
 
@@ -57,10 +57,6 @@ class Report(unittest.TestCase):
                 self.assertEqual((code, text.partition("Skipped:\n")[2]), (0, f"  a: {reason}\n"))
                 self.assertEqual(self.report({"a": program}, allowed=f"# Why.\nb: {reason}\na: another reason\n")[0], 1)
                 self.assertEqual(self.report({"a": program}, allowed=f"# Why.\na: {reason}\n")[0], 0)
-
-    def test_a_test_that_needed_a_second_try_is_named(self):
-        _, text = self.report({"steady": "", "unsteady": "import os; os.path.exists('tried') or exit(os.mkdir('tried') or 1)"})
-        self.assertIn("Passed only at the second try:\n  unsteady\n\n", text)
 
 
 if __name__ == "__main__":

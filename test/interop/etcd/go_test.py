@@ -41,7 +41,7 @@ def build(group, scratch):
 def run_tests(binary, program, scratch):
     with make_etcd_server(program, scratch) as server:
         environment = dict(os.environ, ETCD_ENDPOINTS="%s:%d" % server.address)
-        command = [binary, f"-test.timeout={TEST_TIMEOUT_S}s"]
+        command = [binary, "-test.v", f"-test.timeout={TEST_TIMEOUT_S}s"]  # without -test.v, skips are not printed
         return subprocess.run(command, env=environment, cwd=scratch, timeout=TEST_TIMEOUT_S + 60).returncode == 0
 
 
