@@ -14,7 +14,7 @@ option(CONCLAVE_WARNINGS_AS_ERRORS "Treat compiler warnings as errors" OFF)
 cmake_dependent_option(CONCLAVE_TESTS "Build the unit, simulation and integration tests"
     ${PROJECT_IS_TOP_LEVEL} CONCLAVE_SERVER OFF)
 cmake_dependent_option(CONCLAVE_BENCH "Build the benchmark programs" ${PROJECT_IS_TOP_LEVEL} CONCLAVE_SERVER OFF)
-cmake_dependent_option(CONCLAVE_FUZZ "Build the libFuzzer targets (clang only)" OFF CONCLAVE_SERVER OFF)
+cmake_dependent_option(CONCLAVE_FUZZ "Build the libFuzzer targets (clang only)" OFF CONCLAVE_TESTS OFF)
 
 # Marks the targets of this project, for requirements that must not reach the targets of other projects.
 define_property(TARGET PROPERTY CONCLAVE_OWN INITIALIZE_FROM_VARIABLE CONCLAVE_OWN)
@@ -46,7 +46,7 @@ include(cmake/ConclaveVersion.cmake)
 add_subdirectory(common)
 add_subdirectory(server)
 add_subdirectory(client)
-if(CONCLAVE_TESTS OR CONCLAVE_BENCH OR CONCLAVE_FUZZ)
+if(CONCLAVE_TESTS OR CONCLAVE_BENCH)
     enable_testing()
     add_subdirectory(test)
 endif()

@@ -5,7 +5,7 @@
 
 if(NOT CONCLAVE_FUZZ)
     conclave_background_test(fuzz-build fuzz ${PROJECT_SOURCE_DIR}/scripts/fuzz.sh build)
-    set_tests_properties(fuzz-build PROPERTIES SKIP_RETURN_CODE 77)
+    set_tests_properties(fuzz-build PROPERTIES SKIP_RETURN_CODE 77 COST 1001)
     add_test(NAME fuzz COMMAND ${PROJECT_SOURCE_DIR}/scripts/fuzz.sh)
     set_tests_properties(fuzz PROPERTIES
         LABELS "fuzz;full" DEPENDS fuzz-build RUN_SERIAL ON TIMEOUT 900 SKIP_RETURN_CODE 77)
@@ -44,32 +44,16 @@ conclave_fuzz_target(configuration USES conclave-configuration)
 conclave_fuzz_target(frame USES conclave-common)
 conclave_fuzz_target(sasl USES conclave-sasl)
 conclave_fuzz_target(transaction USES conclave-replica)
-
-# test/support is not built here: it brings more than the driver, and Catch2.
-conclave_fuzz_target(request USES conclave-replica)
-target_sources(fuzz-request PRIVATE
-    ../support/memory_tables.cpp
-    ../support/replica_driver.cpp
-    ../support/wire_client.cpp
-)
-
-conclave_fuzz_target(kv_message USES conclave-kv)
-target_sources(fuzz-kv_message PRIVATE ../support/memory_tables.cpp)
-
-conclave_fuzz_target(etcd_files USES conclave-migration)
-target_sources(fuzz-etcd_files PRIVATE ../support/memory_tables.cpp)
-
-conclave_fuzz_target(log_reader USES conclave-log)
-target_sources(fuzz-log_reader PRIVATE ../support/memory_file_system.cpp)
-
+conclave_fuzz_target(request USES conclave-test-support)
+conclave_fuzz_target(kv_message USES conclave-test-support)
+conclave_fuzz_target(etcd_files USES conclave-migration conclave-test-support)
+conclave_fuzz_target(log_reader USES conclave-test-support)
 conclave_fuzz_target(client USES conclave-client)
 
-# The templates of Asio, Beast and JSON take most of the time that it takes to build all of this, optimised.
-foreach(heavy IN ITEMS conclave-admin conclave-client conclave-etcd conclave-maintenance conclave-migration)
-    target_compile_options(${heavy} PRIVATE -O0)
+# Optimized modules try more inputs in the same time. Those with the templates of Asio and JSON would compile for too long.
+foreach(module IN ITEMS common configuration kv log replica rows sasl session tree zab)
+    target_compile_options(conclave-${module} PRIVATE -O1)
 endforeach()
-# clang 14 cannot compile coroutines with this check.
-target_compile_options(conclave-client PRIVATE -fno-sanitize=function)
 conclave_fuzz_target(etcd_http USES conclave-etcd)
 conclave_fuzz_target(zookeeper USES conclave-maintenance)
 conclave_fuzz_target(learner USES conclave-maintenance)
@@ -82,15 +66,9 @@ add_library(conclave-fuzz-ports STATIC
     ports/memory_server.cpp
     ports/script.cpp
     ports/socket_clients.cpp
-    ../support/memory_tables.cpp
-    ../support/replica_driver.cpp
-    ../support/replica_ensemble.cpp
-    ../support/wire_client.cpp
 )
-set_target_properties(conclave-fuzz-ports PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
 target_link_libraries(conclave-fuzz-ports
-    PUBLIC conclave-admin conclave-net PRIVATE nlohmann_json::nlohmann_json conclave-warnings)
-target_compile_options(conclave-fuzz-ports PUBLIC -O0)
+    PUBLIC conclave-admin conclave-net conclave-test-support PRIVATE nlohmann_json::nlohmann_json conclave-warnings)
 conclave_fuzz_target(admin_port USES conclave-fuzz-ports)
 conclave_fuzz_target(etcd_port USES conclave-fuzz-ports conclave-etcd)
 conclave_fuzz_target(peer_port USES conclave-fuzz-ports)

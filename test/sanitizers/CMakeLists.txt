@@ -1,0 +1,40 @@
+# The code with threads and sockets under ASan with UBSan, and under TSan: the tests asan-* and tsan-* of
+# scripts/test.sh --all. Their programs come from the builds of other presets. All other tests run under a sanitizer with
+# scripts/test.sh --preset asan, or tsan.
+
+if(CMAKE_CXX_FLAGS_DEBUG MATCHES "-fsanitize")
+    return()
+endif()
+
+set(units unit-admin unit-etcd unit-log unit-net unit-sasl unit-store unit-tls)
+set(support ${PROJECT_SOURCE_DIR}/test/support)
+set(options
+    LSAN_OPTIONS=suppressions=${support}/leak_sanitizer.suppressions
+    TSAN_OPTIONS=suppressions=${support}/thread_sanitizer.suppressions
+    UBSAN_OPTIONS=print_stacktrace=1)
+
+function(conclave_sanitizer_tests sanitizer preset)
+    list(JOIN units " " targets)
+    conclave_background_test(${sanitizer}-build sanitizer sh -c
+        "cmake --preset ${preset} && cmake --build --preset ${preset} --target conclaved client-integration ${targets}")
+    set_tests_properties(${sanitizer}-build PROPERTIES
+        FIXTURES_SETUP ${sanitizer} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR} COST 1001)
+
+    set(bin ${PROJECT_SOURCE_DIR}/build/${preset}/bin)
+    set(python /usr/bin/python3 -B -W ignore)
+    set(scripts ${PROJECT_SOURCE_DIR}/test/integration)
+    foreach(unit IN LISTS units)
+        add_test(NAME ${sanitizer}-${unit} COMMAND ${bin}/${unit})
+    endforeach()
+    add_test(NAME ${sanitizer}-load COMMAND ${python} ${scripts}/load_test.py ${bin}/conclaved)
+    add_test(NAME ${sanitizer}-client COMMAND ${python} ${scripts}/client/client_test.py
+        ${bin}/conclaved ${bin} ${CMAKE_CURRENT_BINARY_DIR}/scratch/${sanitizer} -k test_the_library)
+
+    set(tests ${units} load client)
+    list(TRANSFORM tests PREPEND ${sanitizer}-)
+    set_tests_properties(${tests} PROPERTIES
+        LABELS "sanitizer;full" FIXTURES_REQUIRED ${sanitizer} ENVIRONMENT "${options}" TIMEOUT 900)
+endfunction()
+
+conclave_sanitizer_tests(asan fuzz) # the fuzz targets need the same modules with the same sanitizers
+conclave_sanitizer_tests(tsan tsan)
