@@ -206,6 +206,7 @@ class Btrfs(harness.TestCase):
         client = self.session(node, resume=client)
         client.must("getData", path="/before")
         os.remove(filler)
+        subprocess.run(["sync", "--file-system", self.mount], check=True)  # else btrfs keeps the space for up to 30 s
         await_that(lambda: client.call("create", path="/accepted", data=b"")["err"] == 0, "writes are accepted again")
 
 

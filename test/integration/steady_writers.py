@@ -1,5 +1,6 @@
 """Writers of both protocols that keep running while servers stop and start."""
 
+import itertools
 import threading
 
 from kazoo.exceptions import NodeExistsError
@@ -43,7 +44,7 @@ class ZnodeWriter:
 
 
 class KeyWriters:
-    """Puts numbered keys at one server after the other, and repeats a put that fails."""
+    """Puts numbered keys at one server after the other. A put that fails may take effect later, so no key is used twice."""
 
     def __init__(self, nodes):
         self.clients, self.acknowledged = [Keys(node, timeout_s=2) for node in nodes], {}
@@ -52,9 +53,10 @@ class KeyWriters:
         self.thread.start()
 
     def run(self):
+        numbers = itertools.count()
         while not self.is_stopping.wait(0.005):
             self.clients.append(self.clients.pop(0))
-            key = b"%06d" % len(self.acknowledged)
+            key = b"%06d" % next(numbers)
             try:
                 self.acknowledged[key] = int(self.clients[0].call_once("kv/put", {"key": key})["header"]["revision"])
             except (ConnectionError, Refused):

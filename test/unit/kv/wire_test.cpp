@@ -45,7 +45,8 @@ TEST_CASE("wire: a request has the bytes that etcd's own clients send", "[kv][wi
     // printf 'key: "foo" value: "bar" lease: 300 prev_kv: true' | protoc --encode=...
     CHECK(hex(encode(put)) == "0a03666f6f120362617218ac022001");
 
-    const auto read = decode<put_request>(encode(put));
+    const bytes encoded = encode(put); // the decoded message refers to it
+    const auto read = decode<put_request>(encoded);
     REQUIRE(read);
     CHECK(*read == put);
 }

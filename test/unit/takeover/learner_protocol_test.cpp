@@ -98,7 +98,8 @@ TEST_CASE("learner: it passes on what follows the catch-up in order") {
 }
 
 TEST_CASE("learner: nothing counts if the leader dies at any byte of the catch-up") {
-    const bytes whole = greeting + GENERATE(difference, snapshot_at(5)) + end_of_catch_up;
+    const bytes whole =
+        greeting + GENERATE(as<bytes>{}, difference, snapshot_at(5)) + end_of_catch_up;
     for (std::size_t size = 0; size < whole.size(); ++size) {
         const played_leader run{whole.substr(0, size)};
         CHECK(run.events.empty());
