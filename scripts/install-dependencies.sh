@@ -25,7 +25,7 @@ container_packages=(mmdebstrap python3)
 test_packages=(
     btrfs-progs
     catch2
-    clang-14 libclang-rt-14-dev
+    clang-14 libclang-rt-14-dev llvm-14
     clang-format-14 clang-tidy-14 flake8 mypy shellcheck
     collectd-core
     debhelper lintian

@@ -8,6 +8,9 @@ if(TARGET conclaved AND CONCLAVE_PYTHON3)
         string(REPLACE "-" "_" script ${name})
         add_test(NAME integration-${name} COMMAND
             ${CONCLAVE_PYTHON3} -B -W ignore ${CMAKE_CURRENT_SOURCE_DIR}/${script}_test.py $<TARGET_FILE:conclaved>)
+        if(CMAKE_CXX_FLAGS_DEBUG MATCHES "-fsanitize") # the server is several times slower
+            math(EXPR timeout_s "3 * ${timeout_s}")
+        endif()
         set_tests_properties(integration-${name} PROPERTIES LABELS integration TIMEOUT ${timeout_s})
     endfunction()
 

@@ -436,6 +436,7 @@ class MissingFiles(TestCase):
             run_until([cls.writer], 6000, node.process.kill)
         finally:
             node.kill()
+        node.assert_no_sanitizer_report()
         cls.directory = node.own_directory
 
     @classmethod

@@ -21,7 +21,6 @@ import wire  # noqa: E402
 from servers import LOOPBACK, WAIT_S, await_that, free_port  # noqa: E402,F401
 
 PROGRAM = None
-SANITIZER_REPORT = re.compile(r"(?:(?:ERROR|WARNING): \w+Sanitizer: |\S+: runtime error: ).{,12000}", re.DOTALL)
 
 
 def is_instrumented():
@@ -195,17 +194,9 @@ class TestCase(unittest.TestCase):
 
     def node(self, settings=None, **options):
         made = Node(self.scratch, settings, **options)
-        self.addCleanup(self.assert_no_sanitizer_report, made)
+        self.addCleanup(made.assert_no_sanitizer_report)
         self.addCleanup(made.kill)
         return made
-
-    def assert_no_sanitizer_report(self, node):
-        """The exit code does not tell: most servers are killed, and some are expected to fail."""
-        if os.path.exists(node.log_path):
-            with open(node.log_path, encoding="utf-8", errors="replace") as file:
-                report = SANITIZER_REPORT.search(file.read())
-            if report:
-                self.fail(report[0])
 
     def session(self, server, **options):
         """A server that has no leader just then closes the connection; as any client, this one comes again."""

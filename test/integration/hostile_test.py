@@ -71,6 +71,7 @@ class HostileCase(TestCase):
     @classmethod
     def tearDownClass(cls):
         cls.server.kill()
+        cls.server.assert_no_sanitizer_report()
         harness.shutil.rmtree(cls.folder, ignore_errors=True)
 
     def setUp(self):

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""An ensemble with every kind of thread at work, above all for the sanitizers: load_test.py CONCLAVED
+"""An ensemble with many kinds of threads at work, above all for the sanitizers: load_test.py CONCLAVED
 
 Both protocols write and watch, while the admin port is read, checkpoints are written and servers come and go.
 """
@@ -71,6 +71,7 @@ class Load(harness.TestCase):
         open_port(*nodes)
         for node in nodes:
             node.settings["admin.serverPort"] = free_port()
+            node.settings.update({"audit.enable": "true", "audit.logFile": f"{node.directory}/audit.log"})
         self.ensemble.start()
         retry = KazooRetry(max_tries=-1, delay=0.05, max_delay=0.5)
         self.kazoo = client = KazooClient(self.ensemble.addresses(), timeout=40.0, connection_retry=retry)

@@ -31,6 +31,7 @@ class ProgramTest(unittest.TestCase):
     def setUpClass(cls):
         cls.server = make_server(SERVER, SCRATCH, SETTINGS)
         cls.server.start()
+        cls.addClassCleanup(cls.server.assert_no_sanitizer_report)
         cls.addClassCleanup(cls.server.stop)
 
     def environment(self):

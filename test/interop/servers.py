@@ -20,6 +20,7 @@ from wire import Connection
 LOOPBACK = "127.0.0.1"
 START_TIMEOUT_S = 60.0
 STOP_TIMEOUT_S = 15.0
+SANITIZER_REPORT = re.compile(r"(?:(?:ERROR|WARNING): \w+Sanitizer: |\S+: runtime error: ).{,12000}", re.DOTALL)
 WAIT_S = 30.0       # for anything that a healthy server does at once, on a machine that is busy with other tests
 POLL_S = 0.01
 
@@ -188,6 +189,14 @@ class Server:
                 self.process.kill()
         if self.process:
             self.process.wait()
+
+    def assert_no_sanitizer_report(self):
+        """The exit code does not tell: most servers are killed, and some are expected to fail."""
+        if os.path.exists(self.log_path):
+            with open(self.log_path, encoding="utf-8", errors="replace") as file:
+                report = SANITIZER_REPORT.search(file.read())
+            if report:
+                raise AssertionError(report[0])
 
     def log_tail(self, size=3000):
         try:

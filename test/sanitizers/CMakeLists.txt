@@ -6,7 +6,8 @@ if(CMAKE_CXX_FLAGS_DEBUG MATCHES "-fsanitize")
     return()
 endif()
 
-set(units unit-admin unit-etcd unit-log unit-net unit-sasl unit-store unit-tls)
+set(modules admin etcd log net sasl store tls)
+list(TRANSFORM modules PREPEND unit- OUTPUT_VARIABLE units)
 set(support ${PROJECT_SOURCE_DIR}/test/support)
 set(options
     LSAN_OPTIONS=suppressions=${support}/leak_sanitizer.suppressions
@@ -23,14 +24,14 @@ function(conclave_sanitizer_tests sanitizer preset)
     set(bin ${PROJECT_SOURCE_DIR}/build/${preset}/bin)
     set(python /usr/bin/python3 -B -W ignore)
     set(scripts ${PROJECT_SOURCE_DIR}/test/integration)
-    foreach(unit IN LISTS units)
-        add_test(NAME ${sanitizer}-${unit} COMMAND ${bin}/${unit})
+    foreach(module IN LISTS modules)
+        add_test(NAME ${sanitizer}-${module} COMMAND ${bin}/unit-${module})
     endforeach()
     add_test(NAME ${sanitizer}-load COMMAND ${python} ${scripts}/load_test.py ${bin}/conclaved)
     add_test(NAME ${sanitizer}-client COMMAND ${python} ${scripts}/client/client_test.py
-        ${bin}/conclaved ${bin} ${CMAKE_CURRENT_BINARY_DIR}/scratch/${sanitizer} -k test_the_library)
+        ${bin}/conclaved ${bin} ${CMAKE_CURRENT_BINARY_DIR}/scratch/${sanitizer} ClientTest.test_the_library)
 
-    set(tests ${units} load client)
+    set(tests ${modules} load client)
     list(TRANSFORM tests PREPEND ${sanitizer}-)
     set_tests_properties(${tests} PROPERTIES
         LABELS "sanitizer;full" FIXTURES_REQUIRED ${sanitizer} ENVIRONMENT "${options}" TIMEOUT 900)
