@@ -122,7 +122,7 @@ class ToolsTest(ScriptsTest):
         self.assertEqual(contents[0], self.newest("log").read_bytes().rstrip(b"\0"))
 
     def test_the_beginning_of_a_log_is_copied(self):
-        log = self.copy_of(self.newest("log"))
+        log = self.copy_of(self.files / "log.1")  # ZooKeeper rolls its log at random, so the newest may be too short
         end = int(log.suffix[1:], 16) + 3
         copy = Path(f"{log}.chopped{end}")
         contents = []
