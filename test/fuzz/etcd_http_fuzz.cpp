@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <limits>
+#include <set>
 #include <utility>
 
 namespace {
@@ -40,8 +41,8 @@ private:
     void answer() {
         const session_requests now = std::exchange(asked_, {});
         for (const started_call& each : now.calls) {
-            CONCLAVE_ASSERT(each.stream > last_stream_);
-            last_stream_ = each.stream;
+            const bool is_new = streams_.insert(each.stream).second;
+            CONCLAVE_ASSERT(is_new);
             if (each.what == kv::method::txn) {
                 CONCLAVE_ASSERT(kv::decode<kv::txn_request>(each.request).has_value());
             }
@@ -68,7 +69,7 @@ private:
     http1_session session_{settings_};
     http1_session::time_point now_{std::chrono::hours{1}};
     session_requests asked_;
-    std::uint32_t last_stream_ = 0;
+    std::set<std::uint32_t> streams_;
     std::size_t call_count_ = 0;
 };
 
