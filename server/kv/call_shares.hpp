@@ -20,8 +20,8 @@ public:
     /// Sets the size that the call holds; 0 when it has ended.
     void set(call_id which, std::size_t size);
 
-    /// Returns the newest call of the connection that holds most, if that is more than twice
-    /// what the connection of `newcomer` would hold with `size` more. Connections with similar
+    /// Returns the newest call of the connection that holds most. Its share must be more than twice
+    /// the sum of `size` and the share of the newcomer's connection. Connections with similar
     /// shares therefore do not end each other's calls.
     [[nodiscard]] std::optional<call_id> yielding_to(call_id newcomer, std::size_t size) const;
 

@@ -168,8 +168,7 @@ apply_old_logs(stored_copy& copy, const follower_settings& settings, const finis
             "cannot finish the takeover: --old-data names no majority of ZooKeeper's servers, so "
             "acknowledged writes may be missing. Name the directories of a majority, with their "
             "files myid. For a member of a new ensemble, name its configuration file instead of "
-            "its "
-            "directory. --force finishes all the same"
+            "its directory. --force finishes all the same"
         );
     }
     std::int64_t count = 0;
