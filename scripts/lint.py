@@ -13,7 +13,7 @@ a finding too. A finding that is wrong is silenced in its line (NOLINT for clang
 mypy, a directive for shellcheck), or in scripts/linting/accepted-phrases.txt.
 
 Lines that are older than this check are in scripts/linting/known-lines.bin, which never changes. They are left alone
-until they change, also in a renamed file.
+until they change, also in a renamed file. Tests need no type annotations, so mypy leaves them out.
 """
 
 import argparse
@@ -33,7 +33,7 @@ from linting.known_lines import SourceFile, read_record
 from linting.prose_text import SUFFIXES
 
 SIMPLE_CHECKS = (simple_checks.check_format, simple_checks.check_python, simple_checks.check_types,
-                 simple_checks.check_shell, simple_checks.check_prose)
+                 simple_checks.check_shell, simple_checks.check_names, simple_checks.check_prose)
 
 
 def parse_arguments() -> argparse.Namespace:
@@ -47,12 +47,24 @@ def parse_arguments() -> argparse.Namespace:
     return parser.parse_args()
 
 
+def is_readable(file: Path) -> bool:
+    """True for the kinds of files that the lint step knows. Shell scripts may have any name."""
+    if not file.is_file():
+        return False
+    with file.open(encoding="utf-8", errors="replace") as text:
+        return (file.name.endswith(SUFFIXES + simple_checks.OTHER_CPP_SUFFIXES)
+                or bool(simple_checks.SHELL_SCRIPT.match(text.readline(100))))
+
+
 def list_files(root: Path, paths: Sequence[Path]) -> List[str]:
     """The files that the lint step can read: tracked ones, and new ones that git does not ignore."""
+    for path in paths:
+        if not path.exists() or not path.resolve().is_relative_to(root):
+            raise CannotCheck(f"{path} is no file or folder in {root}")
     command = ["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard", "--"]
     listed = subprocess.run([*command, *(str(path.resolve()) for path in paths)], cwd=root, capture_output=True,
                             text=True, check=True).stdout.split("\0")
-    return sorted({path for path in listed if path.endswith(SUFFIXES) and (root / path).is_file()})
+    return sorted({path for path in listed if is_readable(root / path)})
 
 
 def read_files(root: Path, paths: Sequence[str], whole: bool) -> List[SourceFile]:
@@ -71,13 +83,13 @@ def find_build(root: Path) -> Path:
 
 
 def check_all(root: Path, files: Sequence[SourceFile], build: Optional[Path], seconds: float) -> List[Finding]:
-    """Runs all checks at once, and keeps what they find in new lines or about a whole file."""
+    """Runs all checks at once, and keeps what they find in new lines, because of them, or about a whole file."""
     with ThreadPoolExecutor(os.cpu_count()) as executor:
         simple = [executor.submit(lambda check=check: list(check(root, files))) for check in SIMPLE_CHECKS]
         found = Tidy(root, build, seconds).check(files, executor) if build else []
         found += [finding for each in simple for finding in each.result()]
     new_lines = {file.path: file.new_lines | {WHOLE_FILE} for file in files}
-    return sorted({each for each in found if each.line in new_lines.get(each.file, ())})
+    return sorted({each for each in found if new_lines.get(each.file, set()) & {each.line, *each.causes}})
 
 
 def lint(arguments: argparse.Namespace) -> int:

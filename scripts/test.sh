@@ -15,6 +15,8 @@ set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 preset=test
 runs_all=false
+has_selection=false
+for_ctest=()
 while [ $# -gt 0 ]; do
     case $1 in
     --all) runs_all=true ;;
@@ -26,12 +28,16 @@ while [ $# -gt 0 ]; do
         sed -n '2,/^set /s/^# \?//p' "${BASH_SOURCE[0]}"
         exit
         ;;
-    *) break ;;
+    -R* | -L | --tests-regex* | --label-regex*)
+        has_selection=true
+        for_ctest+=("$1")
+        ;;
+    *) for_ctest+=("$1") ;;
     esac
     shift
 done
 
-options=()
+options=(--no-tests=error)
 case $preset in
 test | dev) ;;
 asan | tsan) options+=(--label-regex '^(unit|simulation|integration)$') ;;
@@ -40,7 +46,7 @@ asan | tsan) options+=(--label-regex '^(unit|simulation|integration)$') ;;
     exit 2
     ;;
 esac
-if ! $runs_all && ! [[ " $*" =~ \ (-R|-L|--tests-regex|--label-regex) ]]; then
+if ! $runs_all && ! $has_selection; then
     options+=(--label-exclude '^full$')
 fi
 
@@ -75,7 +81,7 @@ results=$root/build/$preset/results
 rm -f "$results.xml"
 code=0
 phase tests ctest --preset "$preset" "${options[@]}" --output-junit "$results.xml" \
-    --test-output-size-passed 10000000 "$@" || code=$?
+    --test-output-size-passed 10000000 "${for_ctest[@]}" || code=$?
 if [ -f "$results.xml" ]; then # ctest -N writes none
     "${report[@]}" "$results.xml" || [ $code -ne 0 ] || code=1
 fi

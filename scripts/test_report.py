@@ -2,7 +2,8 @@
 """Sums up a run of ctest: the time of each phase, the slowest tests, and all that was skipped.
 
 A skip is a test that ctest did not run, or a line in the output of a test: a skip of Python's unittest or of Go, or a
-WARN of Catch2, which has no skips. With --allowed, the exit code is 1 if that file does not list each skip.
+WARN of Catch2, which has no skips. A Python file without tests and an expected failure count as skips too.
+With --allowed, the exit code is 1 if that file does not list each skip.
 """
 
 import argparse
@@ -17,6 +18,8 @@ SLOWEST_COUNT = 10
 
 PYTHON_SKIP = re.compile(r"\bskipped (['\"])(.*)\1$", re.MULTILINE)
 PYTHON_TOTAL = re.compile(r"^(?:OK|FAILED) \(.*\bskipped=(\d+)", re.MULTILINE)
+PYTHON_EMPTY = re.compile(r"^Ran 0 tests in ", re.MULTILINE)
+PYTHON_EXPECTED = re.compile(r"^OK \(.*\bexpected failures=(\d+)", re.MULTILINE)
 GO_SKIP = re.compile(r"^\s*--- SKIP: (\S+)", re.MULTILINE)
 CATCH_WARNING = re.compile(r": warning:\n\s+(.*)$", re.MULTILINE)
 
@@ -42,6 +45,9 @@ def reasons_of_skips(result: Result) -> Iterator[str]:
     unnamed = sum(map(int, PYTHON_TOTAL.findall(result.output))) - len(named)
     if unnamed > 0:
         yield f"{unnamed} without a reason: run unittest with verbosity=2"
+    if PYTHON_EMPTY.search(result.output):
+        yield "unittest has found no test"
+    yield from (f"{count} marked as expected failures" for count in PYTHON_EXPECTED.findall(result.output))
     yield from GO_SKIP.findall(result.output)
     yield from CATCH_WARNING.findall(result.output)
 
@@ -76,6 +82,10 @@ def main() -> int:
     show("Slowest tests", [f"{duration(result.seconds)}  {result.name}" for result in slowest])
     skips = Counter(f"{result.name}: {reason}" for result in results for reason in reasons_of_skips(result))
     show("Skipped", [skip if count == 1 else f"{skip} ({count} times)" for skip, count in skips.items()])
+
+    failed = [result.name for result in results if result.status == "fail"]
+    if failed:
+        show("Failed", failed)
 
     if arguments.allowed is None:
         return 0

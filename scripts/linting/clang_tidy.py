@@ -10,6 +10,7 @@ import json
 import os
 import re
 import shlex
+import shutil
 import tempfile
 import time
 from collections import defaultdict
@@ -17,7 +18,7 @@ from concurrent.futures import Executor
 from pathlib import Path
 from typing import DefaultDict, Dict, Iterator, List, Optional, Sequence, Set, Tuple
 
-from .findings import WHOLE_FILE, CannotCheck, Finding, run
+from .findings import WHOLE_FILE, CannotCheck, Finding, check_configuration, run
 from .known_lines import SourceFile
 
 BATCH_SIZE = 128
@@ -31,6 +32,12 @@ CACHE_DAYS = 30
 
 INCLUDE = re.compile(r'^\s*#\s*include\s*[<"]([^>"]+)[>"]', re.MULTILINE)
 DIAGNOSTIC = re.compile(r"(/.+?):(\d+):\d+: (?:warning|error): (.*) \[([\w.,-]+)\]$")
+
+NOTE = re.compile(r"(/.+?):(\d+):\d+: note: ")
+# The notes of these checks are the steps that lead to the fault.
+CHECKS_WITH_CAUSES = ("clang-analyzer-", "bugprone-use-after-move")
+# The analyzer skips the functions of files that are named like headers, so it reads copies with this suffix.
+COPY_SUFFIX = ".copy.cpp"
 
 # These macros of Catch2 name their operand twice and evaluate it once, which looks like a use after a move.
 CATCH_ASSERTION = re.compile(r"\b(REQUIRE|CHECK)(_FALSE)?\(.*std::move\(")
@@ -81,6 +88,15 @@ def nearest_flags(flags: Dict[str, Flags], path: str) -> Flags:
     return flags[max(sorted(flags), key=in_common)]
 
 
+def finding_of(place: Tuple[str, int], text: str, steps: List[Tuple[str, int]]) -> Finding:
+    """A fault belongs to the file of its first step: the header that it ends in may be right, or its result cached."""
+    file, line = steps[0] if steps else place
+    causes = tuple(number for name, number in steps if name == file)
+    if file == place[0]:
+        return Finding(*place, text, causes)
+    return Finding(file, line, f"leads to {place[0]}:{place[1]}: {text}", causes)
+
+
 class Tidy:
     """One run over the files of one repository."""
 
@@ -89,7 +105,8 @@ class Tidy:
         self.flags = read_flags(root, build)
         self.deadline = time.monotonic() + seconds
         self.included: Dict[Tuple[str, Flags], List[str]] = {}
-        self.configuration = (root / ".clang-tidy").read_bytes() + repr((BATCH_NAME, ANALYZER_OPTIONS)).encode()
+        self.configuration = (root / ".clang-tidy").read_bytes() + Path(__file__).read_bytes()
+        check_configuration(["clang-tidy-14", f"--config-file={root / '.clang-tidy'}", "--list-checks"], root)
 
     def check(self, files: Sequence[SourceFile], executor: Executor) -> List[Finding]:
         found: List[Finding] = []
@@ -127,32 +144,74 @@ class Tidy:
             apart = paths[len(paths) // 2:]
         return self.check_batch([path for path in paths if path not in apart], flags) + self.check_batch(apart, flags)
 
+    def in_order_of_inclusion(self, paths: List[str], flags: Flags) -> List[str]:
+        """Each file comes after those that it includes, directly or not."""
+        seen: Set[str] = set()
+
+        def visit(path: str) -> Iterator[str]:
+            if path not in seen:
+                seen.add(path)
+                for header in self.headers_of(path, flags):
+                    yield from visit(header)
+                yield path
+
+        return [each for path in paths for each in visit(path) if each in paths]
+
+    def write_unit(self, folder: Path, paths: List[str], flags: Flags) -> Path:
+        """Writes a translation unit that includes all files, and copies of the headers in their place. With -I FOLDER, an
+        empty file hides each original."""
+        lines = []
+        for path in self.in_order_of_inclusion(paths, flags):
+            file = self.root / path
+            if path.endswith(".hpp"):
+                for name in {path, path.rpartition("include/")[2]}:
+                    (folder / name).parent.mkdir(parents=True, exist_ok=True)
+                    (folder / name).touch()
+                file = shutil.copy(file, folder / (path + COPY_SUFFIX))
+            lines.append(f'#include "{file}"\n')
+        (folder / BATCH_NAME).write_text("".join(lines), encoding="utf-8")
+        return folder / BATCH_NAME
+
     def run_tool(self, paths: List[str], flags: Flags) -> Tuple[List[Finding], List[str]]:
         """The findings in the given files, and the errors of the compiler anywhere."""
         with tempfile.TemporaryDirectory() as directory:
-            unit = Path(directory) / BATCH_NAME
-            unit.write_text("".join(f'#include "{self.root / path}"\n' for path in paths), encoding="utf-8")
+            unit = str(self.write_unit(Path(directory), paths, flags))
+            all_flags = [f"-I{directory}", *flags]
+
+            def output_of(command: List[str]) -> List[str]:
+                return [line.replace(directory, str(self.root)).replace(COPY_SUFFIX, "") for line in run(command, self.root)]
+
             # The compiler finds files that do not fit together in a fifth of the time that clang-tidy takes.
-            compiler = ["clang++-14", "-fsyntax-only", "-w", "-ferror-limit=0", str(unit), *flags]
-            compiled = run(compiler, self.root) if len(paths) > 1 else []
+            compiler = ["clang++-14", "-fsyntax-only", "-w", "-ferror-limit=0", unit, *all_flags]
+            compiled = output_of(compiler) if len(paths) > 1 else []
             errors = [line.replace(f"{self.root}/", "") for line in compiled if "error: " in line]
             if errors:
                 return [], errors
-            options = [f"--config-file={self.root / '.clang-tidy'}", "--header-filter=.*",
-                       "--line-filter=" + json.dumps([{"name": f"/{path}"} for path in paths])]
-            lines = run(["clang-tidy-14", "--quiet", *options, str(unit), "--", *flags, *ANALYZER_OPTIONS], self.root)
-        found: Set[Finding] = set()
+            names = [{"name": f"/{path}{COPY_SUFFIX if path.endswith('.hpp') else ''}"} for path in paths]
+            options = [f"--config-file={self.root / '.clang-tidy'}", "--header-filter=.*", f"--line-filter={json.dumps(names)}"]
+            return self.read_output(output_of(["clang-tidy-14", "--quiet", *options, unit, "--", *all_flags, *ANALYZER_OPTIONS]),
+                                    paths)
+
+    def name_of(self, path: str) -> str:
+        return str(Path(path).relative_to(self.root)) if Path(path).is_relative_to(self.root) else path
+
+    def read_output(self, lines: List[str], paths: List[str]) -> Tuple[List[Finding], List[str]]:
+        diagnostics: List[Tuple[Tuple[str, ...], List[Tuple[str, int]]]] = []
         for line in lines:
-            diagnostic = DIAGNOSTIC.match(line)
-            if not diagnostic:
-                continue
-            path, number, text, check = diagnostic.groups()
-            file = str(Path(path).relative_to(self.root)) if Path(path).is_relative_to(self.root) else path
+            if diagnostic := DIAGNOSTIC.match(line):
+                diagnostics.append((diagnostic.groups(), []))
+            elif (note := NOTE.match(line)) and diagnostics:
+                diagnostics[-1][1].append((self.name_of(note[1]), int(note[2])))
+        found: Set[Finding] = set()
+        errors = []
+        for (path, number, text, check), notes in diagnostics:
+            file = self.name_of(path)
             if check.startswith("clang-diagnostic-error"):
                 errors.append(f"{file}:{number}: {text}")
-            elif file in paths and not ("use-after-move" in check and self.is_assertion(file, int(number))):
-                found.add(Finding(file, int(number), f"{text} ({check.split(',')[0]})"))
-        return sorted(found), errors
+            elif not Path(file).is_absolute() and not ("use-after-move" in check and self.is_assertion(file, int(number))):
+                steps = notes if check.startswith(CHECKS_WITH_CAUSES) else []
+                found.add(finding_of((file, int(number)), f"{text} ({check.split(',')[0]})", steps))
+        return sorted(each for each in found if each.file in paths), errors
 
     def is_assertion(self, path: str, line: int) -> bool:
         return bool(CATCH_ASSERTION.search((self.root / path).read_text(encoding="utf-8").splitlines()[line - 1]))
@@ -186,12 +245,13 @@ class Tidy:
         if not entry.exists():
             return None
         entry.touch()
-        return [Finding(path, line, text) for line, text in json.loads(entry.read_text(encoding="utf-8"))]
+        return [Finding(path, line, text, tuple(causes))
+                for line, text, causes in json.loads(entry.read_text(encoding="utf-8"))]
 
     @staticmethod
     def write_cache(entry: Path, findings: List[Finding]) -> None:
         entry.parent.mkdir(parents=True, exist_ok=True)
-        entry.write_text(json.dumps([(each.line, each.text) for each in findings]), encoding="utf-8")
+        entry.write_text(json.dumps([each[1:] for each in findings]), encoding="utf-8")
 
     def prune_cache(self) -> None:
         for entry in self.old_entries():

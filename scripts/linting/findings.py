@@ -1,8 +1,9 @@
 """Shared by the checks of scripts/lint.py: their findings, and a way to run other programs."""
 
+import re
 import subprocess
 from pathlib import Path
-from typing import List, NamedTuple, Sequence
+from typing import List, NamedTuple, Sequence, Tuple
 
 WHOLE_FILE = 0
 """The line of a finding that says why its file was not checked."""
@@ -17,6 +18,8 @@ class Finding(NamedTuple):
     """Relative to the root of the repository."""
     line: int
     text: str
+    causes: Tuple[int, ...] = ()
+    """Earlier lines that lead to the fault. A new one among them makes it a new fault."""
 
     def __str__(self) -> str:
         return f"{self.file}: {self.text}" if self.line == WHOLE_FILE else f"{self.file}:{self.line}: {self.text}"
@@ -31,3 +34,11 @@ def run(command: Sequence[str], root: Path) -> List[str]:
     if done.returncode not in (0, 1) or "Traceback (most recent call last)" in done.stderr:
         raise CannotCheck(f"{command[0]} has failed with exit code {done.returncode}:\n{(done.stdout + done.stderr)[-2000:]}")
     return (done.stdout + done.stderr).splitlines()
+
+
+def check_configuration(command: Sequence[str], root: Path) -> None:
+    """Runs a command that only reads the configuration of a tool. With a broken one, clang's tools check nothing, and
+    their exit code is that of a finding."""
+    errors = [line for line in run(command, root) if re.search(r"\b[Ee]rror[: ]", line)]
+    if errors:
+        raise CannotCheck(f"{command[0]} cannot read its configuration: {errors[0]}")

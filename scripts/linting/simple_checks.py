@@ -5,12 +5,14 @@ from collections import defaultdict
 from pathlib import Path, PurePath
 from typing import DefaultDict, Iterator, List, Sequence
 
-from .findings import Finding, run
+from .findings import WHOLE_FILE, Finding, check_configuration, run
 from .known_lines import SourceFile
 from .prose_rules import odd_constructions
 from .prose_text import passages
 
 SUBJECT_SIZE_MAX = 65
+OTHER_CPP_SUFFIXES = (".h", ".hh", ".hxx", ".cc", ".cxx", ".ipp", ".inl")
+SHELL_SCRIPT = re.compile(r"#!.*\b(ba)?sh\b")
 # Its examples are wrong on purpose.
 PROSE_LEFT_OUT = "test/lint/lint_test.py"
 
@@ -19,12 +21,22 @@ def check_format(root: Path, files: Sequence[SourceFile]) -> Iterator[Finding]:
     unformatted = {file.path: file.new_lines for file in files if file.path.endswith((".cpp", ".hpp"))}
     if not unformatted:
         return
+    check_configuration(["clang-format-14", "--dump-config"], root)
     for line in run(["clang-format-14", "--dry-run", *unformatted], root):
         found = re.match(r"(.+?):(\d+):\d+: warning: .*clang-format", line)
         if found and int(found.group(2)) in unformatted.get(found.group(1), ()):
             path = found.group(1)
             del unformatted[path]  # one finding for each file is enough
             yield Finding(path, int(found.group(2)), f"not formatted: run clang-format-14 -i {path}")
+
+
+def check_names(_: Path, files: Sequence[SourceFile]) -> Iterator[Finding]:
+    """Finds files whose content would escape a check, or whose tests would never run."""
+    for file in files:
+        if file.path.endswith(OTHER_CPP_SUFFIXES):
+            yield Finding(file.path, WHOLE_FILE, "not checked: name C++ files .cpp or .hpp")
+        if file.path.endswith("_test.py") and not re.search(r"^(if __name__|\S*main\()", file.text, re.MULTILINE):
+            yield Finding(file.path, WHOLE_FILE, "its tests never run: call unittest.main() or harness.main()")
 
 
 def check_python(root: Path, files: Sequence[SourceFile]) -> Iterator[Finding]:
@@ -55,7 +67,7 @@ def check_types(root: Path, files: Sequence[SourceFile]) -> Iterator[Finding]:
 
 
 def check_shell(root: Path, files: Sequence[SourceFile]) -> Iterator[Finding]:
-    paths = [file.path for file in files if file.path.endswith(".sh")]
+    paths = [file.path for file in files if file.path.endswith(".sh") or SHELL_SCRIPT.match(file.text)]
     if not paths:
         return
     for line in run(["shellcheck", "--format=gcc", "--external-sources", *paths], root):

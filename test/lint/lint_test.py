@@ -148,12 +148,50 @@ class Files(Checkout):
         self.expect('old.cpp:5: "Nobody": ')
 
     def test_tests_need_no_type_annotations(self):
-        self.write("test/new_test.py", BAD_TYPES)
+        self.write("test/doubling.py", BAD_TYPES)
         self.expect()
 
     def test_a_new_header_is_checked_without_a_source_that_includes_it(self):
         self.write("new.hpp", "#pragma once\n\n" + BAD_NAME)
         self.expect("new.hpp:3: invalid case style for function 'DoubledValue'")
+
+    def test_the_analyzer_sees_the_functions_of_headers(self):
+        check, line, code = BAD_CODE[1]
+        self.write("new.hpp", "#pragma once\n\ninline " + code)
+        self.write("another.hpp", '#pragma once\n\n#include "new.hpp"\n')
+        self.expect(f"new.hpp:{line + 2}: Use of memory after it is freed ({check})")
+
+    def test_a_fault_of_a_caller_is_found_although_the_header_is_cached(self):
+        self.write("new.hpp", "#pragma once\n\ninline int read(const int* from) {\n    return *from;\n}\n")
+        self.expect()
+        self.write("new/new.cpp", '#include "new.hpp"\n\nint read_none() {\n    return read(nullptr);\n}\n')
+        self.expect("new/new.cpp:4: leads to new.hpp:4: Dereference of null pointer")
+
+    def test_a_fault_in_an_old_line_is_found_if_a_new_line_causes_it(self):
+        self.write("old.cpp", "int read(const int* from) {\n    return *from;\n}\n")
+        self.record("old.cpp", "old.py", "old.sh")
+        self.write("old.cpp", "int read(const int* from) {\n    from = nullptr;\n    return *from;\n}\n")
+        self.expect("old.cpp:3: Dereference of null pointer")
+
+    def test_a_broken_configuration_is_an_error(self):
+        self.write("new.cpp", "int quadrupled(int);\n")
+        for name in (".clang-tidy", ".clang-format"):
+            self.append(name, "NoSuchKey: 1\n")
+            done = self.run_lint()
+            self.assertEqual(done.returncode, 2)
+            self.assertIn(f"{name[1:]}-14 cannot read its configuration", done.stderr)
+            shutil.copy(SOURCE / name, self.root)
+
+    def test_a_path_that_is_not_in_the_checkout_is_an_error(self):
+        for path in (self.root / "missing.cpp", self.root.parent):
+            done = self.run_lint("--fast", path)
+            self.assertEqual((done.returncode, done.stderr), (2, f"lint: {path} is no file or folder in {self.root}\n"))
+
+    def test_no_file_escapes_by_its_name(self):
+        self.write("run", "#!/bin/sh\nls $2\n")
+        self.write("new.cc", "int quadrupled(int);\n")
+        self.write("test/idle_test.py", "def test_sum():\n    assert 1 + 1 == 3\n")
+        self.expect("new.cc: not checked", "run:2: Double quote ", "test/idle_test.py: its tests never run")
 
     def test_files_that_define_the_same_name_are_checked_apart(self):
         for name in ("one.cpp", "two.cpp"):

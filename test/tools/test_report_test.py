@@ -17,6 +17,14 @@ class Case(unittest.TestCase):
 unittest.main(verbosity={})
 """
 
+EXPECTING = """
+import unittest
+class Case(unittest.TestCase):
+    @unittest.expectedFailure
+    def test_fails(self): self.fail()
+unittest.main()
+"""
+
 
 class Report(unittest.TestCase):
 
@@ -31,7 +39,7 @@ class Report(unittest.TestCase):
             Path(folder, "CTestTestfile.cmake").write_text("\n".join(lines), encoding="utf-8")
             Path(folder, "allowed").write_text(allowed or "", encoding="utf-8")
             subprocess.run(["ctest", "--output-junit", "results.xml", "--test-output-size-passed", "10000000"],
-                           cwd=folder, check=True, capture_output=True)
+                           cwd=folder, check=False, capture_output=True)
             options = [] if allowed is None else ["--allowed", "allowed"]
             done = subprocess.run([sys.executable, "-B", REPORT, "--phase", "build", "61", "--phase", "tests", "600", *options,
                                    "results.xml"], cwd=folder, check=False, capture_output=True, text=True)
@@ -45,10 +53,15 @@ class Report(unittest.TestCase):
         self.assertEqual(text.count(" case-"), 10)
         self.assertIn("Skipped: none", text)
 
+    def test_it_ends_with_the_tests_that_have_failed(self):
+        self.assertTrue(self.report({"good": "", "bad": "exit(1)"})[1].endswith("Failed:\n  bad\n"))
+
     def test_each_kind_of_skip_is_listed_and_fails_unless_it_is_allowed(self):
         kinds = {"the whole test: no Go": "print('no Go'); exit(77)",
                  "there isn't any disk": SKIPPING.format(2),
                  "1 without a reason: run unittest with verbosity=2": SKIPPING.format(1),
+                 "unittest has found no test": "import unittest; unittest.main(exit=False)",
+                 "1 marked as expected failures": EXPECTING,
                  "TestList/paged": "print('    --- SKIP: TestList/paged (0.00s)')",
                  "no io_uring": r"print('ring_test.cpp:17: warning:\n  no io_uring')"}
         for reason, program in kinds.items():
