@@ -3,6 +3,7 @@
 #include <boost/asio/post.hpp>
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 namespace conclave::tls {
@@ -10,8 +11,20 @@ namespace conclave::tls {
 void handshake_turns::wait(ticket& own, const boost::asio::ip::address& from, step what) {
     const auto added = std::make_shared<step>(std::move(what));
     own.waiting = added;
-    (std::exchange(own.has_begun, true) ? later_steps_ : first_steps_).push(from, added);
+    step_queue& of_strangers = std::exchange(own.has_begun, true) ? later_steps_ : first_steps_;
+    (knows(from) ? known_steps_ : of_strangers).push(from, added);
     schedule();
+}
+
+void handshake_turns::note_success(const boost::asio::ip::address& from) {
+    constexpr std::size_t count_max = 1024;
+    if (known_.insert(from).second) {
+        known_order_.push_back(from);
+    }
+    if (known_order_.size() > count_max) {
+        known_.erase(known_order_.front());
+        known_order_.pop_front();
+    }
 }
 
 void handshake_turns::release(const ticket& own) {
@@ -23,7 +36,7 @@ void handshake_turns::release(const ticket& own) {
 }
 
 void handshake_turns::schedule() {
-    if (is_scheduled_ || (first_steps_.empty() && later_steps_.empty())) {
+    if (is_scheduled_ || (first_steps_.empty() && later_steps_.empty() && known_steps_.empty())) {
         return;
     }
     is_scheduled_ = true;
@@ -45,9 +58,13 @@ void handshake_turns::run_next() {
 }
 
 std::shared_ptr<handshake_turns::step> handshake_turns::take_next() {
-    takes_later_step_ = !takes_later_step_;
-    const std::shared_ptr<step> taken = (takes_later_step_ ? later_steps_ : first_steps_).pop();
-    return taken != nullptr ? taken : (takes_later_step_ ? first_steps_ : later_steps_).pop();
+    const std::array queues{&later_steps_, &first_steps_, &known_steps_};
+    std::shared_ptr<step> taken;
+    for (std::size_t tried = 0; taken == nullptr && tried < queues.size(); ++tried) {
+        taken = queues[next_queue_]->pop();
+        next_queue_ = (next_queue_ + 1) % queues.size();
+    }
+    return taken;
 }
 
 void handshake_turns::charge(clock::time_point begun) {

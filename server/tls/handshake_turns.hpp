@@ -10,6 +10,7 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <set>
 
 namespace conclave::tls {
 
@@ -19,6 +20,9 @@ namespace conclave::tls {
 /// The first steps of handshakes alternate with later ones, so a handshake that has begun ends
 /// soon. Within each kind, addresses take turns. The newest and the oldest step of an address
 /// alternate: a client that comes after a burst does not wait for it, and no step waits forever.
+///
+/// A flood from many addresses can outnumber any honest one. So addresses that have completed a
+/// handshake have a third of the turns for themselves.
 ///
 /// One thread. Must be owned by a `shared_ptr`.
 class handshake_turns : public std::enable_shared_from_this<handshake_turns> {
@@ -40,6 +44,13 @@ public:
 
     /// Runs the step of a closed connection soon, without a turn. No effect if none waits.
     void release(const ticket& own);
+
+    /// A handshake with that address has succeeded. The newest 1,024 such addresses are known.
+    void note_success(const boost::asio::ip::address& from);
+
+    [[nodiscard]] bool knows(const boost::asio::ip::address& from) const {
+        return known_.contains(from);
+    }
 
 private:
     using clock = std::chrono::steady_clock;
@@ -71,10 +82,13 @@ private:
     boost::asio::steady_timer timer_;
     int percent_max_;
     bool is_scheduled_ = false;
-    bool takes_later_step_ = false;
+    std::size_t next_queue_ = 0;
     clock::time_point allowed_from_{};
     step_queue first_steps_;
     step_queue later_steps_;
+    step_queue known_steps_; ///< all steps of known addresses
+    std::set<boost::asio::ip::address> known_;
+    std::deque<boost::asio::ip::address> known_order_; ///< the oldest first
 };
 
 } // namespace conclave::tls

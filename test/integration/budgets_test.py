@@ -6,6 +6,7 @@ keeps its memory and its files, and serves the others.
 """
 
 import base64
+import contextlib
 import http.client
 import json
 import re
@@ -133,6 +134,24 @@ class Descriptors(BudgetCase):
         self.assertEqual(flood[0].recv(1), b"")
         self.assertEqual(self.status(slow, "/livez"), 200)
 
+    def test_strangers_take_no_place_of_an_address_that_has_completed_a_handshake(self):
+        authority = Authority(f"{self.scratch}/tls")
+        self.serve({"ssl.quorum.keyStore.location": authority.issue("own") + ".pem", "admin.forceHttps": "true",
+                    "ssl.quorum.trustStore.location": authority.certificate, "admin.maxConnections": 8})
+        context = ssl.create_default_context(cafile=authority.certificate)
+        context.check_hostname = False
+
+        def ask(connection):
+            with context.wrap_socket(connection) as secured:
+                secured.sendall(b"GET /livez HTTP/1.1\r\nHost: localhost\r\n\r\n")
+                return secured.recv(12)
+        self.assertEqual(ask(self.silent(self.admin_port)), b"HTTP/1.1 200")
+        slow = self.silent(self.admin_port)
+        flood = [self.enterContext(socket.create_connection((LOOPBACK, self.admin_port), harness.WAIT_S, (f"127.0.1.{n}", 0)))
+                 for n in range(1, 21)]
+        self.assertEqual(flood[0].recv(1), b"")
+        self.assertEqual(ask(slow), b"HTTP/1.1 200")
+
     def test_the_soft_limit_is_raised_to_the_hard_one(self):
         self.serve(limits="256:1000")
         self.assertIn("open files limited limit=1000 ", self.server.log())
@@ -190,21 +209,35 @@ class Answers(BudgetCase):
         if not is_instrumented():
             self.assertLess(int(self.server.status()["VmHWM"].split()[0]), 160 * 1024)
 
-    def test_unread_snapshots_give_their_places_to_another_client(self):
+    def serve_megabytes(self):
         self.serve()
         for number in range(4):
             self.put(self.web(self.etcd_port), b"a%d" % number, 1_000_000)
 
-        def ask_for_snapshots(streams):
-            client = Client(self.etcd_port)
-            self.addCleanup(client.close)
-            for stream in streams:
-                client.begin_call(stream, b"/etcdserverpb.Maintenance/Snapshot")
-                client.send(frame(DATA, END_STREAM, stream, message(b"")))
-            return client
-        greedy = ask_for_snapshots(range(1, 17, 2))
-        greedy.await_frame(DATA)
-        self.assertTrue(ask_for_snapshots([1]).await_frame(DATA, 1))
+    def ask_for_snapshots(self, streams):
+        client = Client(self.etcd_port)
+        self.addCleanup(client.close)
+        for stream in streams:
+            client.begin_call(stream, b"/etcdserverpb.Maintenance/Snapshot")
+            client.send(frame(DATA, END_STREAM, stream, message(b"")))
+        return client
+
+    def test_unread_snapshots_give_their_places_to_another_client(self):
+        self.serve_megabytes()
+        self.ask_for_snapshots(range(1, 17, 2)).await_frame(DATA)
+        self.assertTrue(self.ask_for_snapshots([1]).await_frame(DATA, 1))
+
+    def test_a_snapshot_that_is_not_read_gives_its_place_although_it_is_the_only_one_of_its_connection(self):
+        self.serve_megabytes()
+        for _ in range(8):
+            self.ask_for_snapshots([1]).await_frame(DATA)
+
+        def gets_snapshot():
+            newcomer = http.client.HTTPConnection(LOOPBACK, self.etcd_port, timeout=harness.WAIT_S)
+            with contextlib.closing(newcomer):
+                newcomer.request("POST", "/v3/maintenance/snapshot", "{}")
+                return b'"result"' in newcomer.getresponse().read(100)
+        await_that(gets_snapshot, "a stalled transfer has ended")
 
 
 class Requests(BudgetCase):

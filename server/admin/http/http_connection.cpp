@@ -65,18 +65,12 @@ void http_connection::leave() {
     forget_response();
 }
 
-std::string peer_ip_of(const http_stream::socket& connected) {
-    beast::error_code ignored; // of a connection that breaks now
-    const tcp::endpoint peer = connected.remote_endpoint(ignored);
-    asio::ip::address address = peer.address();
+void http_connection::start() {
+    asio::ip::address address = peer();
     if (address.is_v6() && address.to_v6().is_v4_mapped()) {
         address = asio::ip::make_address_v4(asio::ip::v4_mapped, address.to_v6());
     }
-    return address.to_string();
-}
-
-void http_connection::start() {
-    request_.peer_ip = peer_ip_of(stream_.raw());
+    request_.peer_ip = address.to_string();
     door_.security.keys == nullptr ? read_head() : secure();
 }
 
@@ -135,7 +129,8 @@ void http_connection::drop(std::string_view reason) {
 
 bool http_connection::is_unused() {
     beast::error_code ignored; // a broken socket has nothing to read
-    return phase_ == phase::reading && !was_served_ && stream_.raw().available(ignored) == 0;
+    return phase_ == phase::reading && !was_served_ && !stream_.awaits_turn() &&
+           stream_.raw().available(ignored) == 0;
 }
 
 std::chrono::steady_clock::time_point http_connection::waiting_since() const {

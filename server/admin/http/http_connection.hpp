@@ -29,8 +29,6 @@ struct door_facts {
     http_security security;
 };
 
-[[nodiscard]] std::string peer_ip_of(const http_stream::socket& connected);
-
 /// Reads a request, has it answered, reads the next one. Kept alive by what it waits for, and by
 /// the exchange that the service holds while it answers.
 class http_connection final : public http_exchange,
@@ -69,6 +67,8 @@ public:
 
     /// Closes it at once for the sake of others, and logs why.
     void drop(std::string_view reason);
+
+    [[nodiscard]] const asio::ip::address& peer() const { return stream_.peer(); }
 
     /// Its first request has not arrived, and no input waits to be read.
     [[nodiscard]] bool is_unused();

@@ -163,8 +163,7 @@ private:
 
     void admit(http_connection::socket accepted, const door_facts& door) {
         const std::size_t count_max = shared_.limits.connection_count_max;
-        const bool has_place =
-            shared_.connection_count < count_max || try_make_room(peer_ip_of(accepted));
+        const bool has_place = shared_.connection_count < count_max || try_make_room(accepted);
         const std::size_t count = shared_.connection_count;
         if (!has_place && count >= count_max + turned_away_count_max(count_max)) {
             return; // the socket closes
@@ -179,32 +178,52 @@ private:
     }
 
     /// Closes a connection that waits for its client, so that it cannot keep a health check out.
-    /// The address with most connections loses one first. Of its connections, one that has waited
-    /// for long goes first: a new one may look unused while its request is being read.
-    bool try_make_room(const std::string& newcomer) {
+    /// Strangers lose one first, then the address with most connections. Of its connections, one
+    /// that has waited for long goes first: a new one may look unused while its request is read.
+    bool try_make_room(const http_connection::socket& accepted) {
+        boost::system::error_code failed;
+        const asio::ip::address newcomer = accepted.remote_endpoint(failed).address();
+        if (failed) {
+            return false;
+        }
         std::vector<std::shared_ptr<http_connection>> waiting;
-        std::map<std::string_view, std::size_t> counts{{newcomer, 0}};
+        std::map<asio::ip::address, std::size_t> counts;
         for (const auto& each : connections_) {
             if (const auto connection = each.lock();
                 connection &&
                 connection->waiting_since() != std::chrono::steady_clock::time_point::max()) {
-                ++counts[waiting.emplace_back(connection)->request().peer_ip];
+                ++counts[waiting.emplace_back(connection)->peer()];
             }
         }
         const auto long_ago = std::chrono::steady_clock::now() - shared_.limits.replacement_delay;
         const std::size_t own_count = counts[newcomer];
-        const auto rank = [&](const std::shared_ptr<http_connection>& each) {
-            const std::size_t count = counts[each->request().peer_ip];
-            const bool may_end = each->waiting_since() <= long_ago || count > 2 * (own_count + 1) ||
-                                 (count >= own_count && each->is_unused());
-            return std::tuple{may_end, count, long_ago - each->waiting_since()};
-        };
-        const auto chosen = std::ranges::max_element(waiting, {}, rank);
-        if (chosen == waiting.end() || !std::get<bool>(rank(*chosen))) {
-            return false;
+        const bool is_newcomer_regular = is_regular(newcomer, own_count);
+        http_connection* chosen = nullptr;
+        std::tuple<bool, std::size_t, std::chrono::steady_clock::duration> chosen_rank;
+        for (const std::shared_ptr<http_connection>& each : waiting) {
+            const std::size_t count = counts[each->peer()];
+            const bool is_stranger = !is_regular(each->peer(), count);
+            const std::tuple rank{is_stranger, count, long_ago - each->waiting_since()};
+            if (chosen != nullptr && rank <= chosen_rank) {
+                continue; // `is_unused` costs a system call
+            }
+            if (each->waiting_since() <= long_ago ||
+                (is_stranger && (is_newcomer_regular || count > 2 * (own_count + 1))) ||
+                ((is_stranger || is_newcomer_regular) && count >= own_count && each->is_unused())) {
+                chosen = each.get();
+                chosen_rank = rank;
+            }
         }
-        (*chosen)->drop("a new client needs its place (admin.maxConnections)");
-        return true;
+        if (chosen != nullptr) {
+            chosen->drop("a new client needs its place (admin.maxConnections)");
+        }
+        return chosen != nullptr;
+    }
+
+    /// True for an address that has completed a TLS handshake, and has few waiting connections.
+    [[nodiscard]] bool is_regular(const asio::ip::address& from, std::size_t waiting_count) const {
+        constexpr std::size_t count_max = 4;
+        return waiting_count <= count_max && handshakes_->knows(from);
     }
 
     void begin_stop() {

@@ -11,6 +11,7 @@ http_stream::http_stream(socket connected) : socket_(std::move(connected)) {
     error_code ignored; // a connection that breaks now is found broken by its first read
     socket_.non_blocking(true, ignored);
     socket_.set_option(tcp::no_delay{true}, ignored);
+    peer_ = socket_.remote_endpoint(ignored).address();
 }
 
 void http_stream::detect_tls(asio::any_completion_handler<void(error_code, bool is_tls)> then) {
@@ -34,11 +35,11 @@ void http_stream::begin_tls(const tls::context& keys, tls::handshake_turns& turn
 
 void http_stream::wait_for_turn(completed then) {
     error_code failed;
-    const tcp::endpoint peer = socket_.remote_endpoint(failed);
+    socket_.remote_endpoint(failed); // a connection that was reset needs no turn
     if (failed) {
         return std::move(then)(failed);
     }
-    turns_->wait(turn_, peer.address(), [this, then = std::move(then)]() mutable {
+    turns_->wait(turn_, peer_, [this, then = std::move(then)]() mutable {
         shake_hands(std::move(then));
     });
 }
@@ -55,6 +56,7 @@ void http_stream::shake_hands(completed then) {
     }
     const tls::progress reached = tls_->shake_hands();
     if (reached == tls::progress::done) {
+        turns_->note_success(peer_);
         return std::move(then)(error_code{});
     }
     if (reached != tls::progress::wants_read && reached != tls::progress::wants_write) {
@@ -155,7 +157,7 @@ void http_stream::cancel() {
 void http_stream::close() {
     error_code ignored; // the descriptor is gone in any case
     socket_.close(ignored);
-    if (!turn_.waiting.expired()) {
+    if (awaits_turn()) {
         turns_->release(turn_);
     }
 }

@@ -40,6 +40,12 @@ public:
     /// Whether the peer begins as TLS does. Completes once its first octet is there.
     void detect_tls(asio::any_completion_handler<void(error_code, bool is_tls)> then);
 
+    /// The address of the client; unspecified if the connection had broken when it was accepted.
+    [[nodiscard]] const asio::ip::address& peer() const { return peer_; }
+
+    /// The next step of its handshake waits for the server, not for the client.
+    [[nodiscard]] bool awaits_turn() const { return !turn_.waiting.expired(); }
+
     /// Speaks TLS from now on. Before any read or write. `turns` must outlive the handshake.
     void begin_tls(const tls::context& keys, tls::handshake_turns& turns, completed then);
 
@@ -76,6 +82,7 @@ private:
 
     socket socket_;
     std::optional<tls::session> tls_;
+    asio::ip::address peer_;
     tls::handshake_turns* turns_ = nullptr;
     tls::handshake_turns::ticket turn_;
 };

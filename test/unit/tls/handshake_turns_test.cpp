@@ -53,7 +53,28 @@ TEST_CASE("handshake turns: a later step does not wait for many first ones", "[t
     all.add("10.0.0.9", 'y', begun);
     all.context.restart();
     all.context.run();
-    CHECK(all.order == "xayb");
+    CHECK(all.order == "xyab");
+}
+
+TEST_CASE("handshake turns: a known address does not wait for many strangers", "[tls]") {
+    waiting_steps all;
+    all.turns->note_success(boost::asio::ip::make_address("10.0.0.9"));
+    all.add("10.0.0.1", 'a');
+    all.add("10.0.0.2", 'b');
+    all.add("10.0.0.3", 'c');
+    all.add("10.0.0.9", 'x');
+    all.add("10.0.0.9", 'y');
+    all.context.run();
+    CHECK(all.order == "aybxc");
+}
+
+TEST_CASE("handshake turns: the oldest known address is forgotten at the limit", "[tls]") {
+    waiting_steps all;
+    for (unsigned number = 0; number <= 1024; ++number) {
+        all.turns->note_success(boost::asio::ip::address_v4{number});
+    }
+    CHECK_FALSE(all.turns->knows(boost::asio::ip::address_v4{0}));
+    CHECK(all.turns->knows(boost::asio::ip::address_v4{1}));
 }
 
 TEST_CASE("handshake turns: a released step runs once and without a turn", "[tls]") {
