@@ -117,6 +117,11 @@ int serve(const configuration::loaded& read, const arguments& given) {
         takeover.needs_review(takeover_source_text(read.values.takeover))) {
         return follow_zookeeper(read.values.configuration_file, given.properties);
     }
+    const bool has_other_members = read.values.members.servers.size() > 1;
+    if (const std::string refusal = takeover.review_minority(has_other_members); !refusal.empty()) {
+        log(log_level::error, "not started: {}", refusal);
+        return exit_bad_configuration;
+    }
     const auto bad_import = find_bad_import(read.values);
     const auto old = bad_import ? bad_import : find_old_data_before_first_start(read.values);
     if (old && old->prevents_start) {

@@ -111,6 +111,23 @@ bool takeover_folder::must_follow(bool is_configured) const {
     return is_configured && !record;
 }
 
+std::string takeover_folder::review_minority(bool has_other_members) const {
+    std::error_code ignored; // the file only prevents a start alone
+    if (has_other_members) {
+        std::filesystem::remove(minority_file(), ignored);
+    }
+    if (has_other_members || !std::filesystem::exists(minority_file(), ignored)) {
+        return {};
+    }
+    return fmt::format(
+        "the takeover in {} was finished with the logs of a minority of ZooKeeper's servers, so "
+        "acknowledged writes may be missing. Start this server as a member of the new ensemble, or "
+        "import the newest old directory into an empty one. To start it all the same, remove {}",
+        data_directory.string(),
+        minority_file().string()
+    );
+}
+
 bool takeover_folder::needs_review(const std::string& source) const {
     const char* const reviewed_by = std::getenv(review_variable);
     if (source.empty() || (reviewed_by != nullptr && reviewed_by == std::to_string(::getpid()))) {

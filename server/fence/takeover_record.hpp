@@ -50,6 +50,8 @@ struct takeover_folder {
 
     [[nodiscard]] std::filesystem::path ending_file() const { return path() / "ending"; }
 
+    [[nodiscard]] std::filesystem::path minority_file() const { return path() / "minority"; }
+
     /// The folder that a server runs on.
     [[nodiscard]] std::filesystem::path server_data() const { return data_directory / "conclave"; }
 
@@ -66,6 +68,10 @@ struct takeover_folder {
     /// @param is_configured  the configuration asks for a takeover
     /// @throws std::runtime_error if it may do neither
     [[nodiscard]] bool must_follow(bool is_configured) const;
+
+    /// A copy that was finished with the logs of a minority needs other members to become whole.
+    /// @return why a server without them must not start; empty if it may
+    [[nodiscard]] std::string review_minority(bool has_other_members) const;
 
     /// Decides whether the follower must make sure that the data is not left from a rehearsal,
     /// before a server starts on a directory with a record.

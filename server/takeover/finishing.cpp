@@ -60,20 +60,15 @@ zxid examine_old_log(const maintenance::data_place& place, const stored_copy& co
     return end;
 }
 
-/// An acknowledged write is in the logs of a quorum, so in at least one of these if the other
-/// servers are no quorum.
-bool covers_every_quorum(
-    const stored_copy& copy, const std::vector<maintenance::data_place>& places
-) {
-    std::set<server_id> covered;
+/// The ids in the files myid of the directories.
+std::set<server_id> servers_of(const std::vector<maintenance::data_place>& places) {
+    std::set<server_id> found;
     for (const maintenance::data_place& each : places) {
         if (std::uint32_t id = 0; std::ifstream{fs::path{each.data_directory} / "myid"} >> id) {
-            covered.emplace(id);
+            found.emplace(id);
         }
     }
-    return !is_quorum(or_refuse(parse_members(copy.origin(), {})), [&](server_id id) {
-        return !covered.contains(id);
-    });
+    return found;
 }
 
 /// If the operator has named only the directory, a member of an ensemble shows by its id.
@@ -131,6 +126,7 @@ txnlog::directory_lock claim(const follower_settings& settings) {
     txnlog::posix_file_system files;
     txnlog::directory_lock lock = txnlog::directory_lock::take(files, folder.path(), ::getpid());
     fs::remove(folder.record_file()); // of an installation that was interrupted
+    fs::remove(folder.minority_file());
     return lock;
 }
 
@@ -157,18 +153,30 @@ apply_old_logs(stored_copy& copy, const follower_settings& settings, const finis
                 each.data_directory
             );
         }
+        if (order.old_data.size() > 1) { // a copy that was made too early shows only here
+            notes +=
+                fmt::format("the log of {} ends at zxid 0x{:x}\n", each.data_directory, end.value);
+        }
         if (end > newest_end) {
             newest = &each;
             newest_end = end;
         }
     }
-    const bool is_complete = covers_every_quorum(copy, order.old_data);
+    // An acknowledged write is in the logs of a quorum, so in at least one of these if the other
+    // servers are no quorum.
+    const server_list members = or_refuse(parse_members(copy.origin(), {}));
+    const std::set<server_id> covered = servers_of(order.old_data);
+    const bool is_complete =
+        !is_quorum(members, [&](server_id id) { return !covered.contains(id); });
     if (!is_complete && is_for_one_server(settings) && !order.is_forced) {
         refuse(
             "cannot finish the takeover: --old-data names no majority of ZooKeeper's servers, so "
-            "acknowledged writes may be missing. Name the directories of a majority, with their "
-            "files myid. For a member of a new ensemble, name its configuration file instead of "
-            "its directory. --force finishes all the same"
+            "acknowledged writes may be missing: the files myid in its directories show {} of {} "
+            "servers. Name the dataDir of each server of a majority. For a member of a new "
+            "ensemble, name its configuration file instead of its directory. --force finishes all "
+            "the same",
+            covered.size(),
+            members.servers.size()
         );
     }
     std::int64_t count = 0;
@@ -189,6 +197,9 @@ apply_old_logs(stored_copy& copy, const follower_settings& settings, const finis
                 applied ? copy.mismatch() : applied.error()
             );
         }
+    }
+    if (!is_complete && !order.is_forced) {
+        or_refuse(maintenance::write_text_durably(settings.folder.minority_file(), ""));
     }
     return fmt::format(
         "read {} more transactions from ZooKeeper's log\n{}{}",

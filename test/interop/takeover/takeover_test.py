@@ -156,11 +156,27 @@ class SwitchTest(TakeoverCase):
             server.kill()
         finish = ["follow", "--finish", new.configuration, "--old-data", move.old[0].configuration]
         self.expect(1, finish, "names no majority")
-        self.expect(1, ["follow", "--finish", new.data_directory, *finish[3:]], "names no majority")
+        self.expect(1, ["follow", "--finish", new.data_directory, *finish[3:]], "show 1 of 3 servers")
         self.expect(0, [*finish, "--old-data", move.old[1].configuration], "took over")
         new.serve()
         new.await_serving()
         self.assertIn("/last", self.tree(new))
+
+    def test_a_copy_with_the_old_logs_of_a_minority_does_not_start_alone(self):
+        move = self.move()
+        new = self.new_server().follow(move.connect_string)
+        new.await_ready()
+        new.kill()
+        for server in move.old:
+            server.kill()
+        Path(new.data_directory, "myid").write_text("1")
+        self.expect(0, ["follow", "--finish", new.data_directory, "--old-data", move.old[0].configuration], "took over")
+        new.serve()
+        self.assertEqual(new.await_exit(), 2)
+        self.assert_says(new.log(), "finished with the logs of a minority")
+        Path(new.data_directory, "takeover/minority").unlink()
+        new.serve()
+        new.await_serving()
 
     def test_a_late_copy_gives_up_a_write_that_only_the_old_leader_had_logged(self):
         move = self.move()
