@@ -13,7 +13,7 @@ A new arrow changes the tables below, and so is seen in review.
 import re
 import sys
 from pathlib import Path
-from typing import Iterator, NamedTuple, Optional
+from typing import Iterator, List, NamedTuple, Optional
 
 
 class Room(NamedTuple):
@@ -23,63 +23,85 @@ class Room(NamedTuple):
     libraries: frozenset
 
 
-def room(rooms: str = "", libraries: str = "") -> Room:
-    return Room(frozenset(rooms.split()), frozenset(libraries.split()))
-
-
-# "os" stands for files, sockets, processes; "threads" for threads and locks. server/daemon joins all that a running
-# server consists of. The room "server" is main.cpp and the version.
-ALL_ROOMS = "common server/zab server/rows server/tree server/kv server/session server/replica server/log server/store " \
-            "server/tls server/ownership server/addresses server/net server/admin server/etcd server/configuration " \
-            "server/archive server/sasl server/fence"
-
-ROOMS = {
-    "common": room("", "fmt openssl xxhash"),
-    "common/kerberos": room("common", "fmt gssapi os"),
-    "server/zab": room("common", "fmt xxhash"),
-    "server/rows": room("common", "fmt xxhash"),
-    "server/tree": room("common server/rows", "fmt xxhash"),
-    "server/kv": room("common server/rows", "fmt protozero xxhash"),
-    "server/session": room("common", "fmt"),
-    "server/replica": room("common server/zab server/rows server/tree server/kv server/session", "fmt"),
-    "server/ownership": room("", "os"),
-    "server/log": room("common server/ownership", "fmt os threads"),
-    "server/store": room("common server/rows server/ownership", "fmt lmdb os threads"),
-    "server/tls": room("common", "fmt boost openssl os"),
-    "server/addresses": room("", "os"),
-    "server/net": room("common server/rows server/replica server/tls server/addresses",
-                       "fmt boost liburing os threads"),
-    "server/admin": room("common server/kv server/replica server/tls server/addresses", "fmt boost json os threads"),
-    "server/etcd": room("common server/kv server/replica server/net server/tls",
-                        "fmt boost json nghttp2 crypt os threads"),
-    "server/configuration": room("common", "fmt os"),
-    "server/sasl": room("common common/kerberos server/configuration server/ownership server/replica",
-                        "fmt openssl os threads"),
-    "server/testing": room("common server/replica", "fmt boost threads"),
-    "server/archive": room("common server/rows server/tree", "openssl zlib"),
-    "server/maintenance": room("common server/zab server/rows server/tree server/kv server/replica server/log "
-                               "server/store server/ownership server/archive",
-                               "fmt json snappy zlib os"),
-    "server/migration": room("common server/fence server/kv server/replica server/log server/archive server/maintenance",
-                             "fmt crypt curl os threads"),
-    "server/zookeeper": room("common server/maintenance", "fmt json zlib os"),
-    "server/fence": room("common", "fmt os threads"),
-    "server/takeover": room("common server/rows server/tree server/replica server/log server/tls server/ownership "
-                            "server/archive server/maintenance server/fence", "fmt json xxhash os threads"),
-    "server/daemon": room(ALL_ROOMS + " server", "fmt boost spdlog os threads"),
-    "server/commands": room("common server server/configuration server/log server/maintenance server/migration "
-                            "server/tls server/admin server/daemon server/fence server/takeover",
-                            "fmt curl json cli11 os threads"),
-    "server/command_line": room("common server server/configuration", "fmt os"),
-    "server": room("common server/configuration server/daemon server/command_line server/sasl server/fence", "fmt os"),
-    "client": room("common common/kerberos", "fmt boost openssl os threads"),
-    "client/recipes": room("common client", "fmt boost json"),
-    "client/examples": room("common client client/recipes server/testing", "boost os"),
-    "client/shell": room("common client client/recipes", "fmt boost json cli11 libedit os"),
+# For each folder: the name of the module, the modules that it may use, and its libraries. The target of a module is
+# conclave-NAME. "os" stands for files, sockets, processes; "threads" for threads and locks.
+CORE = "common zab rows replica tree session kv entries zookeeper-service etcd-service core"
+MODULES = {
+    "common": ("common", "", "fmt openssl xxhash"),
+    "common/kerberos": ("kerberos", "common", "fmt gssapi os"),
+    "server/core/zab": ("zab", "common", "fmt xxhash"),
+    "server/core/rows": ("rows", "common", "fmt xxhash"),
+    "server/core/replica": ("replica", CORE, "fmt"),
+    "server/core/zookeeper/tree": ("tree", "common rows", "fmt xxhash"),
+    "server/core/zookeeper/sessions": ("session", CORE, "fmt"),
+    "server/core/zookeeper/service": ("zookeeper-service", CORE, "fmt"),
+    "server/core/etcd/kv": ("kv", "common rows", "fmt protozero xxhash"),
+    "server/core/etcd/service": ("etcd-service", CORE, "fmt"),
+    "server/core/entries": ("entries", "common tree kv", "fmt"),
+    "server/core": ("core", CORE, "fmt"),
+    "server/system/ownership": ("ownership", "", "os"),
+    "server/system/addresses": ("addresses", "", "os"),
+    "server/system/sockets": ("sockets", "common", "fmt os threads"),
+    "server/system/tls": ("tls", "common", "fmt boost openssl os"),
+    "server/disk/log": ("log", "common ownership", "fmt os threads"),
+    "server/disk/store": ("store", "common rows ownership", "fmt lmdb os threads"),
+    "server/disk/archive": ("archive", "common rows tree", "openssl zlib"),
+    "server/ports/net": ("net", "common rows replica session zookeeper-service core tls addresses",
+                         "fmt boost liburing os threads"),
+    "server/ports/etcd": ("etcd", "common replica kv net tls", "fmt boost json nghttp2 crypt os threads"),
+    "server/ports/admin": ("admin", "common replica session kv entries zookeeper-service core tls addresses",
+                           "fmt boost json os threads"),
+    "server/ports/sasl": ("sasl", "common kerberos replica zookeeper-service configuration ownership",
+                          "fmt openssl os threads"),
+    "server/configuration": ("configuration", "common", "fmt os"),
+    "server/testing": ("testing", "common replica session core", "fmt boost threads"),
+    "server/tools/maintenance": ("maintenance", "common zab rows replica tree kv core log store archive ownership",
+                                 "fmt json snappy zlib os"),
+    "server/tools/from_zookeeper/import": ("zookeeper-import", "common rows replica tree session log archive maintenance",
+                                           "fmt zlib os"),
+    "server/tools/from_zookeeper/takeover": (
+        "takeover",
+        "common rows replica tree session log archive ownership sockets tls takeover-guard maintenance "
+        "zookeeper-import",
+        "fmt json xxhash os threads"),
+    "server/tools/from_etcd": ("from-etcd", "common replica kv core log archive sockets maintenance zookeeper-import",
+                               "fmt crypt curl os threads"),
+    "server/tools/zookeeper_scripts": ("zookeeper-scripts", "common maintenance zookeeper-import", "fmt json zlib os"),
+    "server/tools/commands": (
+        "commands",
+        "common version configuration log sockets tls admin daemon takeover-guard maintenance zookeeper-import "
+        "takeover from-etcd",
+        "fmt curl json cli11 os threads"),
+    "server/daemon/takeover_guard": ("takeover-guard", "common sockets", "fmt os threads"),
+    "server/daemon/command_line": ("command-line", "common version configuration", "fmt os"),
+    "server/daemon": (
+        "daemon",
+        f"{CORE} version configuration log store archive ownership tls net etcd admin sasl takeover-guard",
+        "fmt boost spdlog os threads"),
+    "server": ("version", "common configuration sasl daemon command-line takeover-guard", "fmt os"),
+    "client": ("client", "common kerberos", "fmt boost openssl os threads"),
+    "client/recipes": ("recipes", "common client", "fmt boost json"),
+    "client/examples": ("examples", "common client recipes testing", "boost os"),
+    "client/shell": ("shell", "common client recipes", "fmt boost json cli11 libedit os"),
 }
 
+# The folders inside a module of the server. Each may include only those before it; "." is the module's own folder.
+PARTS = {
+    "server/core/etcd/kv": "messages state watch",
+    "server/core/etcd/service": "leases locks users .",
+    "server/ports/net": "sockets zookeeper peers .",
+    "server/ports/admin": "http facts members view metrics commands routing keys watch_stream api .",
+    "server/tools/zookeeper_scripts": ". program",
+    "server/tools/commands": ". takeover program",
+    "server/testing": "include .",
+}
+
+FOLDERS = {name: folder for folder, (name, _, _) in MODULES.items()}
+ROOMS = {folder: Room(frozenset(FOLDERS[name] for name in uses.split()) - {folder}, frozenset(libraries.split()))
+         for folder, (_, uses, libraries) in MODULES.items()}
+
 # Rooms that must not ask for the time, sleep, or draw a random number that no seed explains.
-PURE_ROOMS = {"common", "server/zab", "server/rows", "server/tree", "server/kv", "server/session", "server/replica"}
+PURE_ROOMS = {FOLDERS[name] for name in CORE.split()}
 IMPURE_CALL = re.compile(
     r"\bnow\s*\(\s*\)"
     r"|\b(clock_gettime|gettimeofday|timespec_get|nanosleep|usleep|sleep_for|sleep_until|random_device)\b"
@@ -131,21 +153,15 @@ LIBRARY_TARGETS = {
 }
 
 OUR_TARGETS = {
-    "conclave-common": "common",
-    "conclave-kerberos": "common/kerberos",
-    "conclave-client": "client",
     "Conclave::client": "client",
     "conclave-client-recipes": "client/recipes",
     "Conclave::recipes": "client/recipes",
     "Conclave::testing": "server/testing",
-    "conclave-shell": "client/shell",
     "conclave": "client/shell",
     "conclaved": "server",
-    "conclaved-tools": "server/commands",
-    "conclave-command-line": "server/command_line",
-    "zookeeper-files": "server/zookeeper",
-    "conclave-version": "server",
-    **{f"conclave-{name.split('/')[1]}": name for name in ROOMS if name.startswith("server/")},
+    "conclaved-tools": "server/tools/commands",
+    "zookeeper-files": "server/tools/zookeeper_scripts",
+    **{f"conclave-{name}": folder for name, folder in FOLDERS.items()},
 }
 
 INCLUDE = re.compile(r'^\s*#\s*include\s*([<"])([^>"]+)[>"]')
@@ -160,14 +176,20 @@ class Violation(NamedTuple):
     text: str
 
 
+def parts_of(room: str) -> List[str]:
+    return PARTS.get(room, ".").split()
+
+
+def part_of(room: str, path: Path) -> str:
+    return (path.parent.relative_to(room).parts or (".",))[0]
+
+
 def room_of(path: Path) -> Optional[str]:
-    """The room that a file (relative to the root) stands in. Each folder of server/ is a room, and so are those of
-    client/ and common/ that the table names; all others belong to the room around them."""
-    folders = path.parts[:-1]
-    inner = "/".join(folders[:2])
-    if folders[:1] == ("server",) or inner in ROOMS:
-        return inner if inner in ROOMS else None
-    return folders[0] if folders[:1] and folders[0] in ROOMS else None
+    """The innermost room around a file (relative to the root). In the server, each folder is a room or a part."""
+    room = next((str(folder) for folder in path.parents if str(folder) in ROOMS), None)
+    if room is None or not room.startswith("server"):
+        return room
+    return room if part_of(room, path) in (".", *parts_of(room)) else None
 
 
 def room_of_header(root: Path, header: str) -> Optional[str]:
@@ -201,6 +223,17 @@ def check_include(root: Path, here: str, quote: str, header: str) -> Optional[st
     return None
 
 
+def check_part(file: Path, header: str) -> Optional[str]:
+    """The fault of an include line inside one module, if it has one."""
+    room = room_of(file)
+    if room not in PARTS or room != room_of(Path(header)):
+        return None
+    here, there = part_of(room, file), part_of(room, Path(header))
+    order = parts_of(room)
+    is_allowed = here in order and there in order[:order.index(here) + 1]
+    return None if is_allowed else f"in {room}, the part {here} may not include the part {there} ({header})"
+
+
 def check_source(root: Path, file: Path) -> Iterator[Violation]:
     here = room_of(file)
     if here is None:
@@ -209,7 +242,8 @@ def check_source(root: Path, file: Path) -> Iterator[Violation]:
     text = (root / file).read_text(encoding="utf-8")
     for number, line in enumerate(text.splitlines(), start=1):
         found = INCLUDE.match(line)
-        problem = found and check_include(root, here, found.group(1), found.group(2))
+        problem = found and (check_include(root, here, found.group(1), found.group(2))
+                             or check_part(file, found.group(2)))
         if problem:
             yield Violation(file, number, problem)
     if here in PURE_ROOMS:
@@ -232,7 +266,7 @@ def check_link(here: str, target: str) -> Optional[str]:
 def check_cmake(root: Path, file: Path) -> Iterator[Violation]:
     text = re.sub(r"#[^\n]*", "", (root / file).read_text(encoding="utf-8"))
     text = re.sub(r"\$<BUILD_INTERFACE:([^>]*)>", r"\1", text)
-    text = re.sub(r"\bFOLDERS(\s+[a-z_]+)+", lambda found: "\n" * found.group().count("\n"), text)
+    text = re.sub(r"\bFOLDERS(\s+[a-z_./]+)+", lambda found: "\n" * found.group().count("\n"), text)
     for call in CMAKE_CALL.finditer(text):
         name, *targets = call.group(1).split()
         owner = OUR_TARGETS.get(name) or room_of(file)

@@ -1,6 +1,6 @@
-#include "server/command_line/arguments.hpp"
-#include "server/command_line/tools.hpp"
 #include "server/configuration/load.hpp"
+#include "server/daemon/command_line/arguments.hpp"
+#include "server/daemon/command_line/tools.hpp"
 #include "server/daemon/daemon.hpp"
 #include "server/daemon/file_check.hpp"
 #include "server/daemon/import_check.hpp"
@@ -9,8 +9,8 @@
 #include "server/daemon/port_list.hpp"
 #include "server/daemon/standard_streams.hpp"
 #include "server/daemon/takeover_guard.hpp"
-#include "server/fence/old_server_guard.hpp"
-#include "server/sasl/mechanism.hpp"
+#include "server/daemon/takeover_guard/old_server_guard.hpp"
+#include "server/ports/sasl/mechanism.hpp"
 #include "server/version.hpp"
 
 #include <conclave/text.hpp>

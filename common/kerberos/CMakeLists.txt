@@ -1,4 +1,4 @@
-# Objects that become part of the client library and of server/sasl, so programs link no further archive. MIT's library is
+# Objects that become part of the client library and of server/ports/sasl, so programs link no further archive. MIT's library is
 # loaded at run time; the build needs only its headers.
 if(CONCLAVE_KERBEROS AND GSSAPI_INCLUDE_DIR)
     add_library(conclave-kerberos OBJECT acceptor.cpp gssapi.cpp initiator.cpp)

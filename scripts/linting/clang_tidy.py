@@ -45,9 +45,11 @@ CATCH_ASSERTION = re.compile(r"\b(REQUIRE|CHECK)(_FALSE)?\(.*std::move\(")
 Flags = Tuple[str, ...]
 
 
-def module_of(path: str) -> str:
-    """Such as server/kv or test/unit/kv. Files of different modules often define the same names."""
+def module_of(root: Path, path: str) -> str:
+    """Such as server/core/zab or test/unit/kv. Files of different modules often define the same names."""
     folders = path.split("/")[:-1]
+    if path.startswith("server/"):
+        return next((str(each) for each in Path(path).parents if (root / each / "CMakeLists.txt").exists()), "server")
     return "/".join(folders[:3 if path.startswith("test/") else 2])
 
 
@@ -116,7 +118,7 @@ class Tidy:
                 flags = nearest_flags(self.flags, file.path)
                 cached = self.read_cache(file.path, flags)
                 if cached is None:
-                    groups[module_of(file.path), flags].append(file.path)
+                    groups[module_of(self.root, file.path), flags].append(file.path)
                 else:
                     found += cached
         batches = [(paths[start:start + BATCH_SIZE], flags) for (_, flags), paths in groups.items()

@@ -7,9 +7,10 @@ No program writes it, and a test of the lint step holds its checksum.
 
 import zlib
 from pathlib import Path
-from typing import NamedTuple, Set
+from typing import Dict, List, NamedTuple, Optional, Set
 
 RECORD = "scripts/linting/known-lines.bin"
+FORMER_FOLDERS = "scripts/linting/former-folders.txt"
 HASH_BITS = 24
 # Shorter lines, such as a brace, occur everywhere.
 LINE_SIZE_MIN = 4
@@ -35,8 +36,15 @@ def hash_of_path(path: str) -> int:
 
 
 class KnownLines:
-    def __init__(self, bitmap: bytearray) -> None:
+    def __init__(self, bitmap: bytearray, former_folders: Optional[Dict[str, List[str]]] = None) -> None:
         self.bitmap = bitmap
+        self.former_folders = former_folders or {}
+
+    def has_path(self, path: str) -> bool:
+        """True if the file existed, in this folder or in one that it was moved from."""
+        folder, _, name = path.rpartition("/")
+        places = [path, *(str(Path(former, name)) for former in self.former_folders.get(folder, ()))]
+        return any(self.has(hash_of_path(place)) for place in places)
 
     def has(self, key: int) -> bool:
         return bool(self.bitmap[key >> 3] & 1 << (key & 7))
@@ -47,7 +55,7 @@ class KnownLines:
         telling = {number for number, line in enumerate(lines, start=1) if len(line.strip()) >= LINE_SIZE_MIN}
         added = {number for number in telling if not self.has(hash_of(lines[number - 1]))}
         renamed = len(added) <= len(telling) * (1 - RENAMED_SHARE)
-        if renamed or self.has(hash_of_path(path)):
+        if renamed or self.has_path(path):
             return SourceFile(path, text, False, added)
         return SourceFile(path, text, True, set(range(1, len(lines) + 1)))
 
@@ -56,7 +64,16 @@ def empty_record() -> KnownLines:
     return KnownLines(bytearray(1 << (HASH_BITS - 3)))
 
 
+def read_former_folders(root: Path) -> Dict[str, List[str]]:
+    file = root / FORMER_FOLDERS
+    lines = file.read_text(encoding="utf-8").splitlines() if file.exists() else []
+    rows = (line.split() for line in lines if line and not line.startswith("#"))
+    return {folder: former for folder, *former in rows}
+
+
 def read_record(root: Path) -> KnownLines:
     """The record of a repository; an empty one if it has none, so that every line is new."""
     file = root / RECORD
-    return KnownLines(bytearray(zlib.decompress(file.read_bytes()))) if file.exists() else empty_record()
+    if not file.exists():
+        return empty_record()
+    return KnownLines(bytearray(zlib.decompress(file.read_bytes())), read_former_folders(root))

@@ -1,5 +1,6 @@
-/// The keys about SASL logins of clients. server/sasl reads the JAAS file itself, so its passwords
-/// are no part of the settings, and tools that read the configuration need no access to them.
+/// The keys about SASL logins of clients. server/ports/sasl reads the JAAS file itself, so its
+/// passwords are no part of the settings, and tools that read the configuration need no access to
+/// them.
 #pragma once
 
 #include <map>

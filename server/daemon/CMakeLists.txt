@@ -1,4 +1,4 @@
 conclave_library(conclave-daemon
     USES conclave-configuration conclave-etcd conclave-log conclave-net conclave-replica conclave-sasl conclave-store
-        conclave-fence
+        conclave-takeover-guard
     PRIVATE_USES conclave-admin conclave-archive conclave-ownership conclave-version spdlog::spdlog)

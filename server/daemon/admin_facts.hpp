@@ -1,10 +1,10 @@
 /// Facts for the admin module about the configuration, the links to other servers and the disk.
 #pragma once
 
-#include "server/admin/facts.hpp"
 #include "server/configuration/configuration.hpp"
 #include "server/daemon/storage.hpp"
-#include "server/net/peer_status.hpp"
+#include "server/ports/admin/facts/facts.hpp"
+#include "server/ports/net/peers/peer_status.hpp"
 
 #include <vector>
 

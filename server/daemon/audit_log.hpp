@@ -1,7 +1,7 @@
 /// The audit log: who changed what, from where, with which outcome.
 #pragma once
 
-#include "server/replica/audit.hpp"
+#include "server/core/zookeeper/service/audit.hpp"
 
 #include <condition_variable>
 #include <cstdint>

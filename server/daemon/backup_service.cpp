@@ -1,10 +1,10 @@
 #include "server/daemon/backup_service.hpp"
 
-#include "server/archive/history_archive_writer.hpp"
-#include "server/archive/zookeeper_export.hpp"
-#include "server/kv/state.hpp"
-#include "server/log/history_reader.hpp"
-#include "server/replica/history_row.hpp"
+#include "server/core/etcd/kv/state/state.hpp"
+#include "server/core/replica/history_row.hpp"
+#include "server/disk/archive/history_archive_writer.hpp"
+#include "server/disk/archive/zookeeper_export.hpp"
+#include "server/disk/log/history_reader.hpp"
 
 #include <fmt/format.h>
 

@@ -1,9 +1,9 @@
 /// What the admin endpoint's backups are made of: the checkpoint and the log of a running server.
 #pragma once
 
-#include "server/admin/api/backup_port.hpp"
+#include "server/core/replica/replica.hpp"
 #include "server/daemon/storage.hpp"
-#include "server/replica/replica.hpp"
+#include "server/ports/admin/api/backup_port.hpp"
 
 namespace conclave {
 

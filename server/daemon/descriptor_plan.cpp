@@ -1,8 +1,8 @@
 #include "server/daemon/descriptor_plan.hpp"
 
-#include "server/admin/http/http_server.hpp"
-#include "server/net/descriptor_budget.hpp"
-#include "server/net/peer_settings.hpp"
+#include "server/ports/admin/http/http_server.hpp"
+#include "server/ports/net/peers/peer_settings.hpp"
+#include "server/ports/net/sockets/descriptor_budget.hpp"
 
 #include <conclave/log_line.hpp>
 

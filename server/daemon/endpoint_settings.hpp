@@ -1,8 +1,8 @@
 /// The settings of the admin endpoint, from those of the server.
 #pragma once
 
-#include "server/admin/endpoint.hpp"
 #include "server/configuration/load.hpp"
+#include "server/ports/admin/endpoint.hpp"
 
 namespace conclave {
 

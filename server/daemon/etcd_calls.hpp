@@ -1,10 +1,10 @@
 /// Joins the port for etcd clients to the replica.
 #pragma once
 
-#include "server/admin/keys/call_observer.hpp"
+#include "server/core/replica/replica.hpp"
 #include "server/daemon/etcd_snapshots.hpp"
-#include "server/etcd/call_port.hpp"
-#include "server/replica/replica.hpp"
+#include "server/ports/admin/facts/call_observer.hpp"
+#include "server/ports/etcd/call_port.hpp"
 
 #include <functional>
 #include <utility>

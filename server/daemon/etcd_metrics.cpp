@@ -1,7 +1,7 @@
 #include "server/daemon/etcd_metrics.hpp"
 
-#include "server/admin/metrics/process_info.hpp"
-#include "server/replica/keys/member_numbers.hpp"
+#include "server/core/etcd/service/member_numbers.hpp"
+#include "server/ports/admin/metrics/process_info.hpp"
 #include "server/version.hpp"
 
 #include <algorithm>

@@ -1,9 +1,9 @@
 /// Gathers what the page /metrics of the port for etcd clients shows.
 #pragma once
 
-#include "server/admin/server_view.hpp"
-#include "server/etcd/endpoint.hpp"
-#include "server/etcd/metrics_text.hpp"
+#include "server/ports/admin/view/server_view.hpp"
+#include "server/ports/etcd/endpoint.hpp"
+#include "server/ports/etcd/metrics_text.hpp"
 
 namespace conclave {
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "server/configuration/configuration.hpp"
-#include "server/etcd/endpoint.hpp"
+#include "server/ports/etcd/endpoint.hpp"
 
 namespace conclave {
 

@@ -1,7 +1,7 @@
 #include "server/daemon/etcd_snapshots.hpp"
 
+#include "server/core/etcd/kv/messages/call_shares.hpp"
 #include "server/daemon/snapshot_messages.hpp"
-#include "server/kv/call_shares.hpp"
 
 #include <boost/asio/post.hpp>
 

@@ -1,8 +1,8 @@
 /// Answers the Snapshot calls of etcd clients from the checkpoint.
 #pragma once
 
+#include "server/core/replica/replica.hpp"
 #include "server/daemon/storage.hpp"
-#include "server/replica/replica.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>

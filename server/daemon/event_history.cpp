@@ -1,8 +1,8 @@
 #include "server/daemon/event_history.hpp"
 
-#include "server/log/history_reader.hpp"
-#include "server/tree/reserved.hpp"
-#include "server/zab/entry.hpp"
+#include "server/core/zab/entry.hpp"
+#include "server/core/zookeeper/tree/reserved.hpp"
+#include "server/disk/log/history_reader.hpp"
 
 #include <fmt/format.h>
 

@@ -2,8 +2,8 @@
 
 #include "server/daemon/endpoint_settings.hpp"
 #include "server/daemon/tls_settings.hpp"
-#include "server/sasl/mechanism.hpp"
-#include "server/tls/context.hpp"
+#include "server/ports/sasl/mechanism.hpp"
+#include "server/system/tls/context.hpp"
 
 #include <fmt/format.h>
 

@@ -1,8 +1,8 @@
 /// Reads past entries out of the log for followers that lag, off the core thread.
 #pragma once
 
-#include "server/log/history_reader.hpp"
-#include "server/replica/ports.hpp"
+#include "server/core/replica/ports.hpp"
+#include "server/disk/log/history_reader.hpp"
 
 #include <condition_variable>
 #include <deque>

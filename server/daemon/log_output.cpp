@@ -1,6 +1,6 @@
 #include "server/daemon/log_output.hpp"
 
-#include "server/replica/containment.hpp"
+#include "server/core/replica/containment.hpp"
 
 #include <conclave/rate_limited_log.hpp>
 

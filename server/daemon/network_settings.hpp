@@ -2,9 +2,9 @@
 #pragma once
 
 #include "server/configuration/configuration.hpp"
-#include "server/net/peer_addresses.hpp"
-#include "server/net/peer_settings.hpp"
-#include "server/net/settings.hpp"
+#include "server/ports/net/peers/peer_addresses.hpp"
+#include "server/ports/net/peers/peer_settings.hpp"
+#include "server/ports/net/sockets/settings.hpp"
 
 #include <cstdint>
 

@@ -1,6 +1,6 @@
 #include "server/daemon/old_data.hpp"
 
-#include "server/fence/takeover_record.hpp"
+#include "server/daemon/takeover_guard/takeover_record.hpp"
 
 #include <conclave/text.hpp>
 

@@ -1,7 +1,7 @@
 #include "server/daemon/operator_token.hpp"
 
 #include "server/configuration/data_directory.hpp"
-#include "server/ownership/inherited_owner.hpp"
+#include "server/system/ownership/inherited_owner.hpp"
 
 #include <conclave/log_line.hpp>
 #include <conclave/operator_token.hpp>

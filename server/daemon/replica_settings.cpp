@@ -1,7 +1,7 @@
 #include "server/daemon/replica_settings.hpp"
 
-#include "server/admin/members/member_report.hpp"
 #include "server/configuration/resolve_sasl.hpp"
+#include "server/ports/admin/members/member_report.hpp"
 
 #include <algorithm>
 #include <limits>

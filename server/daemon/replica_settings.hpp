@@ -3,7 +3,7 @@
 #pragma once
 
 #include "server/configuration/configuration.hpp"
-#include "server/replica/settings.hpp"
+#include "server/core/replica/settings.hpp"
 
 namespace conclave {
 

@@ -1,9 +1,9 @@
 #include "server/daemon/snapshot_installation.hpp"
 
-#include "server/log/recovery.hpp"
-#include "server/replica/history_row.hpp"
-#include "server/store/checkpoint_store.hpp"
-#include "server/store/durable_directory.hpp"
+#include "server/core/replica/history_row.hpp"
+#include "server/disk/log/recovery.hpp"
+#include "server/disk/store/checkpoint_store.hpp"
+#include "server/disk/store/durable_directory.hpp"
 
 #include <fmt/format.h>
 

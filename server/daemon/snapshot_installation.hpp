@@ -1,7 +1,7 @@
 /// What a start makes of a snapshot that came in before it (zab 2.6.4, F9).
 #pragma once
 
-#include "server/log/file_system.hpp"
+#include "server/disk/log/file_system.hpp"
 
 #include <filesystem>
 #include <string>

@@ -1,7 +1,7 @@
 #include "server/daemon/snapshot_messages.hpp"
 
-#include "server/kv/maintenance_messages.hpp"
-#include "server/rows/corrupt_state.hpp"
+#include "server/core/etcd/kv/messages/maintenance_messages.hpp"
+#include "server/core/rows/corrupt_state.hpp"
 
 #include "conclave/log_line.hpp"
 

@@ -1,9 +1,9 @@
 /// Turns a checkpoint into the answers to a Snapshot call.
 #pragma once
 
-#include "server/archive/key_snapshot.hpp"
-#include "server/kv/call.hpp"
-#include "server/store/checkpoint_view.hpp"
+#include "server/core/etcd/kv/messages/call.hpp"
+#include "server/disk/archive/key_snapshot.hpp"
+#include "server/disk/store/checkpoint_view.hpp"
 
 #include <memory>
 #include <vector>

@@ -1,7 +1,7 @@
 #include "server/daemon/snapshot_service.hpp"
 
-#include "server/replica/history_row.hpp"
-#include "server/store/thread_priority.hpp"
+#include "server/core/replica/history_row.hpp"
+#include "server/disk/store/thread_priority.hpp"
 
 #include <utility>
 

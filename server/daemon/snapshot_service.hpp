@@ -2,9 +2,9 @@
 /// this server, off the core thread.
 #pragma once
 
-#include "server/replica/ports.hpp"
-#include "server/store/checkpoint_store.hpp"
-#include "server/store/snapshot_loader.hpp"
+#include "server/core/replica/ports.hpp"
+#include "server/disk/store/checkpoint_store.hpp"
+#include "server/disk/store/snapshot_loader.hpp"
 
 #include <condition_variable>
 #include <deque>

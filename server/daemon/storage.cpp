@@ -4,10 +4,10 @@
 #include "server/daemon/remote_files.hpp"
 #include "server/daemon/snapshot_installation.hpp"
 #include "server/daemon/storage_size.hpp"
-#include "server/log/quarantine.hpp"
-#include "server/log/read_only_files.hpp"
-#include "server/log/segment_files.hpp"
-#include "server/ownership/inherited_owner.hpp"
+#include "server/disk/log/quarantine.hpp"
+#include "server/disk/log/read_only_files.hpp"
+#include "server/disk/log/segment_files.hpp"
+#include "server/system/ownership/inherited_owner.hpp"
 
 #include <fmt/format.h>
 

@@ -3,14 +3,14 @@
 #pragma once
 
 #include "server/configuration/configuration.hpp"
+#include "server/core/replica/ports.hpp"
+#include "server/core/replica/replica.hpp"
 #include "server/daemon/storage_space.hpp"
-#include "server/log/data_directory.hpp"
-#include "server/log/log_thread.hpp"
-#include "server/log/posix_file_system.hpp"
-#include "server/replica/ports.hpp"
-#include "server/replica/replica.hpp"
-#include "server/store/checkpoint_store.hpp"
-#include "server/store/checkpoint_thread.hpp"
+#include "server/disk/log/data_directory.hpp"
+#include "server/disk/log/log_thread.hpp"
+#include "server/disk/log/posix_file_system.hpp"
+#include "server/disk/store/checkpoint_store.hpp"
+#include "server/disk/store/checkpoint_thread.hpp"
 
 #include <atomic>
 #include <chrono>

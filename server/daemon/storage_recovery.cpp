@@ -2,8 +2,8 @@
 /// removes a torn end.
 #include "server/daemon/damaged_state.hpp"
 #include "server/daemon/storage.hpp"
-#include "server/log/log_relocation.hpp"
-#include "server/log/recovery.hpp"
+#include "server/disk/log/log_relocation.hpp"
+#include "server/disk/log/recovery.hpp"
 
 #include <fmt/format.h>
 

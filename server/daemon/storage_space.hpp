@@ -1,7 +1,7 @@
 /// Decides from the measurements of log and checkpoint whether the disk is full.
 #pragma once
 
-#include "server/replica/disk_room.hpp"
+#include "server/core/replica/disk_room.hpp"
 
 #include <chrono>
 #include <cstdint>

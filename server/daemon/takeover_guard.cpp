@@ -1,6 +1,6 @@
 #include "server/daemon/takeover_guard.hpp"
 
-#include "server/zab/history.hpp"
+#include "server/core/zab/history.hpp"
 
 #include <fmt/format.h>
 

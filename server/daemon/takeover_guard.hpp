@@ -2,7 +2,7 @@
 #pragma once
 
 #include "server/configuration/takeover_options.hpp"
-#include "server/fence/takeover_record.hpp"
+#include "server/daemon/takeover_guard/takeover_record.hpp"
 
 #include <string>
 

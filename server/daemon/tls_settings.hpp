@@ -2,8 +2,8 @@
 #pragma once
 
 #include "server/configuration/configuration.hpp"
-#include "server/net/settings.hpp"
-#include "server/net/tls_stream.hpp"
+#include "server/ports/net/sockets/settings.hpp"
+#include "server/ports/net/sockets/tls_stream.hpp"
 
 #include <optional>
 

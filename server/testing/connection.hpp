@@ -1,7 +1,7 @@
 /// A client's socket at the server for tests.
 #pragma once
 
-#include "server/replica/connection.hpp"
+#include "server/core/zookeeper/sessions/connection.hpp"
 
 #include <conclave/frame_reader.hpp>
 

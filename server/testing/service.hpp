@@ -1,7 +1,7 @@
 /// The replica of a server for tests, joined to sockets and a clock that can be moved.
 #pragma once
 
-#include "server/replica/replica.hpp"
+#include "server/core/replica/replica.hpp"
 #include "server/testing/connection.hpp"
 
 #include <conclave/testing/server.hpp>

@@ -1,6 +1,6 @@
 #include "test/bench/etcd_load.hpp"
 
-#include "server/kv/kv_messages.hpp"
+#include "server/core/etcd/kv/messages/kv_messages.hpp"
 #include "test/bench/etcd_channel.hpp"
 #include "test/bench/etcd_keys.hpp"
 #include "test/bench/failure.hpp"

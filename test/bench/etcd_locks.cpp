@@ -1,9 +1,9 @@
 #include "test/bench/etcd_locks.hpp"
 
-#include "server/kv/kv_messages.hpp"
-#include "server/kv/lease_messages.hpp"
-#include "server/kv/lock_messages.hpp"
-#include "server/kv/method.hpp"
+#include "server/core/etcd/kv/messages/kv_messages.hpp"
+#include "server/core/etcd/kv/messages/lease_messages.hpp"
+#include "server/core/etcd/kv/messages/lock_messages.hpp"
+#include "server/core/etcd/kv/messages/method.hpp"
 #include "test/bench/etcd_channel.hpp"
 #include "test/bench/failure.hpp"
 #include "test/bench/process_statistics.hpp"

@@ -1,7 +1,7 @@
 #include "test/bench/etcd_watches.hpp"
 
-#include "server/kv/kv_messages.hpp"
-#include "server/kv/watch_messages.hpp"
+#include "server/core/etcd/kv/messages/kv_messages.hpp"
+#include "server/core/etcd/kv/messages/watch_messages.hpp"
 #include "test/bench/etcd_channel.hpp"
 #include "test/bench/etcd_keys.hpp"
 #include "test/bench/failure.hpp"

@@ -46,7 +46,7 @@ conclave_fuzz_target(sasl USES conclave-sasl)
 conclave_fuzz_target(transaction USES conclave-replica)
 conclave_fuzz_target(request USES conclave-test-support)
 conclave_fuzz_target(kv_message USES conclave-test-support)
-conclave_fuzz_target(etcd_files USES conclave-migration conclave-test-support)
+conclave_fuzz_target(etcd_files USES conclave-from-etcd conclave-test-support)
 conclave_fuzz_target(log_reader USES conclave-test-support)
 conclave_fuzz_target(client USES conclave-client)
 
@@ -55,9 +55,9 @@ foreach(module IN ITEMS common configuration kv log replica rows sasl session tr
     target_compile_options(conclave-${module} PRIVATE -O1)
 endforeach()
 conclave_fuzz_target(etcd_http USES conclave-etcd)
-conclave_fuzz_target(zookeeper USES conclave-maintenance)
-conclave_fuzz_target(learner USES conclave-maintenance)
-target_sources(fuzz-learner PRIVATE ${PROJECT_SOURCE_DIR}/server/takeover/learner_protocol.cpp)
+conclave_fuzz_target(zookeeper USES conclave-zookeeper-import)
+conclave_fuzz_target(learner USES conclave-zookeeper-import)
+target_sources(fuzz-learner PRIVATE ${PROJECT_SOURCE_DIR}/server/tools/from_zookeeper/takeover/learner_protocol.cpp)
 conclave_fuzz_target(h2 USES conclave-etcd)
 
 # One compilation for all that the targets of ports share.

@@ -1,6 +1,6 @@
 /// Any bytes on the admin port, from the socket through all routes to a replica and back: each
 /// connection ends, and its responses have a known status and valid JSON.
-#include "server/admin/endpoint.hpp"
+#include "server/ports/admin/endpoint.hpp"
 #include "test/fuzz/ports/input_check.hpp"
 #include "test/fuzz/ports/socket_clients.hpp"
 #include "test/support/wire_client.hpp"

@@ -1,7 +1,7 @@
 /// `conclaved import` reads a database of etcd and its log: any bytes are refused, or give a state
 /// whose rows pass every check. An input is a database of 4 KiB, then records of the log.
-#include "server/kv/wire.hpp"
-#include "server/migration/log_replay.hpp"
+#include "server/core/etcd/kv/messages/wire.hpp"
+#include "server/tools/from_etcd/log_replay.hpp"
 #include "test/support/memory_tables.hpp"
 
 #include <conclave/checksum.hpp>

@@ -1,8 +1,8 @@
 /// Any bytes as requests of HTTP/1.1 to etcd's port, with JSON bodies: each call gets a request
 /// that is a message, and each request at most one response. Every call is answered with an empty
 /// message, and every other one with an error.
-#include "server/etcd/http1_session.hpp"
-#include "server/kv/kv_messages.hpp"
+#include "server/core/etcd/kv/messages/kv_messages.hpp"
+#include "server/ports/etcd/http1_session.hpp"
 
 #include <conclave/assert.hpp>
 

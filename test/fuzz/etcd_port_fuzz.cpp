@@ -1,7 +1,7 @@
 /// Any bytes on the port for etcd clients, as HTTP/1.1 or HTTP/2, JSON or gRPC, from the socket to
 /// a replica and back: JSON answers are valid, and afterwards a new client is served.
-#include "server/etcd/endpoint.hpp"
-#include "server/kv/caller.hpp"
+#include "server/core/etcd/kv/messages/caller.hpp"
+#include "server/ports/etcd/endpoint.hpp"
 #include "test/fuzz/ports/input_check.hpp"
 #include "test/fuzz/ports/socket_clients.hpp"
 

@@ -1,6 +1,6 @@
 /// Any bytes as the frames of an etcd client, in pieces, with answers in between: each call that
 /// begins ends once, and a closed connection holds nothing.
-#include "server/etcd/h2_session.hpp"
+#include "server/ports/etcd/h2_session.hpp"
 
 #include <conclave/assert.hpp>
 

@@ -1,10 +1,10 @@
 /// Any bytes as a message of an etcd client: they are refused, or they are a message that is
 /// written back as the same message. A request that passes the examination keeps what it promises,
 /// and a watch stream takes anything.
-#include "server/kv/examination.hpp"
-#include "server/kv/kv_messages.hpp"
-#include "server/kv/lease_messages.hpp"
-#include "server/kv/watch_streams.hpp"
+#include "server/core/etcd/kv/messages/examination.hpp"
+#include "server/core/etcd/kv/messages/kv_messages.hpp"
+#include "server/core/etcd/kv/messages/lease_messages.hpp"
+#include "server/core/etcd/kv/watch/watch_streams.hpp"
 #include "test/support/memory_tables.hpp"
 
 #include <conclave/assert.hpp>

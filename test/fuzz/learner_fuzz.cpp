@@ -1,6 +1,6 @@
 /// A takeover reads whatever answers on a quorum port: any bytes end the link without a crash, and
 /// nothing is passed on before the leader has declared the catch-up committed.
-#include "server/takeover/learner_protocol.hpp"
+#include "server/tools/from_zookeeper/takeover/learner_protocol.hpp"
 #include "test/unit/maintenance/zookeeper_bytes.hpp"
 
 #include <conclave/assert.hpp>

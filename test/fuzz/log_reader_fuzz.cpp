@@ -3,8 +3,8 @@
 ///
 /// The first octet chooses how the rest is taken: 0, as the octets of a segment file; otherwise, as
 /// instructions that compose a segment with right checksums, since no fuzzer would guess those.
-#include "server/log/log_writer.hpp"
-#include "server/log/recovery.hpp"
+#include "server/disk/log/log_writer.hpp"
+#include "server/disk/log/recovery.hpp"
 #include "test/support/memory_file_system.hpp"
 
 #include <conclave/assert.hpp>

@@ -4,9 +4,9 @@
 ///
 /// The streams are in memory: a server dials the addresses that its peers name, and no input must
 /// make a fuzzer do that.
-#include "server/admin/server_view.hpp"
-#include "server/kv/kv_messages.hpp"
-#include "server/net/peer_links.hpp"
+#include "server/core/etcd/kv/messages/kv_messages.hpp"
+#include "server/ports/admin/view/server_view.hpp"
+#include "server/ports/net/peers/peer_links.hpp"
 #include "test/fuzz/ports/input_check.hpp"
 #include "test/fuzz/ports/script.hpp"
 #include "test/support/replica_ensemble.hpp"

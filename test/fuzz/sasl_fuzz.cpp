@@ -1,7 +1,7 @@
 /// Gives any bytes to all parsers of SASL: JAAS files, name rules, principals, and the tokens of
 /// DIGEST-MD5 in both directions. MIT's library parses those of Kerberos.
-#include "server/sasl/name_mapping.hpp"
-#include "server/sasl/server_section.hpp"
+#include "server/ports/sasl/name_mapping.hpp"
+#include "server/ports/sasl/server_section.hpp"
 
 #include <conclave/assert.hpp>
 

@@ -1,7 +1,7 @@
 /// The log carries the records of the replicated history through damage that a checksum may miss:
 /// any bytes are refused, or they are a record that is written back as the same record.
-#include "server/replica/transaction.hpp"
-#include "server/zab/entry.hpp"
+#include "server/core/entries/transaction.hpp"
+#include "server/core/zab/entry.hpp"
 
 #include <conclave/assert.hpp>
 

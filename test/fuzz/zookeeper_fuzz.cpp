@@ -1,6 +1,6 @@
 /// `conclaved import` reads what somebody calls a snapshot, a log or a compressed snapshot of
 /// ZooKeeper's: any bytes are refused, or give a tree whose nodes have parents.
-#include "server/maintenance/zookeeper_files.hpp"
+#include "server/tools/from_zookeeper/import/zookeeper_files.hpp"
 
 #include <conclave/assert.hpp>
 #include <conclave/jute.hpp>

@@ -165,7 +165,7 @@ class EachMechanism:
 
     def test_the_scripts_take_the_flags_of_java(self):
         prefix = Path(self.scratch, "prefix")
-        scripts = shutil.copytree(HERE.parent.parent / "server/zookeeper/scripts", prefix / "share/zookeeper/bin")
+        scripts = shutil.copytree(HERE.parent.parent / "server/tools/zookeeper_scripts/scripts", prefix / "share/zookeeper/bin")
         (prefix / "bin").symlink_to(shell_program().parent)
         node = self.node()
         node.command = lambda file: ["bash", scripts / "zkServer.sh", "--config", prefix, "start-foreground", file]

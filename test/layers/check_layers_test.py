@@ -51,13 +51,13 @@ class Tree(unittest.TestCase):
 
 class Includes(Tree):
     def test_allowed_arrows_pass(self):
-        self.expect_clean("server/replica/a.cpp",
-                          '#include "server/tree/tree.hpp"\n#include "server/replica/b.hpp"\n'
+        self.expect_clean("server/core/replica/a.cpp",
+                          '#include "server/core/zab/core.hpp"\n#include "server/core/replica/b.hpp"\n'
                           '#include <conclave/types.hpp>\n#include <vector>\n')
 
     def test_a_forbidden_room_is_found(self):
-        self.expect_one("server/session/a.cpp", '#include <vector>\n#include "server/tree/tree.hpp"\n', 2,
-                        "server/session may not include server/tree")
+        self.expect_one("server/core/rows/a.cpp", '#include <vector>\n#include "server/core/zookeeper/tree/tree.hpp"\n', 2,
+                        "server/core/rows may not include server/core/zookeeper/tree")
 
     def test_every_arrow_that_is_not_in_the_table_is_found(self):
         for here, allowed in check_layers.ROOMS.items():
@@ -74,7 +74,7 @@ class Includes(Tree):
                         "client may not include client/recipes")
 
     def test_the_store_may_not_know_the_replica(self):
-        self.expect_one("server/store/a.hpp", '#include "server/replica/replica.hpp"\n', 1, "server/replica")
+        self.expect_one("server/disk/store/a.hpp", '#include "server/core/replica/replica.hpp"\n', 1, "server/core/replica")
 
     def test_the_server_may_not_use_the_client(self):
         self.expect_one("server/main.cpp", "#include <conclave/client.hpp>\n", 1, "may not include client")
@@ -82,20 +82,28 @@ class Includes(Tree):
     def test_the_client_may_not_use_its_shell_and_the_shell_no_server(self):
         self.expect_one("client/src/a.cpp", '#include "client/shell/words.hpp"\n', 1, "client may not include client/shell")
         (self.root / "client/src/a.cpp").unlink()
-        self.expect_one("client/shell/a.cpp", '#include "server/tree/tree.hpp"\n', 1,
-                        "client/shell may not include server/tree")
+        self.expect_one("client/shell/a.cpp", '#include "server/core/zookeeper/tree/tree.hpp"\n', 1,
+                        "client/shell may not include server/core/zookeeper/tree")
 
     def test_a_header_beside_the_file_must_be_named_from_the_root(self):
-        self.expect_one("server/tree/a.cpp", '#include "node.hpp"\n', 1, "not written from its root")
+        self.expect_one("server/core/zookeeper/tree/a.cpp", '#include "node.hpp"\n', 1, "not written from its root")
 
     def test_test_support_is_out_of_bounds(self):
-        self.expect_one("server/log/a.cpp", '#include "test/support/memory_file_system.hpp"\n', 1, "test/support")
+        self.expect_one("server/disk/log/a.cpp", '#include "test/support/memory_file_system.hpp"\n', 1, "test/support")
 
     def test_an_unknown_installed_header_is_found(self):
-        self.expect_one("server/log/a.cpp", "#include <conclave/nothing.hpp>\n", 1, "nothing.hpp")
+        self.expect_one("server/disk/log/a.cpp", "#include <conclave/nothing.hpp>\n", 1, "nothing.hpp")
 
     def test_a_folder_without_a_row_in_the_table_is_found(self):
         self.expect_one("server/attic/a.cpp", "#include <vector>\n", 1, "no room")
+
+    def test_a_folder_inside_a_module_must_be_one_of_its_parts(self):
+        self.expect_one("server/ports/admin/attic/a.cpp", "#include <vector>\n", 1, "no room")
+
+    def test_a_part_may_include_only_the_parts_before_it(self):
+        self.expect_clean("server/ports/admin/api/a.cpp", '#include "server/ports/admin/http/b.hpp"\n')
+        self.expect_one("server/ports/admin/http/b.hpp", '#include "server/ports/admin/api/a.hpp"\n', 1,
+                        "the part http may not include the part api")
 
     def test_spacing_does_not_hide_an_include(self):
         self.expect_one("common/src/a.cpp", '  #  include   <lmdb.h>\n', 1, "common may not use lmdb")
@@ -118,59 +126,60 @@ class Libraries(Tree):
 
     def test_asio_stays_at_the_edge(self):
         allowed = {name for name, row in check_layers.ROOMS.items() if "boost" in row.libraries}
-        self.assertEqual(allowed, {"server/daemon", "server/net", "server/etcd", "server/admin", "server/tls",
-                                   "server/testing", "client", "client/recipes", "client/examples", "client/shell"})
+        self.assertEqual(allowed, {"server/daemon", "server/ports/net", "server/ports/etcd", "server/ports/admin",
+                                   "server/system/tls", "server/testing", "client", "client/recipes",
+                                   "client/examples", "client/shell"})
 
     def test_lmdb_stays_in_the_store(self):
         allowed = {name for name, row in check_layers.ROOMS.items() if "lmdb" in row.libraries}
-        self.assertEqual(allowed, {"server/store"})
+        self.assertEqual(allowed, {"server/disk/store"})
 
 
 class Clocks(Tree):
     def test_asking_a_clock_is_found(self):
-        self.expect_one("server/zab/a.cpp", "\nauto t = std::chrono::steady_clock::now();\n", 2, "now()")
+        self.expect_one("server/core/zab/a.cpp", "\nauto t = std::chrono::steady_clock::now();\n", 2, "now()")
 
     def test_other_ways_to_time_and_chance_are_found(self):
         for call in ("clock_gettime(CLOCK_MONOTONIC, &t)", "std::time(nullptr)", "std::random_device{}()",
                      "std::this_thread::sleep_for(1s)", "clock.now ( )"):
             with self.subTest(call=call):
-                self.expect_one("server/tree/a.cpp", f"auto t = {call};\n", 1, "may not ask for time or chance")
+                self.expect_one("server/core/zookeeper/tree/a.cpp", f"auto t = {call};\n", 1, "may not ask for time or chance")
 
     def test_words_in_comments_and_strings_do_no_harm(self):
-        self.expect_clean("server/tree/a.cpp",
+        self.expect_clean("server/core/zookeeper/tree/a.cpp",
                           "// never calls now() itself\n/* now()\n now() */\nauto s = \"\\\"now()\";\n"
                           "void touch(time_point now);\n")
 
     def test_a_comment_does_not_hide_the_line_behind_it(self):
-        self.expect_one("server/tree/a.cpp", "/* one\ntwo */ auto t = clock::now();\n", 2, "now()")
+        self.expect_one("server/core/zookeeper/tree/a.cpp", "/* one\ntwo */ auto t = clock::now();\n", 2, "now()")
 
     def test_the_shell_may_ask_a_clock(self):
-        self.expect_clean("server/net/a.cpp", "auto t = std::chrono::steady_clock::now();\n")
+        self.expect_clean("server/ports/net/a.cpp", "auto t = std::chrono::steady_clock::now();\n")
 
 
 class Links(Tree):
     def test_allowed_links_pass(self):
-        self.expect_clean("server/store/CMakeLists.txt",
+        self.expect_clean("server/disk/store/CMakeLists.txt",
                           "# the store\nconclave_library(conclave-store\n    USES conclave-common conclave-rows\n"
                           "    PRIVATE_USES LMDB)\n")
 
     def test_a_forbidden_room_is_found(self):
-        self.expect_one("server/session/CMakeLists.txt",
-                        "\nconclave_library(conclave-session USES conclave-common conclave-tree)\n", 2,
-                        "server/session may not link server/tree")
+        self.expect_one("server/core/rows/CMakeLists.txt",
+                        "\nconclave_library(conclave-rows USES conclave-common conclave-tree)\n", 2,
+                        "server/core/rows may not link server/core/zookeeper/tree")
 
     def test_a_forbidden_library_is_found(self):
-        self.expect_one("server/zab/CMakeLists.txt",
+        self.expect_one("server/core/zab/CMakeLists.txt",
                         "conclave_library(conclave-zab USES conclave-common PRIVATE_USES Boost::headers)\n", 1,
-                        "server/zab may not link boost")
+                        "server/core/zab may not link boost")
 
     def test_an_unknown_target_is_found(self):
-        self.expect_one("server/zab/CMakeLists.txt",
+        self.expect_one("server/core/zab/CMakeLists.txt",
                         "conclave_library(conclave-zab USES Surprise::surprise)\n", 1, "does not know")
 
     def test_a_link_behind_the_back_of_the_helper_is_found(self):
         self.expect_one("server/CMakeLists.txt", "target_link_libraries(conclave-tree PUBLIC conclave-zab)\n", 1,
-                        "server/tree may not link server/zab")
+                        "server/core/zookeeper/tree may not link server/core/zab")
 
     def test_the_daemon_joins_all_modules(self):
         self.expect_clean("server/daemon/CMakeLists.txt",
@@ -178,12 +187,12 @@ class Links(Tree):
                           "conclave-configuration spdlog::spdlog conclave-warnings)\n")
 
     def test_offline_commands_cannot_reach_the_network(self):
-        self.expect_one("server/commands/CMakeLists.txt",
+        self.expect_one("server/tools/commands/CMakeLists.txt",
                         "conclave_library(conclave-commands USES conclave-net)\n", 1,
-                        "server/commands may not link server/net")
+                        "server/tools/commands may not link server/ports/net")
 
     def test_folders_of_a_module_are_no_targets(self):
-        self.expect_clean("server/log/CMakeLists.txt",
+        self.expect_clean("server/disk/log/CMakeLists.txt",
                           "conclave_library(conclave-log\n    FOLDERS tail segments\n    USES conclave-common)\n")
 
 
@@ -196,10 +205,11 @@ class Program(Tree):
         self.assertEqual((done.returncode, done.stdout, done.stderr), (0, "", ""))
 
     def test_it_fails_and_names_the_line_on_a_violation(self):
-        self.write("server/tree/a.cpp", "#include <thread>\n")
+        self.write("server/core/zookeeper/tree/a.cpp", "#include <thread>\n")
         done = self.run_on(self.root)
         self.assertEqual(done.returncode, 1)
-        self.assertEqual(done.stdout, "server/tree/a.cpp:1: server/tree may not use threads (thread)\n")
+        self.assertEqual(done.stdout,
+                         "server/core/zookeeper/tree/a.cpp:1: server/core/zookeeper/tree may not use threads (thread)\n")
 
 
 if __name__ == "__main__":

@@ -138,6 +138,13 @@ class Files(Checkout):
         (self.root / "old.cpp").rename(self.root / "renamed.cpp")
         self.expect()
 
+    def test_a_moved_file_stays_old_however_much_it_has_grown(self):
+        self.append("old.cpp", "int first(int);\nint second(int);\nint third(int);\n")
+        (self.root / "old.cpp").rename(self.root / "scripts/old.cpp")
+        self.assertTrue(self.lint("--fast"))
+        self.write("scripts/linting/former-folders.txt", "scripts .\n")
+        self.assertEqual(self.lint("--fast"), [])
+
     def test_a_shallow_clone_gives_the_same_result(self):
         self.append("old.cpp", "// Nobody reads this.\n")
         self.commit("docs: add a comment")

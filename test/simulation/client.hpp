@@ -1,7 +1,7 @@
 /// A simulated client: draws requests, and judges every frame that comes back against the model.
 #pragma once
 
-#include "server/replica/connection.hpp"
+#include "server/core/zookeeper/sessions/connection.hpp"
 #include "test/simulation/model.hpp"
 #include "test/support/wire_client.hpp"
 

@@ -2,7 +2,7 @@
 /// against which every answer of the real server is compared.
 #pragma once
 
-#include "server/replica/transaction.hpp"
+#include "server/core/entries/transaction.hpp"
 
 #include <map>
 #include <optional>

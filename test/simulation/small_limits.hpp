@@ -1,7 +1,7 @@
 /// Limits that simulated clients reach with kilobytes, for all simulators of whole servers.
 #pragma once
 
-#include "server/replica/settings.hpp"
+#include "server/core/replica/settings.hpp"
 
 #include <cstdint>
 #include <limits>

@@ -1,8 +1,8 @@
 #include "test/simulation/world.hpp"
 
-#include "server/log/record_batch.hpp"
-#include "server/log/recovery.hpp"
-#include "server/log/segment_files.hpp"
+#include "server/disk/log/record_batch.hpp"
+#include "server/disk/log/recovery.hpp"
+#include "server/disk/log/segment_files.hpp"
 
 #include <fmt/format.h>
 

@@ -5,8 +5,8 @@
 /// the power fails in the middle of any of them. The same seed gives the same run, always.
 #pragma once
 
-#include "server/log/log_writer.hpp"
-#include "server/replica/replica.hpp"
+#include "server/core/replica/replica.hpp"
+#include "server/disk/log/log_writer.hpp"
 #include "test/simulation/client.hpp"
 #include "test/simulation/small_limits.hpp"
 #include "test/support/memory_file_system.hpp"

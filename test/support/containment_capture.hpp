@@ -1,7 +1,7 @@
 /// The exceptions that are contained during a test.
 #pragma once
 
-#include "server/replica/containment.hpp"
+#include "server/core/replica/containment.hpp"
 
 #include <atomic>
 

@@ -1,9 +1,9 @@
 /// A server alone, with what the admin endpoint's routes stand on, all on one thread.
 #pragma once
 
-#include "server/admin/api/route_context.hpp"
-#include "server/admin/background_worker.hpp"
-#include "server/admin/local_clients.hpp"
+#include "server/ports/admin/routing/background_worker.hpp"
+#include "server/ports/admin/routing/local_clients.hpp"
+#include "server/ports/admin/routing/route_context.hpp"
 #include "test/support/memory_tables.hpp"
 #include "test/support/wire_client.hpp"
 

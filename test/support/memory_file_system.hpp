@@ -1,7 +1,7 @@
 /// A file system for tests that does to its users what real ones do on a bad day.
 #pragma once
 
-#include "server/log/file_system.hpp"
+#include "server/disk/log/file_system.hpp"
 
 #include <atomic>
 #include <functional>

@@ -1,8 +1,8 @@
 /// A checkpoint store in memory: what LMDB does for the server, without a disk.
 #pragma once
 
-#include "server/rows/change_set.hpp"
-#include "server/rows/tables.hpp"
+#include "server/core/rows/change_set.hpp"
+#include "server/core/rows/tables.hpp"
 
 #include <array>
 #include <map>

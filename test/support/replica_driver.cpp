@@ -1,6 +1,6 @@
 #include "test/support/replica_driver.hpp"
 
-#include "server/replica/history_row.hpp"
+#include "server/core/replica/history_row.hpp"
 
 #include <algorithm>
 #include <utility>

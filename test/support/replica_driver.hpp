@@ -2,8 +2,8 @@
 /// no file.
 #pragma once
 
-#include "server/kv/wire.hpp"
-#include "server/replica/replica.hpp"
+#include "server/core/etcd/kv/messages/wire.hpp"
+#include "server/core/replica/replica.hpp"
 #include "test/support/memory_tables.hpp"
 #include "test/support/wire_client.hpp"
 

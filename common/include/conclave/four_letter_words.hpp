@@ -1,5 +1,5 @@
 /// Lists the four-letter words that a server answers (zookeeper-protocol 11.1). A new word needs
-/// one row here and its function in server/admin/commands/four_letter_words.cpp; without the
+/// one row here and its function in server/ports/admin/commands/four_letter_words.cpp; without the
 /// function, the server does not compile.
 #pragma once
 

@@ -1,6 +1,6 @@
 #include "test/fuzz/ports/input_check.hpp"
 
-#include "server/replica/containment.hpp"
+#include "server/core/replica/containment.hpp"
 
 #include <conclave/assert.hpp>
 

@@ -1,8 +1,8 @@
 /// A standalone server with real sockets and a disk in memory, which runs on the fuzzer's thread.
 #pragma once
 
-#include "server/admin/commands/four_letter_words.hpp"
-#include "server/net/core_loop.hpp"
+#include "server/ports/admin/commands/four_letter_words.hpp"
+#include "server/ports/net/core_loop.hpp"
 #include "test/support/memory_tables.hpp"
 
 namespace conclave::fuzz {

@@ -1,6 +1,6 @@
 #include "test/fuzz/ports/script.hpp"
 
-#include "server/kv/wire.hpp"
+#include "server/core/etcd/kv/messages/wire.hpp"
 
 #include <conclave/checksum.hpp>
 #include <conclave/jute.hpp>

@@ -1,7 +1,7 @@
 # The replication core of a whole ensemble under faults, millions of events per run. Its sources are compiled once more
 # here, optimised whatever the preset says: a debug build would see a tenth of the seeds in the same time.
 # The copy has known faults, which only the gate switches on.
-file(GLOB core_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/server/zab/*.cpp)
+file(GLOB core_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/server/core/zab/*.cpp)
 conclave_apply_mutants(zab core_sources)
 add_library(conclave-core-world STATIC world.cpp world_faults.cpp world_network.cpp world_plan.cpp world_servers.cpp
     world_trace.cpp oracle.cpp disk.cpp record_log.cpp ${core_sources})

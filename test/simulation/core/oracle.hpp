@@ -2,7 +2,7 @@
 /// or decided, and throws at the first contradiction.
 #pragma once
 
-#include "server/zab/core.hpp"
+#include "server/core/zab/core.hpp"
 #include "test/simulation/core/disk.hpp"
 
 #include <map>

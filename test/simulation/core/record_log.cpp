@@ -1,6 +1,6 @@
 #include "test/simulation/core/record_log.hpp"
 
-#include "server/zab/history.hpp"
+#include "server/core/zab/history.hpp"
 
 #include <algorithm>
 

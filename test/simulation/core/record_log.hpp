@@ -1,8 +1,8 @@
 /// The log of one simulated server: what is durable, and what a crash may take away.
 #pragma once
 
-#include "server/zab/durability.hpp"
-#include "server/zab/recovery.hpp"
+#include "server/core/zab/durability.hpp"
+#include "server/core/zab/recovery.hpp"
 
 #include <deque>
 #include <functional>

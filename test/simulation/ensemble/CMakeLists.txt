@@ -1,4 +1,4 @@
-# Whole ensembles: every server is a real replica. What decides (server/zab, server/replica) is compiled once more here,
+# Whole ensembles: every server is a real replica. The core is compiled once more here,
 # optimised whatever the preset says, because a debug build would see a fraction of the seeds in the same time, and with
 # known faults that the gate can switch on.
 if(NOT CMAKE_CXX_FLAGS_DEBUG MATCHES "sanitize")
@@ -6,15 +6,15 @@ if(NOT CMAKE_CXX_FLAGS_DEBUG MATCHES "sanitize")
     set(CMAKE_CXX_FLAGS_DEBUG "-O2 ${debug_information}")
 endif()
 
-file(GLOB replica_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/server/zab/*.cpp ${PROJECT_SOURCE_DIR}/server/kv/*.cpp
-    ${PROJECT_SOURCE_DIR}/server/replica/*.cpp ${PROJECT_SOURCE_DIR}/server/replica/keys/*.cpp)
+file(GLOB_RECURSE replica_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/server/core/*.cpp)
+list(FILTER replica_sources EXCLUDE REGEX "/server/core/(rows|zookeeper/tree)/")
 conclave_apply_mutants(replica replica_sources)
 add_library(conclave-ensemble-replica STATIC
     ${replica_sources}
     ${PROJECT_SOURCE_DIR}/test/support/memory_tables.cpp ${PROJECT_SOURCE_DIR}/test/support/wire_client.cpp)
 set_target_properties(conclave-ensemble-replica PROPERTIES UNITY_BUILD_BATCH_SIZE 24)
 target_include_directories(conclave-ensemble-replica PUBLIC ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_BINARY_DIR})
-target_link_libraries(conclave-ensemble-replica PUBLIC conclave-tree conclave-session conclave-common PRIVATE XXHASH)
+target_link_libraries(conclave-ensemble-replica PUBLIC conclave-tree conclave-common PRIVATE XXHASH)
 
 file(GLOB world_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cpp)
 list(FILTER world_sources EXCLUDE REGEX "/(main|gate)\\.cpp$")

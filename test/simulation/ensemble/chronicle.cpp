@@ -1,8 +1,8 @@
 #include "test/simulation/ensemble/chronicle.hpp"
 
-#include "server/replica/membership_text.hpp"
-#include "server/tree/node.hpp"
-#include "server/tree/reserved.hpp"
+#include "server/core/replica/membership_text.hpp"
+#include "server/core/zookeeper/tree/node.hpp"
+#include "server/core/zookeeper/tree/reserved.hpp"
 
 #include <algorithm>
 #include <charconv>

@@ -2,8 +2,8 @@
 /// judged by. A second, slow and simple implementation of what transactions do.
 #pragma once
 
-#include "server/replica/transaction.hpp"
-#include "server/zab/history.hpp"
+#include "server/core/entries/transaction.hpp"
+#include "server/core/zab/history.hpp"
 #include "test/simulation/ensemble/coverage.hpp"
 #include "test/simulation/ensemble/journal.hpp"
 

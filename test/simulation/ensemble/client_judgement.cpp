@@ -1,7 +1,7 @@
 /// What clients think of the answers.
-#include "server/replica/writes.hpp"
-#include "server/tree/node.hpp"
-#include "server/tree/reserved.hpp"
+#include "server/core/zookeeper/service/writes.hpp"
+#include "server/core/zookeeper/tree/node.hpp"
+#include "server/core/zookeeper/tree/reserved.hpp"
 #include "test/simulation/ensemble/client.hpp"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #include "test/simulation/ensemble/describe.hpp"
 
-#include "server/replica/peer_message.hpp"
+#include "server/core/replica/peer_message.hpp"
 
 #include <fmt/format.h>
 

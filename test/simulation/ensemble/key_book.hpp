@@ -1,10 +1,10 @@
 /// The keys and leases of etcd clients after the agreed history: all answers and events are
-/// compared with them. A second, slow and simple implementation of server/kv.
+/// compared with them. A second, slow and simple implementation of server/core/etcd/kv.
 #pragma once
 
-#include "server/kv/error.hpp"
-#include "server/kv/lease_messages.hpp"
-#include "server/kv/method.hpp"
+#include "server/core/etcd/kv/messages/error.hpp"
+#include "server/core/etcd/kv/messages/lease_messages.hpp"
+#include "server/core/etcd/kv/messages/method.hpp"
 #include "test/simulation/ensemble/key_versions.hpp"
 
 #include <unordered_map>

@@ -2,7 +2,7 @@
 /// back.
 #pragma once
 
-#include "server/kv/call.hpp"
+#include "server/core/etcd/kv/messages/call.hpp"
 #include "test/simulation/ensemble/coverage.hpp"
 #include "test/simulation/ensemble/journal.hpp"
 #include "test/simulation/ensemble/key_requests.hpp"

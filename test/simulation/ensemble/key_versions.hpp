@@ -1,7 +1,7 @@
 /// All versions of all keys of etcd clients: a slow and simple implementation of what reads see.
 #pragma once
 
-#include "server/kv/kv_messages.hpp"
+#include "server/core/etcd/kv/messages/kv_messages.hpp"
 
 #include <map>
 #include <memory>

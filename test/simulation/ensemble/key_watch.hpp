@@ -1,7 +1,7 @@
 /// A watch of an etcd client, and the events that it must still get.
 #pragma once
 
-#include "server/kv/watch_messages.hpp"
+#include "server/core/etcd/kv/messages/watch_messages.hpp"
 #include "test/simulation/ensemble/key_book.hpp"
 
 namespace conclave::ensemble {

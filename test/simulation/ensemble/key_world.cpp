@@ -1,6 +1,6 @@
 #include "test/simulation/ensemble/key_world.hpp"
 
-#include "server/kv/reading.hpp"
+#include "server/core/etcd/kv/state/reading.hpp"
 
 #include <algorithm>
 #include <limits>

@@ -1,7 +1,7 @@
 /// How servers stand in a configuration.
 #pragma once
 
-#include "server/zab/membership.hpp"
+#include "server/core/zab/membership.hpp"
 
 #include <fmt/format.h>
 

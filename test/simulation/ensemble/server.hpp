@@ -1,7 +1,7 @@
 /// One simulated server: a whole replica, its disk, its clocks, and what is on its way to it.
 #pragma once
 
-#include "server/replica/replica.hpp"
+#include "server/core/replica/replica.hpp"
 #include "test/simulation/core/record_log.hpp"
 #include "test/simulation/ensemble/random.hpp"
 #include "test/support/memory_tables.hpp"

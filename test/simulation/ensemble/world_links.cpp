@@ -1,5 +1,5 @@
 /// The network between the servers: one connection per pair, in order while it lasts.
-#include "server/replica/peer_message.hpp"
+#include "server/core/replica/peer_message.hpp"
 #include "test/simulation/ensemble/describe.hpp"
 #include "test/simulation/ensemble/world.hpp"
 

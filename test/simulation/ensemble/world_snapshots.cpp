@@ -1,5 +1,5 @@
 /// Snapshots between servers: a copy of the tables travels in pieces (zab 2.6.4).
-#include "server/replica/history_row.hpp"
+#include "server/core/replica/history_row.hpp"
 #include "test/simulation/ensemble/world.hpp"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 /// Wall clocks that are wrong: what the times in the history are, and when nodes go that have a
 /// time to live.
-#include "server/tree/node.hpp"
+#include "server/core/zookeeper/tree/node.hpp"
 #include "test/simulation/ensemble/world.hpp"
 
 #include <algorithm>

@@ -1,4 +1,4 @@
-#include "server/admin/api/api_json.hpp"
+#include "server/ports/admin/routing/api_json.hpp"
 
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>

@@ -1,4 +1,4 @@
-#include "server/admin/api/authorization.hpp"
+#include "server/ports/admin/routing/authorization.hpp"
 
 #include <conclave/protocol.hpp>
 
@@ -231,7 +231,7 @@ TEST_CASE(
     "authorization: a caller on this machine learns where the token is", "[admin][authorization]"
 ) {
     credential_settings settings = known();
-    settings.token_file = "/var/lib/my server/admin-token";
+    settings.token_file = "/var/lib/my server/ports/admin-token";
     http_request asked = request({});
     for (const char* const local : {"127.0.0.1", "127.1.2.3", "::1", "::ffff:127.0.0.1"}) {
         INFO(local);
@@ -244,10 +244,10 @@ TEST_CASE(
         CHECK(token_file_for(asked, settings).empty());
     }
     const http_response told = refusal_of(not_authenticated, settings.token_file);
-    CHECK_THAT(told.body, Catch::Contains("the token is in /var/lib/my server/admin-token"));
+    CHECK_THAT(told.body, Catch::Contains("the token is in /var/lib/my server/ports/admin-token"));
     CHECK(
         told.fields.back() ==
-        std::pair<bytes, bytes>{"Conclave-Token-File", "/var/lib/my%20server/admin-token"}
+        std::pair<bytes, bytes>{"Conclave-Token-File", "/var/lib/my%20server/ports/admin-token"}
     );
     CHECK(refusal_of(not_authenticated).fields.size() == 1);
 }

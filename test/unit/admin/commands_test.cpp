@@ -1,4 +1,4 @@
-#include "server/admin/commands/commands.hpp"
+#include "server/ports/admin/commands/commands.hpp"
 
 #include <catch2/catch.hpp>
 

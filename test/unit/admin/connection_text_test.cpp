@@ -1,4 +1,4 @@
-#include "server/admin/commands/connection_text.hpp"
+#include "server/ports/admin/commands/connection_text.hpp"
 
 #include <catch2/catch.hpp>
 

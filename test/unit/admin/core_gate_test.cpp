@@ -1,4 +1,4 @@
-#include "server/admin/core_gate.hpp"
+#include "server/ports/admin/view/core_gate.hpp"
 #include "test/support/memory_tables.hpp"
 
 #include <catch2/catch.hpp>

@@ -1,6 +1,6 @@
 /// The endpoint over real sockets, in front of a replica that runs on no thread of its own.
-#include "server/admin/api/assets.hpp"
-#include "server/admin/endpoint.hpp"
+#include "server/ports/admin/api/assets.hpp"
+#include "server/ports/admin/endpoint.hpp"
 #include "test/support/memory_tables.hpp"
 #include "test/unit/admin/raw_client.hpp"
 

@@ -1,4 +1,4 @@
-#include "server/admin/members/ensemble_health.hpp"
+#include "server/ports/admin/members/ensemble_health.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "server/admin/commands/four_letter_words.hpp"
+#include "server/ports/admin/commands/four_letter_words.hpp"
 #include "test/support/memory_tables.hpp"
 
 #include <conclave/four_letter_words.hpp>

@@ -1,5 +1,5 @@
-#include "server/admin/api/pretty_json.hpp"
-#include "server/admin/http/http_message.hpp"
+#include "server/ports/admin/http/http_message.hpp"
+#include "server/ports/admin/routing/pretty_json.hpp"
 
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>

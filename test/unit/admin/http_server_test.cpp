@@ -1,6 +1,6 @@
 /// Streams of the HTTP server, in front of a service that does as it is told.
-#include "server/admin/http/http_server.hpp"
-#include "server/admin/http/http_stream.hpp"
+#include "server/ports/admin/http/http_server.hpp"
+#include "server/ports/admin/http/http_stream.hpp"
 #include "test/support/certificates.hpp"
 #include "test/unit/admin/raw_client.hpp"
 

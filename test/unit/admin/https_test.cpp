@@ -1,5 +1,5 @@
 /// The endpoint behind TLS, as OpenSSL's own client sees it.
-#include "server/admin/http/http_server.hpp"
+#include "server/ports/admin/http/http_server.hpp"
 #include "test/support/certificates.hpp"
 
 #include <catch2/catch.hpp>

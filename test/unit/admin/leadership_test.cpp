@@ -1,5 +1,5 @@
-#include "server/admin/api/leadership.hpp"
-#include "server/admin/api/leadership_log.hpp"
+#include "server/ports/admin/api/leadership.hpp"
+#include "server/ports/admin/api/leadership_log.hpp"
 #include "test/support/log_capture.hpp"
 
 #include <catch2/catch.hpp>

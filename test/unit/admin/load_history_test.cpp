@@ -1,4 +1,4 @@
-#include "server/admin/load_history.hpp"
+#include "server/ports/admin/facts/load_history.hpp"
 
 #include <catch2/catch.hpp>
 

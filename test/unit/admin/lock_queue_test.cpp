@@ -1,4 +1,4 @@
-#include "server/admin/api/lock_queue.hpp"
+#include "server/ports/admin/api/lock_queue.hpp"
 
 #include <catch2/catch.hpp>
 

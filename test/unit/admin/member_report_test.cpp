@@ -1,4 +1,4 @@
-#include "server/admin/members/member_directory.hpp"
+#include "server/ports/admin/members/member_directory.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "server/admin/metrics/metrics.hpp"
+#include "server/ports/admin/metrics/metrics.hpp"
 
 #include <catch2/catch.hpp>
 

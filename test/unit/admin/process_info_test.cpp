@@ -1,4 +1,4 @@
-#include "server/admin/metrics/process_info.hpp"
+#include "server/ports/admin/metrics/process_info.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,5 +1,5 @@
-#include "server/admin/metrics/exposition.hpp"
-#include "server/admin/metrics/prometheus.hpp"
+#include "server/ports/admin/metrics/exposition.hpp"
+#include "server/ports/admin/metrics/prometheus.hpp"
 
 #include <catch2/catch.hpp>
 

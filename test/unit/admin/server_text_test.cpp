@@ -1,4 +1,4 @@
-#include "server/admin/commands/server_text.hpp"
+#include "server/ports/admin/facts/server_text.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "server/admin/api/session_obstacles.hpp"
+#include "server/ports/admin/api/session_obstacles.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "server/admin/http/stream_queue.hpp"
+#include "server/ports/admin/http/stream_queue.hpp"
 
 #include <catch2/catch.hpp>
 

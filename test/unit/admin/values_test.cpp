@@ -1,4 +1,4 @@
-#include "server/admin/values.hpp"
+#include "server/ports/admin/facts/values.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "server/admin/watch_stream/watch_event.hpp"
+#include "server/ports/admin/routing/watch_event.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,5 +1,5 @@
 /// Watch streams in front of a server, without sockets.
-#include "server/admin/watch_stream/watch_hub.hpp"
+#include "server/ports/admin/watch_stream/watch_hub.hpp"
 #include "test/support/local_server.hpp"
 
 #include <catch2/catch.hpp>

@@ -1,4 +1,4 @@
-#include "server/admin/commands/watch_text.hpp"
+#include "server/ports/admin/facts/watch_text.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "server/etcd/bcrypt.hpp"
+#include "server/ports/etcd/bcrypt.hpp"
 
 #include <catch2/catch.hpp>
 

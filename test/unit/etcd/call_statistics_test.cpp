@@ -1,4 +1,4 @@
-#include "server/etcd/call_statistics.hpp"
+#include "server/ports/etcd/call_statistics.hpp"
 #include "test/unit/etcd/web_client.hpp"
 
 #include <catch2/catch.hpp>

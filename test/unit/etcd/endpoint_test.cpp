@@ -1,5 +1,5 @@
-#include "server/etcd/endpoint.hpp"
-#include "server/net/event_loops.hpp"
+#include "server/ports/etcd/endpoint.hpp"
+#include "server/ports/net/sockets/event_loops.hpp"
 #include "test/support/containment_capture.hpp"
 #include "test/support/log_capture.hpp"
 #include "test/unit/etcd/h2_client.hpp"

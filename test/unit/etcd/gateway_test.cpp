@@ -1,6 +1,6 @@
-#include "server/kv/kv_messages.hpp"
-#include "server/kv/lease_messages.hpp"
-#include "server/kv/watch_messages.hpp"
+#include "server/core/etcd/kv/messages/kv_messages.hpp"
+#include "server/core/etcd/kv/messages/lease_messages.hpp"
+#include "server/core/etcd/kv/messages/watch_messages.hpp"
 #include "test/unit/etcd/web_client.hpp"
 
 #include <catch2/catch.hpp>

@@ -1,4 +1,4 @@
-#include "server/etcd/grpc.hpp"
+#include "server/ports/etcd/grpc.hpp"
 
 #include <catch2/catch.hpp>
 

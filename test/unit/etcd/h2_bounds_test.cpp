@@ -1,5 +1,5 @@
 /// The bounds of the memory that one HTTP/2 connection can make the server keep.
-#include "server/kv/kv_messages.hpp"
+#include "server/core/etcd/kv/messages/kv_messages.hpp"
 #include "test/unit/etcd/h2_client.hpp"
 
 #include <catch2/catch.hpp>

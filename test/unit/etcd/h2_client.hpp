@@ -1,7 +1,7 @@
 /// An etcd client without a socket: nghttp2's client side, and a session of the server beside it.
 #pragma once
 
-#include "server/etcd/h2_session.hpp"
+#include "server/ports/etcd/h2_session.hpp"
 
 #include <map>
 #include <memory>

@@ -1,6 +1,6 @@
-#include "server/etcd/http1_session.hpp"
-#include "server/kv/kv_messages.hpp"
-#include "server/kv/watch_messages.hpp"
+#include "server/core/etcd/kv/messages/kv_messages.hpp"
+#include "server/core/etcd/kv/messages/watch_messages.hpp"
+#include "server/ports/etcd/http1_session.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,7 +1,7 @@
-#include "server/etcd/json_reader.hpp"
-#include "server/kv/kv_messages.hpp"
-#include "server/kv/lease_messages.hpp"
-#include "server/kv/watch_messages.hpp"
+#include "server/core/etcd/kv/messages/kv_messages.hpp"
+#include "server/core/etcd/kv/messages/lease_messages.hpp"
+#include "server/core/etcd/kv/messages/watch_messages.hpp"
+#include "server/ports/etcd/json_reader.hpp"
 
 #include <catch2/catch.hpp>
 

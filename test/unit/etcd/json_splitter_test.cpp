@@ -1,4 +1,4 @@
-#include "server/etcd/json_splitter.hpp"
+#include "server/ports/etcd/json_splitter.hpp"
 
 #include <catch2/catch.hpp>
 

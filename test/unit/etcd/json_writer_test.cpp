@@ -1,8 +1,8 @@
-#include "server/etcd/gateway_methods.hpp"
-#include "server/etcd/json_writer.hpp"
-#include "server/kv/cluster_messages.hpp"
-#include "server/kv/kv_messages.hpp"
-#include "server/kv/watch_messages.hpp"
+#include "server/core/etcd/kv/messages/cluster_messages.hpp"
+#include "server/core/etcd/kv/messages/kv_messages.hpp"
+#include "server/core/etcd/kv/messages/watch_messages.hpp"
+#include "server/ports/etcd/gateway_methods.hpp"
+#include "server/ports/etcd/json_writer.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "server/etcd/metrics_text.hpp"
+#include "server/ports/etcd/metrics_text.hpp"
 
 #include <catch2/catch.hpp>
 

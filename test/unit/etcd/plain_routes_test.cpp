@@ -1,5 +1,5 @@
-#include "server/kv/cluster_messages.hpp"
-#include "server/kv/kv_messages.hpp"
+#include "server/core/etcd/kv/messages/cluster_messages.hpp"
+#include "server/core/etcd/kv/messages/kv_messages.hpp"
 #include "test/unit/etcd/web_client.hpp"
 
 #include <catch2/catch.hpp>

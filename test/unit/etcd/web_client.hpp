@@ -1,8 +1,8 @@
 /// One plain HTTP request to etcd's port, with the replica's part played by the test.
 #pragma once
 
-#include "server/etcd/web_exchange.hpp"
-#include "server/kv/wire.hpp"
+#include "server/core/etcd/kv/messages/wire.hpp"
+#include "server/ports/etcd/web_exchange.hpp"
 
 #include <fmt/format.h>
 

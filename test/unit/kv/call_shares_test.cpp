@@ -1,4 +1,4 @@
-#include "server/kv/call_shares.hpp"
+#include "server/core/etcd/kv/messages/call_shares.hpp"
 
 #include <catch2/catch.hpp>
 

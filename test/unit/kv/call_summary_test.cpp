@@ -1,6 +1,6 @@
-#include "server/kv/auth_messages.hpp"
-#include "server/kv/call_summary.hpp"
-#include "server/kv/kv_messages.hpp"
+#include "server/core/etcd/kv/messages/auth_messages.hpp"
+#include "server/core/etcd/kv/messages/kv_messages.hpp"
+#include "server/core/etcd/kv/state/call_summary.hpp"
 
 #include <catch2/catch.hpp>
 

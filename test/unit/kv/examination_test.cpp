@@ -1,6 +1,6 @@
-#include "server/kv/examination.hpp"
-#include "server/kv/kv_messages.hpp"
-#include "server/kv/lease_messages.hpp"
+#include "server/core/etcd/kv/messages/examination.hpp"
+#include "server/core/etcd/kv/messages/kv_messages.hpp"
+#include "server/core/etcd/kv/messages/lease_messages.hpp"
 
 #include <catch2/catch.hpp>
 

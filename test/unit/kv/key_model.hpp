@@ -1,9 +1,9 @@
 /// A second implementation of etcd's keys, which is slow and simple.
 #pragma once
 
-#include "server/kv/kv_messages.hpp"
-#include "server/kv/lease_messages.hpp"
-#include "server/kv/state.hpp"
+#include "server/core/etcd/kv/messages/kv_messages.hpp"
+#include "server/core/etcd/kv/messages/lease_messages.hpp"
+#include "server/core/etcd/kv/state/state.hpp"
 
 #include <map>
 #include <set>

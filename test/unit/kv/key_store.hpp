@@ -1,10 +1,10 @@
 /// The state of etcd's keys over tables in memory, with short ways to use it.
 #pragma once
 
-#include "server/kv/kv_messages.hpp"
-#include "server/kv/lease_messages.hpp"
-#include "server/kv/reading.hpp"
-#include "server/kv/state.hpp"
+#include "server/core/etcd/kv/messages/kv_messages.hpp"
+#include "server/core/etcd/kv/messages/lease_messages.hpp"
+#include "server/core/etcd/kv/state/reading.hpp"
+#include "server/core/etcd/kv/state/state.hpp"
 #include "test/support/memory_tables.hpp"
 
 #include <limits>

@@ -1,5 +1,5 @@
-#include "server/kv/key_table.hpp"
-#include "server/rows/corrupt_state.hpp"
+#include "server/core/etcd/kv/state/key_table.hpp"
+#include "server/core/rows/corrupt_state.hpp"
 #include "test/unit/kv/key_store.hpp"
 
 #include <catch2/catch.hpp>

@@ -1,8 +1,8 @@
-#include "server/kv/auth_messages.hpp"
-#include "server/kv/examination.hpp"
-#include "server/kv/kv_messages.hpp"
-#include "server/kv/normalization.hpp"
-#include "server/kv/watch_messages.hpp"
+#include "server/core/etcd/kv/messages/auth_messages.hpp"
+#include "server/core/etcd/kv/messages/examination.hpp"
+#include "server/core/etcd/kv/messages/kv_messages.hpp"
+#include "server/core/etcd/kv/messages/normalization.hpp"
+#include "server/core/etcd/kv/messages/watch_messages.hpp"
 
 #include <catch2/catch.hpp>
 

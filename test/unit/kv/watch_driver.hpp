@@ -1,7 +1,7 @@
 /// Watches on a state in memory, with clients that read their messages at once or later.
 #pragma once
 
-#include "server/kv/watch_streams.hpp"
+#include "server/core/etcd/kv/watch/watch_streams.hpp"
 #include "test/unit/kv/key_store.hpp"
 
 #include <map>

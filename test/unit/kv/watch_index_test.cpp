@@ -1,4 +1,4 @@
-#include "server/kv/watch_index.hpp"
+#include "server/core/etcd/kv/watch/watch_index.hpp"
 
 #include <catch2/catch.hpp>
 

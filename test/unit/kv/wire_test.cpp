@@ -1,5 +1,5 @@
-#include "server/kv/kv_messages.hpp"
-#include "server/kv/watch_messages.hpp"
+#include "server/core/etcd/kv/messages/kv_messages.hpp"
+#include "server/core/etcd/kv/messages/watch_messages.hpp"
 
 #include <catch2/catch.hpp>
 #include <fmt/format.h>

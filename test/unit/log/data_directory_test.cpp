@@ -1,6 +1,6 @@
-#include "server/log/data_directory.hpp"
-#include "server/log/identity_file.hpp"
-#include "server/log/posix_file_system.hpp"
+#include "server/disk/log/data_directory.hpp"
+#include "server/disk/log/identity_file.hpp"
+#include "server/disk/log/posix_file_system.hpp"
 #include "test/unit/log/log_fixture.hpp"
 #include "test/unit/log/temporary_directory.hpp"
 

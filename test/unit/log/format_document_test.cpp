@@ -1,6 +1,6 @@
 /// Holds docs/formats/log.md to the code: the example there is decoded, and written again octet by
 /// octet.
-#include "server/log/identity_file.hpp"
+#include "server/disk/log/identity_file.hpp"
 #include "test/support/source_tree.hpp"
 #include "test/unit/log/log_fixture.hpp"
 

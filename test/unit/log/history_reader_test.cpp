@@ -1,6 +1,6 @@
-#include "server/log/history_reader.hpp"
-#include "server/log/log_thread.hpp"
-#include "server/log/segment_files.hpp"
+#include "server/disk/log/history_reader.hpp"
+#include "server/disk/log/log_thread.hpp"
+#include "server/disk/log/segment_files.hpp"
 #include "test/unit/log/log_fixture.hpp"
 
 #include <catch2/catch.hpp>

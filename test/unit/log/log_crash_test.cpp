@@ -1,7 +1,7 @@
 /// The promises of the log under crashes at every step, power losses that keep any part of what was
 /// not synced, and errors at every step: what was reported durable is found again, nothing is
 /// invented, recovery can be repeated.
-#include "server/log/segment_files.hpp"
+#include "server/disk/log/segment_files.hpp"
 #include "test/unit/log/log_fixture.hpp"
 
 #include <catch2/catch.hpp>

@@ -1,8 +1,8 @@
 /// A small log in memory, and reading it back: what the tests of this folder share.
 #pragma once
 
-#include "server/log/log_writer.hpp"
-#include "server/log/recovery.hpp"
+#include "server/disk/log/log_writer.hpp"
+#include "server/disk/log/recovery.hpp"
 #include "test/support/memory_file_system.hpp"
 
 #include <catch2/catch.hpp>

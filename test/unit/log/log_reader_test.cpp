@@ -1,4 +1,4 @@
-#include "server/log/recovery.hpp"
+#include "server/disk/log/recovery.hpp"
 #include "test/unit/log/log_fixture.hpp"
 
 #include <conclave/checksum.hpp>

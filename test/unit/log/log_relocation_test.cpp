@@ -1,5 +1,5 @@
-#include "server/log/data_directory.hpp"
-#include "server/log/log_relocation.hpp"
+#include "server/disk/log/data_directory.hpp"
+#include "server/disk/log/log_relocation.hpp"
 #include "test/unit/log/log_fixture.hpp"
 
 using namespace conclave;

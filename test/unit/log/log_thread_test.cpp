@@ -1,4 +1,4 @@
-#include "server/log/log_thread.hpp"
+#include "server/disk/log/log_thread.hpp"
 #include "test/unit/log/log_fixture.hpp"
 
 #include <catch2/catch.hpp>

@@ -1,5 +1,5 @@
-#include "server/log/log_writer.hpp"
-#include "server/log/segment_files.hpp"
+#include "server/disk/log/log_writer.hpp"
+#include "server/disk/log/segment_files.hpp"
 #include "test/unit/log/log_fixture.hpp"
 
 #include <catch2/catch.hpp>

@@ -1,4 +1,4 @@
-#include "server/log/posix_file_system.hpp"
+#include "server/disk/log/posix_file_system.hpp"
 #include "test/unit/log/log_fixture.hpp"
 #include "test/unit/log/temporary_directory.hpp"
 

@@ -1,5 +1,5 @@
-#include "server/log/posix_file_system.hpp"
-#include "server/log/quarantine.hpp"
+#include "server/disk/log/posix_file_system.hpp"
+#include "server/disk/log/quarantine.hpp"
 #include "test/unit/log/log_fixture.hpp"
 #include "test/unit/log/temporary_directory.hpp"
 

@@ -1,4 +1,4 @@
-#include "server/log/record_batch.hpp"
+#include "server/disk/log/record_batch.hpp"
 
 #include <conclave/checksum.hpp>
 

@@ -1,4 +1,4 @@
-#include "server/log/segment_files.hpp"
+#include "server/disk/log/segment_files.hpp"
 #include "test/unit/log/log_fixture.hpp"
 
 #include <catch2/catch.hpp>

@@ -1,4 +1,4 @@
-#include "server/log/segment_format.hpp"
+#include "server/disk/log/segment_format.hpp"
 #include "test/unit/log/log_fixture.hpp"
 
 #include <conclave/checksum.hpp>

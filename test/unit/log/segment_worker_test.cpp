@@ -1,5 +1,5 @@
-#include "server/log/segment_files.hpp"
-#include "server/log/segment_worker.hpp"
+#include "server/disk/log/segment_files.hpp"
+#include "server/disk/log/segment_worker.hpp"
 #include "test/unit/log/log_fixture.hpp"
 
 #include <catch2/catch.hpp>

@@ -1,5 +1,5 @@
 /// What may be removed from the directory of a backup, and what is refused.
-#include "server/maintenance/backup_directory.hpp"
+#include "server/tools/maintenance/backup_directory.hpp"
 #include "test/unit/log/temporary_directory.hpp"
 
 #include <catch2/catch.hpp>

@@ -1,4 +1,4 @@
-#include "server/maintenance/backup_directory.hpp"
+#include "server/tools/maintenance/backup_directory.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,7 +1,7 @@
 /// The examination of a checkpoint with keys of etcd clients.
-#include "server/kv/kv_messages.hpp"
-#include "server/kv/lease_messages.hpp"
-#include "server/maintenance/checkpoint_examination.hpp"
+#include "server/core/etcd/kv/messages/kv_messages.hpp"
+#include "server/core/etcd/kv/messages/lease_messages.hpp"
+#include "server/tools/maintenance/checkpoint_examination.hpp"
 #include "test/unit/log/temporary_directory.hpp"
 #include "test/unit/maintenance/written_history.hpp"
 

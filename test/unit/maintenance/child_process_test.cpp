@@ -1,4 +1,4 @@
-#include "server/maintenance/child_process.hpp"
+#include "server/tools/maintenance/child_process.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,5 +1,5 @@
-#include "server/archive/history_archive_writer.hpp"
-#include "server/maintenance/history_archive.hpp"
+#include "server/disk/archive/history_archive_writer.hpp"
+#include "server/tools/maintenance/history_archive.hpp"
 #include "test/unit/maintenance/zookeeper_bytes.hpp"
 
 #include <catch2/catch.hpp>

@@ -1,4 +1,4 @@
-#include "server/maintenance/restore_record.hpp"
+#include "server/tools/maintenance/restore_record.hpp"
 #include "test/unit/log/temporary_directory.hpp"
 
 #include <catch2/catch.hpp>

@@ -1,11 +1,11 @@
 /// Backups with keys of etcd clients, and the servers that are restored from them.
-#include "server/kv/kv_messages.hpp"
-#include "server/kv/lease_messages.hpp"
-#include "server/log/posix_file_system.hpp"
-#include "server/maintenance/checkpoint_examination.hpp"
-#include "server/maintenance/restore.hpp"
-#include "server/maintenance/snapshot_file.hpp"
-#include "server/maintenance/subtree_extraction.hpp"
+#include "server/core/etcd/kv/messages/kv_messages.hpp"
+#include "server/core/etcd/kv/messages/lease_messages.hpp"
+#include "server/disk/log/posix_file_system.hpp"
+#include "server/tools/maintenance/checkpoint_examination.hpp"
+#include "server/tools/maintenance/restore.hpp"
+#include "server/tools/maintenance/snapshot_file.hpp"
+#include "server/tools/maintenance/subtree_extraction.hpp"
 #include "test/unit/log/temporary_directory.hpp"
 #include "test/unit/maintenance/written_history.hpp"
 

@@ -1,4 +1,4 @@
-#include "server/maintenance/times.hpp"
+#include "server/tools/maintenance/times.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,6 +1,6 @@
 /// Which transaction of a backup was the last one at a moment, with clocks that were wrong.
-#include "server/archive/history_archive_writer.hpp"
-#include "server/maintenance/written_by.hpp"
+#include "server/disk/archive/history_archive_writer.hpp"
+#include "server/tools/maintenance/written_by.hpp"
 #include "test/unit/log/temporary_directory.hpp"
 
 #include <catch2/catch.hpp>

@@ -2,9 +2,9 @@
 /// it.
 #pragma once
 
-#include "server/kv/method.hpp"
-#include "server/maintenance/backup_directory.hpp"
-#include "server/maintenance/history_replay.hpp"
+#include "server/core/etcd/kv/messages/method.hpp"
+#include "server/tools/maintenance/backup_directory.hpp"
+#include "server/tools/maintenance/history_replay.hpp"
 
 #include <filesystem>
 #include <memory>

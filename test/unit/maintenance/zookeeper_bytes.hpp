@@ -1,7 +1,7 @@
 /// Snapshots and logs as ZooKeeper writes them, made by hand.
 #pragma once
 
-#include "server/maintenance/zookeeper_files.hpp"
+#include "server/tools/from_zookeeper/import/zookeeper_files.hpp"
 
 #include <conclave/jute.hpp>
 #include <conclave/protocol.hpp>

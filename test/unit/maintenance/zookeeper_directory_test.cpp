@@ -1,7 +1,7 @@
-#include "server/archive/zookeeper_export.hpp"
-#include "server/log/posix_file_system.hpp"
-#include "server/maintenance/checkpoint_builder.hpp"
-#include "server/maintenance/import.hpp"
+#include "server/disk/archive/zookeeper_export.hpp"
+#include "server/disk/log/posix_file_system.hpp"
+#include "server/tools/from_zookeeper/import/import.hpp"
+#include "server/tools/maintenance/checkpoint_builder.hpp"
 #include "test/unit/log/temporary_directory.hpp"
 #include "test/unit/maintenance/zookeeper_bytes.hpp"
 

@@ -1,5 +1,5 @@
-#include "server/replica/zookeeper_session.hpp"
-#include "server/tree/node.hpp"
+#include "server/core/zookeeper/sessions/zookeeper_session.hpp"
+#include "server/core/zookeeper/tree/node.hpp"
 #include "test/unit/maintenance/zookeeper_bytes.hpp"
 
 #include <catch2/catch.hpp>

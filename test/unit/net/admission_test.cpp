@@ -1,4 +1,4 @@
-#include "server/net/admission.hpp"
+#include "server/ports/net/sockets/admission.hpp"
 
 #include <catch2/catch.hpp>
 

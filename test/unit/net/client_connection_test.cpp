@@ -1,4 +1,4 @@
-#include "server/net/client_connection.hpp"
+#include "server/ports/net/zookeeper/client_connection.hpp"
 #include "test/support/log_capture.hpp"
 #include "test/unit/net/network_fixture.hpp"
 

@@ -1,4 +1,4 @@
-#include "server/net/client_input.hpp"
+#include "server/ports/net/zookeeper/client_input.hpp"
 #include "test/unit/net/posix_client.hpp"
 
 #include <catch2/catch.hpp>

@@ -1,4 +1,4 @@
-#include "server/net/client_listener.hpp"
+#include "server/ports/net/sockets/client_listener.hpp"
 #include "test/support/log_capture.hpp"
 #include "test/unit/net/network_fixture.hpp"
 

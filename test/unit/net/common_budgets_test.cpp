@@ -1,4 +1,4 @@
-#include "server/net/common_budgets.hpp"
+#include "server/ports/net/sockets/common_budgets.hpp"
 #include "test/support/log_capture.hpp"
 #include "test/unit/net/network_fixture.hpp"
 

@@ -1,4 +1,4 @@
-#include "server/net/core_loop.hpp"
+#include "server/ports/net/core_loop.hpp"
 #include "test/support/containment_capture.hpp"
 #include "test/support/log_capture.hpp"
 #include "test/support/memory_tables.hpp"

@@ -1,4 +1,4 @@
-#include "server/net/delivery_writer.hpp"
+#include "server/ports/net/zookeeper/delivery_writer.hpp"
 #include "test/unit/net/network_fixture.hpp"
 
 #include <catch2/catch.hpp>

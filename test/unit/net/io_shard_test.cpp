@@ -1,5 +1,5 @@
-#include "server/net/client_listener.hpp"
-#include "server/net/io_shard.hpp"
+#include "server/ports/net/sockets/client_listener.hpp"
+#include "server/ports/net/sockets/io_shard.hpp"
 #include "test/unit/net/network_fixture.hpp"
 
 #include <catch2/catch.hpp>

@@ -1,4 +1,4 @@
-#include "server/addresses/local_address.hpp"
+#include "server/system/addresses/local_address.hpp"
 
 #include <boost/asio/ip/tcp.hpp>
 #include <catch2/catch.hpp>

@@ -1,8 +1,8 @@
 /// The network with a core that a test scripts.
 #pragma once
 
-#include "server/net/client_connection.hpp"
-#include "server/net/client_network.hpp"
+#include "server/ports/net/zookeeper/client_connection.hpp"
+#include "server/ports/net/zookeeper/client_network.hpp"
 #include "test/unit/net/posix_client.hpp"
 
 #include <boost/asio/executor_work_guard.hpp>

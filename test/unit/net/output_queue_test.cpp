@@ -1,4 +1,4 @@
-#include "server/net/output_queue.hpp"
+#include "server/ports/net/sockets/output_queue.hpp"
 
 #include <catch2/catch.hpp>
 

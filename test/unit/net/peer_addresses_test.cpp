@@ -1,4 +1,4 @@
-#include "server/net/peer_addresses.hpp"
+#include "server/ports/net/peers/peer_addresses.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "server/net/peer_complaints.hpp"
+#include "server/ports/net/peers/peer_complaints.hpp"
 #include "test/support/log_capture.hpp"
 
 #include <catch2/catch.hpp>

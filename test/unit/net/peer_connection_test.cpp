@@ -1,5 +1,5 @@
-#include "server/net/peer_connection.hpp"
-#include "server/net/peer_links.hpp"
+#include "server/ports/net/peers/peer_connection.hpp"
+#include "server/ports/net/peers/peer_links.hpp"
 #include "test/unit/net/peer_fixture.hpp"
 
 #include <boost/asio/error.hpp>

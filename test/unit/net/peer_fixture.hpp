@@ -1,7 +1,7 @@
 /// Servers that only have a transport, and peers that a test plays by hand.
 #pragma once
 
-#include "server/net/peer_network.hpp"
+#include "server/ports/net/peers/peer_network.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <catch2/catch.hpp>

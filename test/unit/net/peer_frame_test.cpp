@@ -1,5 +1,5 @@
-#include "server/net/peer_frame.hpp"
-#include "server/net/peer_output.hpp"
+#include "server/ports/net/peers/peer_frame.hpp"
+#include "server/ports/net/peers/peer_output.hpp"
 #include "test/unit/net/peer_fixture.hpp"
 
 #include <catch2/catch.hpp>

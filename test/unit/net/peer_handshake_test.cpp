@@ -1,6 +1,6 @@
-#include "server/net/peer_handshake.hpp"
-#include "server/net/peer_links.hpp"
-#include "server/net/provisional_cluster.hpp"
+#include "server/ports/net/peers/peer_handshake.hpp"
+#include "server/ports/net/peers/peer_links.hpp"
+#include "server/ports/net/peers/provisional_cluster.hpp"
 #include "test/unit/net/peer_fixture.hpp"
 
 #include <catch2/catch.hpp>

@@ -1,5 +1,5 @@
 // What a peer can do wrong, or an intruder on purpose.
-#include "server/net/peer_network.hpp"
+#include "server/ports/net/peers/peer_network.hpp"
 #include "test/support/log_capture.hpp"
 #include "test/unit/net/peer_fixture.hpp"
 

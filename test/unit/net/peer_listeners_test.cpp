@@ -1,4 +1,4 @@
-#include "server/net/peer_listeners.hpp"
+#include "server/ports/net/peers/peer_listeners.hpp"
 #include "test/support/log_capture.hpp"
 #include "test/unit/net/peer_fixture.hpp"
 

@@ -1,4 +1,4 @@
-#include "server/net/peer_network.hpp"
+#include "server/ports/net/peers/peer_network.hpp"
 #include "test/unit/net/peer_fixture.hpp"
 
 #include <catch2/catch.hpp>

@@ -1,4 +1,4 @@
-#include "server/net/send_ring.hpp"
+#include "server/ports/net/sockets/send_ring.hpp"
 #include "test/unit/net/socket_pair.hpp"
 
 #include <catch2/catch.hpp>

@@ -1,4 +1,4 @@
-#include "server/net/settings.hpp"
+#include "server/ports/net/sockets/settings.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "server/net/socket_poller.hpp"
+#include "server/ports/net/sockets/socket_poller.hpp"
 #include "test/unit/net/socket_pair.hpp"
 
 #include <boost/asio/post.hpp>

@@ -1,4 +1,4 @@
-#include "server/net/tls_acceptor.hpp"
+#include "server/ports/net/sockets/tls_acceptor.hpp"
 #include "test/support/log_capture.hpp"
 #include "test/unit/net/network_fixture.hpp"
 #include "test/unit/net/tls_client.hpp"

@@ -1,4 +1,4 @@
-#include "server/net/tls_stream.hpp"
+#include "server/ports/net/sockets/tls_stream.hpp"
 #include "test/support/certificates.hpp"
 #include "test/support/log_capture.hpp"
 #include "test/unit/net/peer_fixture.hpp"

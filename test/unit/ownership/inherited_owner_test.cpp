@@ -1,4 +1,4 @@
-#include "server/ownership/inherited_owner.hpp"
+#include "server/system/ownership/inherited_owner.hpp"
 #include "test/unit/log/temporary_directory.hpp"
 
 #include <catch2/catch.hpp>

@@ -1,9 +1,9 @@
 /// Entries of the history become state, on every server alike.
-#include "server/replica/applied_state.hpp"
-#include "server/replica/membership_text.hpp"
-#include "server/replica/zookeeper_session.hpp"
-#include "server/tree/reserved.hpp"
-#include "server/zab/history.hpp"
+#include "server/core/applied_state.hpp"
+#include "server/core/replica/membership_text.hpp"
+#include "server/core/zab/history.hpp"
+#include "server/core/zookeeper/sessions/zookeeper_session.hpp"
+#include "server/core/zookeeper/tree/reserved.hpp"
 #include "test/support/memory_tables.hpp"
 
 #include <catch2/catch.hpp>

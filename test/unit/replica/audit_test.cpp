@@ -1,5 +1,5 @@
 /// What is told for the audit log.
-#include "server/replica/audit.hpp"
+#include "server/core/zookeeper/service/audit.hpp"
 #include "test/support/replica_driver.hpp"
 
 #include <catch2/catch.hpp>

@@ -1,4 +1,4 @@
-#include "server/replica/keys/auto_compaction.hpp"
+#include "server/core/etcd/service/auto_compaction.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,7 +1,7 @@
-#include "server/kv/cluster_messages.hpp"
-#include "server/kv/kv_messages.hpp"
-#include "server/kv/lease_messages.hpp"
-#include "server/kv/watch_messages.hpp"
+#include "server/core/etcd/kv/messages/cluster_messages.hpp"
+#include "server/core/etcd/kv/messages/kv_messages.hpp"
+#include "server/core/etcd/kv/messages/lease_messages.hpp"
+#include "server/core/etcd/kv/messages/watch_messages.hpp"
 #include "test/support/replica_driver.hpp"
 #include "test/support/replica_ensemble.hpp"
 

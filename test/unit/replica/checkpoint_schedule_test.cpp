@@ -1,5 +1,5 @@
 /// When the state is written to disk.
-#include "server/replica/checkpoint_schedule.hpp"
+#include "server/core/replica/checkpoint_schedule.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,5 +1,5 @@
 /// Connections, their sessions, and the output that waits for them.
-#include "server/replica/client_table.hpp"
+#include "server/core/zookeeper/sessions/client_table.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,6 +1,6 @@
 /// Server lines that are changed in the configuration files (decision 10).
-#include "server/replica/configured_members.hpp"
-#include "server/tree/reserved.hpp"
+#include "server/core/replica/configured_members.hpp"
+#include "server/core/zookeeper/tree/reserved.hpp"
 #include "test/support/replica_ensemble.hpp"
 
 #include <catch2/catch.hpp>

@@ -1,4 +1,4 @@
-#include "server/replica/connection_throttle.hpp"
+#include "server/core/zookeeper/sessions/connection_throttle.hpp"
 #include "test/support/replica_driver.hpp"
 
 #include <catch2/catch.hpp>

@@ -1,5 +1,5 @@
-#include "server/kv/kv_messages.hpp"
-#include "server/replica/replica.hpp"
+#include "server/core/etcd/kv/messages/kv_messages.hpp"
+#include "server/core/replica/replica.hpp"
 #include "test/support/containment_capture.hpp"
 #include "test/support/memory_tables.hpp"
 #include "test/support/wire_client.hpp"

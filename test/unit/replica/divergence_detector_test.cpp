@@ -1,5 +1,5 @@
 /// Digests of several servers at one place of the history.
-#include "server/replica/divergence_detector.hpp"
+#include "server/core/replica/divergence_detector.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,12 +1,12 @@
 /// Replicas in memory, with short ways to call them as an etcd client.
 #pragma once
 
-#include "server/kv/auth_messages.hpp"
-#include "server/kv/caller.hpp"
-#include "server/kv/kv_messages.hpp"
-#include "server/kv/lease_messages.hpp"
-#include "server/kv/lock_messages.hpp"
-#include "server/kv/watch_messages.hpp"
+#include "server/core/etcd/kv/messages/auth_messages.hpp"
+#include "server/core/etcd/kv/messages/caller.hpp"
+#include "server/core/etcd/kv/messages/kv_messages.hpp"
+#include "server/core/etcd/kv/messages/lease_messages.hpp"
+#include "server/core/etcd/kv/messages/lock_messages.hpp"
+#include "server/core/etcd/kv/messages/watch_messages.hpp"
 #include "test/support/replica_ensemble.hpp"
 
 #include <catch2/catch.hpp>

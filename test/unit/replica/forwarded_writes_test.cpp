@@ -1,5 +1,5 @@
 /// Requests of other servers at the leader.
-#include "server/replica/forwarded_writes.hpp"
+#include "server/core/replica/forwarded_writes.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "server/kv/cluster_messages.hpp"
+#include "server/core/etcd/kv/messages/cluster_messages.hpp"
 #include "test/unit/replica/etcd_ensemble.hpp"
 
 #include <catch2/catch.hpp>

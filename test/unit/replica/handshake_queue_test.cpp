@@ -1,5 +1,5 @@
 /// How long clients wait for their session.
-#include "server/replica/handshake_queue.hpp"
+#include "server/core/zookeeper/sessions/handshake_queue.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "server/rows/write_buffer.hpp"
+#include "server/core/rows/write_buffer.hpp"
 #include "test/support/replica_driver.hpp"
 
 #include <catch2/catch.hpp>

@@ -1,5 +1,5 @@
 /// The report of a server that has taken no requests for a long time.
-#include "server/replica/input_stall.hpp"
+#include "server/core/replica/input_stall.hpp"
 #include "test/support/log_capture.hpp"
 #include "test/support/replica_ensemble.hpp"
 

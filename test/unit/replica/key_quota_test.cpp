@@ -1,5 +1,5 @@
-#include "server/kv/cluster_messages.hpp"
-#include "server/kv/maintenance_messages.hpp"
+#include "server/core/etcd/kv/messages/cluster_messages.hpp"
+#include "server/core/etcd/kv/messages/maintenance_messages.hpp"
 #include "test/unit/replica/etcd_ensemble.hpp"
 
 #include <catch2/catch.hpp>

@@ -1,4 +1,4 @@
-#include "server/replica/latency_histogram.hpp"
+#include "server/core/replica/latency_histogram.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "server/replica/keys/lease_questions.hpp"
+#include "server/core/etcd/service/leases/lease_questions.hpp"
 
 #include <catch2/catch.hpp>
 

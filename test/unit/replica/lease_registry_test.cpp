@@ -1,4 +1,4 @@
-#include "server/replica/keys/lease_registry.hpp"
+#include "server/core/etcd/service/leases/lease_registry.hpp"
 
 #include <catch2/catch.hpp>
 

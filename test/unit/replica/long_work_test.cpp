@@ -1,6 +1,6 @@
 /// Deletions and compactions that change more rows than may be unsaved.
-#include "server/kv/kv_messages.hpp"
-#include "server/kv/lease_messages.hpp"
+#include "server/core/etcd/kv/messages/kv_messages.hpp"
+#include "server/core/etcd/kv/messages/lease_messages.hpp"
 #include "test/support/replica_driver.hpp"
 
 #include <catch2/catch.hpp>

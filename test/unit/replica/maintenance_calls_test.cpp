@@ -1,6 +1,6 @@
-#include "server/kv/kv_messages.hpp"
-#include "server/kv/lease_messages.hpp"
-#include "server/kv/maintenance_messages.hpp"
+#include "server/core/etcd/kv/messages/kv_messages.hpp"
+#include "server/core/etcd/kv/messages/lease_messages.hpp"
+#include "server/core/etcd/kv/messages/maintenance_messages.hpp"
 #include "test/support/replica_driver.hpp"
 
 #include <catch2/catch.hpp>

@@ -1,6 +1,6 @@
 /// What an operator may ask for, and how the members are shown (zookeeper-protocol 7.4, 7.5). The
 /// answers are those of a real ensemble of ZooKeeper 3.8.0, except where said.
-#include "server/replica/membership_text.hpp"
+#include "server/core/replica/membership_text.hpp"
 
 #include <catch2/catch.hpp>
 

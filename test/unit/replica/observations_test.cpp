@@ -1,5 +1,5 @@
 /// What a replica notes of its own doings.
-#include "server/replica/request_path.hpp"
+#include "server/core/zookeeper/service/request_path.hpp"
 #include "test/support/replica_driver.hpp"
 #include "test/support/replica_ensemble.hpp"
 

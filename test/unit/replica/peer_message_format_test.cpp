@@ -1,6 +1,6 @@
 /// Holds docs/formats/peer-messages.md to the code: the examples there are what is written and
 /// read.
-#include "server/replica/peer_message.hpp"
+#include "server/core/replica/peer_message.hpp"
 #include "test/support/source_tree.hpp"
 
 #include <catch2/catch.hpp>

@@ -1,5 +1,5 @@
 /// Who belongs to the ensemble, as clients see and change it (zab 5.1, zookeeper-protocol 7.5).
-#include "server/tree/reserved.hpp"
+#include "server/core/zookeeper/tree/reserved.hpp"
 #include "test/support/replica_ensemble.hpp"
 
 #include <catch2/catch.hpp>

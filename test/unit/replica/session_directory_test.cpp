@@ -1,5 +1,5 @@
 /// Where sessions live, as the leader knows it.
-#include "server/replica/session_directory.hpp"
+#include "server/core/zookeeper/sessions/session_directory.hpp"
 
 #include <catch2/catch.hpp>
 

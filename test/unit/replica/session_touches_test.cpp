@@ -1,5 +1,5 @@
 /// Reports of live sessions to the leader.
-#include "server/replica/session_touches.hpp"
+#include "server/core/zookeeper/sessions/session_touches.hpp"
 
 #include <catch2/catch.hpp>
 

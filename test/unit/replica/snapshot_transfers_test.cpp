@@ -1,5 +1,5 @@
 /// Snapshots for followers, and the log that they need afterwards.
-#include "server/replica/snapshot_transfers.hpp"
+#include "server/core/replica/snapshot_transfers.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,5 +1,5 @@
 /// `sync` requests between their barrier and their reply.
-#include "server/replica/sync_requests.hpp"
+#include "server/core/replica/sync_requests.hpp"
 
 #include <catch2/catch.hpp>
 

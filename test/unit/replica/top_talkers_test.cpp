@@ -1,4 +1,4 @@
-#include "server/replica/top_talkers.hpp"
+#include "server/core/replica/top_talkers.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,5 +1,5 @@
 /// Sessions with ZooKeeper's passwords, in an ensemble whose members may not know them.
-#include "server/replica/zookeeper_session.hpp"
+#include "server/core/zookeeper/sessions/zookeeper_session.hpp"
 #include "test/support/replica_ensemble.hpp"
 
 #include <catch2/catch.hpp>

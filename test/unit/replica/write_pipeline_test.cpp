@@ -1,5 +1,5 @@
 /// Own writes between being accepted and being applied.
-#include "server/replica/write_pipeline.hpp"
+#include "server/core/replica/write_pipeline.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "server/rows/key_index.hpp"
+#include "server/core/rows/key_index.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "server/rows/row_table.hpp"
+#include "server/core/rows/row_table.hpp"
 
 #include <catch2/catch.hpp>
 

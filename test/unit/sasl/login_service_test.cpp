@@ -1,4 +1,4 @@
-#include "server/sasl/login_service.hpp"
+#include "server/ports/sasl/login_service.hpp"
 
 #include <catch2/catch.hpp>
 

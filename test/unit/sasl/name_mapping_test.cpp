@@ -1,4 +1,4 @@
-#include "server/sasl/name_mapping.hpp"
+#include "server/ports/sasl/name_mapping.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -2,8 +2,8 @@
 /// allocator with figures of its own, so their builds leave these tests out.
 #if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)
 
-#include "server/session/session_table.hpp"
-#include "server/session/watch_table.hpp"
+#include "server/core/zookeeper/sessions/session_table.hpp"
+#include "server/core/zookeeper/sessions/watch_table.hpp"
 
 #include <catch2/catch.hpp>
 

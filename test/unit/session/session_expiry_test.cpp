@@ -1,5 +1,5 @@
 /// Which silence of a client ends its session (zab 4.4.4).
-#include "server/session/session_expiry.hpp"
+#include "server/core/replica/session_expiry.hpp"
 
 #include <catch2/catch.hpp>
 

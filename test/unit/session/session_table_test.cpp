@@ -1,4 +1,4 @@
-#include "server/session/session_table.hpp"
+#include "server/core/zookeeper/sessions/session_table.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "server/session/watch_table.hpp"
+#include "server/core/zookeeper/sessions/watch_table.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "server/store/durable_directory.hpp"
+#include "server/disk/store/durable_directory.hpp"
 #include "test/unit/store/disk_tap.hpp"
 #include "test/unit/store/store_fixture.hpp"
 

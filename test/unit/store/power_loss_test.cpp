@@ -1,4 +1,4 @@
-#include "server/rows/corrupt_state.hpp"
+#include "server/core/rows/corrupt_state.hpp"
 #include "test/unit/store/power_loss.hpp"
 #include "test/unit/store/store_fixture.hpp"
 

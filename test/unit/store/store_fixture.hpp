@@ -2,8 +2,8 @@
 /// value.
 #pragma once
 
-#include "server/rows/write_buffer.hpp"
-#include "server/store/checkpoint_store.hpp"
+#include "server/core/rows/write_buffer.hpp"
+#include "server/disk/store/checkpoint_store.hpp"
 
 #include <catch2/catch.hpp>
 

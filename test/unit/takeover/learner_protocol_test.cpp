@@ -1,5 +1,5 @@
-#include "server/takeover/census.hpp"
-#include "server/takeover/learner_protocol.hpp"
+#include "server/tools/from_zookeeper/takeover/census.hpp"
+#include "server/tools/from_zookeeper/takeover/learner_protocol.hpp"
 #include "test/unit/maintenance/zookeeper_bytes.hpp"
 
 #include <catch2/catch.hpp>

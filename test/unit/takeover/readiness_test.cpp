@@ -1,5 +1,5 @@
-#include "server/takeover/census.hpp"
-#include "server/takeover/old_members.hpp"
+#include "server/tools/from_zookeeper/takeover/census.hpp"
+#include "server/tools/from_zookeeper/takeover/old_members.hpp"
 
 #include <catch2/catch.hpp>
 #include <fmt/format.h>

@@ -1,7 +1,7 @@
-#include "server/maintenance/checkpoint_examination.hpp"
-#include "server/maintenance/temporary_directory.hpp"
-#include "server/takeover/disk_space.hpp"
-#include "server/takeover/stored_copy.hpp"
+#include "server/tools/from_zookeeper/takeover/disk_space.hpp"
+#include "server/tools/from_zookeeper/takeover/stored_copy.hpp"
+#include "server/tools/maintenance/checkpoint_examination.hpp"
+#include "server/tools/maintenance/temporary_directory.hpp"
 #include "test/unit/maintenance/zookeeper_bytes.hpp"
 
 #include <conclave/path.hpp>

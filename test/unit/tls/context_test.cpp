@@ -1,5 +1,5 @@
-#include "server/tls/context.hpp"
-#include "server/tls/store.hpp"
+#include "server/system/tls/context.hpp"
+#include "server/system/tls/store.hpp"
 #include "test/support/certificates.hpp"
 
 #include <catch2/catch.hpp>

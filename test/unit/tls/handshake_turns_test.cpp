@@ -1,4 +1,4 @@
-#include "server/tls/handshake_turns.hpp"
+#include "server/system/tls/handshake_turns.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "server/tls/session.hpp"
+#include "server/system/tls/session.hpp"
 #include "test/support/certificates.hpp"
 
 #include <catch2/catch.hpp>

@@ -1,4 +1,4 @@
-#include "server/tree/access_control.hpp"
+#include "server/core/zookeeper/tree/access_control.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "server/tree/change.hpp"
+#include "server/core/zookeeper/tree/change.hpp"
 
 #include <catch2/catch.hpp>
 

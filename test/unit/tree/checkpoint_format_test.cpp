@@ -1,7 +1,7 @@
 /// The examples of docs/formats/checkpoint.md are read from there, so that the page stays true.
-#include "server/tree/digest.hpp"
-#include "server/tree/node.hpp"
-#include "server/tree/node_key.hpp"
+#include "server/core/zookeeper/tree/digest.hpp"
+#include "server/core/zookeeper/tree/node.hpp"
+#include "server/core/zookeeper/tree/node_key.hpp"
 #include "test/support/source_tree.hpp"
 #include "test/unit/tree/world.hpp"
 

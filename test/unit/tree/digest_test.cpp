@@ -1,5 +1,5 @@
-#include "server/tree/digest.hpp"
-#include "server/tree/node.hpp"
+#include "server/core/zookeeper/tree/digest.hpp"
+#include "server/core/zookeeper/tree/node.hpp"
 #include "test/unit/tree/world.hpp"
 
 #include <catch2/catch.hpp>

@@ -1,5 +1,5 @@
 /// Expectations as ZooKeeper 3.8.0 on Java 17 judges ids of the scheme x509.
-#include "server/tree/distinguished_name.hpp"
+#include "server/core/zookeeper/tree/distinguished_name.hpp"
 
 #include <catch2/catch.hpp>
 

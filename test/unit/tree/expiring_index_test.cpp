@@ -1,4 +1,4 @@
-#include "server/tree/expiring_index.hpp"
+#include "server/core/zookeeper/tree/expiring_index.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "server/tree/ip_range.hpp"
+#include "server/core/zookeeper/tree/ip_range.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "server/tree/node_key.hpp"
+#include "server/core/zookeeper/tree/node_key.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "server/tree/node.hpp"
+#include "server/core/zookeeper/tree/node.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "server/tree/pending_changes.hpp"
+#include "server/core/zookeeper/tree/pending_changes.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "server/tree/pending_usage.hpp"
+#include "server/core/zookeeper/tree/pending_usage.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "server/tree/preparation.hpp"
+#include "server/core/zookeeper/tree/preparation.hpp"
 #include "test/unit/tree/leader.hpp"
 
 #include <catch2/catch.hpp>

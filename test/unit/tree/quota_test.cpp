@@ -1,4 +1,4 @@
-#include "server/tree/quota.hpp"
+#include "server/core/zookeeper/tree/quota.hpp"
 
 #include <catch2/catch.hpp>
 

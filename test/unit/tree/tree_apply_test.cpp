@@ -1,4 +1,4 @@
-#include "server/rows/corrupt_state.hpp"
+#include "server/core/rows/corrupt_state.hpp"
 #include "test/unit/tree/world.hpp"
 
 #include <catch2/catch.hpp>

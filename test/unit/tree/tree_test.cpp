@@ -1,5 +1,5 @@
-#include "server/rows/corrupt_state.hpp"
-#include "server/tree/tree.hpp"
+#include "server/core/rows/corrupt_state.hpp"
+#include "server/core/zookeeper/tree/tree.hpp"
 #include "test/unit/tree/world.hpp"
 
 #include <catch2/catch.hpp>

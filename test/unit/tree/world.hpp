@@ -1,8 +1,8 @@
 /// A tree over tables in memory, with short ways to change it.
 #pragma once
 
-#include "server/tree/preparation.hpp"
-#include "server/tree/tree.hpp"
+#include "server/core/zookeeper/tree/preparation.hpp"
+#include "server/core/zookeeper/tree/tree.hpp"
 #include "test/support/memory_tables.hpp"
 
 #include <conclave/path.hpp>

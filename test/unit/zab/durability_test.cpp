@@ -1,4 +1,4 @@
-#include "server/zab/durability.hpp"
+#include "server/core/zab/durability.hpp"
 #include "test/unit/zab/history_maker.hpp"
 
 #include <catch2/catch.hpp>

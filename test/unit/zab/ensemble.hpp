@@ -6,7 +6,7 @@
 /// history (I11). Breaking one of them throws, which fails the test.
 #pragma once
 
-#include "server/zab/core.hpp"
+#include "server/core/zab/core.hpp"
 #include "test/simulation/core/disk.hpp"
 #include "test/unit/zab/history_maker.hpp"
 

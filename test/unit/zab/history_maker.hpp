@@ -1,8 +1,8 @@
 /// Histories made by hand, for the tests of the replication core.
 #pragma once
 
-#include "server/zab/history.hpp"
-#include "server/zab/message.hpp"
+#include "server/core/zab/history.hpp"
+#include "server/core/zab/message.hpp"
 
 #include <catch2/catch.hpp>
 #include <fmt/format.h>

@@ -1,4 +1,4 @@
-#include "server/zab/recovery.hpp"
+#include "server/core/zab/recovery.hpp"
 #include "test/unit/zab/history_maker.hpp"
 
 #include <catch2/catch.hpp>

@@ -1,5 +1,5 @@
 /// The core of a server alone: an ensemble of one takes the same path as any other.
-#include "server/zab/core.hpp"
+#include "server/core/zab/core.hpp"
 #include "test/unit/zab/history_maker.hpp"
 
 #include <catch2/catch.hpp>

@@ -1,0 +1,58 @@
+/// Calls of etcd clients: what the network gives to a replica, and what it gets back.
+///
+/// A call begins with `replica::on_calls` and ends with a `call_output` that has an `end`, or with
+/// `replica::on_call_gone`. Calls have no order among themselves.
+#pragma once
+
+#include "server/core/etcd/kv/messages/error.hpp"
+#include "server/core/etcd/kv/messages/method.hpp"
+
+#include <conclave/types.hpp>
+
+#include <compare>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+
+namespace conclave::kv {
+
+/// The network chooses both numbers, from 1 on. No two calls have the same id while this server
+/// runs.
+struct call_id {
+    std::uint32_t connection{};
+    std::uint32_t stream{};
+
+    friend auto operator<=>(const call_id&, const call_id&) = default;
+};
+
+struct call {
+    call_id id;
+    method what{};
+    /// The message, in protobuf. Those of a stream come by `replica::on_call_message`. Valid during
+    /// `replica::on_calls`.
+    bytes_view request;
+    /// Fail at once if no leader is known, and end a stream as soon as that is so.
+    bool needs_leader = false;
+    /// An encoded `caller`, as far as the network knows it: by a client certificate. The replica
+    /// replaces it with the owner of `token`. Both are valid as long as `request`.
+    bytes_view user{};
+    bytes_view token{}; ///< a secret; empty: none
+    bytes_view peer{};  ///< "ip:port" of the client, for operators; valid as long as `request`
+};
+
+struct call_output {
+    call_id to;
+    bytes message;                       ///< in protobuf; empty: none
+    std::shared_ptr<const bytes> shared; ///< the rest of the message, which other calls get too
+    std::optional<error> end;            ///< the call is over, after the message
+};
+
+} // namespace conclave::kv
+
+template <>
+struct std::hash<conclave::kv::call_id> {
+    std::size_t operator()(const conclave::kv::call_id& id) const noexcept {
+        return std::hash<std::uint64_t>{}((std::uint64_t{id.connection} << 32U) | id.stream);
+    }
+};

@@ -1,0 +1,24 @@
+/// Work on a password, which takes too long for the core thread.
+#pragma once
+
+#include "server/core/etcd/kv/messages/call.hpp"
+
+#include <optional>
+
+namespace conclave::kv {
+
+struct password_task {
+    call_id of;
+    bytes password;
+    std::optional<bytes> expected_hash; ///< nothing: a new hash is wanted
+};
+
+struct password_result {
+    call_id of;
+    bytes hash; ///< the new one, or the expected one if it fits; else empty
+};
+
+/// The replica hands out so many tasks at a time.
+inline constexpr std::size_t password_task_count_max = 4;
+
+} // namespace conclave::kv

@@ -1,0 +1,75 @@
+/// All changes of all keys, in the order in which they happened.
+#pragma once
+
+#include "server/core/etcd/kv/state/change.hpp"
+#include "server/core/rows/write_buffer.hpp"
+
+#include <conclave/function_ref.hpp>
+#include <conclave/types.hpp>
+
+#include <cstdint>
+
+namespace conclave::kv {
+
+/// A change as its row holds it (docs/formats/checkpoint.md).
+struct event_record {
+    event_type type{};
+    // These four are those of the key after a put, and zero after a deletion.
+    std::int64_t create_revision{};
+    std::int64_t version{};
+    std::int64_t lease{};
+    std::uint64_t value_hash{};
+    change_place previous; ///< the change before it of the same key
+    change_place distant;  ///< a much earlier one of the same key; most have none
+    bytes_view key;
+    bytes_view value;
+};
+
+/// Table `kv_event`. Has no state of its own.
+///
+/// A damaged or missing row is thrown as `rows::corrupt_state`. Views are valid until the next
+/// checkpoint, because a row is never changed.
+class event_table {
+public:
+    explicit event_table(rows::write_buffer& rows) : rows_(rows) {}
+
+    /// Both return the stored size of the change: the bytes of its row and of the row's key.
+    std::size_t insert(const change_place& at, const event_record& what);
+    std::size_t erase(const change_place& at);
+
+    /// Precondition of `read` and `read_head`: no compaction has removed the change.
+    [[nodiscard]] event_record read(const change_place& at) const;
+
+    /// Reads a change without its value, which may be large and on disk.
+    [[nodiscard]] event_record read_head(const change_place& at) const;
+
+    [[nodiscard]] bool contains(const change_place& at) const;
+
+    using visitor = function_ref<bool(const change_place& at, const event_record& what)>;
+
+    /// Visits the changes from `from` on, until the visitor returns false.
+    void for_each(const change_place& from, visitor visit) const;
+
+    /// Does the same without the values.
+    void for_each_head(const change_place& from, visitor visit) const;
+
+    /// Does the same with the stored sizes only.
+    void for_each_size(
+        const change_place& from, function_ref<bool(const change_place& at, std::size_t size)> visit
+    ) const;
+
+private:
+    enum class part { head, all };
+
+    void for_each(const change_place& from, part wanted, visitor visit) const;
+
+    rows::write_buffer& rows_;
+};
+
+/// The largest stored size of a put.
+[[nodiscard]] std::size_t stored_put_size_max(std::size_t key_size, std::size_t value_size);
+
+/// The hash by which the value of a key is compared and checked.
+[[nodiscard]] std::uint64_t hash_value(bytes_view value);
+
+} // namespace conclave::kv

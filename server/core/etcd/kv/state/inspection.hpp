@@ -1,0 +1,40 @@
+/// Reads keys and leases for operators, in ways that etcd's API does not have.
+#pragma once
+
+#include "server/core/etcd/kv/state/state.hpp"
+
+#include <conclave/function_ref.hpp>
+
+#include <optional>
+
+namespace conclave::kv {
+
+/// Shows the newest finished revision and checks no rights. Views are valid until the next write or
+/// checkpoint; those given to a visitor during the visit.
+class inspection {
+public:
+    explicit inspection(const state& of) : state_(of) {}
+
+    /// `found` has no value; nothing: the key is deleted.
+    using key_visitor = function_ref<bool(bytes_view key, const std::optional<key_value>& found)>;
+
+    /// Visits the keys that are not before `from` in ascending order, until the visitor returns
+    /// false. Deleted keys are visited until they are compacted, so that the visitor can limit the
+    /// work.
+    void for_each_key(bytes_view from, key_visitor visit) const;
+
+    /// The last change of a key before a revision; a deletion has version 0. Nothing if there is
+    /// none, or if a compaction has removed it.
+    [[nodiscard]] std::optional<key_value>
+    change_before(bytes_view key, std::int64_t revision) const;
+
+    /// The key with its value; nothing if it does not exist.
+    [[nodiscard]] std::optional<key_value> find(bytes_view key) const;
+
+    [[nodiscard]] const lease_table& leases() const;
+
+private:
+    const state& state_;
+};
+
+} // namespace conclave::kv

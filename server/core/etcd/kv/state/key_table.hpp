@@ -1,0 +1,73 @@
+/// The keys that exist, and those whose deletion is still in the history.
+#pragma once
+
+#include "server/core/etcd/kv/state/key_row.hpp"
+#include "server/core/rows/write_buffer.hpp"
+
+#include <conclave/function_ref.hpp>
+#include <conclave/types.hpp>
+
+#include <optional>
+#include <vector>
+
+namespace conclave::kv {
+
+/// Table `kv_key`. Has no state of its own.
+///
+/// A row's key has at most 511 bytes, and a client's key may be longer. Keys with the same first
+/// 480 bytes therefore share one row, which is read and written whole.
+///
+/// A damaged row is thrown as `rows::corrupt_state`. Views are valid until the key, or one that
+/// shares its row, is written, and until the next checkpoint.
+class key_table {
+public:
+    /// Keys of that size or more may share a row.
+    static constexpr std::size_t long_key_size = 480;
+
+    /// Bytes of a row that several keys share. A single key may have more.
+    static constexpr std::size_t shared_row_size_max = std::size_t{256} << 10U;
+
+    explicit key_table(rows::write_buffer& rows) : rows_(rows) {}
+
+    [[nodiscard]] std::optional<key_row> find(bytes_view key) const;
+
+    /// Writes a key that `find` has not found.
+    void insert(bytes_view key, const key_record& record);
+
+    /// Writes a key that `find` has found. `record.value` must not be a view of its row.
+    void update(bytes_view key, const key_record& record);
+
+    void erase(bytes_view key);
+
+    using visitor = function_ref<bool(bytes_view key, const key_row& row)>;
+
+    /// Visits the keys that are not before `from`, in ascending order, until the visitor returns
+    /// false.
+    void for_each(bytes_view from, visitor visit) const;
+
+    /// False if the key would have to share a row that is full. Deletions before `compacted` do not
+    /// count: servers remove them at different times, and must come to the same answer.
+    [[nodiscard]] bool has_room(bytes_view key, std::int64_t compacted) const;
+
+private:
+    /// A key in a shared row.
+    struct long_key {
+        bytes_view rest; ///< the key without the bytes that all have in common
+        bytes_view row;
+
+        static void fields(auto& archive, auto& key) { archive(key.rest, key.row); }
+    };
+
+    /// The keys in the shared row of `start`, in ascending order.
+    [[nodiscard]] std::vector<long_key> read_long(bytes_view start) const;
+    [[nodiscard]] static std::vector<long_key> decode_long(bytes_view start, bytes_view row);
+    void write_long(bytes_view start, const std::vector<long_key>& keys);
+    void put_long(bytes_view key, const key_record& record);
+    void erase_long(bytes_view key);
+    [[nodiscard]] static bool
+    for_each_long(bytes_view from, bytes_view start, bytes_view row, visitor visit);
+
+    rows::write_buffer& rows_;
+};
+
+} // namespace conclave::kv

@@ -1,0 +1,60 @@
+#include "server/core/etcd/kv/state/range_deletion.hpp"
+
+#include "server/core/etcd/kv/state/steps.hpp"
+
+namespace conclave::kv {
+
+namespace {
+
+constexpr std::uint32_t deleted_field = 2;
+constexpr std::uint32_t prev_kvs_field = 3;
+
+} // namespace
+
+bool range_deletion::work(const versions& from, changes& to, bytes* answer, std::size_t& steps) {
+    const key_range range{request_.key, request_.range_end};
+    bool is_complete = false;
+    while (!is_complete) {
+        if (steps == 0) {
+            return false;
+        }
+        std::vector<doomed_key> batch;
+        std::size_t batch_steps = std::min(steps, batch_size);
+        steps -= batch_steps;
+        is_complete =
+            from.walk(range, next_key_, batch_steps, [&](bytes_view key, const key_row& row) {
+                if (!row.is_deleted()) {
+                    batch.push_back({bytes{key}, row.record()});
+                }
+                return true;
+            });
+        steps += batch_steps;
+        for (const doomed_key& each : batch) {
+            remove(from, to, each, answer);
+        }
+    }
+    if (answer != nullptr) {
+        append_field(*answer, deleted_field, deleted_count_);
+    }
+    return true;
+}
+
+void range_deletion::remove(
+    const versions& from, changes& to, const doomed_key& key, bytes* answer
+) {
+    ++deleted_count_;
+    if (answer != nullptr && request_.prev_kv) {
+        const event_record old = from.events().read(key.record.changes.newest);
+        const key_value previous{
+            key.key,
+            old.create_revision,
+            key.record.mod_revision(),
+            old.version,
+            old.value,
+            old.lease};
+        append_field(*answer, prev_kvs_field, previous);
+    }
+    to.remove(key.key, key.record);
+}
+
+} // namespace conclave::kv

@@ -1,0 +1,193 @@
+#include "server/core/etcd/kv/state/range_walk.hpp"
+
+#include "server/core/etcd/kv/state/steps.hpp"
+
+#include <algorithm>
+#include <tuple>
+
+namespace conclave::kv {
+
+namespace {
+
+constexpr std::uint32_t kvs_field = 2;
+constexpr std::uint32_t more_field = 3;
+constexpr std::uint32_t count_field = 4;
+
+} // namespace
+
+error check_revision(std::int64_t asked, std::int64_t newest, std::int64_t compacted) {
+    if (asked > newest) {
+        return error::future_revision;
+    }
+    return asked < compacted ? error::compacted : error::none;
+}
+
+bool range_walk::comes_later::operator()(const collected_key& left, const collected_key& right)
+    const {
+    const auto left_rank = std::tie(left.number, left.text);
+    const auto right_rank = std::tie(right.number, right.text);
+    if (left_rank == right_rank) {
+        return left.index > right.index;
+    }
+    return is_descending ? left_rank < right_rank : left_rank > right_rank;
+}
+
+range_walk::range_walk(const range_request& request, const seen_state& seen)
+    : request_(request)
+    , revision_(request.revision > 0 ? request.revision : seen.revision)
+    , is_collecting_(
+          !request.count_only &&
+          (request.sort_order == sort_order::descend || request.sort_target != sort_target::key)
+      )
+    , is_count_known_(
+          revision_ == seen.revision && key_range{request.key, request.range_end}.has_all_keys()
+      )
+    , count_(is_count_known_ ? seen.key_count : 0) {}
+
+bool range_walk::is_filtered() const {
+    return request_.min_mod_revision != 0 || request_.max_mod_revision != 0 ||
+           request_.min_create_revision != 0 || request_.max_create_revision != 0;
+}
+
+bool range_walk::passes(const key_value& found) const {
+    const auto is_between = [](std::int64_t number, std::int64_t min, std::int64_t max) {
+        return (min == 0 || number >= min) && (max == 0 || number <= max);
+    };
+    return is_between(found.mod_revision, request_.min_mod_revision, request_.max_mod_revision) &&
+           is_between(
+               found.create_revision, request_.min_create_revision, request_.max_create_revision
+           );
+}
+
+bool range_walk::is_full(std::int64_t count) const {
+    return request_.limit > 0 && count >= request_.limit;
+}
+
+bool range_walk::work(const versions& from, bytes& answer, std::size_t& steps) {
+    if (!is_walked_) {
+        const key_range range{request_.key, request_.range_end};
+        is_walked_ = from.walk(range, next_key_, steps, [&](bytes_view key, const key_row& row) {
+            return visit(from, key, row, answer, steps);
+        });
+        if (!is_walked_) {
+            return false;
+        }
+    }
+    if (!write_collected(from, answer, steps)) {
+        return false;
+    }
+    append_field(answer, more_field, has_more_);
+    append_field(answer, count_field, count_);
+    return true;
+}
+
+bool range_walk::visit(
+    const versions& from, bytes_view key, const key_row& row, bytes& answer, std::size_t& steps
+) {
+    const bool only_counts = request_.count_only || has_more_;
+    if (only_counts && is_count_known_) {
+        return false;
+    }
+    if (only_counts && row.mod_revision() <= revision_) {
+        count_ += row.is_deleted() ? 0 : 1;
+        return true;
+    }
+    std::optional<key_version> found = from.at_revision(key, row, revision_, steps);
+    if (!found) {
+        return true;
+    }
+    count_ += is_count_known_ ? 0 : 1;
+    if (only_counts || !passes(found->found)) {
+        return true;
+    }
+    if (is_collecting_) {
+        collect(from, *found);
+    } else if (is_full(written_count_)) {
+        has_more_ = true;
+    } else {
+        write(from, *found, answer, steps);
+    }
+    return true;
+}
+
+void range_walk::collect(const versions& from, key_version& found) {
+    // etcd 3.4 sorts only the first keys, and one more, if a limit comes with a target and neither
+    // with an order nor with a filter.
+    const bool is_limited_first = request_.sort_order == sort_order::none && !is_filtered();
+    if (is_limited_first && is_full(found_count_ - 1)) {
+        return;
+    }
+    collected_key key;
+    key.index = found_count_++;
+    key.at = found.at;
+    switch (request_.sort_target) {
+    case sort_target::key:
+        key.number = key.index;
+        break;
+    case sort_target::version:
+        key.number = found.found.version;
+        break;
+    case sort_target::create:
+        key.number = found.found.create_revision;
+        break;
+    case sort_target::mod:
+        key.number = found.found.mod_revision;
+        break;
+    case sort_target::value:
+        from.read_value(found);
+        key.text = found.found.value;
+        break;
+    }
+    collected_size_ += sizeof key + key.text.size();
+    collected_.push_back(std::move(key));
+    std::push_heap(
+        collected_.begin(),
+        collected_.end(),
+        comes_later{request_.sort_order == sort_order::descend}
+    );
+}
+
+void range_walk::write(
+    const versions& from, key_version& found, bytes& answer, std::size_t& steps
+) {
+    if (request_.keys_only) {
+        found.found.value = {};
+    } else {
+        from.read_value(found);
+        spend(steps, found.found.value.size() / bytes_per_step);
+    }
+    append_field(answer, kvs_field, found.found);
+    ++written_count_;
+}
+
+bool range_walk::write_collected(const versions& from, bytes& answer, std::size_t& steps) {
+    while (!collected_.empty() && !is_full(written_count_)) {
+        if (steps == 0) {
+            return false;
+        }
+        --steps;
+        std::pop_heap(
+            collected_.begin(),
+            collected_.end(),
+            comes_later{request_.sort_order == sort_order::descend}
+        );
+        const change_place at = collected_.back().at;
+        collected_.pop_back();
+        const event_record change =
+            request_.keys_only ? from.events().read_head(at) : from.events().read(at);
+        key_version found;
+        found.found = {
+            change.key,
+            change.create_revision,
+            at.revision,
+            change.version,
+            change.value,
+            change.lease};
+        found.has_value = true;
+        write(from, found, answer, steps);
+    }
+    has_more_ = has_more_ || !collected_.empty();
+    return true;
+}
+
+} // namespace conclave::kv

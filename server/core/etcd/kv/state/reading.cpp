@@ -1,0 +1,185 @@
+#include "server/core/etcd/kv/state/reading.hpp"
+
+#include "server/core/etcd/kv/messages/maintenance_messages.hpp"
+#include "server/core/etcd/kv/messages/view_mover.hpp"
+#include "server/core/etcd/kv/state/hash_walk.hpp"
+#include "server/core/etcd/kv/state/state_content.hpp"
+
+#include <utility>
+#include <variant>
+
+namespace conclave::kv {
+
+class reading::content {
+public:
+    content(
+        state::content& from,
+        method what,
+        bytes_view request,
+        const response_header& as,
+        std::size_t size_max
+    )
+        : from_(from), what_(what), encoded_request_(request), header_(as), size_max_(size_max) {}
+
+    void own_request() {
+        if (!own_request_.empty() || encoded_request_.empty()) {
+            return;
+        }
+        own_request_ = encoded_request_;
+        view_mover mover{encoded_request_, own_request_};
+        if (auto* range = std::get_if<range_request>(&request_)) {
+            mover.move_message(*range);
+        } else if (auto* txn = std::get_if<txn_request>(&request_)) {
+            mover.move_message(*txn);
+        }
+        encoded_request_ = own_request_;
+    }
+
+    bool work(std::size_t& steps) {
+        if (!has_begun_) {
+            has_begun_ = true;
+            begin();
+        }
+        if (failed_ != error::none) {
+            return true;
+        }
+        const bool is_finished = work_on_part(steps);
+        if (is_finished && what_ == method::range_stream) {
+            append_field(answer_, header_field, header_);
+        }
+        if (size() > size_max_) {
+            failed_ = error::request_too_large;
+            answer_ = {};
+            part_ = std::monostate{};
+        }
+        if (!is_finished && !kept_) {
+            // Everything that can be read now: a Txn may have ranges at several revisions.
+            kept_ = from_.history_removal().keep(std::max<std::int64_t>(from_.seen().compacted, 0));
+        }
+        return is_finished || failed_ != error::none;
+    }
+
+    [[nodiscard]] error failed() const { return failed_; }
+
+    [[nodiscard]] bytes take_answer() { return std::exchange(answer_, {}); }
+
+    [[nodiscard]] std::size_t size() const {
+        std::size_t collected_size = 0;
+        if (const auto* range = std::get_if<range_walk>(&part_)) {
+            collected_size = range->collected_size();
+        } else if (const auto* txn = std::get_if<txn_run>(&part_)) {
+            collected_size = txn->collected_size();
+        }
+        return answer_.size() + own_request_.size() + collected_size;
+    }
+
+private:
+    void begin() {
+        const seen_state seen = from_.seen();
+        header_.revision = seen.revision;
+        if (what_ == method::range_stream) {
+            return begin_range(seen);
+        }
+        append_field(answer_, header_field, header_);
+        if (what_ == method::range) {
+            begin_range(seen);
+        } else if (what_ == method::hash_kv) {
+            begin_hash(seen);
+        } else {
+            begin_txn(seen);
+        }
+    }
+
+    void begin_range(const seen_state& seen) {
+        const auto request = decode<range_request>(encoded_request_);
+        if (!request) {
+            failed_ = error::malformed_request;
+            return;
+        }
+        if (request->revision > 0) {
+            failed_ = check_revision(request->revision, seen.revision, seen.compacted);
+        }
+        part_.emplace<range_walk>(request_.emplace<range_request>(*request), seen);
+    }
+
+    void begin_hash(const seen_state& seen) {
+        const auto request = decode<hash_request>(encoded_request_);
+        if (!request) {
+            failed_ = error::malformed_request;
+            return;
+        }
+        const std::int64_t revision = request->revision > 0 ? request->revision : seen.revision;
+        failed_ = check_revision(revision, seen.revision, seen.compacted);
+        part_.emplace<hash_walk>(revision, seen.compacted);
+    }
+
+    void begin_txn(const seen_state& seen) {
+        auto request = decode<txn_request>(encoded_request_);
+        if (!request) {
+            failed_ = error::malformed_request;
+            return;
+        }
+        part_.emplace<txn_run>(request_.emplace<txn_request>(*std::move(request)), seen);
+    }
+
+    bool work_on_part(std::size_t& steps) {
+        if (auto* range = std::get_if<range_walk>(&part_)) {
+            return range->work(from_.keys(), answer_, steps);
+        }
+        if (auto* hash = std::get_if<hash_walk>(&part_)) {
+            return hash->work(from_.keys(), answer_, steps);
+        }
+        auto& txn = std::get<txn_run>(part_);
+        const bool is_finished = txn.work(from_.keys(), &answer_, steps);
+        failed_ = txn.refused();
+        return is_finished;
+    }
+
+    state::content& from_;
+    method what_;
+    bytes_view encoded_request_;
+    response_header header_;
+    bool has_begun_ = false;
+    bytes own_request_;
+    std::size_t size_max_;
+    std::variant<std::monostate, range_request, txn_request> request_;
+    std::variant<std::monostate, range_walk, hash_walk, txn_run> part_;
+    bytes answer_;
+    error failed_ = error::none;
+    std::shared_ptr<const std::int64_t> kept_;
+};
+
+reading::reading(
+    const state& from,
+    method what,
+    bytes_view request,
+    const response_header& as,
+    std::size_t size_max
+)
+    : content_(std::make_unique<content>(*from.content_, what, request, as, size_max)) {}
+
+reading::~reading() = default;
+reading::reading(reading&&) noexcept = default;
+reading& reading::operator=(reading&&) noexcept = default;
+
+void reading::own_request() {
+    content_->own_request();
+}
+
+bool reading::work(std::size_t& steps) {
+    return content_->work(steps);
+}
+
+error reading::failed() const {
+    return content_->failed();
+}
+
+bytes reading::take_answer() {
+    return content_->take_answer();
+}
+
+std::size_t reading::size() const {
+    return content_->size();
+}
+
+} // namespace conclave::kv

@@ -1,0 +1,56 @@
+/// Carries out calls that only read.
+#pragma once
+
+#include "server/core/etcd/kv/state/state.hpp"
+
+#include <conclave/types.hpp>
+
+#include <memory>
+
+namespace conclave::kv {
+
+/// A Range, a RangeStream, a HashKV or a Txn without writes, at the revision that is the newest at
+/// the first call of `work`.
+///
+/// It is carried out in steps, so that a list of a million keys does not delay other clients. A
+/// compaction removes nothing that it needs.
+/// Owner: the replica; core thread only.
+class reading {
+public:
+    /// `request` must have passed `examine`, and must be valid until `own_request` or the end.
+    /// @param as  the header of the answer, except for the revision
+    /// @param size_max  a larger answer fails with `request_too_large`
+    reading(
+        const state& from,
+        method what,
+        bytes_view request,
+        const response_header& as,
+        std::size_t size_max = default_answer_size_max
+    );
+    ~reading();
+    reading(reading&&) noexcept;
+    reading& operator=(reading&&) noexcept;
+
+    /// Copies the request, because its memory is about to be reused. No effect after the first
+    /// call.
+    void own_request();
+
+    /// @return true once it is finished
+    [[nodiscard]] bool work(std::size_t& steps);
+
+    /// Precondition: it is finished.
+    [[nodiscard]] error failed() const;
+
+    /// Precondition: it is finished, or a RangeStream. Of that, each call takes the keys that were
+    /// found since the last one; header and count come at the end.
+    [[nodiscard]] bytes take_answer();
+
+    /// Bytes of memory that it holds.
+    [[nodiscard]] std::size_t size() const;
+
+private:
+    class content;
+    std::unique_ptr<content> content_;
+};
+
+} // namespace conclave::kv

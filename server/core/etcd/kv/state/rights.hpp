@@ -1,0 +1,24 @@
+/// Decides whether a caller may make a call. No other file interprets users and roles.
+#pragma once
+
+#include "server/core/etcd/kv/messages/method.hpp"
+#include "server/core/etcd/kv/state/access_table.hpp"
+#include "server/core/etcd/kv/state/lease_table.hpp"
+
+namespace conclave::kv {
+
+/// Checks only that `user`, an encoded `caller`, is logged in, or that authentication is disabled.
+[[nodiscard]] error check_login(const access_table& access, bytes_view user);
+
+/// Checks the login and all rights that the request needs. The request of a stream is one of its
+/// messages. For writes, the result is part of the outcome of an order, and must never change.
+/// Precondition: a Txn has passed `examine`.
+[[nodiscard]] error check_rights(
+    const access_table& access,
+    const lease_table& leases,
+    method what,
+    bytes_view user,
+    bytes_view request
+);
+
+} // namespace conclave::kv

@@ -1,0 +1,106 @@
+#include "server/core/etcd/kv/state/versions.hpp"
+
+#include "server/core/etcd/kv/state/steps.hpp"
+#include "server/core/rows/corrupt_state.hpp"
+
+namespace conclave::kv {
+
+namespace {
+
+key_version make_version(bytes_view key, const change_place& at, const auto& from) {
+    key_version made;
+    made.found.key = key;
+    made.found.create_revision = from.create_revision;
+    made.found.mod_revision = at.revision;
+    made.found.version = from.version;
+    made.found.lease = from.lease;
+    made.at = at;
+    return made;
+}
+
+key_version newest_version(bytes_view key, const key_record& record) {
+    key_version newest = make_version(key, record.changes.newest, record);
+    if (record.value) {
+        newest.found.value = *record.value;
+        newest.has_value = true;
+    }
+    return newest;
+}
+
+} // namespace
+
+std::optional<key_version> versions::at_revision(
+    bytes_view key, const key_row& row, std::int64_t revision, std::size_t& steps
+) const {
+    if (row.mod_revision() <= revision) {
+        return row.is_deleted() ? std::nullopt : std::optional{newest_version(key, row.record())};
+    }
+    // Go back to the first change after `revision`. All changes after it exist, because it is not
+    // compacted; only the change before them may be gone.
+    event_record later = events_.read_head(row.record().changes.newest);
+    for (;;) {
+        spend(steps, 1);
+        if (later.distant.revision > revision) {
+            later = events_.read_head(later.distant);
+        } else if (later.previous.revision > revision) {
+            later = events_.read_head(later.previous);
+        } else {
+            break;
+        }
+    }
+    if (later.type == event_type::put && later.version == 1) {
+        return std::nullopt; // it created the key
+    }
+    const event_record sought = events_.read_head(later.previous);
+    if (sought.type != event_type::put || sought.key != key) {
+        throw rows::corrupt_state{
+            rows::table::kv_event, key, "the changes of the key do not fit together"};
+    }
+    return make_version(key, later.previous, sought);
+}
+
+void versions::read_value(key_version& of) const {
+    if (!of.has_value) {
+        of.found.value = events_.read(of.at).value;
+        of.has_value = true;
+    }
+}
+
+std::optional<key_value> versions::find_newest(bytes_view key) const {
+    const std::optional<key_row> row = keys_.find(key);
+    if (!row || row->is_deleted()) {
+        return std::nullopt;
+    }
+    key_version newest = newest_version(key, row->record());
+    read_value(newest);
+    return newest.found;
+}
+
+bool versions::walk(const key_range& range, bytes& next, std::size_t& steps, visitor visit) const {
+    if (steps == 0) {
+        return false;
+    }
+    if (range.is_one_key()) {
+        --steps;
+        if (const std::optional<key_row> row = keys_.find(range.first())) {
+            static_cast<void>(visit(range.first(), *row));
+        }
+        return true;
+    }
+    bool is_complete = true;
+    keys_.for_each(next.empty() ? range.first() : next, [&](bytes_view key, const key_row& row) {
+        if (!range.contains(key)) {
+            return false;
+        }
+        if (steps == 0) {
+            next = key;
+            is_complete = false;
+            return false;
+        }
+        --steps;
+        return visit(key, row);
+    });
+    return is_complete;
+}
+
+} // namespace conclave::kv

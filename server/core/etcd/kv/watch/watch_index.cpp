@@ -1,0 +1,71 @@
+#include "server/core/etcd/kv/watch/watch_index.hpp"
+
+#include <xxhash.h>
+
+#include <algorithm>
+
+namespace conclave::kv {
+
+std::size_t watch_index::key_hash::operator()(bytes_view key) const {
+    return XXH3_64bits_withSeed(key.data(), key.size(), seed);
+}
+
+void watch_index::add(watch& added) {
+    watch_group* const found = find_group(added);
+    watch_group& group = found != nullptr ? *found : add_group(added);
+    added.range = group.range; // one copy for all
+    added.group = &group;
+    group.watches.add(added);
+    ++watch_count_;
+}
+
+watch_group* watch_index::find_group(const watch& added) {
+    if (!added.range->keys().is_one_key()) {
+        return ranges_.find(*added.range, added.need);
+    }
+    const auto [begin, end] = keys_.equal_range(added.range->key);
+    const auto found =
+        std::find_if(begin, end, [&](const auto& each) { return each.second.need == added.need; });
+    return found != end ? &found->second : nullptr;
+}
+
+watch_group& watch_index::add_group(const watch& first) {
+    watch_group& added =
+        first.range->keys().is_one_key()
+            ? keys_.emplace(first.range->key, watch_group{first.range, first.need})->second
+            : ranges_.add(first.range, first.need);
+    added.number = static_cast<std::uint32_t>(groups_.size());
+    groups_.push_back(&added);
+    return added;
+}
+
+bool watch_index::remove(watch& removed) {
+    watch_group& group = *std::exchange(removed.group, nullptr);
+    group.watches.remove(removed);
+    --watch_count_;
+    if (!group.watches.empty()) {
+        return true;
+    }
+    erase(group);
+    return false;
+}
+
+void watch_index::erase(const watch_group& empty) {
+    groups_.back()->number = empty.number;
+    groups_[empty.number] = groups_.back();
+    groups_.pop_back();
+    if (!empty.range->keys().is_one_key()) {
+        ranges_.erase(empty);
+        return;
+    }
+    const auto [begin, end] = keys_.equal_range(empty.range->key);
+    keys_.erase(std::find_if(begin, end, [&](const auto& each) { return &each.second == &empty; }));
+}
+
+void watch_index::find(bytes_view key, std::vector<watch_group*>& into) {
+    const auto [begin, end] = keys_.equal_range(key);
+    std::for_each(begin, end, [&](auto& each) { into.push_back(&each.second); });
+    ranges_.find_all(key, into);
+}
+
+} // namespace conclave::kv

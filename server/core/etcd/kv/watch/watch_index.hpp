@@ -1,0 +1,56 @@
+/// Finds the watches that a change of a key is for.
+#pragma once
+
+#include "server/core/etcd/kv/watch/range_tree.hpp"
+#include "server/core/etcd/kv/watch/watch.hpp"
+
+#include <cstddef>
+#include <unordered_map>
+#include <vector>
+
+namespace conclave::kv {
+
+/// Groups of watches: those of one key in a hash table, those of a range in a tree. A look-up costs
+/// about the same for ten watches and for a hundred thousand.
+class watch_index {
+public:
+    /// `hash_seed` keeps clients from choosing keys that collide; it never shows in a result.
+    explicit watch_index(std::uint64_t hash_seed) : keys_(0, key_hash{hash_seed}) {}
+
+    /// Adds the watch to the group with its range and its need.
+    void add(watch& added);
+
+    /// The group that `add` would choose; null if it would make one.
+    [[nodiscard]] watch_group* find_group(const watch& added);
+
+    /// The group goes with its last watch.
+    /// @return false if the group is gone
+    bool remove(watch& removed);
+
+    /// Appends the groups whose range contains the key, always in the same order. Groups do not
+    /// move.
+    void find(bytes_view key, std::vector<watch_group*>& into);
+
+    [[nodiscard]] std::size_t watch_count() const { return watch_count_; }
+
+    /// One of the watches. Precondition: there is one.
+    [[nodiscard]] watch& any() const { return *groups_.back()->watches.first(); }
+
+private:
+    struct key_hash {
+        std::uint64_t seed;
+
+        std::size_t operator()(bytes_view key) const;
+    };
+
+    [[nodiscard]] watch_group& add_group(const watch& first);
+    void erase(const watch_group& empty);
+
+    /// Keys are views of the group's range. A key has one group for each need.
+    std::unordered_multimap<bytes_view, watch_group, key_hash> keys_;
+    range_tree ranges_;
+    std::vector<watch_group*> groups_; ///< all of them, each at its number
+    std::size_t watch_count_ = 0;
+};
+
+} // namespace conclave::kv

@@ -1,0 +1,371 @@
+#include "server/core/etcd/kv/watch/watch_streams.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace conclave::kv {
+
+namespace {
+
+constexpr std::int64_t no_watch = -1; ///< in messages that are about none
+
+constexpr bytes_view duplicate_id = "mvcc: duplicate watch ID provided on the WatchStream";
+constexpr bytes_view empty_range = "mvcc: watcher range is empty";
+constexpr bytes_view compacted_start = "etcdserver: mvcc: required revision has been compacted";
+
+/// Clients compare these texts, and log in again after the first.
+bytes_view denial_text(error denied) {
+    return denied == error::invalid_token
+               ? "rpc error: code = Unauthenticated desc = etcdserver: invalid auth token"
+               : "rpc error: code = PermissionDenied desc = etcdserver: permission denied";
+}
+
+bool is_empty(const watched_range& range) {
+    return !range.keys().is_one_key() && range.range_end != bytes_view{"\0", 1} &&
+           range.range_end <= range.key;
+}
+
+watched_range range_of(const watch_create_request& request) {
+    return {request.key.empty() ? bytes(1, '\0') : bytes{request.key}, bytes{request.range_end}};
+}
+
+watch_need need_of(const watch_create_request& request) {
+    const auto has = [&](watch_filter filter) {
+        return std::find(request.filters.begin(), request.filters.end(), filter) !=
+               request.filters.end();
+    };
+    return {
+        request.prev_kv,
+        request.fragment,
+        !has(watch_filter::no_put),
+        !has(watch_filter::no_delete)};
+}
+
+std::size_t cost_of(const watched_range& range) {
+    return 1 + (range.key.size() + range.range_end.size()) / 256;
+}
+
+} // namespace
+
+watch_streams::watch_streams(const state& keys, watch_settings settings)
+    : keys_(keys)
+    , settings_(settings)
+    , outbox_(settings.stream_unsent_max, settings.connection_unsent_max)
+    , walks_(keys, settings_.reading) {}
+
+// ---- streams ----
+
+watch_stream* watch_streams::find(call_id which) {
+    const auto found = streams_.find(which);
+    return found != streams_.end() ? &found->second : nullptr;
+}
+
+void watch_streams::open(call_id stream, time_point /*now*/) {
+    watch_connection& connection = connections_[stream.connection];
+    connection.stream_count += streams_.try_emplace(stream, stream, connection).second ? 1 : 0;
+}
+
+void watch_streams::close(call_id stream) {
+    watch_stream* const closed = find(stream);
+    if (closed == nullptr) {
+        return;
+    }
+    for (const auto& each : closed->watches) {
+        detach(*each);
+    }
+    watch_count_ -= closed->watches.size();
+    cost_ -= closed->cost;
+    shares_.set(stream, 0);
+    parked_.erase(stream);
+    asked_progress_.erase(stream);
+    schedule_progress(*closed, std::nullopt);
+    watch_connection& connection = closed->connection;
+    connection.unsent -= closed->unsent;
+    streams_.erase(stream);
+    if (--connection.stream_count == 0) {
+        connections_.erase(stream.connection);
+    } else {
+        wake_parked(stream.connection);
+    }
+}
+
+// ---- requests ----
+
+bool watch_streams::receive(call_id stream, bytes_view message, time_point now, error denied) {
+    watch_stream* const from = find(stream);
+    if (from == nullptr) {
+        return true;
+    }
+    const auto read = decode<watch_request>(message);
+    if (!read || from->answers_unsent > settings_.answers_unsent_max) {
+        return false;
+    }
+    if (const auto* created = std::get_if<watch_create_request>(&read->request)) {
+        denied == error::none ? create(*from, *created, now) : refuse(*from, denial_text(denied));
+    } else if (const auto* canceled = std::get_if<watch_cancel_request>(&read->request)) {
+        cancel(*from, canceled->watch_id);
+    } else if (std::holds_alternative<watch_progress_request>(read->request)) {
+        asked_progress_.insert(stream);
+    }
+    return true;
+}
+
+void watch_streams::create(watch_stream& in, const watch_create_request& request, time_point now) {
+    watched_range range = range_of(request);
+    const std::size_t cost = cost_of(range);
+    if (const bytes_view reason = objection_to(in, request, range); !reason.empty()) {
+        return refuse(in, reason);
+    }
+    if (!try_make_room(in, cost)) {
+        return refuse(in, status_of(error::too_many_requests).text);
+    }
+    auto made = std::make_unique<watch>();
+    made->id = request.watch_id != 0 ? request.watch_id : in.draw_id();
+    made->range = std::make_shared<const watched_range>(std::move(range));
+    made->need = need_of(request);
+    made->notifies_progress = request.progress_notify;
+    made->next.revision =
+        request.start_revision != 0 ? request.start_revision : keys_.revision() + 1;
+    watch_response answer;
+    answer.created = true;
+    answer.watch_id = made->id;
+    outbox_.add(in, keys_.revision(), std::move(answer));
+
+    ++watch_count_;
+    cost_ += cost;
+    in.cost += cost;
+    shares_.set(in.id, in.cost);
+    if (request.progress_notify && !in.progress_due) {
+        schedule_progress(in, now);
+    }
+    place(in.add(std::move(made)));
+    place_displaced();
+}
+
+/// `reason` must be a constant.
+void watch_streams::refuse(watch_stream& in, bytes_view reason) {
+    watch_response answer;
+    answer.watch_id = no_watch;
+    answer.created = true;
+    answer.canceled = true;
+    answer.cancel_reason.value = reason;
+    outbox_.add(in, keys_.revision(), std::move(answer));
+}
+
+/// The reason why there cannot be such a watch; empty if there can.
+bytes_view watch_streams::objection_to(
+    const watch_stream& in, const watch_create_request& request, const watched_range& range
+) const {
+    if (request.start_revision < 0) {
+        return compacted_start;
+    }
+    if (is_empty(range)) {
+        return empty_range;
+    }
+    if (request.watch_id != 0 && in.find(request.watch_id) != nullptr) {
+        return duplicate_id;
+    }
+    return {};
+}
+
+bool watch_streams::try_make_room(const watch_stream& in, std::size_t cost) {
+    if (in.cost + cost > settings_.stream_cost_max) {
+        return false;
+    }
+    while (cost_ + cost > settings_.total_cost_max) {
+        const std::optional<call_id> yielding = shares_.yielding_to(in.id, cost);
+        if (!yielding) {
+            return false;
+        }
+        evicted_.push_back(*yielding);
+        close(*yielding);
+    }
+    return true;
+}
+
+void watch_streams::cancel(watch_stream& in, std::int64_t watch_id) {
+    watch* const canceled = in.find(watch_id);
+    if (canceled == nullptr) {
+        return;
+    }
+    watch_response answer;
+    answer.watch_id = watch_id;
+    answer.canceled = true;
+    outbox_.add(in, keys_.revision(), std::move(answer));
+    detach(*canceled);
+    forget(*canceled);
+}
+
+// ---- places of watches ----
+
+/// Lets the watch have its events from `which.next` on, unless they are compacted.
+void watch_streams::place(watch& which) {
+    if (which.next.revision >= keys_.compacted()) {
+        return walks_.place(which, acceptor());
+    }
+    watch_response end;
+    end.watch_id = which.id;
+    end.canceled = true;
+    end.compact_revision = keys_.compacted();
+    constexpr std::int64_t no_revision = 0; // as in etcd
+    outbox_.add(*which.stream, no_revision, std::move(end));
+    forget(which);
+}
+
+void watch_streams::place_displaced() {
+    for (auto left = walks_.take_displaced(); !left.empty(); left = walks_.take_displaced()) {
+        for (watch* each : left) {
+            if (outbox_.has_room(*each->stream)) {
+                place(*each);
+            } else {
+                each->stream->parked.add(*each);
+                parked_.insert(each->stream->id);
+            }
+        }
+    }
+}
+
+/// Takes the watch from where it is.
+void watch_streams::detach(watch& which) {
+    if (which.walk != nullptr) {
+        which.walk->remove(which);
+    } else {
+        which.stream->parked.remove(which);
+    }
+}
+
+/// Precondition: the watch is in no walk and in no list.
+void watch_streams::forget(const watch& ended) {
+    const std::size_t cost = cost_of(*ended.range);
+    ended.stream->cost -= cost;
+    shares_.set(ended.stream->id, ended.stream->cost);
+    cost_ -= cost;
+    --watch_count_;
+    ended.stream->erase(ended);
+}
+
+/// Lets watches of the connection read on, if there is room again.
+void watch_streams::wake_parked(std::uint32_t connection) {
+    auto each = parked_.lower_bound({connection, 0});
+    while (each != parked_.end() && each->connection == connection) {
+        watch_stream& stream = streams_.at(*each);
+        if (!outbox_.has_room_again(stream)) {
+            ++each;
+            continue;
+        }
+        each = parked_.erase(each);
+        while (!stream.parked.empty()) {
+            watch& woken = *stream.parked.first();
+            stream.parked.remove(woken);
+            place(woken);
+        }
+    }
+    place_displaced();
+}
+
+// ---- events ----
+
+void watch_streams::on_finished_order(time_point /*now*/) {
+    std::size_t steps = settings_.reading.steps_per_turn;
+    walks_.read_newest(steps, acceptor());
+    place_displaced();
+}
+
+void watch_streams::work(std::size_t& steps, time_point /*now*/) {
+    walks_.work(steps, acceptor());
+    place_displaced();
+}
+
+void watch_streams::on_sent(call_id stream, std::size_t size) {
+    if (watch_stream* const sender = find(stream)) {
+        watch_outbox::on_sent(*sender, size);
+        wake_parked(stream.connection);
+    }
+}
+
+/// Takes events for a watch, if there is room.
+bool watch_streams::accept(watch& to, const event_batch& events) {
+    if (!outbox_.has_room(*to.stream)) {
+        return false;
+    }
+    to.had_event = true;
+    outbox_.add(to, events);
+    return true;
+}
+
+void watch_streams::send_newest() {
+    walks_.send_newest(acceptor());
+    place_displaced();
+}
+
+void watch_streams::take_output(std::vector<call_output>& into, const response_header& as) {
+    if (walks_.is_at_newest()) {
+        send_newest();
+        answer_progress_requests();
+    }
+    outbox_.take(into, as, [this](call_id which) { return find(which); });
+}
+
+// ---- progress ----
+
+/// Answers those whose watches have all had every event. Precondition: `send_newest`.
+void watch_streams::answer_progress_requests() {
+    std::erase_if(asked_progress_, [this](call_id each) {
+        const watch_stream& stream = *find(each);
+        const auto& watches = stream.watches;
+        if (!std::all_of(watches.begin(), watches.end(), [this](const auto& one) {
+                return walks_.is_live(*one);
+            })) {
+            return false;
+        }
+        watch_response answer;
+        answer.watch_id = no_watch;
+        outbox_.add(stream, keys_.revision(), std::move(answer));
+        return true;
+    });
+}
+
+void watch_streams::on_tick(time_point now) {
+    if (progress_due_.empty() || progress_due_.begin()->first > now || !walks_.is_at_newest()) {
+        return;
+    }
+    send_newest();
+    while (!progress_due_.empty() && progress_due_.begin()->first <= now) {
+        watch_stream& due = streams_.at(progress_due_.begin()->second);
+        notify_progress(due);
+        schedule_progress(due, now);
+    }
+}
+
+std::optional<time_point> watch_streams::next_deadline() const {
+    return progress_due_.empty() ? std::nullopt : std::optional{progress_due_.begin()->first};
+}
+
+/// Sends the revision to watches that want to know it and had no event since the last time.
+void watch_streams::notify_progress(watch_stream& in) {
+    for (const auto& each : in.watches) {
+        if (each->notifies_progress && !std::exchange(each->had_event, false) &&
+            walks_.is_live(*each) && outbox_.has_room(in)) {
+            watch_response message;
+            message.watch_id = each->id;
+            outbox_.add(in, keys_.revision(), std::move(message));
+        }
+    }
+}
+
+/// `now`: when the interval begins; nothing: there is no next time.
+void watch_streams::schedule_progress(watch_stream& in, std::optional<time_point> now) {
+    if (in.progress_due) {
+        progress_due_.erase({*in.progress_due, in.id});
+        in.progress_due.reset();
+    }
+    const time_point interval = settings_.progress_interval;
+    if (now && interval.count() != 0) {
+        // Up to a tenth more, so that streams that began together are not due together.
+        const auto part = static_cast<std::int64_t>(std::hash<call_id>{}(in.id) % 1000);
+        in.progress_due = *now + interval + interval * part / 10'000;
+        progress_due_.emplace(*in.progress_due, in.id);
+    }
+}
+
+} // namespace conclave::kv

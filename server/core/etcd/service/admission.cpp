@@ -1,0 +1,97 @@
+/// Every call of an etcd client passes here: finds its user, and refuses it if rights are missing.
+#include "server/core/etcd/kv/messages/caller.hpp"
+#include "server/core/etcd/kv/messages/examination.hpp"
+#include "server/core/etcd/kv/state/rights.hpp"
+#include "server/core/etcd/service/key_calls.hpp"
+
+namespace conclave::replica {
+
+using kv::method;
+
+/// `is_current`: the call has waited for a barrier.
+///
+/// Another member may have answered a login or a change of rights that this one has not applied
+/// yet. So a call is refused only after a barrier, unless there is no leader to confirm one.
+void key_calls::admit(const kv::call& what, bool is_current, time_point now) {
+    kv::call identified = what;
+    identified.user = caller_of(what);
+    const kv::error refused = objection_to(identified);
+    const bool is_doubtful =
+        refused != kv::error::none || identified.user == kv::caller_with_invalid_token;
+    const bool is_linearizable = kv::reads_access(what.what) || what.what == method::observe ||
+                                 (what.what == method::range_stream &&
+                                  !kv::examine(method::range, what.request).is_serializable);
+    if (!is_current && (is_linearizable ||
+                        ((is_doubtful || prefers_barrier(what)) && host_.place().is_serving()))) {
+        return held_.add(what);
+    }
+    // A stream of watches stays open, and refuses each watch by itself.
+    if (refused != kv::error::none && what.what != method::watch) {
+        return end(what.id, refused);
+    }
+    dispatch(identified, now);
+}
+
+void key_calls::admit_held(time_point now) {
+    for (const held_calls::held_call& each : held_.take_ready()) {
+        admit(each.call.view(), true, now);
+        for (const bytes& message : each.messages) {
+            receive(each.call.id, message, now);
+        }
+    }
+}
+
+/// Valid until the next call of this.
+bytes_view key_calls::caller_of(const kv::call& what) {
+    if (what.token.empty()) {
+        return what.user;
+    }
+    const std::optional<secret> key = host_.ensemble_secret();
+    if (!key) {
+        return kv::caller_with_invalid_token;
+    }
+    const login_tokens::owner found = tokens_.use(*key, what.token, host_.wall_ms());
+    // etcd 3.5 needs no token for these, so clients that move to another member do not renew it.
+    const bool may_be_expired =
+        what.what == method::lease_keep_alive || what.what == method::member_list;
+    return found.is_expired && !may_be_expired ? kv::caller_with_invalid_token : found.caller;
+}
+
+bytes key_calls::user_of(const kv::call& what) const {
+    if (what.token.empty()) {
+        return bytes{kv::user_name(what.user)};
+    }
+    const std::optional<secret> key = host_.ensemble_secret();
+    return key ? tokens_.name_in(*key, what.token) : bytes{};
+}
+
+kv::error key_calls::objection_to(const kv::call& what) const {
+    switch (what.what) {
+    case method::range:
+    case method::put:
+    case method::delete_range:
+    case method::lease_leases:
+    case method::txn: // their keys are checked when they are carried out
+        return kv::check_login(keys_.access(), what.user);
+    case method::member_list:
+        if (settings_.keys.lists_members_without_login) {
+            return kv::error::none;
+        }
+        [[fallthrough]];
+    default:
+        return keys_.check_rights(what.what, what.user, what.request);
+    }
+}
+
+/// Streams that were opened without a check must not see what is written from now on. That matters
+/// most on a member that catches up: it may have accepted them long after the change.
+void key_calls::end_unchecked_streams() {
+    for (const auto& [id, each] : std::map{streams_}) {
+        if (each.user != kv::server_caller && each.what != method::lease_keep_alive) {
+            end(id, kv::error::auth_was_enabled);
+            close_stream(id);
+        }
+    }
+}
+
+} // namespace conclave::replica

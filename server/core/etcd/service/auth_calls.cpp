@@ -1,0 +1,120 @@
+/// The service Auth: logins, and passwords on their way into the log.
+#include "server/core/etcd/kv/messages/auth_messages.hpp"
+#include "server/core/etcd/kv/state/access_reads.hpp"
+#include "server/core/etcd/service/key_calls.hpp"
+
+namespace conclave::replica {
+
+using kv::method;
+
+namespace {
+
+/// Calls `use` with the request of a UserAdd or a UserChangePassword, if it can be decoded.
+template <class Function>
+bool visit_password_request(const kv::call& what, Function use) {
+    const auto visit = [&](auto asked) {
+        if (asked) {
+            use(*asked);
+        }
+        return asked.has_value();
+    };
+    return what.what == method::user_add
+               ? visit(kv::decode<kv::user_add_request>(what.request))
+               : visit(kv::decode<kv::password_change_request>(what.request));
+}
+
+} // namespace
+
+void key_calls::begin_auth_call(const kv::call& what) {
+    if (what.what == method::authenticate) {
+        return begin_login(what);
+    }
+    if (what.what == method::user_add || what.what == method::user_change_password) {
+        return begin_password_change(what);
+    }
+    if (kv::changes_access(what.what)) {
+        return begin_key_call(what);
+    }
+    const auto found = kv::read_access(keys_.access(), what.what, what.request);
+    found ? answer(what.id, *found) : end(what.id, found.error());
+}
+
+void key_calls::await_password(
+    const kv::call& what, bytes_view password, std::optional<bytes> expected_hash
+) {
+    const kv::error refused =
+        passwords_.add(what, {what.id, bytes{password}, std::move(expected_hash)});
+    if (refused != kv::error::none) {
+        end(what.id, refused);
+    }
+}
+
+void key_calls::on_password_result(const kv::password_result& done) {
+    if (const std::optional<kept_call> waiting = passwords_.finish(done.of)) {
+        waiting->what == method::authenticate ? finish_login(waiting->view(), done.hash)
+                                              : finish_password_change(waiting->view(), done.hash);
+    }
+}
+
+// ---- logins ----
+
+void key_calls::begin_login(const kv::call& what) {
+    const auto asked = kv::decode<kv::authenticate_request>(what.request);
+    if (!asked) {
+        return end(what.id, kv::error::malformed_request);
+    }
+    if (!keys_.access().is_enabled()) {
+        return end(what.id, kv::error::auth_not_enabled);
+    }
+    const kv::user_record* const user = keys_.access().find_user(asked->name.value);
+    if (user == nullptr) {
+        return end(what.id, kv::error::auth_failed);
+    }
+    if (!user->has_password) {
+        return end(what.id, kv::error::no_password_user);
+    }
+    await_password(what, asked->password.value, user->password_hash);
+}
+
+void key_calls::finish_login(const kv::call& what, bytes_view verified_hash) {
+    if (verified_hash.empty()) {
+        return end(what.id, kv::error::auth_failed);
+    }
+    const bytes_view name = kv::decode<kv::authenticate_request>(what.request).value().name.value;
+    const kv::user_record* const user = keys_.access().find_user(name);
+    if (!keys_.access().is_enabled() || user == nullptr || user->password_hash != verified_hash) {
+        return begin_login(what); // changed in the meantime
+    }
+    const bytes token = tokens_.issue(host_.ensemble_secret().value(), name, host_.wall_ms());
+    answer(what.id, kv::encode(kv::authenticate_response{{}, {token}}));
+}
+
+// ---- new passwords ----
+
+void key_calls::begin_password_change(const kv::call& what) {
+    const bool is_readable = visit_password_request(what, [&](const auto& asked) {
+        if (asked.password.value.empty() && !asked.hashed_password.value.empty()) {
+            finish_password_change(what, base64_decoded(asked.hashed_password.value).value_or(""));
+        } else {
+            await_password(what, asked.password.value, std::nullopt);
+        }
+    });
+    if (!is_readable) {
+        end(what.id, kv::error::malformed_request);
+    }
+}
+
+/// The password itself reaches neither the log nor another server.
+void key_calls::finish_password_change(const kv::call& what, bytes_view hash) {
+    if (hash.empty()) {
+        return end(what.id, kv::error::invalid_password);
+    }
+    const bytes hashed = base64(hash);
+    visit_password_request(what, [&](auto asked) {
+        asked.password = {};
+        asked.hashed_password = {hashed};
+        begin_key_call({what.id, what.what, kv::encode(asked), false, what.user});
+    });
+}
+
+} // namespace conclave::replica

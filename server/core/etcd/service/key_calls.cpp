@@ -1,0 +1,341 @@
+#include "server/core/etcd/service/key_calls.hpp"
+
+#include "server/core/etcd/kv/messages/examination.hpp"
+#include "server/core/etcd/kv/messages/kv_messages.hpp"
+#include "server/core/etcd/service/member_change.hpp"
+#include "server/core/etcd/service/member_numbers.hpp"
+#include "server/core/zab/core.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+namespace conclave::replica {
+
+using kv::method;
+
+namespace {
+
+/// A server that is connected to a leader hears from it more often.
+constexpr time_point leader_silence_max = zab::timing{}.lease;
+
+} // namespace
+
+key_calls::key_calls(const kv::state& keys, const settings& configured, call_host& host)
+    : keys_(keys)
+    , settings_(configured)
+    , host_(host)
+    , reads_(configured.keys.unsent_answers_max)
+    , watches_(keys, configured.keys.watches)
+    , questions_(configured.boot)
+    , compaction_(configured.keys)
+    , tokens_(keys.access(), configured.keys.token_time_to_live)
+    , is_auth_enabled_(keys.access().is_enabled())
+    , locks_(keys, make_lock_host(), configured.keys.lock_size_max) {
+    keys_.for_each_lease([&](const kv::granted_lease& each) { leases_.open(each, {}); });
+}
+
+// ---- inputs ----
+
+void key_calls::begin(const kv::call& what, time_point now) {
+    if (what.needs_leader && !host_.place().is_serving()) {
+        return end(what.id, kv::error::no_leader);
+    }
+    admit(what, false, now);
+}
+
+/// The call is admitted, and has its final `user`.
+void key_calls::dispatch(const kv::call& what, time_point now) {
+    if (kv::is_stream(what.what) || what.what == method::observe) {
+        return open_stream(what, now);
+    }
+    if (kv::is_lock_call(what.what)) {
+        return locks_.begin(what);
+    }
+    if (kv::changes_access(what.what) || kv::reads_access(what.what)) {
+        return begin_auth_call(what);
+    }
+    switch (what.what) {
+    case method::range:
+    case method::txn:
+    case method::put:
+    case method::delete_range:
+    case method::compact:
+    case method::lease_grant:
+    case method::lease_revoke:
+        return begin_key_call(what);
+    case method::lease_time_to_live:
+        return ask_time_to_live(what);
+    case method::lease_leases:
+        return list_leases(what);
+    case method::status:
+        return answer_status(what.id);
+    case method::member_list:
+        return list_members(what.id);
+    case method::range_stream:
+        return ranges_.begin(what, header(), now);
+    default:
+        return is_member_change(what.what) ? change_members(what) : begin_maintenance_call(what);
+    }
+}
+
+void key_calls::begin_key_call(const kv::call& what) {
+    const kv::examined_request found =
+        kv::examine(what.what, what.request, settings_.keys.request_size_max);
+    if (found.objection != kv::error::none) {
+        return end(what.id, found.objection);
+    }
+    if (!found.is_read) {
+        const bool is_grant = what.what == method::lease_grant;
+        return is_grant
+                   ? host_.submit_order(what.id, what.what, what.user, with_lease_id(what.request))
+                   : host_.submit_order(what.id, what.what, what.user, what.request);
+    }
+    // A standalone server has applied every write that it has acknowledged.
+    const ensemble_place place = host_.place();
+    if (found.is_serializable || (place.is_alone && place.is_leading)) {
+        std::size_t steps = settings_.limits.steps_at_once;
+        return reads_.begin(keys_, what, header(), steps);
+    }
+    reads_.await_barrier(what);
+}
+
+void key_calls::open_stream(const kv::call& what, time_point now) {
+    if (what.needs_leader) {
+        leader_bound_.insert(what.id);
+    }
+    streams_.emplace(what.id, stream_call{what.what, bytes{what.user}});
+    if (what.what == method::watch) {
+        watches_.open(what.id, now);
+    } else if (what.what == method::observe) {
+        locks_.begin(what);
+    }
+}
+
+void key_calls::receive(kv::call_id from, bytes_view message, time_point now) {
+    const auto found = streams_.find(from);
+    if (held_.add_message(from, message) || found == streams_.end()) {
+        return;
+    }
+    const stream_call& stream = found->second;
+    kv::error failed = keys_.check_rights(stream.what, stream.user, message);
+    if (stream.what == method::watch) {
+        const bool is_readable = watches_.receive(from, message, now, failed);
+        failed = is_readable ? kv::error::none : kv::error::malformed_request;
+        for (const kv::call_id each : watches_.take_evicted()) {
+            end(each, kv::error::watches_evicted);
+            close_stream(each);
+        }
+    } else if (failed == kv::error::none) {
+        failed = renew_lease(from, message);
+    }
+    if (failed != kv::error::none) {
+        end(from, failed);
+        forget(from);
+    }
+}
+
+void key_calls::on_sent(kv::call_id of, std::size_t size, time_point now) {
+    reads_.on_sent(of);
+    watches_.on_sent(of, size);
+    ranges_.on_sent(of, size, now);
+    locks_.on_sent(of, size);
+}
+
+void key_calls::forget(kv::call_id gone) {
+    close_stream(gone);
+    held_.forget(gone);
+    passwords_.forget(gone);
+    reads_.forget(gone);
+    ranges_.forget(gone);
+    awaiting_leader_.erase(gone);
+    std::erase(snapshot_calls_, gone);
+    std::erase(awaiting_checkpoint_, gone);
+    std::erase(in_checkpoint_, gone);
+    questions_.forget(gone);
+    std::erase_if(awaiting_sweep_, [gone](const kv::call_output& each) { return each.to == gone; });
+}
+
+void key_calls::close_stream(kv::call_id which) {
+    leader_bound_.erase(which);
+    streams_.erase(which);
+    watches_.close(which);
+    locks_.forget(which);
+}
+
+// ---- answers ----
+
+kv::response_header key_calls::header() const {
+    return {cluster_, number_of(settings_.self), keys_.revision(), host_.place().current.value};
+}
+
+void key_calls::end(kv::call_id which, kv::error why) {
+    output_.push_back({which, {}, nullptr, why});
+}
+
+/// `content`: the answer without its header.
+void key_calls::answer(kv::call_id to, bytes_view content) {
+    output_.push_back({to, with_header(content), nullptr, kv::error::none});
+}
+
+bytes key_calls::with_header(bytes_view content) const {
+    constexpr std::size_t header_size_max = 48;
+    bytes message;
+    message.reserve(header_size_max + content.size());
+    kv::append_field(message, kv::header_field, header());
+    message += content;
+    return message;
+}
+
+void key_calls::take_output(std::vector<kv::call_output>& into) {
+    reads_.take_output(into);
+    watches_.take_output(into, header());
+    std::move(output_.begin(), output_.end(), std::back_inserter(into));
+    output_.clear();
+    deliver_inner_output(into);
+}
+
+// ---- what happens in the ensemble ----
+
+void key_calls::on_replayed_order(const kv::outcome& result, time_point now) {
+    is_auth_enabled_ = keys_.access().is_enabled();
+    if (result.granted) {
+        leases_.open(*result.granted, now);
+    }
+    if (result.revoked) {
+        static_cast<void>(leases_.close(*result.revoked)); // no question can wait yet
+    }
+}
+
+void key_calls::on_finished_order(finished_order what, time_point now) {
+    if (what.result.granted) {
+        leases_.open(*what.result.granted, now);
+    }
+    if (what.result.revoked) {
+        send_answers(leases_.close(*what.result.revoked));
+    }
+    if (what.result.spared) {
+        leases_.spare(*what.result.spared, now);
+    }
+    if (!std::exchange(is_auth_enabled_, keys_.access().is_enabled()) && is_auth_enabled_) {
+        end_unchecked_streams();
+    }
+    if (what.what == method::begin) {
+        publish_client_urls();
+    }
+    watches_.on_finished_order(now);
+    if (what.from == kv::call_id{}) {
+        return;
+    }
+    if (what.result.failed != kv::error::none) {
+        end(what.from, what.result.failed);
+    } else if (what.is_physical && keys_.has_to_sweep()) {
+        awaiting_sweep_.push_back(
+            {what.from, with_header(what.result.answer), nullptr, kv::error::none}
+        );
+    } else {
+        answer(what.from, what.result.answer);
+    }
+}
+
+void key_calls::on_barrier(reached_barrier which, time_point now) {
+    barriers_.push_back(which);
+    on_applied(now);
+}
+
+void key_calls::on_applied(time_point now) {
+    while (!barriers_.empty() && barriers_.front().at <= host_.place().applied) {
+        const reached_barrier next = barriers_.front();
+        barriers_.pop_front();
+        if (next.what_for == barrier_use::lease_questions) {
+            send_answers(leases_.answer(next.token, now));
+        } else {
+            std::size_t steps = settings_.limits.steps_at_once;
+            reads_.on_barrier(next.token);
+            held_.on_barrier(next.token);
+            reads_.work(keys_, header(), steps);
+        }
+    }
+    take_late_answers();
+}
+
+void key_calls::begin_epoch(epoch begun, const cluster_id& cluster, time_point now) {
+    cluster_ = cluster_number(cluster);
+    leases_.restart(begun, now);
+    questions_.send_again();
+    late_answers_.clear();
+    compaction_.restart(now);
+    answer_leader_moves();
+}
+
+/// These calls may write, so they cannot begin while an entry of the log is being applied.
+/// @return false if there are none
+bool key_calls::begin_deferred_calls(time_point now) {
+    const bool has_any = held_.has_ready() || locks_.has_inner_calls();
+    admit_held(now);
+    begin_inner_calls(now);
+    return has_any;
+}
+
+/// All reads of a batch of inputs share one barrier, and so do the questions about leases.
+bool key_calls::request_barriers(time_point now) {
+    const bool has_begun_calls = begin_deferred_calls(now);
+    ask_about_leases(now);
+    const bool has_reads = reads_.wants_barrier() || held_.wants_barrier();
+    if (has_reads) {
+        const std::uint64_t token = host_.request_barrier(barrier_use::key_reads);
+        reads_.assign_barrier(token);
+        held_.assign_barrier(token);
+    }
+    const bool has_questions = leases_.wants_barrier();
+    if (has_questions) {
+        leases_.assign_barrier(host_.request_barrier(barrier_use::lease_questions));
+    }
+    return has_begun_calls || has_reads || has_questions;
+}
+
+// ---- work in parts ----
+
+bool key_calls::has_work() const {
+    return reads_.has_work() || ranges_.has_work() || watches_.has_work() || held_.has_ready() ||
+           locks_.has_inner_calls();
+}
+
+void key_calls::work(time_point now) {
+    begin_deferred_calls(now);
+    std::size_t steps = settings_.limits.steps_at_once;
+    reads_.work(keys_, header(), steps);
+    steps = settings_.limits.steps_at_once;
+    watches_.work(steps, now);
+    ranges_.work(settings_.limits.steps_at_once);
+}
+
+void key_calls::on_swept() {
+    std::move(awaiting_sweep_.begin(), awaiting_sweep_.end(), std::back_inserter(output_));
+    awaiting_sweep_.clear();
+}
+
+// ---- time ----
+
+void key_calls::on_tick(std::optional<time_point> leaderless_since, time_point now) {
+    watches_.on_tick(now);
+    if (!leaderless_since || now - *leaderless_since < leader_silence_max) {
+        return;
+    }
+    for (const kv::call_id each : std::exchange(leader_bound_, {})) {
+        end(each, kv::error::no_leader);
+        close_stream(each);
+    }
+}
+
+std::optional<time_point> key_calls::next_deadline(std::optional<time_point> leaderless_since
+) const {
+    std::optional<time_point> next = watches_.next_deadline();
+    if (leaderless_since && !leader_bound_.empty()) {
+        const time_point ends = *leaderless_since + leader_silence_max;
+        next = std::min(next.value_or(ends), ends);
+    }
+    return next;
+}
+
+} // namespace conclave::replica

@@ -1,0 +1,262 @@
+/// Calls of etcd clients, from their arrival to their answer.
+#pragma once
+
+#include "server/core/etcd/kv/messages/call.hpp"
+#include "server/core/etcd/kv/watch/watch_streams.hpp"
+#include "server/core/etcd/service/auto_compaction.hpp"
+#include "server/core/etcd/service/call_host.hpp"
+#include "server/core/etcd/service/key_reads.hpp"
+#include "server/core/etcd/service/leases/lease_questions.hpp"
+#include "server/core/etcd/service/leases/lease_registry.hpp"
+#include "server/core/etcd/service/locks/lock_service.hpp"
+#include "server/core/etcd/service/range_streams.hpp"
+#include "server/core/etcd/service/users/held_calls.hpp"
+#include "server/core/etcd/service/users/login_tokens.hpp"
+#include "server/core/etcd/service/users/password_queue.hpp"
+#include "server/core/replica/settings.hpp"
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "conclave/identity.hpp"
+#include "conclave/types.hpp"
+
+namespace conclave::replica {
+
+/// Writes go to the leader as orders, reads wait for a barrier, the leader answers questions about
+/// leases, and watches follow the state. None of these has an order among the others.
+///
+/// Invariant: a call gets one end, unless its client has given up.
+/// Owner: the replica; core thread only. Changes no key: the replica applies orders.
+class key_calls {
+public:
+    /// A finished order of a client, or of a server.
+    struct finished_order {
+        kv::call_id from; ///< all zero: no call of this server waits for it
+        kv::method what{};
+        bool is_physical = false; ///< a compaction whose client waits for the space
+        kv::outcome result;
+    };
+
+    /// All three must outlive this. Leases that exist live for their full time from `now`.
+    key_calls(const kv::state& keys, const settings& configured, call_host& host);
+
+    // ---- inputs ----
+
+    void begin(const kv::call& what, time_point now);
+    void receive(kv::call_id from, bytes_view message, time_point now);
+
+    void on_sent(kv::call_id of, std::size_t size, time_point now);
+    void forget(kv::call_id gone);
+
+    /// Bytes of requests that wait.
+    [[nodiscard]] std::size_t waiting_size() const { return reads_.waiting_size() + held_.size(); }
+
+    [[nodiscard]] std::vector<kv::password_task> take_password_tasks() {
+        return passwords_.take_tasks();
+    }
+
+    void on_password_result(const kv::password_result& done);
+
+    /// An order was refused by the leader.
+    void end(kv::call_id which, kv::error why);
+
+    /// The entry is applied that ends the alarm about the quota for this call.
+    void answer_disarming(kv::call_id to);
+
+    // ---- what happens in the ensemble ----
+
+    /// The server has not started yet, and reads its log.
+    void on_replayed_order(const kv::outcome& result, time_point now);
+
+    /// To be called after each order.
+    void on_finished_order(finished_order what, time_point now);
+
+    struct reached_barrier {
+        std::uint64_t token{};
+        barrier_use what_for{};
+        zxid at; ///< orders up to here must be finished
+    };
+
+    /// Everything that was committed before the barrier is applied.
+    void on_barrier(reached_barrier which, time_point now);
+
+    /// More of the history is applied, or more orders are finished.
+    void on_applied(time_point now);
+
+    /// This server serves in a new epoch.
+    void begin_epoch(epoch begun, const cluster_id& cluster, time_point now);
+
+    /// Tells all members where clients reach this one, unless they know it.
+    void publish_client_urls();
+
+    /// The change of the members that a call has asked for is in force. `request`: its
+    /// `member_change`.
+    void on_members_changed(kv::call_id by, kv::method how, bytes_view request);
+
+    /// The link to the leader was broken: messages may be lost.
+    void ask_again() { questions_.send_again(); }
+
+    void on_lease_questions(server_id from, const lease_questions_message& what, time_point now);
+    void on_lease_answers(const lease_answers_message& what);
+
+    // ---- the end of a batch of inputs ----
+
+    /// Requests what all new reads and questions share.
+    /// @return false if there are none
+    [[nodiscard]] bool request_barriers(time_point now);
+
+    void take_output(std::vector<kv::call_output>& into);
+
+    /// The Snapshot calls that were admitted since the last time. They get no output from here.
+    [[nodiscard]] std::vector<kv::call_id> take_snapshot_calls() {
+        return std::exchange(snapshot_calls_, {});
+    }
+
+    // ---- work in parts ----
+
+    [[nodiscard]] bool has_work() const;
+    void work(time_point now);
+
+    /// There is nothing to remove any more.
+    void on_swept();
+
+    /// A Defragment call waits for a checkpoint that has not begun.
+    [[nodiscard]] bool wants_checkpoint() const { return !awaiting_checkpoint_.empty(); }
+
+    /// The checkpoint that begins now is the one that those calls wait for.
+    void assign_checkpoint();
+
+    void on_checkpoint(bool succeeded);
+
+    // ---- time ----
+
+    /// `leaderless_since`: nothing while there is a leader.
+    void on_tick(std::optional<time_point> leaderless_since, time_point now);
+
+    /// The leader's part: revokes leases that have expired, and compacts if that is configured.
+    void propose_due(const session::session_expiry& by, time_point now);
+
+    [[nodiscard]] std::optional<time_point> next_deadline(std::optional<time_point> leaderless_since
+    ) const;
+
+    /// When `propose_due` has something to do.
+    [[nodiscard]] std::optional<time_point> next_proposal(const session::session_expiry& by) const;
+
+    // ---- the leader checks orders ----
+
+    /// True if the request of an order `set_alarm` ends a NOSPACE that no client has raised.
+    [[nodiscard]] bool disarms_quota_alarm(bytes_view request) const;
+
+    void mark_closing(kv::lease_id which) { leases_.mark_closing(which); }
+
+    // ---- queries ----
+
+    /// The name that the token or certificate of a call proves, for operators; empty: none.
+    [[nodiscard]] bytes user_of(const kv::call& what) const;
+
+    [[nodiscard]] const kv::watch_streams& watches() const { return watches_; }
+
+    [[nodiscard]] const lease_registry& leases() const { return leases_; }
+
+    [[nodiscard]] std::size_t lease_count() const { return leases_.count(); }
+
+    [[nodiscard]] std::int64_t expired_lease_count() const { return expired_lease_count_; }
+
+private:
+    /// A Watch, a LeaseKeepAlive or an Observe.
+    struct stream_call {
+        kv::method what{};
+        bytes user;
+    };
+
+    // admission.cpp
+    void admit(const kv::call& what, bool is_current, time_point now);
+    void admit_held(time_point now);
+    [[nodiscard]] bytes_view caller_of(const kv::call& what);
+    [[nodiscard]] kv::error objection_to(const kv::call& what) const;
+    void end_unchecked_streams();
+
+    // auth_calls.cpp
+    void begin_auth_call(const kv::call& what);
+    void
+    await_password(const kv::call& what, bytes_view password, std::optional<bytes> expected_hash);
+    void begin_login(const kv::call& what);
+    void finish_login(const kv::call& what, bytes_view verified_hash);
+    void begin_password_change(const kv::call& what);
+    void finish_password_change(const kv::call& what, bytes_view hash);
+
+    // inner_calls.cpp
+    [[nodiscard]] lock_service::host make_lock_host();
+    void begin_inner_calls(time_point now);
+    void deliver_inner_output(std::vector<kv::call_output>& all);
+
+    // key_calls.cpp
+    void dispatch(const kv::call& what, time_point now);
+    bool begin_deferred_calls(time_point now);
+    void begin_key_call(const kv::call& what);
+    void open_stream(const kv::call& what, time_point now);
+    void close_stream(kv::call_id which);
+    [[nodiscard]] kv::response_header header() const;
+    [[nodiscard]] bytes with_header(bytes_view content) const;
+    void answer(kv::call_id to, bytes_view content);
+
+    // lease_calls.cpp
+    [[nodiscard]] bytes with_lease_id(bytes_view request);
+    [[nodiscard]] std::int64_t draw_lease_id();
+    [[nodiscard]] kv::error renew_lease(kv::call_id from, bytes_view message);
+    void ask_time_to_live(const kv::call& what);
+    void list_leases(const kv::call& what);
+    void ask_about_leases(time_point now);
+    void send_answers(std::vector<lease_registry::addressed_answers> all);
+    void take_late_answers();
+    void answer_about(const lease_questions::question& asked, const lease_answer& answered);
+
+    // cluster_calls.cpp
+    [[nodiscard]] std::uint64_t number_of(server_id member) const;
+    void list_members(kv::call_id for_whom, server_id added = {});
+    void change_members(const kv::call& what);
+    void answer_status(kv::call_id for_whom);
+
+    // maintenance_calls.cpp
+    [[nodiscard]] static bool prefers_barrier(const kv::call& what);
+    void begin_maintenance_call(const kv::call& what);
+    [[nodiscard]] std::vector<kv::alarm_member> alarms() const;
+    void begin_alarm_call(const kv::call& what);
+    void move_leader(const kv::call& what);
+    void answer_leader_moves();
+
+    const kv::state& keys_;
+    const settings& settings_;
+    call_host& host_;
+    std::uint64_t cluster_ = 0;
+    key_reads reads_;
+    kv::watch_streams watches_;
+    std::map<kv::call_id, stream_call> streams_;
+    std::set<kv::call_id> leader_bound_;   ///< streams that end while there is no leader
+    std::deque<reached_barrier> barriers_; ///< orders before them are unfinished
+    lease_registry leases_;
+    lease_questions questions_;
+    std::deque<lease_answers_message> late_answers_; ///< ahead of what is applied here
+    std::int64_t expired_lease_count_ = 0;
+    std::uint64_t drawn_lease_count_ = 0;
+    auto_compaction compaction_;
+    login_tokens tokens_;
+    held_calls held_;
+    password_queue passwords_;
+    bool is_auth_enabled_; ///< as of the last finished order
+    lock_service locks_;
+    std::vector<kv::call_output> awaiting_sweep_;      ///< answers to compactions
+    std::map<kv::call_id, server_id> awaiting_leader_; ///< MoveLeader, with its target
+    std::vector<kv::call_id> awaiting_checkpoint_;     ///< Defragment
+    std::vector<kv::call_id> in_checkpoint_;           ///< Defragment
+    std::vector<kv::call_id> snapshot_calls_;
+    std::vector<kv::call_output> output_;
+    range_streams ranges_{keys_, output_};
+};
+
+} // namespace conclave::replica

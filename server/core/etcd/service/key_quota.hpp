@@ -1,0 +1,81 @@
+/// The limit for the size of the keys with their history.
+#pragma once
+
+#include "server/core/etcd/kv/state/state.hpp"
+#include "server/core/etcd/kv/state/usage.hpp"
+#include "server/core/etcd/service/leases/lease_registry.hpp"
+
+#include <cstdint>
+#include <deque>
+
+#include "conclave/types.hpp"
+
+namespace conclave::replica {
+
+/// The leader refuses a write that may end above the quota before the write is in the log, so the
+/// quota has no influence on how an order is carried out. The refusal is an entry, and raises the
+/// alarm NOSPACE on every member. As in etcd, all writes that need space are refused while the
+/// alarm is raised. It ends when a client disarms it, or when a compaction frees space.
+///
+/// Earlier versions counted only the newest value of each key. A store that they have written keeps
+/// that rule until its history is small enough, so that an upgrade stops no writes.
+///
+/// Owner: the replica; core thread only.
+class key_quota {
+public:
+    /// `size_max`: bytes. The others must outlive this.
+    key_quota(
+        const kv::state& keys, kv::usage& used, const lease_registry& leases, std::int64_t size_max
+    );
+
+    /// A write that the leader is about to propose.
+    struct proposal {
+        kv::method what{};
+        bytes_view request;
+        zxid previous; ///< the entry before it
+    };
+
+    enum class admission {
+        admitted,
+        exceeds_quota,
+        /// Its refusal must not raise the alarm: an earlier entry may end it in the meantime.
+        meets_alarm,
+    };
+
+    /// Decides about the write, and sets its space aside until it is finished.
+    /// `finished`: all orders up to here are.
+    [[nodiscard]] admission admit(const proposal& next, zxid finished);
+
+    // ---- entries, in the order of the log ----
+
+    void on_order(const kv::order& what);
+    void on_refusal();
+
+    void on_disarmed() { usage_.end_alarm(); }
+
+    /// Ends the exemption of an earlier version's store if possible, and warns if it is needed.
+    /// @return true if it has ended; a checkpoint should then save that
+    [[nodiscard]] bool review_exemption(bool is_leading);
+
+    [[nodiscard]] bool has_alarm() const;
+
+private:
+    /// The space of an order that is proposed and not finished.
+    struct promise {
+        zxid previous;
+        std::int64_t size{};
+    };
+
+    [[nodiscard]] std::int64_t used_size() const;
+
+    const kv::state& keys_;
+    kv::usage& usage_;
+    const lease_registry& leases_;
+    const std::int64_t size_max_;
+    const std::int64_t compacted_at_start_;
+    std::deque<promise> promises_;
+    std::int64_t promised_size_ = 0;
+    bool has_warned_ = false;
+};
+
+} // namespace conclave::replica

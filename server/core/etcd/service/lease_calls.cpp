@@ -1,0 +1,194 @@
+/// Leases of etcd clients: questions on their way to the leader, and expiry.
+#include "server/core/etcd/kv/messages/kv_messages.hpp"
+#include "server/core/etcd/kv/messages/lease_messages.hpp"
+#include "server/core/etcd/service/key_calls.hpp"
+#include "server/core/etcd/service/member_numbers.hpp"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+#include "conclave/log_line.hpp"
+
+namespace conclave::replica {
+
+using kv::method;
+
+// ---- clients of this server ----
+
+kv::error key_calls::renew_lease(kv::call_id from, bytes_view message) {
+    const auto asked = kv::decode<kv::lease_request>(message);
+    if (!asked) {
+        return kv::error::malformed_request;
+    }
+    questions_.add({from, kv::lease_id{asked->id}, lease_questions::purpose::renewal});
+    return kv::error::none;
+}
+
+void key_calls::ask_time_to_live(const kv::call& what) {
+    const auto asked = kv::decode<kv::lease_time_to_live_request>(what.request);
+    if (!asked) {
+        return end(what.id, kv::error::malformed_request);
+    }
+    using purpose = lease_questions::purpose;
+    questions_.add(
+        {what.id,
+         kv::lease_id{asked->id},
+         asked->keys ? purpose::time_to_live_and_keys : purpose::time_to_live,
+         bytes{what.user}}
+    );
+}
+
+/// Once the leader has answered, this server knows every lease that was granted before.
+void key_calls::list_leases(const kv::call& what) {
+    questions_.add({what.id, kv::lease_id{}, lease_questions::purpose::list, bytes{what.user}});
+}
+
+/// The leader asks itself.
+void key_calls::ask_about_leases(time_point now) {
+    const ensemble_place place = host_.place();
+    while (place.is_serving() && questions_.has_unsent()) {
+        lease_questions_message message = questions_.take_unsent(place.current);
+        if (place.is_leading) {
+            leases_.receive(settings_.self, message, now);
+        } else if (place.leader_has_keys) {
+            host_.send(place.leader, std::move(message));
+        } else { // its version knows no leases, so there are none
+            lease_answers_message none{message.in, {}, {}};
+            for (const lease_question& each : message.questions) {
+                none.answers.push_back({each.number, 0, 0});
+            }
+            on_lease_answers(none);
+        }
+    }
+}
+
+void key_calls::on_lease_answers(const lease_answers_message& what) {
+    if (what.at > host_.place().applied) {
+        late_answers_.push_back(what);
+        return;
+    }
+    for (const lease_answer& each : what.answers) {
+        if (const auto asked = questions_.take(each.number)) {
+            answer_about(*asked, each);
+        }
+    }
+}
+
+/// Continues with answers that were ahead of what was applied here.
+void key_calls::take_late_answers() {
+    while (!late_answers_.empty() && late_answers_.front().at <= host_.place().applied) {
+        const lease_answers_message next = std::move(late_answers_.front());
+        late_answers_.pop_front();
+        on_lease_answers(next);
+    }
+}
+
+void key_calls::answer_about(const lease_questions::question& asked, const lease_answer& answered) {
+    // A time to live beyond a century is exact here only.
+    const auto known = keys_.find_lease(asked.lease);
+    const std::int64_t granted = answered.ttl != 0 && known ? known->ttl : answered.ttl;
+    using purpose = lease_questions::purpose;
+    if (asked.what == purpose::renewal) {
+        kv::lease_keep_alive_response renewed;
+        renewed.id = asked.lease.value;
+        renewed.ttl = granted;
+        output_.push_back({asked.from, with_header(kv::encode(renewed)), nullptr, std::nullopt});
+    } else if (asked.what == purpose::list) {
+        const kv::error denied = keys_.check_rights(method::lease_leases, asked.user, {});
+        if (denied != kv::error::none) {
+            return end(asked.from, denied);
+        }
+        kv::lease_leases_response all;
+        keys_.for_each_lease([&](const kv::granted_lease& each) {
+            all.leases.push_back({each.id.value});
+        });
+        answer(asked.from, kv::encode(all));
+    } else {
+        kv::lease_time_to_live_response told;
+        std::vector<bytes> keys;
+        told.id = asked.lease.value;
+        told.ttl = answered.ttl == 0 ? -1 : answered.remaining;
+        told.granted_ttl = granted;
+        if (asked.what == purpose::time_to_live_and_keys) {
+            // Keys may have been attached since the call was admitted.
+            const bytes request = kv::encode(kv::lease_time_to_live_request{told.id, true});
+            const kv::error denied =
+                keys_.check_rights(method::lease_time_to_live, asked.user, request);
+            if (denied != kv::error::none) {
+                return end(asked.from, denied);
+            }
+            keys_.for_each_key_of(asked.lease, [&](bytes_view key) { keys.emplace_back(key); });
+            told.keys.assign(keys.begin(), keys.end());
+        }
+        answer(asked.from, kv::encode(told));
+    }
+}
+
+// ---- the leader ----
+
+void key_calls::on_lease_questions(
+    server_id from, const lease_questions_message& what, time_point now
+) {
+    leases_.receive(from, what, now);
+}
+
+// NOLINTNEXTLINE(performance-unnecessary-value-param): its elements are moved
+void key_calls::send_answers(std::vector<lease_registry::addressed_answers> all) {
+    const ensemble_place place = host_.place();
+    for (auto& [to, answers] : all) {
+        lease_answers_message message{place.current, place.applied, std::move(answers)};
+        if (to == settings_.self) {
+            on_lease_answers(message);
+        } else {
+            host_.send(to, std::move(message));
+        }
+    }
+}
+
+void key_calls::propose_due(const session::session_expiry& by, time_point now) {
+    for (const kv::lease_id each : leases_.expired(by, now)) {
+        leases_.mark_closing(each);
+        ++expired_lease_count_;
+        log(log_level::info, "lease expired id={:x}", each.value);
+        kv::lease_request revoked;
+        revoked.id = each.value;
+        host_.propose_order(method::lease_revoke, kv::encode(revoked));
+    }
+    if (!keys_.is_active()) {
+        return; // earlier versions, which may still be members, do not know a compaction
+    }
+    if (const auto revision = compaction_.on_tick(keys_.revision(), now)) {
+        kv::compaction_request wanted;
+        wanted.revision = *revision;
+        host_.propose_order(method::compact, kv::encode(wanted));
+    }
+}
+
+std::optional<time_point> key_calls::next_proposal(const session::session_expiry& by) const {
+    const std::optional<time_point> expiry = leases_.next_deadline(by);
+    const std::optional<time_point> compaction =
+        keys_.is_active() ? compaction_.next_deadline() : std::nullopt;
+    return expiry && compaction ? std::min(expiry, compaction) : expiry ? expiry : compaction;
+}
+
+/// The server that was asked chooses the id, so that an order that is proposed again is the same.
+bytes key_calls::with_lease_id(bytes_view request) {
+    kv::lease_grant_request asked = kv::decode<kv::lease_grant_request>(request).value();
+    constexpr std::int64_t ttl_min = 2; // seconds, as with the default settings of etcd
+    asked.ttl = std::max(asked.ttl, ttl_min);
+    asked.id = asked.id != 0 ? asked.id : draw_lease_id();
+    return kv::encode(asked);
+}
+
+std::int64_t key_calls::draw_lease_id() {
+    std::int64_t id = 0;
+    while (id == 0) {
+        const std::uint64_t start = member_number(settings_.boot, {});
+        const std::uint64_t drawn = member_number(start + ++drawn_lease_count_, settings_.self);
+        id = static_cast<std::int64_t>(drawn & std::numeric_limits<std::int64_t>::max());
+    }
+    return id;
+}
+
+} // namespace conclave::replica

@@ -1,0 +1,126 @@
+#include "server/core/etcd/service/leases/lease_registry.hpp"
+
+#include <algorithm>
+
+namespace conclave::replica {
+
+namespace {
+
+/// So that times stay exact to a second; finer than a session's, of which there are many more.
+constexpr std::chrono::milliseconds tick{1};
+
+/// A time to live may be 285 years, which the sum with the present time could not hold.
+constexpr std::chrono::seconds timeout_max = std::chrono::hours{24 * 36500};
+
+void add_answer(
+    std::vector<lease_registry::addressed_answers>& all, server_id to, const lease_answer& answer
+) {
+    const auto known =
+        std::find_if(all.begin(), all.end(), [to](const auto& each) { return each.first == to; });
+    if (known != all.end()) {
+        known->second.push_back(answer);
+    } else {
+        all.push_back({to, {answer}});
+    }
+}
+
+} // namespace
+
+lease_registry::lease_registry() : leases_({tick}) {}
+
+void lease_registry::open(const kv::granted_lease& which, session::time_point now) {
+    leases_.open(which.id, std::min(std::chrono::seconds{which.ttl}, timeout_max), now);
+}
+
+std::vector<lease_registry::addressed_answers> lease_registry::close(kv::lease_id which) {
+    leases_.close(which);
+    proposed_ends_.erase(which);
+    std::vector<addressed_answers> answers;
+    const auto [first, last] = awaiting_close_.equal_range(which);
+    for (auto each = first; each != last; ++each) {
+        add_answer(answers, each->second.from, {each->second.what.number, 0, 0});
+    }
+    awaiting_close_.erase(first, last);
+    return answers;
+}
+
+void lease_registry::restart(epoch begun, session::time_point now) {
+    leases_.restart_all(now);
+    const auto is_earlier = [begun](const asked_lease& each) {
+        return each.in < begun;
+    };
+    std::erase_if(unasked_, is_earlier);
+    for (auto& [token, asked] : asked_) {
+        std::erase_if(asked, is_earlier);
+    }
+    awaiting_close_.clear();
+    proposed_ends_.clear();
+}
+
+void lease_registry::mark_closing(kv::lease_id which) {
+    if (leases_.find(which) != nullptr) {
+        leases_.mark_closing(which);
+        proposed_ends_.insert(which);
+    }
+}
+
+void lease_registry::spare(kv::lease_id which, session::time_point now) {
+    if (proposed_ends_.extract(which).empty() || proposed_ends_.contains(which)) {
+        return;
+    }
+    const auto timeout = leases_.find(which)->timeout;
+    leases_.close(which);
+    leases_.open(which, timeout, now);
+    while (const auto waiting = awaiting_close_.extract(which)) {
+        unasked_.push_back(waiting.mapped());
+    }
+}
+
+void lease_registry::receive(
+    server_id from, const lease_questions_message& what, session::time_point now
+) {
+    for (const lease_question& each : what.questions) {
+        if (each.renews) {
+            leases_.touch(kv::lease_id{each.lease}, now);
+        }
+        unasked_.push_back({from, what.in, each});
+    }
+}
+
+void lease_registry::assign_barrier(std::uint64_t token) {
+    asked_.emplace(token, std::exchange(unasked_, {}));
+}
+
+std::vector<lease_registry::addressed_answers>
+lease_registry::answer(std::uint64_t token, session::time_point now) {
+    std::vector<addressed_answers> answers;
+    const auto confirmed = asked_.extract(token);
+    if (confirmed.empty()) {
+        return answers;
+    }
+    for (const asked_lease& each : confirmed.mapped()) {
+        const kv::lease_id id{each.what.lease};
+        const session::expiring_state* const known = leases_.find(id);
+        if (known != nullptr && known->closing && each.what.renews) {
+            awaiting_close_.emplace(id, each);
+        } else {
+            add_answer(answers, each.from, answer_of(each.what, now));
+        }
+    }
+    return answers;
+}
+
+lease_answer lease_registry::answer_of(const lease_question& asked, session::time_point now) const {
+    const session::expiring_state* const known = leases_.find(kv::lease_id{asked.lease});
+    if (known == nullptr) {
+        return {asked.number, 0, 0};
+    }
+    using std::chrono::seconds;
+    const auto ttl = std::chrono::duration_cast<seconds>(known->timeout);
+    const auto remaining = std::chrono::duration_cast<seconds>(
+        std::max(known->deadline - tick - now, session::time_point{})
+    );
+    return {asked.number, ttl.count(), remaining.count()};
+}
+
+} // namespace conclave::replica

@@ -1,0 +1,194 @@
+/// etcd's service Maintenance: alarms, hashes, snapshots, the transfer of leadership.
+#include "server/core/etcd/kv/messages/caller.hpp"
+#include "server/core/etcd/kv/messages/maintenance_messages.hpp"
+#include "server/core/etcd/service/key_calls.hpp"
+#include "server/core/etcd/service/member_change.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "conclave/log_line.hpp"
+#include "conclave/text.hpp"
+
+namespace conclave::replica {
+
+using kv::method;
+
+namespace {
+
+/// No version of etcd can read the data, so every target is refused.
+kv::error downgrade_error(bytes_view request) {
+    const auto asked = kv::decode<kv::downgrade_request>(request);
+    if (!asked) {
+        return kv::error::malformed_request;
+    }
+    if (asked->action == kv::downgrade_action::cancel) {
+        return kv::error::no_downgrade;
+    }
+    constexpr std::size_t version_size_max = 64;
+    const auto parts = text::split(asked->version.value.substr(0, version_size_max), '.');
+    const bool is_version =
+        (parts.size() == 2 || parts.size() == 3) && std::ranges::all_of(parts, [](bytes_view each) {
+            return text::to_number<std::uint32_t>(each).has_value();
+        });
+    return is_version ? kv::error::bad_downgrade_target : kv::error::bad_downgrade_version;
+}
+
+} // namespace
+
+/// These calls see every acknowledged write while there is a leader. Operators need them during an
+/// outage too: then they see the state of this server.
+bool key_calls::prefers_barrier(const kv::call& what) {
+    switch (what.what) {
+    case method::hash:
+    case method::hash_kv:
+    case method::snapshot:
+        return true;
+    case method::alarm:
+        return what.user != kv::server_caller; // /livez must not wait
+    case method::member_list:
+        return kv::decode<kv::member_list_request>(what.request)
+            .value_or(kv::member_list_request{})
+            .linearizable;
+    default:
+        return is_member_change(what.what);
+    }
+}
+
+void key_calls::begin_maintenance_call(const kv::call& what) {
+    std::size_t steps = settings_.limits.steps_at_once;
+    switch (what.what) {
+    case method::alarm:
+        return begin_alarm_call(what);
+    case method::hash:
+        return answer(
+            what.id,
+            kv::encode(kv::hash_response{{}, static_cast<std::uint32_t>(keys_.digest().low)})
+        );
+    case method::hash_kv:
+        return reads_.begin(keys_, what, header(), steps);
+    case method::snapshot:
+        return snapshot_calls_.push_back(what.id);
+    case method::move_leader:
+        return move_leader(what);
+    case method::defragment:
+        return awaiting_checkpoint_.push_back(what.id);
+    case method::downgrade:
+        return end(what.id, downgrade_error(what.request));
+    default:
+        return end(what.id, kv::error::unimplemented);
+    }
+}
+
+void key_calls::assign_checkpoint() {
+    std::ranges::copy(std::exchange(awaiting_checkpoint_, {}), std::back_inserter(in_checkpoint_));
+}
+
+/// Defragment ends when the pages of all compacted changes are free for new data.
+void key_calls::on_checkpoint(bool succeeded) {
+    if (succeeded && !in_checkpoint_.empty()) {
+        log(log_level::info,
+            "defragmentation finished: new data reuses the space of compacted revisions; the file "
+            "of the checkpoint keeps its size");
+    }
+    for (const kv::call_id each : std::exchange(in_checkpoint_, {})) {
+        succeeded ? answer(each, {}) : end(each, kv::error::no_space);
+    }
+}
+
+// ---- alarms ----
+
+std::vector<kv::alarm_member> key_calls::alarms() const {
+    std::vector<kv::alarm_member> all = keys_.alarms();
+    const auto add_no_space = [&](server_id of) {
+        const kv::alarm_member raised{number_of(of), kv::alarm_type::no_space};
+        if (std::ranges::count(all, raised) == 0) {
+            all.push_back(raised);
+        }
+    };
+    // All members have the same keys, so all would raise this one: the leader's stands for them.
+    if (const ensemble_place place = host_.place(); host_.has_quota_alarm()) {
+        add_no_space(place.is_serving() ? place.leader : settings_.self);
+    }
+    if (host_.refuses_growth()) {
+        add_no_space(settings_.self);
+    }
+    return all;
+}
+
+bool key_calls::disarms_quota_alarm(bytes_view request) const {
+    const auto asked = kv::decode<kv::alarm_request>(request);
+    return asked && asked->action == kv::alarm_action::deactivate &&
+           asked->alarm == kv::alarm_type::no_space &&
+           std::ranges::count(keys_.alarms(), kv::alarm_member{asked->member_id, asked->alarm}) ==
+               0;
+}
+
+void key_calls::answer_disarming(kv::call_id to) {
+    const kv::alarm_member ended{number_of(host_.place().leader), kv::alarm_type::no_space};
+    answer(to, kv::encode(kv::alarm_response{{}, {ended}}));
+}
+
+void key_calls::begin_alarm_call(const kv::call& what) {
+    using kv::alarm_action;
+    using kv::alarm_type;
+    const auto asked = kv::decode<kv::alarm_request>(what.request);
+    if (!asked) {
+        return end(what.id, kv::error::malformed_request);
+    }
+    if (asked->action < alarm_action::get || asked->action > alarm_action::deactivate ||
+        asked->alarm < alarm_type::none || asked->alarm > alarm_type::corrupt) {
+        return end(what.id, kv::error::invalid_alarm);
+    }
+    if (asked->action == alarm_action::get) {
+        kv::alarm_response raised{{}, alarms()};
+        std::erase_if(raised.alarms, [&](const kv::alarm_member& each) {
+            return asked->alarm != alarm_type::none && each.alarm != asked->alarm;
+        });
+        return answer(what.id, kv::encode(raised));
+    }
+    // The first order about an alarm excludes earlier versions, so none is given in vain.
+    const bool ends_quota_alarm = asked->alarm == alarm_type::no_space && host_.has_quota_alarm();
+    const bool has_none_to_end = asked->action == alarm_action::deactivate &&
+                                 host_.place().is_serving() && keys_.alarms().empty() &&
+                                 !ends_quota_alarm;
+    if (asked->alarm == alarm_type::none || has_none_to_end) {
+        return answer(what.id, {});
+    }
+    host_.submit_order(what.id, method::set_alarm, what.user, kv::encode(*asked));
+}
+
+// ---- leadership ----
+
+void key_calls::move_leader(const kv::call& what) {
+    const auto asked = kv::decode<kv::move_leader_request>(what.request);
+    if (!asked || !host_.place().is_leading) {
+        return end(what.id, asked ? kv::error::not_leader : kv::error::malformed_request);
+    }
+    const zab::membership& members = host_.members_in_force();
+    const zab::member* const target = find_by_number(members, cluster_, asked->target_id);
+    if (target == nullptr || !members.is_electable(target->id)) {
+        return end(what.id, kv::error::bad_transferee);
+    }
+    if (target->id == settings_.self) {
+        return answer(what.id, {});
+    }
+    if (!host_.begin_hand_over(target->id)) { // it is down, or another transfer is under way
+        return end(what.id, kv::error::unhealthy);
+    }
+    awaiting_leader_.emplace(what.id, target->id);
+}
+
+/// To be called in a new epoch. If the transfer is abandoned, its call times out.
+void key_calls::answer_leader_moves() {
+    for (const auto& [id, target] : std::exchange(awaiting_leader_, {})) {
+        if (host_.place().leader == target) {
+            answer(id, {});
+        } else {
+            end(id, kv::error::leader_changed);
+        }
+    }
+}
+
+} // namespace conclave::replica

@@ -1,0 +1,37 @@
+/// Calls that wait while another thread hashes or verifies their password.
+#pragma once
+
+#include "server/core/etcd/kv/messages/password_task.hpp"
+#include "server/core/etcd/service/users/kept_call.hpp"
+
+#include <deque>
+#include <map>
+#include <vector>
+
+namespace conclave::replica {
+
+/// Hands out a few tasks at a time, so that no time is spent on calls whose client has given up.
+/// Owner: `key_calls`; core thread only.
+class password_queue {
+public:
+    static constexpr std::size_t count_max = 1000;
+    static constexpr std::size_t request_size_max = std::size_t{16} << 10U;
+
+    /// Fails if a bound would be exceeded.
+    [[nodiscard]] kv::error add(const kv::call& what, kv::password_task task);
+
+    /// Each task must be answered with `finish`.
+    [[nodiscard]] std::vector<kv::password_task> take_tasks();
+
+    /// @return nothing if the client has given up
+    [[nodiscard]] std::optional<kept_call> finish(kv::call_id which);
+
+    void forget(kv::call_id gone);
+
+private:
+    std::map<kv::call_id, kept_call> calls_;
+    std::deque<kv::password_task> waiting_;
+    std::size_t running_count_ = 0;
+};
+
+} // namespace conclave::replica

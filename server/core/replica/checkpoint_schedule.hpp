@@ -1,0 +1,68 @@
+/// When the applied state is written to disk.
+#pragma once
+
+#include "server/core/replica/settings.hpp"
+#include "server/core/replica/status.hpp"
+#include "server/core/zookeeper/sessions/connection.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+
+#include "conclave/types.hpp"
+
+namespace conclave::replica {
+
+/// Decides when the next checkpoint begins, and knows the newest durable one. Writes nothing
+/// itself.
+///
+/// Invariant: at most one checkpoint is being written.
+class checkpoint_schedule {
+public:
+    /// `found`: where the checkpoint ends that the server starts with.
+    checkpoint_schedule(checkpoint_settings settings, zxid found) : settings_(settings) {
+        newest_.at = found;
+    }
+
+    void start(instant now);
+
+    void count_transaction() { ++transaction_count_; }
+
+    /// Asks for a checkpoint as soon as none is being written.
+    void request() { is_requested_ = true; }
+
+    /// `unsaved_size`: bytes of changes that no checkpoint holds. After a failure, only a request
+    /// or `next_deadline` makes the next one due.
+    [[nodiscard]] bool is_due(std::size_t unsaved_size, time_point now) const;
+
+    /// Begins a checkpoint of the state at `at`. Precondition: none is being written.
+    /// The zxid alone does not identify a state: deletions and compactions continue to change rows
+    /// after their entry is applied.
+    /// @return false if the last one holds that state already: then nothing begins
+    [[nodiscard]] bool begin(zxid at, std::size_t unsaved_size, time_point now);
+
+    /// The checkpoint is durable, or was abandoned. Precondition: one is being written.
+    void end(bool succeeded, instant now);
+
+    [[nodiscard]] bool is_running() const { return is_running_; }
+
+    /// The newest durable one.
+    [[nodiscard]] const checkpoint_point& newest() const { return newest_; }
+
+    /// When the interval ends; nothing while a checkpoint is being written.
+    [[nodiscard]] std::optional<time_point> next_deadline() const {
+        return is_running_ ? std::nullopt : std::optional{due_};
+    }
+
+private:
+    checkpoint_settings settings_;
+    bool is_requested_ = false;
+    bool is_running_ = false;
+    zxid last_begun_; ///< how far that one reaches; 0: none since the start, or it failed
+    checkpoint_point newest_;
+    std::uint64_t transaction_count_ = 0; ///< since the last one began
+    time_point due_{};
+    std::chrono::milliseconds retry_delay_{}; ///< 0: the last one did not fail
+};
+
+} // namespace conclave::replica

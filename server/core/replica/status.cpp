@@ -1,0 +1,117 @@
+/// Status of the replica for operators.
+#include "server/core/replica/replica.hpp"
+
+#include <algorithm>
+
+namespace conclave::replica {
+
+bytes_view name(zab::role role) {
+    switch (role) {
+    case zab::role::looking:
+        return "looking";
+    case zab::role::candidate:
+        return "candidate";
+    case zab::role::leading_syncing:
+        return "leading, not yet serving";
+    case zab::role::leading:
+        return "leading";
+    case zab::role::following_syncing:
+        return "following, not yet serving";
+    case zab::role::following:
+        return "following";
+    case zab::role::stopped:
+        break;
+    }
+    return "stopped";
+}
+
+void replica::grant(connection_id to, identity proved) {
+    if (connection* const granted = clients_.find(to)) {
+        granted->is_of_operator = granted->is_of_operator || proved.scheme == "super";
+        granted->who.push_back(std::move(proved));
+    }
+}
+
+bytes replica::configuration_text() const {
+    const std::optional<tree::node_view> node = state_.nodes().find("/zookeeper/config");
+    return node && node->data ? bytes{*node->data} : bytes{};
+}
+
+ensemble_status replica::current_ensemble_status() const {
+    ensemble_status told;
+    told.self = settings_.self;
+    if (core_ == nullptr) {
+        return told;
+    }
+    told.leader = core_->leader();
+    told.role = core_->current_role();
+    told.current_epoch = core_->current_epoch();
+    told.promised_epoch = core_->promised().to;
+    told.last_logged = core_->last().at;
+    told.committed = core_->committed();
+    told.is_alone = is_alone();
+    told.is_voter = core_->members().is_voter(settings_.self);
+    told.is_joint = core_->members().is_joint;
+    told.membership_version = core_->members().version();
+    told.quarantine = core_->quarantine();
+    if (leaderless_since_) {
+        told.leaderless_ms = (now_.monotonic - *leaderless_since_) / std::chrono::milliseconds{1};
+    }
+    told.in_flight_count = writes_.count();
+    told.in_flight_size = writes_.size();
+    told.forwarded_count = forwarded_.count();
+    told.unsaved_size = rows_.active_size();
+    told.other_lines = other_lines_;
+    told.counted = core_->statistics();
+    for (const server_id id : core_->members().servers()) {
+        const zab::member& known = *core_->members().find(id);
+        member_status& added = told.members.emplace_back();
+        added = {id, known.is_voter, known.weight, known.group, known.address, {}};
+        const auto follower = core_->followers().find(id);
+        if (is_leading() && follower != core_->followers().end()) {
+            const zab::progress& its = follower->second;
+            added.follower = {
+                its.matched,
+                its.applied,
+                its.mode,
+                (now_.monotonic - its.moved) / std::chrono::milliseconds{1}};
+        }
+    }
+    return told;
+}
+
+void replica::for_each_connection(function_ref<void(const connection&)> visit) const {
+    for (const connection_id id : clients_.ids()) {
+        visit(*clients_.find(id));
+    }
+}
+
+void replica::reset_connection_statistics() {
+    clients_.for_each([](connection& each) {
+        const std::int64_t established = each.statistics.established_wall_ms;
+        each.statistics = {};
+        each.statistics.established_wall_ms = established;
+    });
+}
+
+status replica::current_status(instant now) const {
+    status current;
+    current.serving = is_serving();
+    current.writes_refused = disk_.is_full();
+    current.input_stall = input_stall_.describe(now.monotonic);
+    current.last_applied = last_applied();
+    current.uptime_ms = (now.monotonic - started_.monotonic) / std::chrono::milliseconds{1};
+    current.node_count = state_.nodes().node_count();
+    current.ephemeral_count = state_.nodes().ephemeral_count();
+    current.data_size = state_.nodes().data_size();
+    current.watch_count = static_cast<std::int64_t>(watches_.watch_count());
+    current.watched_path_count = static_cast<std::int64_t>(watches_.path_count());
+    current.watcher_count = static_cast<std::int64_t>(watches_.watcher_count());
+    current.session_count = static_cast<std::int64_t>(sessions_.count());
+    current.connection_count = static_cast<std::int64_t>(clients_.size());
+    current.outstanding = waiting_count_;
+    current.connection_drop_probability = throttle_.drop_probability();
+    return current;
+}
+
+} // namespace conclave::replica

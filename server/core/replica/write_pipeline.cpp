@@ -1,0 +1,99 @@
+#include "server/core/replica/write_pipeline.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "conclave/assert.hpp"
+
+namespace conclave::replica {
+
+own_write& write_pipeline::add() {
+    ++unsent_count_;
+    return writes_.emplace_back();
+}
+
+void write_pipeline::resize(own_write& which, std::size_t size) {
+    size_ += size - which.size;
+    which.size = size;
+}
+
+forward_message write_pipeline::take_message(epoch in, std::uint64_t boot, std::size_t size_max) {
+    forward_message message{in, boot, 0, {}};
+    if (unsent_count_ < writes_.size()) {
+        message.behind = writes_[writes_.size() - unsent_count_ - 1].sequence;
+    }
+    constexpr std::size_t fixed_size = 64; // of a request
+    for (std::size_t size = 0; unsent_count_ > 0 && size < size_max; --unsent_count_) {
+        own_write& next = next_unsent();
+        next.sent_in = in;
+        next.may_be_logged = true;
+        next.is_prepared = false;
+        size += fixed_size + next.request.body.size() + size_of(next.request.who);
+        message.requests.push_back(next.request);
+    }
+    return message;
+}
+
+std::size_t write_pipeline::sent_size() const {
+    std::size_t size = 0;
+    for (std::size_t index = 0; index < writes_.size() - unsent_count_; ++index) {
+        size += writes_[index].size;
+    }
+    return size;
+}
+
+void write_pipeline::send_again() {
+    for (own_write& each : writes_) {
+        each.sent_in = {};
+        each.at = {};
+        each.logged = {};
+    }
+    logged_count_ = 0;
+    unsent_count_ = writes_.size();
+}
+
+void write_pipeline::abandon(kv::call_id which) {
+    const auto found = std::find_if(writes_.begin(), writes_.end(), [which](const own_write& each) {
+        return each.call == which;
+    });
+    if (found == writes_.end()) {
+        return;
+    }
+    found->call = {};
+    if (!found->may_be_logged) {
+        size_ -= found->size;
+        --unsent_count_;
+        writes_.erase(found);
+    }
+}
+
+void write_pipeline::forget_if(function_ref<bool(const own_write&)> is_unawaited) {
+    std::erase_if(writes_, [&](const own_write& each) {
+        const bool goes = is_unawaited(each);
+        size_ -= goes ? each.size : 0;
+        return goes;
+    });
+}
+
+void write_pipeline::note_durable(zxid durable, time_point now) {
+    while (logged_count_ < writes_.size()) {
+        own_write& next = writes_[logged_count_];
+        if (next.at == zxid{} || next.at > durable) {
+            return;
+        }
+        next.logged = now;
+        ++logged_count_;
+    }
+}
+
+own_write write_pipeline::take_committed(std::uint64_t sequence) {
+    CONCLAVE_ASSERT(writes_.front().sequence == sequence);
+    unsent_count_ = std::min(unsent_count_, writes_.size() - 1);
+    own_write committed = std::move(writes_.front());
+    writes_.pop_front();
+    logged_count_ -= logged_count_ != 0 ? 1 : 0;
+    size_ -= committed.size;
+    return committed;
+}
+
+} // namespace conclave::replica

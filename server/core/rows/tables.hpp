@@ -1,0 +1,67 @@
+/// The replicated state is kept in ordered tables of bytes. The tree and the sessions put their
+/// rows here; the checkpoint (server/disk/store, LMDB) keeps them on disk, tests keep them in a
+/// map. Another state machine adds its own tables.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <optional>
+
+#include "conclave/function_ref.hpp"
+#include "conclave/types.hpp"
+
+namespace conclave::rows {
+
+/// Key formats: docs/formats/checkpoint.md. Keys are at most `table_key_size_max` octets.
+enum class table : std::uint8_t {
+    meta,      ///< name -> value: applied zxid, digest, counters, secret
+    node,      ///< keyed hash of the parent's path + name -> node record
+    session,   ///< session id -> timeout
+    ephemeral, ///< session id + path hash -> path
+    expiring,  ///< path hash -> path: container and TTL nodes, which the reaper looks at
+    // Of the keys of etcd clients. They are empty until the first write of such a client.
+    kv_key,      ///< key -> its newest change
+    kv_event,    ///< revision + number in it -> what changed
+    kv_lease,    ///< lease id -> time to live
+    kv_attached, ///< lease id + key -> nothing
+    kv_meta,     ///< name -> value: revision, counters, digest, members
+    kv_access,   ///< kind + name -> user or role
+};
+
+inline constexpr std::size_t table_count = 11;
+
+/// LMDB's limit as Debian builds it.
+inline constexpr std::size_t table_key_size_max = 511;
+
+/// A consistent, read-only view of the tables at one zxid. Port: implemented by the checkpoint
+/// store and by tests. Core thread only. Returned views stay valid until `refresh`.
+class table_reader {
+public:
+    virtual ~table_reader() = default;
+
+    [[nodiscard]] virtual std::optional<bytes_view> get(table in, bytes_view key) const = 0;
+
+    /// Visits rows whose key starts with `prefix`, in ascending key order, until the visitor
+    /// returns false.
+    virtual void scan(
+        table in, bytes_view prefix, function_ref<bool(bytes_view key, bytes_view value)> visit
+    ) const = 0;
+
+    /// `scan` of the rows whose key is not before `from`. This one passes the others over; override
+    /// it where a seek is cheaper.
+    virtual void scan_from(
+        table in,
+        bytes_view prefix,
+        bytes_view from,
+        function_ref<bool(bytes_view key, bytes_view value)> visit
+    ) const {
+        scan(in, prefix, [&](bytes_view key, bytes_view value) {
+            return key < from || visit(key, value);
+        });
+    }
+
+    /// Moves the view to the newest durable checkpoint.
+    virtual void refresh() = 0;
+};
+
+} // namespace conclave::rows

@@ -1,0 +1,504 @@
+/// The replication core: elects a leader, makes the logs of its followers copies of its own, and
+/// turns proposals into one durable order of entries (zab 2).
+///
+/// It does no I/O. Its owner reports what happened (time passed, a message arrived, records became
+/// durable) and takes what is to be done after each batch of inputs. The same inputs in the same
+/// order give the same outputs.
+///
+/// The six rules (zab 2.0) and where they are:
+/// 1. one vote per epoch, durable before it is sent       core_election.cpp, `on(campaign_message)`
+/// 2. no vote for a candidate with an older log           core_election.cpp, `consider`
+/// 3. a leader begins with EpochStart, never truncates    core_leader.cpp, `lead`
+/// 4. an acknowledgement covers the whole log before it   core_follower.cpp, `take_entries`
+/// 5. committed: of the own epoch, and on a quorum        core_leader.cpp, `advance_commit`
+/// 6. applied: committed, and durable here                core.cpp, `deliver`
+///
+/// The terms of this module, in those of Zab (the paper, or ZooKeeper's code) and of Raft:
+///
+/// | Conclave            | Zab                       | Raft                                   |
+/// | ------------------- | ------------------------- | -------------------------------------- |
+/// | epoch               | epoch                     | term                                   |
+/// | zxid                | zxid                      | term and index; restarts in each epoch |
+/// | position            | last zxid                 | last log index and term                |
+/// | EpochStart          | NEWLEADER                 | no-op entry at the start of a term     |
+/// | status              | notification              | pre-vote (binds no server)             |
+/// | campaign            | NEWEPOCH                  | RequestVote: vote request              |
+/// | promise             | acceptedEpoch             | currentTerm and votedFor: vote         |
+/// | grant; denial       | ACKEPOCH; none            | vote granted; vote refused             |
+/// | follow; welcome     | FOLLOWERINFO; DIFF, TRUNC | search for the last common entry       |
+/// | attachment          | connection to the leader  | none: numbers one attempt to follow    |
+/// | progress; feeding   | LearnerHandler            | nextIndex, matchIndex; replication     |
+/// | append; acknowledge | PROPOSAL, COMMIT; ACK     | AppendEntries; its reply               |
+/// | round, beat         | PING                      | heartbeat                              |
+/// | barrier             | sync                      | ReadIndex                              |
+/// | transfer            | none                      | leadership transfer, TimeoutNow        |
+/// | membership; joint   | configuration             | configuration; joint consensus         |
+/// | activation          | none                      | entry of the new configuration alone   |
+/// | founding            | none                      | bootstrap                              |
+/// | storage id          | none                      | none: disk id, new with an empty disk  |
+/// | boot                | none                      | none: incarnation, new at each start   |
+#pragma once
+
+#include "server/core/zab/core_counters.hpp"
+#include "server/core/zab/durability.hpp"
+#include "server/core/zab/election_view.hpp"
+#include "server/core/zab/history.hpp"
+#include "server/core/zab/message.hpp"
+#include "server/core/zab/recovery.hpp"
+#include "server/core/zab/role_state.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <random>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace conclave::zab {
+
+/// Times of the protocol between servers. They do not depend on `tickTime`, which sets the timeouts
+/// of sessions (zab 9).
+struct timing {
+    std::chrono::nanoseconds heartbeat = std::chrono::milliseconds{100};
+    /// After so long without contact, a follower gives up its leader, and a leader without a quorum
+    /// steps down.
+    std::chrono::nanoseconds lease = std::chrono::milliseconds{1000};
+    /// How long the best candidate waits for voters that have not answered.
+    std::chrono::nanoseconds gather = std::chrono::milliseconds{50};
+    /// How long the first election of an ensemble waits for voters that have not answered, because
+    /// one of them may hold its data.
+    std::chrono::nanoseconds bootstrap = std::chrono::seconds{10};
+    /// The leader gives up a follower that makes no progress for so long.
+    std::chrono::nanoseconds stall = std::chrono::seconds{10};
+};
+
+/// The highest epoch that fits into a zxid, which is signed.
+inline constexpr std::uint32_t epoch_max = 0x7fffffff;
+
+/// Bounds of everything that peers or proposals can make grow.
+struct core_limits {
+    std::size_t batch_count = 1000;                ///< entries in one message
+    std::size_t batch_size = std::size_t{1} << 20; ///< bytes, unless one entry is larger
+    std::size_t window_count = 64;                 ///< messages not yet acknowledged
+    std::size_t window_size = std::size_t{16} << 20;
+    std::size_t memory_size = std::size_t{16} << 20; ///< of applied entries kept for followers
+    std::size_t memory_count = 50'000;
+    std::size_t snapshot_window = std::size_t{4} << 20; ///< bytes of a snapshot sent and not stored
+    std::uint32_t counter_max = 0xf0000000;             ///< a new epoch begins there (2.10)
+    /// A server that lacks no more committed entries than this counts as caught up.
+    std::size_t lag_count = 10'000;
+};
+
+struct core_settings {
+    server_id self;
+    storage_id storage;
+    std::uint64_t boot{};      ///< random, different at each start
+    std::uint64_t seed{};      ///< of the random waits
+    std::uint8_t priority = 0; ///< decides between equal histories
+    /// With an empty log it may help to bootstrap an ensemble; else it only joins an existing one.
+    bool may_found = true;
+    /// If false, it helps to bootstrap an ensemble only with a candidate that has data.
+    bool may_begin_empty = true;
+    timing times;
+    core_limits limits;
+};
+
+/// Records to write to the log, in order. Report the operation with `persisted` when they are
+/// durable.
+struct core_records {
+    std::vector<log_record> records;
+    operation_id operation; ///< meaningless without records
+};
+
+struct outgoing {
+    server_id to;
+    message what;
+};
+
+/// Read the entries after `behind` from the log; answer with `history_read` or `history_gone`.
+struct history_request {
+    server_id peer;
+    attachment number;
+    zxid behind;
+};
+
+/// Open a snapshot at `at_least` or later; answer with `snapshot_opened` or `snapshot_failed`.
+struct snapshot_request {
+    server_id peer;
+    attachment number;
+    zxid at_least;
+};
+
+/// Read the next part of an open snapshot; answer with `snapshot_read` or `snapshot_failed`.
+struct snapshot_read_request {
+    server_id peer;
+    attachment number;
+    std::uint64_t offset{};
+};
+
+/// Store a piece of the snapshot `number`; answer with `snapshot_stored` or `snapshot_refused`. The
+/// first piece (offset 0) replaces what was stored of any other snapshot. Report the last piece
+/// only when the whole snapshot is verified and durable.
+struct snapshot_piece {
+    attachment number;
+    base_state of;
+    std::uint64_t offset{};
+    bytes content;
+    bool is_last{};
+};
+
+struct core_outputs {
+    core_records disk;
+    std::vector<outgoing> messages;
+    std::vector<history_request> history;
+    std::vector<snapshot_request> snapshots;
+    std::vector<snapshot_read_request> snapshot_reads;
+    std::vector<snapshot_piece> pieces;
+};
+
+/// The result of a barrier. If it is confirmed, answer the request once `at` is applied.
+struct barrier_result {
+    std::uint64_t token{};
+    bool is_confirmed{};
+    zxid at;
+};
+
+enum class link_loss : std::uint8_t {
+    refused, ///< or reset: the process has ended
+    silent,  ///< the process may still run
+};
+
+/// Invariants: `committed` never decreases; only entries that are committed and durable here are
+/// handed out; an acknowledgement or vote leaves only when it is durable.
+/// Owner: the replica; core thread only.
+class core {
+public:
+    core(core_settings settings, recovered_state recovered);
+
+    /// Starts looking for a leader. `epoch_start_body` goes into every EpochStart of this server.
+    void start(time_point now, std::int64_t wall_ms, bytes epoch_start_body);
+
+    // ---- inputs ----
+
+    void advance(time_point now, std::int64_t wall_ms);
+    void link_up(server_id peer);
+    void link_down(server_id peer, link_loss why);
+    void receive(server_id from, message what);
+
+    /// The records of this and all earlier operations are durable.
+    void persisted(operation_id operation);
+
+    /// The state machine applied everything up to `at`.
+    void applied(zxid at);
+
+    void history_read(server_id peer, attachment number, std::vector<shared_entry> entries);
+    void history_gone(server_id peer, attachment number);
+    void snapshot_opened(server_id peer, attachment number, base_state of);
+    void snapshot_read(
+        server_id peer, attachment number, std::uint64_t offset, bytes content, bool is_last
+    );
+    void snapshot_failed(server_id peer, attachment number);
+
+    /// The snapshot `number` is stored up to `offset`.
+    void snapshot_stored(attachment number, std::uint64_t offset);
+
+    /// The snapshot `number` cannot be stored: the disk is full, or the snapshot is invalid.
+    /// Another attempt begins when the leader gives this one up.
+    void snapshot_refused(attachment number);
+
+    /// An impaired server (full disk, or shutting down) leaves leading to others if they can.
+    void set_impaired(bool impaired) { is_impaired_ = impaired; }
+
+    /// The state of this server cannot be trusted: it takes part in nothing any more.
+    void withdraw(std::string why) { stop(std::move(why)); }
+
+    // ---- requests ----
+
+    /// If false, keep the request and do not call `propose` now.
+    [[nodiscard]] bool can_propose() const;
+
+    /// Appends an entry and returns its zxid. Precondition: `can_propose()`.
+    zxid propose(const origin& from, std::int64_t wall_ms, bytes body);
+
+    /// Changes the addresses of the members that come from the configuration file. No effect once
+    /// the log names the members.
+    void readdress_founders(const membership& founders) { history_.readdress(founders); }
+
+    /// True if a change of the membership may be proposed: none is under way (I35).
+    [[nodiscard]] bool can_change_membership() const;
+
+    /// Proposes a membership. The core proposes its activation once it is committed. Precondition:
+    /// `can_change_membership()`.
+    zxid propose_membership(const origin& from, membership next);
+
+    /// The server follows and lacks few entries, so it may become a voter.
+    [[nodiscard]] bool is_caught_up(server_id peer) const;
+
+    /// A quorum of this membership has caught up, with the storage ids that it names.
+    [[nodiscard]] bool could_decide(const membership& next) const;
+
+    /// The same members with storage ids: of each voter the one that has its vote already, or else
+    /// the one that follows under its id now. A voter without either has no vote until one is
+    /// admitted.
+    [[nodiscard]] membership with_storages(membership next) const;
+
+    /// A change is under way that no operator asked for: it admits a new storage id.
+    [[nodiscard]] bool is_admitting() const;
+
+    /// Requests a barrier. `take_barriers` returns it once a quorum has confirmed the leader after
+    /// this call. Tokens must grow.
+    void barrier(std::uint64_t token);
+
+    /// Transfers leadership to a voter that follows, the one with the newest log if `to` is none.
+    /// @return false if there is no such voter, or this server does not lead.
+    bool transfer_leadership(server_id to);
+
+    // ---- outputs ----
+
+    void take_outputs(core_outputs& into);
+
+    /// True if `take_committed` or `take_barriers` would return something.
+    [[nodiscard]] bool has_events() const {
+        return !committed_entries_.empty() || !completed_barriers_.empty();
+    }
+
+    /// Entries that are committed and durable here, in order; apply them, then call `applied`.
+    [[nodiscard]] std::deque<shared_entry> take_committed();
+    [[nodiscard]] std::vector<barrier_result> take_barriers();
+
+    /// When `advance` must be called next.
+    [[nodiscard]] time_point next_deadline() const;
+
+    // ---- queries ----
+
+    [[nodiscard]] const storage_id& storage() const { return settings_.storage; }
+
+    [[nodiscard]] role current_role() const { return role_; }
+
+    /// The epoch that this server leads or follows; none without a leader.
+    [[nodiscard]] epoch current_epoch() const { return epoch_; }
+
+    /// The leader of that epoch, which may be this server; none without a leader.
+    [[nodiscard]] server_id leader() const { return leader_; }
+
+    [[nodiscard]] const promise& promised() const { return promised_; }
+
+    [[nodiscard]] const position& last() const { return history_.last(); }
+
+    [[nodiscard]] zxid committed() const { return committed_; }
+
+    [[nodiscard]] zxid durable() const { return durability_.covered(); }
+
+    [[nodiscard]] epoch durable_promise() const { return durability_.promised(); }
+
+    [[nodiscard]] const membership_state& members() const { return history_.members(); }
+
+    [[nodiscard]] const history& entries() const { return history_; }
+
+    /// The state that a checkpoint must keep. Precondition: `at` is the newest applied position.
+    [[nodiscard]] base_state state_at(const position& at) const { return history_.state_at(at); }
+
+    [[nodiscard]] const std::map<server_id, progress>& followers() const {
+        return leading_.followers;
+    }
+
+    /// A snapshot is installed and its base record durable: the server must restart from it.
+    [[nodiscard]] bool needs_restart() const { return needs_restart_; }
+
+    /// Why the state of this server cannot be trusted; empty if it can.
+    [[nodiscard]] const std::string& quarantine() const { return quarantine_; }
+
+    [[nodiscard]] const core_counters& statistics() const { return counters_; }
+
+    /// The election as this server and the others have reported it, for operators.
+    [[nodiscard]] election_view election() const;
+
+private:
+    // core.cpp
+    void send(server_id to, message what) { messages_.push_back({to, std::move(what)}); }
+
+    void write(log_record record);
+    void append_here(shared_entry next);
+    void deliver();
+    void serve_if_ready();
+    void raise_commit(zxid to);
+    void stop(std::string why);
+    [[nodiscard]] time_point random_wait(std::chrono::nanoseconds below);
+
+    [[nodiscard]] bool is_linked(server_id peer) const { return links_.contains(peer); }
+
+    [[nodiscard]] bool
+    counts(const member& as, const storage_id& storage, const membership& in) const;
+    [[nodiscard]] follower_state own_state() const;
+
+    // core_looking.cpp
+    void look(std::string_view reason);
+    void forget_leader(std::string_view reason);
+    void broadcast_status();
+    void send_status(server_id to, bool wants_answer);
+    void on(server_id from, const status_message& what);
+    void advance_election();
+    bool follow_living_leader();
+    [[nodiscard]] bool should_campaign();
+    [[nodiscard]] bool quorum_is_looking() const;
+    [[nodiscard]] bool may_bootstrap();
+    [[nodiscard]] bool leaves_it_to_others() const;
+    [[nodiscard]] bool is_own_turn() const;
+    [[nodiscard]] std::vector<server_id> other_voters() const;
+    [[nodiscard]] const status_message* recent_status(server_id of) const;
+    [[nodiscard]] bool all_voters_answered() const;
+    [[nodiscard]] bool stands_aside() const;
+
+    // core_election.cpp
+    void on(server_id from, const campaign_message& what);
+    void on(server_id from, const promise_message& what);
+    void on(server_id from, const hint_message& what);
+    void on(server_id from, const transfer_message& what);
+    void on(server_id from, const reject_message& what);
+    void campaign(std::string_view reason, bool is_transfer);
+    void note_seen(epoch promised);
+    void announce_candidacy();
+    void lose_election(std::string_view reason);
+    void count_votes();
+    [[nodiscard]] bool may_lead(server_id candidate) const;
+    [[nodiscard]] bool may_vote_for(const campaign_message& what) const;
+    [[nodiscard]] denial consider(server_id from, const campaign_message& what) const;
+    void note(denial reason);
+    void log_answer(const campaign_message& what, denial reason) const;
+    void send_vote();
+
+    // core_follower.cpp
+    void ask_to_follow(server_id leader);
+    void on(server_id from, const welcome_message& what);
+    void on(server_id from, const append_message& what);
+    void on(server_id from, const snapshot_message& what);
+    [[nodiscard]] bool is_from_leader(server_id from, epoch in, attachment number);
+    [[nodiscard]] bool take_entries(const append_message& what);
+    [[nodiscard]] std::optional<position> anchor_of(const append_message& what);
+    bool take_entry(position& cursor, const shared_entry& next);
+    void note_gap();
+    void attach_anew();
+    void acknowledge();
+    void advance_following();
+
+    // core_leader.cpp
+    void lead();
+    zxid append_new(entry_kind kind, const origin& from, bytes body);
+    void begin_round();
+    void advance_leading();
+    void advance_commit();
+    [[nodiscard]] zxid agreed_under(const membership_state& members) const;
+    void after_commit(zxid before);
+    [[nodiscard]] bool has_quorum_of(function_ref<bool(server_id)> holds) const;
+    [[nodiscard]] bool holds_quorum(time_point since) const;
+
+    // core_feeding.cpp
+    void on(server_id from, const follow_message& what);
+    void on(server_id from, const acknowledge_message& what);
+    void welcome(server_id peer, attachment number, const follower_state& state);
+    void replicate();
+    void feed(progress& peer, bool is_round_wanted);
+    void send_batch(progress& peer, std::vector<shared_entry> entries);
+    void send_beat(progress& peer);
+    void drop_stalled();
+    [[nodiscard]] progress* find(server_id peer, attachment number);
+    [[nodiscard]] zxid feed_limit(const progress& peer) const;
+
+    // core_membership.cpp
+    [[nodiscard]] epoch_start epoch_start_of_this() const;
+    void admit_storages();
+    void retire_if_removed();
+
+    // core_barrier.cpp
+    void on(server_id from, const barrier_message& what);
+    void on(server_id from, const barrier_answer& what);
+    void confirm_barriers();
+    void forward_barriers();
+    void fail_barriers();
+
+    // core_transfer.cpp
+    void hand_over_if_impaired();
+    void advance_transfer();
+    void abandon_transfer(std::string_view reason);
+
+    // core_snapshot.cpp
+    void feed_snapshot(progress& peer);
+    void on(server_id from, const snapshot_answer& what);
+
+    struct heard_vote {
+        epoch asked;
+        denial answer{};
+        time_point at;
+    };
+
+    struct waiting_barrier {
+        server_id from; ///< this server, or the follower that asked
+        std::uint64_t number;
+        zxid at;
+        round needs; ///< a quorum must have answered it
+    };
+
+    core_settings settings_;
+    std::mt19937_64 random_;
+    time_point now_{};
+    std::int64_t wall_ms_ = 0;
+    bytes epoch_start_body_;
+    bool is_impaired_ = false;
+    std::set<server_id> links_;
+
+    role role_ = role::looking;
+    epoch epoch_;      ///< led or followed
+    server_id leader_; ///< of that epoch
+    looking_state looking_;
+    candidate_state candidate_;
+    following_state following_;
+    leading_state leading_;
+
+    // The log, and the newest vote.
+    promise promised_;
+    history history_;
+    durability durability_;
+    zxid committed_;
+    zxid delivered_; ///< handed out to be applied
+    zxid applied_;
+    zxid hinted_; ///< newest commit that the log records
+    std::int64_t last_time_ms_ = 0;
+    std::optional<base_state> installed_; ///< base of a snapshot that replaces all of this
+    bool needs_restart_ = false;
+    std::string quarantine_;
+
+    // State that outlasts a role: numbers that are used only once, and waits between attempts.
+    epoch highest_seen_;
+    attachment attachment_;                      ///< newest attempt to follow
+    attachment snapshot_attachment_;             ///< attempt whose snapshot was begun
+    round round_;                                ///< newest round of heartbeats
+    std::optional<promise_message> unsent_vote_; ///< until it is durable
+    std::map<server_id, time_point> distrusted_; ///< did not answer FOLLOW
+    std::optional<time_point> bootstrap_since_;  ///< since when a quorum could bootstrap
+    time_point next_campaign_{};                 ///< after a lost one
+    time_point next_hand_over_{};                ///< of an impaired leader
+    std::deque<waiting_barrier> barriers_;       ///< of a leader: those of all servers
+    std::deque<std::uint64_t> own_barriers_;     ///< of a follower: tokens that wait
+    std::uint64_t barrier_number_ = 0;           ///< newest token sent to the leader
+
+    // Outputs, until they are taken.
+    std::vector<log_record> records_;
+    std::vector<outgoing> messages_;
+    std::vector<history_request> history_requests_;
+    std::vector<snapshot_request> snapshot_requests_;
+    std::vector<snapshot_read_request> snapshot_reads_;
+    std::vector<snapshot_piece> pieces_;
+    std::deque<shared_entry> committed_entries_;
+    std::vector<barrier_result> completed_barriers_;
+
+    // For operators.
+    core_counters counters_;
+    std::map<server_id, heard_status> last_statuses_; ///< of members
+    std::map<server_id, heard_vote> last_votes_;      ///< of members
+};
+
+} // namespace conclave::zab

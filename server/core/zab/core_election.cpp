@@ -1,0 +1,342 @@
+/// A candidate asks for votes, and a server gives one per epoch (zab 2.4). The safety of elections
+/// depends on this file alone; who campaigns when is decided in core_looking.cpp.
+#include "server/core/zab/core.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "conclave/assert.hpp"
+#include "conclave/log_line.hpp"
+
+namespace conclave::zab {
+
+namespace {
+
+/// For log lines.
+std::string_view name_of(denial reason) {
+    switch (reason) {
+    case denial::none:
+        return "none";
+    case denial::leader_alive:
+        return "leader_alive";
+    case denial::stale_epoch:
+        return "already_voted";
+    case denial::fresher:
+        return "log_is_newer";
+    case denial::membership:
+        return "not_electable";
+    case denial::no_vote:
+        break;
+    }
+    return "disk_is_new";
+}
+
+} // namespace
+
+/// Remembers the highest epoch seen, so that the next campaign goes beyond it. Callers pass epochs
+/// of members only, or of servers that answer or follow this one: any other could use up all epochs
+/// by sending high ones. Numbers that do not fit into a zxid are ignored.
+void core::note_seen(epoch promised) {
+    if (promised.value <= epoch_max) {
+        highest_seen_ = std::max(highest_seen_, promised);
+    }
+}
+
+/// Votes for itself in a new epoch. Asks the others once that vote is durable (2.4, step 4; F1).
+void core::campaign(std::string_view reason, bool is_transfer) {
+    const epoch highest = std::max(promised_.to, highest_seen_);
+    if (highest.value >= epoch_max) {
+        log(log_level::debug, "did not campaign reason=no_epoch_left highest={}", highest.value);
+        return; // no epoch is left; a leader continues until its counter is used up
+    }
+    ++counters_.campaigns;
+    if (history_.last().at == zxid{} && !all_voters_answered()) {
+        log(log_level::warning,
+            "beginning an empty ensemble although a voter has not answered. If that server has "
+            "imported or restored data, stop all servers, move the data directories of the others "
+            "away, and start the filled server first");
+    }
+    if (is_leading(role_)) {
+        // Barriers of this server are confirmed in the next epoch. Followers fail theirs
+        // themselves.
+        std::erase_if(barriers_, [&](const auto& each) { return each.from != settings_.self; });
+    } else {
+        fail_barriers();
+    }
+    role_ = role::candidate;
+    leader_ = {};
+    epoch_ = {};
+    following_ = {};
+    leading_state next;
+    next.contacts = std::move(leading_.contacts); // those of an earlier epoch are as recent
+    leading_ = std::move(next);
+    unsent_vote_.reset();
+    promised_ = {epoch{highest.value + 1}, settings_.self, settings_.boot};
+    candidate_ = {};
+    candidate_.is_transfer = is_transfer;
+    candidate_.deadline = now_ + settings_.times.lease + random_wait(settings_.times.lease / 2);
+    durability_.promise(promised_.to);
+    write(to_log_record(promised_));
+    log(log_level::debug,
+        "became candidate epoch={} last=0x{:x} reason={}",
+        promised_.to.value,
+        history_.last().at.value,
+        reason);
+}
+
+void core::announce_candidacy() {
+    const bool is_durable = durability_.promised() == promised_.to;
+    if (role_ != role::candidate || candidate_.is_announced || !is_durable) {
+        return;
+    }
+    candidate_.is_announced = true;
+    candidate_.announced_at = now_;
+    log(log_level::debug, "own vote durable, asked for votes epoch={}", promised_.to.value);
+    campaign_message what;
+    what.asked = promised_;
+    what.last = history_.last();
+    what.members_version = members().version();
+    what.is_transfer = candidate_.is_transfer;
+    for (const server_id id : members().servers()) {
+        if (id != settings_.self && members().is_voter(id)) {
+            what.voter_storage = members().find(id)->storage;
+            send(id, what);
+        }
+    }
+    count_votes();
+}
+
+/// A server with an empty log may have lost its data. It may vote in a new ensemble, and in an
+/// existing one if the candidate knows its storage id, because then its log was empty before too
+/// (2.4.4).
+bool core::may_vote_for(const campaign_message& what) const {
+    const bool is_founding = what.members_version == zxid{} && settings_.may_found &&
+                             (settings_.may_begin_empty || what.last.at > zxid{});
+    return history_.last().at > zxid{} || is_founding || what.voter_storage == settings_.storage;
+}
+
+/// Whether the server is electable in any membership that may still be in force. A server that is
+/// being removed may be the only one with the whole log; it leads, and then hands over.
+bool core::may_lead(server_id candidate) const {
+    const auto& changes = history_.membership_changes();
+    return std::any_of(changes.begin(), changes.end(), [&](const auto& each) {
+        return each.state.is_electable(candidate);
+    });
+}
+
+denial core::consider(server_id from, const campaign_message& what) const {
+    const bool is_own_transfer =
+        leading_.transfer && leading_.transfer->to == from && leading_.transfer->is_told;
+    const bool leader_lives =
+        is_leading(role_)
+            ? holds_quorum(now_ - settings_.times.lease) && !(what.is_transfer && is_own_transfer)
+            : is_following(role_) && !following_.leader_is_lost && !what.is_transfer &&
+                  now_ - following_.leader_contact < settings_.times.lease;
+    if (leader_lives) {
+        return denial::leader_alive;
+    }
+    if (what.asked.to < promised_.to || what.asked.to.value > epoch_max ||
+        (what.asked.to == promised_.to && what.asked != promised_)) {
+        return denial::stale_epoch;
+    }
+    // Entries that are still being written count too: they are acknowledged once they are durable,
+    // which is before the vote is.
+    const position& own = history_.last();
+    const bool is_fresher = own.at > what.last.at || (own.at == what.last.at && own != what.last);
+    if (is_fresher) {
+        return denial::fresher;
+    }
+    if (!may_lead(from) && what.members_version <= members().version()) {
+        return denial::membership;
+    }
+    return may_vote_for(what) ? denial::none : denial::no_vote;
+}
+
+void core::note(denial reason) {
+    switch (reason) {
+    case denial::none:
+        ++counters_.grants;
+        break;
+    case denial::leader_alive:
+        ++counters_.denied_leader_alive;
+        break;
+    case denial::stale_epoch:
+        ++counters_.denied_stale_epoch;
+        break;
+    case denial::fresher:
+        ++counters_.denied_fresher;
+        break;
+    case denial::membership:
+        ++counters_.denied_membership;
+        break;
+    case denial::no_vote:
+        ++counters_.denied_no_vote;
+        break;
+    }
+}
+
+/// Logs the answer with what it was based on: both logs, the newest vote and the leader.
+void core::log_answer(const campaign_message& what, denial reason) const {
+    const bool is_same_place = what.last.at == history_.last().at;
+    log(log_level::debug,
+        "vote {} candidate={} epoch={} reason={} candidate_last=0x{:x} own_last=0x{:x} "
+        "voted_epoch={} voted_for={} leader={}",
+        reason == denial::none ? "granted" : "refused",
+        what.asked.candidate.value,
+        what.asked.to.value,
+        reason == denial::fresher && is_same_place ? "logs_differ" : name_of(reason),
+        what.last.at.value,
+        history_.last().at.value,
+        promised_.to.value,
+        promised_.candidate.value,
+        leader_.value);
+}
+
+void core::on(server_id from, const campaign_message& what) {
+    if (members().find(from) != nullptr) {
+        note_seen(what.asked.to);
+    }
+    const denial reason = what.asked.candidate == from ? consider(from, what) : denial::stale_epoch;
+    note(reason);
+    log_answer(what, reason);
+    if (reason != denial::none) {
+        send(from, promise_message{what.asked, reason, {}, own_state()});
+        return;
+    }
+    if (what.asked == promised_) {
+        ++counters_.grants_repeated;
+    } else {
+        forget_leader("voted"); // so it acknowledges nothing in a lower epoch any more
+        promised_ = what.asked;
+        durability_.promise(promised_.to);
+        write(to_log_record(promised_));
+    }
+    attachment_ = attachment{attachment_.value + 1};
+    looking_.asked_leader = from;
+    looking_.asked_until = now_ + settings_.times.lease + random_wait(settings_.times.lease / 2);
+    unsent_vote_ = promise_message{what.asked, denial::none, attachment_, {}};
+    if (durability_.promised() == promised_.to) {
+        send_vote();
+    }
+}
+
+/// Sends the vote once it is durable (F1), with the state of the log at that time.
+void core::send_vote() {
+    const bool is_durable = unsent_vote_ && durability_.promised() == unsent_vote_->asked.to;
+    if (!is_durable || unsent_vote_->asked != promised_) {
+        return;
+    }
+    log(log_level::debug,
+        "vote durable and sent candidate={} epoch={}",
+        promised_.candidate.value,
+        promised_.to.value);
+    unsent_vote_->state = own_state();
+    send(promised_.candidate, *std::exchange(unsent_vote_, std::nullopt));
+}
+
+void core::on(server_id from, const promise_message& what) {
+    note_seen(what.state.promised);
+    if (what.asked != promised_ || promised_.candidate != settings_.self) {
+        return;
+    }
+    if (members().find(from) != nullptr) {
+        last_votes_[from] = {what.asked.to, what.reason, now_};
+    }
+    if (is_leading(role_) && what.reason == denial::none) {
+        return on(from, follow_message{what.number, what.state});
+    }
+    if (role_ != role::candidate) {
+        return;
+    }
+    if (what.reason != denial::none) {
+        log(log_level::debug,
+            "refusal received server={} epoch={} reason={}",
+            from.value,
+            what.asked.to.value,
+            name_of(what.reason));
+        candidate_.refusals.insert(from);
+        const auto may_still_vote = [&](const member& each) {
+            return each.id == settings_.self ||
+                   (is_linked(each.id) && !candidate_.refusals.contains(each.id));
+        };
+        if (what.reason == denial::fresher) {
+            send(from, hint_message{});
+        }
+        return members().is_quorum(may_still_vote) ? void() : lose_election("refused");
+    }
+    if (what.state.last.at > history_.last().at) {
+        ++counters_.fresher_grants_discarded;
+        log(log_level::debug,
+            "vote ignored, log of the voter is newer server={} epoch={} voter_last=0x{:x} "
+            "own_last=0x{:x}",
+            from.value,
+            what.asked.to.value,
+            what.state.last.at.value,
+            history_.last().at.value);
+        return;
+    }
+    log(log_level::debug, "vote received server={} epoch={}", from.value, what.asked.to.value);
+    candidate_.votes[from] = what;
+    count_votes();
+}
+
+/// Waits a random time before the next campaign: it may fail for the same reason, and each one uses
+/// up an epoch.
+void core::lose_election(std::string_view reason) {
+    ++counters_.elections_lost;
+    log(log_level::debug,
+        "election lost epoch={} votes={} refusals={} reason={}",
+        promised_.to.value,
+        candidate_.votes.size(),
+        candidate_.refusals.size(),
+        reason);
+    look(reason);
+    next_campaign_ = now_ + random_wait(settings_.times.heartbeat);
+}
+
+void core::count_votes() {
+    const membership_state& all = members();
+    const auto has_quorum_of = [&](const membership& in) {
+        return in.is_quorum([&](const member& each) {
+            if (each.id == settings_.self) {
+                return counts(each, settings_.storage, in);
+            }
+            const auto vote = candidate_.votes.find(each.id);
+            return vote != candidate_.votes.end() && counts(each, vote->second.state.storage, in);
+        });
+    };
+    if (has_quorum_of(all.stable) && (!all.is_joint || has_quorum_of(all.pending))) {
+        lead();
+    }
+}
+
+/// A candidate reports that this log is newer, so this server campaigns. It does so even if it is
+/// impaired, because no other server may have these entries; it hands leadership over then.
+void core::on(server_id, const hint_message&) {
+    if (role_ == role::looking && looking_.asked_leader == server_id{} &&
+        may_lead(settings_.self)) {
+        ++counters_.hints_followed;
+        campaign("log_is_newer", false);
+    }
+}
+
+void core::on(server_id from, const transfer_message& what) {
+    if (is_following(role_) && leader_ == from && epoch_ == what.in && may_lead(settings_.self) &&
+        !is_impaired_) {
+        ++counters_.transfers_taken;
+        campaign("transfer", true);
+    }
+}
+
+/// A server that has voted in a higher epoch, perhaps while it was partitioned, cannot follow this
+/// leader. The leader moves to a higher epoch without disconnecting its clients (2.4.2, 2.10).
+void core::on(server_id, const reject_message& what) {
+    note_seen(what.promised);
+    const bool hands_over = leading_.transfer && leading_.transfer->is_told;
+    if (is_leading(role_) && what.promised > epoch_ && !hands_over) {
+        ++counters_.epoch_bumps;
+        campaign("higher_epoch_seen", true);
+    }
+}
+
+} // namespace conclave::zab

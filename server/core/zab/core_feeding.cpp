@@ -1,0 +1,250 @@
+/// The leader replicates its log: it finds out what each follower has, and sends the rest (zab 2.6,
+/// 2.7).
+#include "server/core/zab/core.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "conclave/log_line.hpp"
+
+namespace conclave::zab {
+
+namespace {
+
+/// 2.7: what is under way to a follower is bounded, wherever it is read from.
+bool has_room(const progress& peer, const core_limits& limits) {
+    return peer.in_flight.size() < limits.window_count && peer.in_flight_size < limits.window_size;
+}
+
+} // namespace
+
+progress* core::find(server_id peer, attachment number) {
+    const auto at = leading_.followers.find(peer);
+    return at == leading_.followers.end() || at->second.number != number ? nullptr : &at->second;
+}
+
+void core::on(server_id from, const follow_message& what) {
+    if (!is_leading(role_)) {
+        return;
+    }
+    const auto known = leading_.followers.find(from);
+    const bool is_stale = known != leading_.followers.end() &&
+                          known->second.state.boot == what.state.boot &&
+                          known->second.number >= what.number;
+    if (!is_stale) {
+        welcome(from, what.number, what.state);
+    }
+}
+
+/// Finds the last entry that the follower's log shares with this one, and from it the way to send
+/// the rest: from memory, from the log on disk, or a snapshot (2.6.2).
+void core::welcome(server_id peer, attachment number, const follower_state& state) {
+    if (state.promised > epoch_) {
+        if (leading_.transfer && leading_.transfer->to == peer) {
+            abandon_transfer("target_failed"); // its campaign failed, and it follows again
+        }
+        return on(peer, reject_message{state.promised});
+    }
+    progress fresh;
+    fresh.id = peer;
+    fresh.number = number;
+    fresh.state = state;
+    fresh.moved = now_;
+    std::optional<zxid> common = history_.common_place(state.epochs);
+    if (!common) {
+        common = state.committed; // every leader's log has that
+    }
+    const bool is_divergent = *common < state.applied;
+    if (*common < history_.memory_base().at) {
+        fresh.mode = feeding::reading;
+        fresh.sent.at = *common;
+    } else {
+        // The entry is in memory. Should it not be, the chain of the next one proves that the logs
+        // match.
+        fresh.sent = history_.place(*common).value_or(position{*common, {}});
+    }
+    counters_.attached_even += *common == history_.last().at ? 1 : 0;
+    counters_.attached_conflict += *common < state.last.at ? 1 : 0;
+    counters_.attached_behind += fresh.mode == feeding::streaming ? 1 : 0;
+    send(peer, welcome_message{promised_, number, *common, is_divergent});
+    log(log_level::debug,
+        "follower attached server={} epoch={} last=0x{:x} common=0x{:x} divergent={}",
+        peer.value,
+        epoch_.value,
+        state.last.at.value,
+        common->value,
+        is_divergent);
+    if (!is_divergent) {
+        leading_.followers[peer] = std::move(fresh);
+    }
+}
+
+/// The end of what may be sent: only committed entries to observers and voters without weight
+/// (2.9). They cannot lead, so an entry that only they have would be lost.
+zxid core::feed_limit(const progress& peer) const {
+    const auto& changes = history_.membership_changes();
+    const bool decides = std::any_of(changes.begin(), changes.end(), [&](const auto& each) {
+        return each.state.is_electable(peer.id);
+    });
+    return decides ? history_.last().at : committed_;
+}
+
+void core::replicate() {
+    const bool barriers_wait =
+        std::any_of(barriers_.begin(), barriers_.end(), [&](const waiting_barrier& each) {
+            return each.needs > round_;
+        });
+    const bool is_round_wanted = barriers_wait && role_ == role::leading;
+    if (is_round_wanted) {
+        begin_round();
+    }
+    for (auto& [id, peer] : leading_.followers) {
+        feed(peer, is_round_wanted);
+    }
+}
+
+void core::feed(progress& peer, bool is_round_wanted) {
+    const zxid limit = feed_limit(peer);
+    if (peer.mode == feeding::snapshot) {
+        if (!peer.is_reading && peer.snapshot_of.at.at == zxid{}) {
+            ++counters_.attached_snapshot;
+            peer.is_reading = true;
+            // A snapshot must hold everything that the follower knows to be committed (2.6.4).
+            const zxid at_least =
+                std::max({peer.sent.at, peer.state.committed, peer.state.applied});
+            log(log_level::debug,
+                "snapshot needed server={} at_least=0x{:x}",
+                peer.id.value,
+                at_least.value);
+            snapshot_requests_.push_back({peer.id, peer.number, at_least});
+        }
+    } else if (peer.sent.at < history_.memory_base().at && peer.sent.at < limit) {
+        if (!peer.is_reading && has_room(peer, settings_.limits)) {
+            ++counters_.attached_reading;
+            peer.mode = feeding::reading;
+            peer.is_reading = true;
+            history_requests_.push_back({peer.id, peer.number, peer.sent.at});
+        }
+    } else {
+        peer.mode = feeding::streaming;
+    }
+    // Only one message is in flight until the follower has confirmed that its log matches.
+    const std::size_t window = peer.matched > zxid{} ? settings_.limits.window_count : 1;
+    while (peer.mode == feeding::streaming && peer.sent.at < limit &&
+           peer.in_flight.size() < window && has_room(peer, settings_.limits)) {
+        std::vector<shared_entry> batch;
+        std::size_t size = 0;
+        for (std::size_t index = history_.index_behind(peer.sent.at);
+             index < history_.memory_count() && history_[index]->at <= limit &&
+             batch.size() < settings_.limits.batch_count &&
+             (batch.empty() || size < settings_.limits.batch_size);
+             ++index) {
+            size += history_[index]->body.size();
+            batch.push_back(history_[index]);
+        }
+        if (batch.empty()) {
+            break;
+        }
+        send_batch(peer, std::move(batch));
+    }
+    const bool has_news = peer.mode == feeding::streaming && peer.told_committed < committed_;
+    if (is_round_wanted || has_news || !peer.is_probed) {
+        send_beat(peer);
+    }
+}
+
+void core::send_batch(progress& peer, std::vector<shared_entry> entries) {
+    append_message what{epoch_, peer.number, peer.sent, std::move(entries), committed_, round_};
+    std::size_t size = 0;
+    for (const shared_entry& each : what.entries) {
+        size += each->body.size();
+    }
+    if (peer.in_flight.empty()) {
+        peer.moved = now_;
+    }
+    peer.sent = what.entries.back()->where();
+    peer.in_flight.push_back({peer.sent.at, size});
+    peer.in_flight_size += size;
+    peer.told_committed = committed_;
+    peer.is_probed = true;
+    send(peer.id, std::move(what));
+}
+
+/// Sends a heartbeat, which also tells how far the log is committed.
+void core::send_beat(progress& peer) {
+    append_message what{epoch_, peer.number, peer.sent, {}, committed_, round_};
+    what.is_bare = peer.mode == feeding::snapshot;
+    peer.told_committed = committed_;
+    peer.is_probed = true;
+    send(peer.id, std::move(what));
+}
+
+void core::history_read(server_id peer, attachment number, std::vector<shared_entry> entries) {
+    progress* to = is_leading(role_) ? find(peer, number) : nullptr;
+    if (to == nullptr || to->mode != feeding::reading) {
+        return;
+    }
+    to->is_reading = false;
+    const zxid limit = feed_limit(*to);
+    while (!entries.empty() && entries.back()->at > limit) {
+        entries.pop_back();
+    }
+    const bool fits = !entries.empty() && entries.front()->previous == to->sent.at;
+    if (fits) {
+        send_batch(*to, std::move(entries));
+    }
+}
+
+void core::history_gone(server_id peer, attachment number) {
+    if (progress* to = is_leading(role_) ? find(peer, number) : nullptr; to != nullptr) {
+        to->mode = feeding::snapshot;
+        to->is_reading = false;
+    }
+}
+
+void core::on(server_id from, const acknowledge_message& what) {
+    progress* peer = is_leading(role_) && what.in == epoch_ ? find(from, what.number) : nullptr;
+    if (peer == nullptr) {
+        return;
+    }
+    if (what.durable > peer->matched) {
+        peer->matched = what.durable;
+        peer->moved = now_;
+    }
+    peer->applied = std::max(peer->applied, what.applied);
+    while (!peer->in_flight.empty() && peer->in_flight.front().last <= peer->matched) {
+        peer->in_flight_size -= peer->in_flight.front().size;
+        peer->in_flight.pop_front();
+    }
+    if (what.beat > peer->beat) {
+        peer->beat = what.beat;
+        for (const auto& [number, began] : leading_.rounds) {
+            if (number == what.beat) {
+                leading_.contacts[from] = began;
+            }
+        }
+    }
+    advance_commit();
+    confirm_barriers();
+    admit_storages();
+    advance_transfer();
+}
+
+/// Gives up followers that have made no progress for a while; they ask to follow again. One that
+/// makes progress may take any time (2.6.3).
+void core::drop_stalled() {
+    std::erase_if(leading_.followers, [&](const auto& each) {
+        const progress& peer = each.second;
+        const bool waits = peer.mode == feeding::snapshot || !peer.in_flight.empty();
+        const bool is_stalled = waits && now_ - peer.moved >= settings_.times.stall;
+        if (is_stalled) {
+            log(log_level::debug,
+                "gave up follower server={} matched=0x{:x} reason=no_progress",
+                peer.id.value,
+                peer.matched.value);
+        }
+        return is_stalled;
+    });
+}
+
+} // namespace conclave::zab

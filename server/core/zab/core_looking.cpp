@@ -1,0 +1,301 @@
+/// A server without a leader exchanges statuses with the others, then follows the leader that they
+/// know, or campaigns when it is its turn (zab 2.4). None of this binds a server: only votes do
+/// (core_election.cpp).
+#include "server/core/zab/core.hpp"
+
+#include <algorithm>
+#include <tuple>
+
+#include "conclave/log_line.hpp"
+
+namespace conclave::zab {
+
+namespace {
+
+std::uint32_t in_milliseconds(std::chrono::nanoseconds duration) {
+    const std::int64_t count = duration / std::chrono::milliseconds{1};
+    return static_cast<std::uint32_t>(std::clamp<std::int64_t>(count, 0, 0x7fffffff));
+}
+
+} // namespace
+
+void core::look(std::string_view reason) {
+    forget_leader(reason);
+    advance_election();
+}
+
+void core::forget_leader(std::string_view reason) {
+    if (is_leading(role_)) {
+        ++counters_.step_downs;
+        log(log_level::debug, "stepped down epoch={} reason={}", epoch_.value, reason);
+    } else if (is_following(role_)) {
+        log(log_level::debug,
+            "stopped following leader={} epoch={} reason={}",
+            leader_.value,
+            epoch_.value,
+            reason);
+    }
+    fail_barriers();
+    role_ = role::looking;
+    leader_ = {};
+    epoch_ = {};
+    looking_ = {};
+    looking_.status_interval = settings_.times.heartbeat;
+    looking_.next_status = now_;
+    looking_.campaign_wait = random_wait(settings_.times.heartbeat);
+    candidate_ = {};
+    following_ = {};
+    leading_ = {};
+}
+
+void core::broadcast_status() {
+    for (const server_id peer : links_) {
+        send_status(peer, true);
+    }
+}
+
+void core::send_status(server_id to, bool wants_answer) {
+    const follower_state state = own_state();
+    status_message what;
+    what.in = stands_aside() ? role::stopped : role_;
+    what.storage = settings_.storage;
+    what.promised = state.promised;
+    what.last = state.last;
+    what.members_version = members().version();
+    what.priority = settings_.priority;
+    what.is_impaired = is_impaired_;
+    what.wants_answer = wants_answer;
+    if (is_leading(role_)) {
+        what.leader = settings_.self;
+        what.epoch_led = epoch_;
+    } else if (is_following(role_) && !following_.leader_is_lost) {
+        what.leader = leader_;
+        what.epoch_led = epoch_;
+        what.leader_silence_ms = in_milliseconds(now_ - following_.leader_contact);
+    }
+    send(to, what);
+}
+
+void core::on(server_id from, const status_message& what) {
+    if (what.wants_answer) {
+        send_status(from, false);
+    }
+    if (members().find(from) != nullptr) {
+        note_seen(what.promised);
+        last_statuses_[from] = {what, now_};
+    }
+    if (role_ != role::looking) {
+        return;
+    }
+    looking_.statuses[from] = {what, now_};
+    advance_election();
+}
+
+void core::advance_election() {
+    if (role_ == role::candidate) {
+        return now_ >= candidate_.deadline ? lose_election("timeout") : void();
+    }
+    if (now_ >= looking_.next_status) {
+        broadcast_status();
+        looking_.next_status = now_ + looking_.status_interval;
+        looking_.status_interval =
+            std::min(looking_.status_interval * 2, settings_.times.heartbeat * 4);
+    }
+    if (looking_.asked_leader != server_id{}) {
+        if (now_ < looking_.asked_until) {
+            return;
+        }
+        log(log_level::debug, "leader did not answer leader={}", looking_.asked_leader.value);
+        distrusted_[looking_.asked_leader] = now_ + settings_.times.lease;
+        looking_.asked_leader = {};
+    }
+    if (!follow_living_leader() && should_campaign()) {
+        campaign("own_turn", false);
+    }
+}
+
+/// Follows the leader of the highest epoch that any server knows. A leader that did not answer is
+/// believed to be alive only if it says so itself (2.4, step 2).
+bool core::follow_living_leader() {
+    server_id best;
+    epoch best_epoch;
+    for (const auto& [from, heard] : looking_.statuses) {
+        const status_message& what = heard.what;
+        const auto silence = now_ - heard.at + std::chrono::milliseconds{what.leader_silence_ms};
+        const auto doubt = distrusted_.find(what.leader);
+        const bool is_doubtful =
+            doubt != distrusted_.end() && now_ < doubt->second && from != what.leader;
+        if (what.leader == server_id{} || what.leader == settings_.self || is_doubtful ||
+            silence >= settings_.times.lease || !is_linked(what.leader)) {
+            continue;
+        }
+        if (best == server_id{} || what.epoch_led > best_epoch) {
+            best = what.leader;
+            best_epoch = what.epoch_led;
+        }
+    }
+    if (best == server_id{}) {
+        return false;
+    }
+    ask_to_follow(best);
+    return true;
+}
+
+/// Whether to ask for votes now (2.4, step 3).
+bool core::should_campaign() {
+    if (now_ < next_campaign_ || stands_aside() || !may_lead(settings_.self)) {
+        return false;
+    }
+    // With an empty log it would be refused by a server with data, and only use up an epoch.
+    const bool others_have_data =
+        std::any_of(looking_.statuses.begin(), looking_.statuses.end(), [](const auto& each) {
+            return each.second.what.last.at > zxid{};
+        });
+    if (history_.last().at == zxid{} && (others_have_data || !settings_.may_begin_empty)) {
+        return false;
+    }
+    const bool has_quorum = quorum_is_looking();
+    if (!has_quorum) {
+        bootstrap_since_.reset();
+    }
+    if (!has_quorum || !may_bootstrap()) {
+        looking_.quorum_seen.reset();
+        return false;
+    }
+    if (!looking_.quorum_seen) {
+        looking_.quorum_seen = now_;
+        log(log_level::debug,
+            "quorum is looking for a leader last=0x{:x} impaired={}",
+            history_.last().at.value,
+            is_impaired_);
+    }
+    return !leaves_it_to_others() && is_own_turn();
+}
+
+/// Whether a quorum is looking for a leader and could vote for this server.
+bool core::quorum_is_looking() const {
+    // Some servers may hold imported or restored data, and the empty ones may elect one of them.
+    // But an empty disk may also have lost its data, so all voters must report that there is no
+    // ensemble yet (2.4.4).
+    const membership_state& all = members();
+    const std::vector<server_id> voters = other_voters();
+    const bool is_new_ensemble =
+        all.version() == zxid{} && std::all_of(voters.begin(), voters.end(), [&](server_id id) {
+            const status_message* status = recent_status(id);
+            return status != nullptr && status->members_version == zxid{};
+        });
+    const bool empty_ones_vote = history_.last().at == zxid{} || is_new_ensemble;
+    const auto has_quorum_in = [&](const membership& in) {
+        return in.is_quorum([&](const member& each) {
+            if (each.id == settings_.self) {
+                return counts(each, settings_.storage, in);
+            }
+            const status_message* other = recent_status(each.id);
+            return other != nullptr && counts(each, other->storage, in) &&
+                   (other->in == role::looking || other->in == role::candidate) &&
+                   (empty_ones_vote || other->last.at > zxid{} || each.storage == other->storage);
+        });
+    };
+    return has_quorum_in(all.stable) && (!all.is_joint || has_quorum_in(all.pending));
+}
+
+/// Whether a leader may be elected although no membership is written down yet. While a voter has
+/// not answered, it may hold the data of the ensemble, so the others wait for it for a while. A
+/// server that is a quorum by itself and has no data waits for all: it would bootstrap again after
+/// losing its disk (2.4.4).
+bool core::may_bootstrap() {
+    if (members().version() != zxid{} || all_voters_answered()) {
+        return true;
+    }
+    bootstrap_since_ = bootstrap_since_.value_or(now_);
+    const bool is_quorum_alone =
+        members().is_quorum([&](const member& each) { return each.id == settings_.self; });
+    return !(is_quorum_alone && history_.last().at == zxid{}) &&
+           now_ >= *bootstrap_since_ + settings_.times.bootstrap;
+}
+
+/// An impaired server campaigns only if no other server has for two leases: even a leader that
+/// cannot write serves reads.
+bool core::leaves_it_to_others() const {
+    return is_impaired_ && now_ < *looking_.quorum_seen + 2 * settings_.times.lease;
+}
+
+/// Whether this server is the best candidate, or the better ones had time to campaign and did not.
+bool core::is_own_turn() const {
+    // The others report what is durable, so the own log is ranked by that too.
+    const auto own = std::tuple{durability_.covered(), settings_.priority, settings_.self};
+    std::int64_t better = 0;
+    for (const server_id id : other_voters()) {
+        const status_message* other = recent_status(id);
+        // An impaired server is waited for only if it would refuse its vote.
+        const bool is_candidate = other != nullptr && members().is_electable(id) &&
+                                  (!other->is_impaired || other->last.at > durability_.covered());
+        better += is_candidate && std::tuple{other->last.at, other->priority, id} > own ? 1 : 0;
+    }
+    const time_point since = *looking_.quorum_seen;
+    if (better == 0) {
+        return all_voters_answered() || now_ >= since + settings_.times.gather;
+    }
+    return now_ >= since + better * settings_.times.heartbeat + looking_.campaign_wait;
+}
+
+std::vector<server_id> core::other_voters() const {
+    std::vector<server_id> voters = members().servers();
+    std::erase_if(voters, [&](server_id id) {
+        return id == settings_.self || !members().is_voter(id);
+    });
+    return voters;
+}
+
+/// Null if the server has not sent a status for two intervals.
+const status_message* core::recent_status(server_id of) const {
+    const auto heard = looking_.statuses.find(of);
+    const bool is_recent =
+        heard != looking_.statuses.end() && now_ - heard->second.at <= 2 * looking_.status_interval;
+    return is_recent ? &heard->second.what : nullptr;
+}
+
+bool core::all_voters_answered() const {
+    const std::vector<server_id> voters = other_voters();
+    return std::all_of(voters.begin(), voters.end(), [&](server_id id) {
+        return recent_status(id) != nullptr;
+    });
+}
+
+/// Its log is empty, and its settings do not allow it to bootstrap an ensemble: it only joins one.
+bool core::stands_aside() const {
+    return history_.last().at == zxid{} && !settings_.may_found;
+}
+
+election_view core::election() const {
+    election_view view;
+    view.own_vote = promised_;
+    view.is_impaired = is_impaired_;
+    view.stands_aside = stands_aside();
+    view.is_electable = may_lead(settings_.self);
+    const auto is_disk_new = [&](server_id id, const storage_id& storage) {
+        return members().is_voter(id) && !counts(*members().find(id), storage, members().stable);
+    };
+    view.is_disk_new = is_disk_new(settings_.self, settings_.storage);
+    for (const server_id id : members().servers()) {
+        if (id == settings_.self) {
+            continue;
+        }
+        peer_view& peer = view.peers.emplace_back();
+        peer.id = id;
+        peer.is_linked = is_linked(id);
+        if (const auto heard = last_statuses_.find(id); heard != last_statuses_.end()) {
+            const status_message& what = heard->second.what;
+            const auto age = now_ - heard->second.at;
+            peer.status = {
+                what.in, what.leader, what.promised, what.last.at, what.is_impaired, age};
+            peer.is_disk_new = is_disk_new(id, what.storage);
+        }
+        if (const auto vote = last_votes_.find(id); vote != last_votes_.end()) {
+            peer.vote = {vote->second.asked, vote->second.answer, now_ - vote->second.at};
+        }
+    }
+    return view;
+}
+
+} // namespace conclave::zab

@@ -1,0 +1,132 @@
+/// A follower gets a snapshot if the leader's log no longer reaches back to what it has (zab
+/// 2.6.4). This module passes the pieces on and does not interpret them.
+#include "server/core/zab/core.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "conclave/log_line.hpp"
+
+namespace conclave::zab {
+
+void core::snapshot_opened(server_id peer, attachment number, base_state of) {
+    progress* to = is_leading(role_) ? find(peer, number) : nullptr;
+    if (to == nullptr || to->mode != feeding::snapshot) {
+        return;
+    }
+    to->snapshot_of = std::move(of);
+    to->is_reading = false;
+    feed_snapshot(*to);
+}
+
+void core::snapshot_read(
+    server_id peer, attachment number, std::uint64_t offset, bytes content, bool is_last
+) {
+    progress* to = is_leading(role_) ? find(peer, number) : nullptr;
+    if (to == nullptr || to->mode != feeding::snapshot || offset != to->snapshot_sent) {
+        return;
+    }
+    to->is_reading = false;
+    to->snapshot_sent += content.size();
+    to->snapshot_is_sent = is_last;
+    snapshot_message piece{epoch_, number, {}, offset, std::move(content), is_last};
+    if (offset == 0) {
+        piece.of = to->snapshot_of;
+    }
+    send(peer, std::move(piece));
+    feed_snapshot(*to);
+}
+
+/// Gives the attempt up. The follower asks to follow again, and the snapshot may succeed then.
+void core::snapshot_failed(server_id peer, attachment number) {
+    if (find(peer, number) != nullptr) {
+        leading_.followers.erase(peer);
+    }
+}
+
+void core::feed_snapshot(progress& peer) {
+    const bool is_full =
+        peer.snapshot_sent - peer.snapshot_stored >= settings_.limits.snapshot_window;
+    if (peer.is_reading || peer.snapshot_is_sent || is_full) {
+        return;
+    }
+    peer.is_reading = true;
+    snapshot_reads_.push_back({peer.id, peer.number, peer.snapshot_sent});
+}
+
+void core::on(server_id from, const snapshot_answer& what) {
+    progress* to = is_leading(role_) && what.in == epoch_ ? find(from, what.number) : nullptr;
+    if (to == nullptr || to->mode != feeding::snapshot) {
+        return;
+    }
+    to->snapshot_stored = std::max(to->snapshot_stored, what.offset);
+    to->moved = now_;
+    feed_snapshot(*to);
+}
+
+void core::on(server_id from, const snapshot_message& what) {
+    if (!is_from_leader(from, what.in, what.number)) {
+        return;
+    }
+    if (what.offset == 0 && snapshot_attachment_ != what.number) {
+        // A snapshot must not lose a committed entry, nor undo an applied one (2.6.4).
+        const bool is_ahead = what.of.at.at > std::max(committed_, applied_);
+        if (!is_ahead || history_.place(what.of.at.at) == what.of.at) {
+            return attach_anew();
+        }
+        log(log_level::debug,
+            "receiving snapshot leader={} at=0x{:x} last=0x{:x}",
+            from.value,
+            what.of.at.at.value,
+            history_.last().at.value);
+        snapshot_attachment_ = what.number;
+        following_.snapshot = incoming_snapshot{what.of};
+    }
+    if (!following_.snapshot) {
+        return;
+    }
+    incoming_snapshot& snapshot = *following_.snapshot;
+    const bool is_next = !snapshot.is_whole && what.offset == snapshot.size;
+    // The leader keeps within its window. Pieces far beyond it are ignored, so memory is bounded.
+    const bool has_room = snapshot.size - snapshot.stored < 2 * settings_.limits.snapshot_window;
+    if (!is_next || !has_room) {
+        return;
+    }
+    snapshot.size += what.content.size();
+    snapshot.is_whole = what.is_last;
+    pieces_.push_back({what.number, snapshot.of, what.offset, what.content, what.is_last});
+}
+
+/// Once the whole snapshot is durable, writes the record that makes it the base of the log. Only
+/// when that is durable too may the old state be deleted (F9).
+void core::snapshot_stored(attachment number, std::uint64_t offset) {
+    const bool is_awaited = is_following(role_) && following_.snapshot &&
+                            number == snapshot_attachment_ && number == attachment_ &&
+                            offset <= following_.snapshot->size;
+    if (!is_awaited) {
+        return; // this attempt was given up in the meantime
+    }
+    incoming_snapshot& snapshot = *following_.snapshot;
+    snapshot.stored = std::max(snapshot.stored, offset);
+    send(leader_, snapshot_answer{epoch_, attachment_, offset});
+    if (!snapshot.is_whole || offset != snapshot.size) {
+        return;
+    }
+    // From here on the log on disk continues the snapshot, so the log in memory is of no use.
+    installed_ = snapshot.of;
+    write(to_log_record(*installed_));
+    durability_.append(installed_->at.at);
+    log(log_level::debug, "snapshot received at=0x{:x}", installed_->at.at.value);
+    fail_barriers();
+    role_ = role::stopped;
+}
+
+void core::snapshot_refused(attachment number) {
+    if (number == snapshot_attachment_) {
+        ++counters_.snapshots_refused;
+        log(log_level::debug, "snapshot refused reason=not_stored");
+        following_.snapshot.reset();
+    }
+}
+
+} // namespace conclave::zab

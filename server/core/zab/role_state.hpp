@@ -1,0 +1,87 @@
+/// The state of a replication core that belongs to one role. It is replaced as a whole when the
+/// role begins or ends, so no data of an earlier leader or election can be left over. Private to
+/// this folder.
+#pragma once
+
+#include "server/core/zab/message.hpp"
+#include "server/core/zab/progress.hpp"
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <set>
+#include <utility>
+
+namespace conclave::zab {
+
+struct heard_status {
+    status_message what;
+    time_point at;
+};
+
+/// Looking for a leader (zab 2.4).
+/// Invariant: all statuses arrived after this server lost its last leader.
+struct looking_state {
+    std::map<server_id, heard_status> statuses;
+    time_point status_interval{}; ///< until the next broadcast; doubles up to a bound
+    time_point next_status{};
+    std::optional<time_point> quorum_seen; ///< since when a quorum is looking for a leader
+    time_point campaign_wait{};            ///< random part of the wait for better candidates
+    server_id asked_leader;                ///< a request to follow, or a vote, was sent there
+    time_point asked_until{};
+};
+
+/// Asking for votes (zab 2.4, step 4).
+/// Invariant: votes and refusals answer the request for the epoch of the server's own vote.
+struct candidate_state {
+    std::map<server_id, promise_message> votes;
+    std::set<server_id> refusals;
+    bool is_transfer = false;  ///< the last leader agreed, and need not be dead
+    bool is_announced = false; ///< the own vote is durable, and the others were asked
+    time_point announced_at{};
+    time_point deadline{};
+};
+
+/// A snapshot on its way to this server (zab 2.6.4).
+/// Invariant: `stored` <= `size`.
+struct incoming_snapshot {
+    base_state of;
+    std::uint64_t size = 0; ///< bytes received
+    std::uint64_t stored = 0;
+    bool is_whole = false; ///< the last piece was received
+};
+
+/// Following a leader (zab 2.6, 2.7).
+/// Invariant: up to `matched`, the log is a copy of the leader's. Nothing else is acknowledged.
+struct following_state {
+    std::optional<position> matched; ///< none until an entry of the leader has proven it
+    round heard_beat;
+    round answered_beat;
+    zxid acknowledged;
+    bool acknowledge_is_due = false;
+    time_point leader_contact{};
+    time_point attached_at{};
+    bool leader_is_lost = false; ///< its link broke, so another server may have the vote
+    std::optional<incoming_snapshot> snapshot;
+    bool barrier_is_forwarded = false; ///< the leader has not answered the newest one
+};
+
+/// Leadership goes to another server (zab 2.10).
+struct leadership_transfer {
+    server_id to;
+    bool is_told = false; ///< it has the whole log, and was asked to campaign
+    time_point deadline{};
+};
+
+/// Leading an epoch (zab 2.5 to 2.10).
+/// Invariant: a follower counts only with what it answered since it last asked to follow.
+struct leading_state {
+    std::map<server_id, progress> followers;
+    std::map<server_id, time_point> contacts; ///< start of the newest round that each answered
+    std::deque<std::pair<round, time_point>> rounds; ///< with the start of each; those of a lease
+    time_point next_beat{};
+    std::optional<leadership_transfer> transfer;
+};
+
+} // namespace conclave::zab

@@ -1,0 +1,271 @@
+/// How a connection gets its session (zookeeper-protocol 2).
+#include "server/core/replica/replica.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "conclave/log_line.hpp"
+
+namespace conclave::replica {
+
+namespace {
+
+/// The password of a session in read-only mode, which one server keeps to itself. Every server can
+/// tell by the password which kind of session a client brings. The key is derived from the password
+/// of an id that no session has.
+bytes local_session_password(const secret& key, session_id id) {
+    const bytes derived = session_password(key, session_id{-1});
+    secret own{};
+    std::copy_n(derived.begin(), own.size(), own.begin());
+    return session_password(own, id);
+}
+
+} // namespace
+
+void replica::on_handshake(connection& from, bytes_view frame, bool may_wait) {
+    const std::optional<connect_request> request = decode_connect_request(frame);
+    const bool is_answered =
+        serves_clients() || (is_read_only_ && request && request->read_only.value_or(false));
+    if (!request || !is_answered || is_stuck_on_full_log()) {
+        return clients_.close_after_output(from);
+    }
+    if (may_wait && hold_handshake(from, *request, frame)) {
+        return;
+    }
+    if (!throttle_.admit(request->session != session_id{}, now_.monotonic)) {
+        ++counters_.connections_throttled;
+        return clients_.close_after_output(from);
+    }
+    from.is_old_client = !request->read_only.has_value();
+    if (request->last_zxid_seen > last_applied()) {
+        complain(
+            "client refused because it has seen a newer state peer={}:{} client_zxid=0x{:x} "
+            "server_zxid=0x{:x}",
+            from.peer.ip,
+            from.peer.port,
+            request->last_zxid_seen.value,
+            last_applied().value
+        );
+        return clients_.close_after_output(from);
+    }
+    const std::int32_t timeout_ms = std::clamp(
+        request->timeout_ms, settings_.session_timeout_ms_min, settings_.session_timeout_ms_max
+    );
+    const bool is_new = request->session == session_id{};
+    if (is_read_only_) {
+        is_new ? open_local_session(from, timeout_ms)
+               : resume_local_session(from, *request, timeout_ms);
+    } else {
+        is_new ? open_session_for(from, timeout_ms)
+               : resume_session_for(from, *request, timeout_ms);
+    }
+}
+
+/// zab 4.2: who moves from a server that is a moment ahead need not look for another one.
+/// @return true if the frame will be looked at again.
+bool replica::hold_handshake(connection& from, const connect_request& request, bytes_view frame) {
+    const bool is_behind = request.last_zxid_seen > last_applied();
+    if (!is_behind || is_alone() || is_read_only_) {
+        return false;
+    }
+    from.phase = connection_phase::catching_up;
+    from.held_frames.emplace_back(frame);
+    handshakes_.hold(from.id, request.last_zxid_seen, now_.monotonic);
+    return true;
+}
+
+/// Repeats the handshakes of clients that have seen a newer state, once that state is applied here,
+/// or after a moment.
+void replica::resume_held_handshakes() {
+    const std::vector<connection_id> ready = handshakes_.take_ready(last_applied(), now_.monotonic);
+    if (ready.empty()) {
+        return;
+    }
+    frame_arrived_ = now_.monotonic;
+    for (const connection_id id : ready) {
+        connection* const from = clients_.find(id);
+        if (from == nullptr || from->phase != connection_phase::catching_up) {
+            continue;
+        }
+        const std::vector<bytes> frames = std::exchange(from->held_frames, {});
+        from->phase = connection_phase::awaiting_handshake;
+        on_handshake(*from, frames.front(), false);
+        for (std::size_t next = 1; next < frames.size(); ++next) {
+            if (from->phase != connection_phase::closing) {
+                on_request(*from, frames[next]);
+            }
+        }
+    }
+}
+
+session_id replica::draw_session() {
+    // A clock that was set back between two starts may offer ids that still live.
+    while (sessions_.find(next_session_) != nullptr) {
+        next_session_ = session_id{next_session_.value + 1};
+    }
+    const session_id drawn = next_session_;
+    next_session_ = session_id{drawn.value + 1};
+    return drawn;
+}
+
+bool replica::knows_password(const connect_request& request) const {
+    const bytes_view given = request.password.value_or(bytes_view{});
+    if (equal_in_constant_time(session_password(*state_.password_key(), request.session), given)) {
+        return true;
+    }
+    const bytes imported = state_.imported_password(request.session);
+    return !imported.empty() && equal_in_constant_time(imported, given);
+}
+
+bool replica::knows_local_password(const connect_request& request) const {
+    const bytes expected = local_session_password(*state_.password_key(), request.session);
+    return equal_in_constant_time(expected, request.password.value_or(bytes_view{}));
+}
+
+void replica::open_session_for(connection& from, std::int32_t timeout_ms) {
+    if (!has_room_for(0)) {
+        return clients_.close_after_output(from);
+    }
+    from.phase = connection_phase::opening;
+    from.statistics.last_xid = xid{0}; // ZooKeeper shows this number for createSession
+    from.session = draw_session();
+    from.timeout_ms = timeout_ms;
+    bytes timeout;
+    jute::writer{timeout}(timeout_ms);
+    const turn at{frame_arrived_, between(frame_arrived_, now_.monotonic), false};
+    static_cast<void>(submit(from, opcode::create_session, timeout, at));
+}
+
+void replica::resume_session_for(
+    connection& from, const connect_request& request, std::int32_t timeout_ms
+) {
+    // The password first, so that a stranger cannot disturb the rightful owner
+    // (zookeeper-protocol 2.2 [DIV]).
+    if (!knows_password(request)) {
+        return refuse_session(from);
+    }
+    from.timeout_ms = timeout_ms;
+    // Only the leader knows which sessions live: one that was opened a moment ago may not be
+    // applied here.
+    if (is_following()) {
+        from.phase = connection_phase::revalidating;
+        from.session = request.session;
+        return ask_leader_about_session(from);
+    }
+    const session::session_state* known = sessions_.find(request.session);
+    if (known == nullptr && !directory_.is_opening(request.session)) {
+        from.phase = connection_phase::revalidating;
+        from.session = request.session;
+        return confirm_unknown_session(
+            {settings_.self,
+             {core_->current_epoch(), request.session, from.id.value, from.timeout_ms}}
+        );
+    }
+    if (known == nullptr || known->closing) {
+        return clients_.close_after_output(from); // not decided yet, or not here: it comes again
+    }
+    take_session(request.session, {settings_.self, from.id.value}, timeout_ms);
+    resume(from, request.session, core_->last().at);
+}
+
+void replica::resume(connection& with, session_id session, zxid owned_since) {
+    replace_connection_of(session);
+    establish(with, session, owned_since);
+    await_earlier_writes(with);
+}
+
+void replica::replace_connection_of(session_id session) {
+    if (connection* previous = clients_.of_session(session); previous != nullptr) {
+        clients_.close_after_output(*previous);
+    }
+}
+
+void replica::ask_leader_about_session(const connection& from) {
+    const epoch in = core_->current_epoch();
+    send(core_->leader(), revalidate_message{in, from.session, from.id.value, from.timeout_ms});
+}
+
+/// The leader has given the session to this connection.
+void replica::begin_session(connection& with, zxid owned_since) {
+    const std::chrono::milliseconds timeout{with.timeout_ms};
+    sessions_.renegotiate(with.session, timeout, now_.monotonic);
+    resume(with, with.session, owned_since);
+    drain(with);
+}
+
+/// The leader knows the session and this server does not, so what opened it is on its way here.
+void replica::await_session(const connection& by, zxid owned_since) {
+    handshakes_.await_session(by.id, owned_since, now_.monotonic);
+}
+
+void replica::resume_awaited_sessions() {
+    handshakes_.resume_sessions([&](const handshake_queue::awaited_session& each) {
+        connection* const by = clients_.find(each.by);
+        if (by == nullptr || by->phase != connection_phase::revalidating) {
+            return true;
+        }
+        if (is_following() && sessions_.find(by->session) != nullptr) {
+            begin_session(*by, each.owned_since);
+            return true;
+        }
+        if (each.until <= now_.monotonic) {
+            clients_.close_after_output(*by); // the client comes again
+            return true;
+        }
+        return false;
+    });
+}
+
+void replica::establish(connection& with, session_id session, zxid owned_since) {
+    with.phase = connection_phase::established;
+    with.session = session;
+    with.owned_since = owned_since;
+    with.statistics.last_operation = opcode::create_session;
+    clients_.bind(session, with);
+    // The client of an imported session keeps its password, so that it can return to the system
+    // that the session came from.
+    bytes password = with.is_local ? bytes{} : state_.imported_password(session);
+    if (password.empty()) {
+        password = with.is_local ? local_session_password(*state_.password_key(), session)
+                                 : session_password(*state_.password_key(), session);
+    }
+    append_connect_response(
+        with.outbox,
+        {with.timeout_ms,
+         session,
+         password,
+         with.is_old_client ? std::nullopt : std::optional{with.is_local}}
+    );
+    ++counters_.packets_sent;
+    ++with.statistics.sent;
+    clients_.mark_output(with);
+}
+
+/// How a client learns that its session is over (zookeeper-protocol 2.2, refusal).
+void replica::refuse_session(connection& from) {
+    const bytes no_password(session_password_size, '\0');
+    append_connect_response(
+        from.outbox,
+        {0,
+         session_id{},
+         no_password,
+         from.is_old_client ? std::nullopt : std::optional{is_read_only_}}
+    );
+    ++counters_.packets_sent;
+    clients_.close_after_output(from);
+}
+
+void replica::close_silent_handshakes() {
+    for (const connection_id id : handshakes_.take_overdue(now_.monotonic)) {
+        connection* const silent = clients_.find(id);
+        const bool is_stuck =
+            silent != nullptr && (silent->phase == connection_phase::awaiting_handshake ||
+                                  silent->phase == connection_phase::revalidating);
+        if (is_stuck) {
+            ++counters_.handshakes_timed_out;
+            clients_.close_after_output(*silent);
+        }
+    }
+}
+
+} // namespace conclave::replica

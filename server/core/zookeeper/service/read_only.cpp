@@ -1,0 +1,105 @@
+/// Read-only mode: without a leader, clients that ask for it may read the last applied state
+/// (zookeeper-protocol 2.5). Their sessions are this server's alone and end with the mode.
+#include "server/core/replica/replica.hpp"
+#include "server/core/zookeeper/service/reads.hpp"
+#include "server/core/zookeeper/service/writes.hpp"
+
+#include <algorithm>
+
+#include "conclave/log_line.hpp"
+
+namespace conclave::replica {
+
+namespace {
+
+constexpr std::chrono::milliseconds entry_delay_min{2000};
+
+} // namespace
+
+/// Enters read-only mode after some time without a leader. A server without history has no state to
+/// show, and a quarantined one must not show its state.
+void replica::enter_read_only_if_due() {
+    const bool is_possible = settings_.read_only_enabled && state_.password_key().has_value() &&
+                             core_->current_role() != zab::role::stopped;
+    if (!is_possible) {
+        return leave_read_only();
+    }
+    if (is_read_only_ || !leaderless_since_ ||
+        now_.monotonic - *leaderless_since_ < std::max(entry_delay_min, settings_.tick)) {
+        return;
+    }
+    is_read_only_ = true;
+    log(log_level::warning,
+        "no leader: clients that ask for read-only mode are served zxid=0x{:x}",
+        last_applied().value);
+}
+
+/// Closes the connections of clients, so that they look for a server that accepts writes; that may
+/// be this one.
+void replica::leave_read_only() {
+    if (!is_read_only_) {
+        return;
+    }
+    is_read_only_ = false;
+    log(log_level::info, "read-only mode ended sessions={}", local_sessions_.count());
+    clients_.for_each([&](connection& each) {
+        if (each.is_local) {
+            clients_.close_after_output(each);
+        }
+    });
+    local_sessions_ = session::session_table{{settings_.tick}};
+}
+
+void replica::open_local_session(connection& from, std::int32_t timeout_ms) {
+    const session_id opened = draw_session();
+    local_sessions_.open(opened, std::chrono::milliseconds{timeout_ms}, now_.monotonic);
+    from.timeout_ms = timeout_ms;
+    from.is_local = true;
+    establish(from, opened, zxid{});
+}
+
+/// Closes the connection of a client with a session of the ensemble, so that it tries another
+/// server. The session may exist although it is not applied here, so it is not refused.
+void replica::resume_local_session(
+    connection& from, const connect_request& request, std::int32_t timeout_ms
+) {
+    if (knows_password(request)) {
+        return clients_.close_after_output(from);
+    }
+    if (local_sessions_.find(request.session) == nullptr || !knows_local_password(request)) {
+        return refuse_session(from);
+    }
+    local_sessions_.renegotiate(
+        request.session, std::chrono::milliseconds{timeout_ms}, now_.monotonic
+    );
+    from.timeout_ms = timeout_ms;
+    from.is_local = true;
+    replace_connection_of(request.session);
+    establish(from, request.session, zxid{});
+}
+
+/// Answers a request that needs a leader.
+void replica::refuse_to_write(connection& from, const request_header& header, turn at) {
+    const bool is_known = is_write(header.type) || header.type == opcode::sync;
+    if (!is_known) {
+        answer(from, header, at, {header.id, zxid{-1}, errc::unimplemented});
+        return clients_.close_after_output(from);
+    }
+    if (header.type != opcode::close_session) {
+        return answer(from, header, at, {header.id, last_applied(), errc::not_read_only});
+    }
+    local_sessions_.close(from.session);
+    answer(from, header, at, {header.id, last_applied(), errc::ok});
+    clients_.close_after_output(from);
+}
+
+void replica::expire_local_sessions() {
+    for (const session_id id : expiry_.expired(local_sessions_, now_.monotonic)) {
+        local_sessions_.close(id);
+        if (connection* const owner = clients_.of_session(id)) {
+            clients_.close_after_output(*owner);
+        }
+    }
+}
+
+} // namespace conclave::replica

@@ -1,0 +1,325 @@
+/// Requests of established connections: carried out at once, or in their turn.
+#include "server/core/replica/containment.hpp"
+#include "server/core/replica/replica.hpp"
+#include "server/core/zookeeper/service/reads.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "conclave/assert.hpp"
+
+namespace conclave::replica {
+
+namespace {
+
+constexpr std::size_t header_size = 8;
+
+} // namespace
+
+void replica::on_request(connection& from, bytes_view frame) {
+    if (frame.size() < header_size) {
+        return clients_.close_after_output(from);
+    }
+    request_header header;
+    jute::reader in{frame};
+    in(header);
+    const bool has_session = from.phase == connection_phase::established;
+    const turn at{frame_arrived_, between(frame_arrived_, now_.monotonic), false};
+    if (header.type == opcode::auth && has_session) {
+        return authenticate(from, header, in.rest(), at);
+    }
+    if (has_session && !is_authentication(header.type)) { // a login is no sign of life (9.2)
+        note_activity(from);
+    }
+    // A write that will be refused waits for its turn too: its reply must not show an earlier state
+    // than the replies before it.
+    const bool may_join_writes = !from.waiting.empty() && is_write(header.type) &&
+                                 !refuses_write(header.type, in.rest()) &&
+                                 !from.waiting.holds_back_writes() && !from.is_held_back &&
+                                 is_whole_write(header.type, in.rest());
+    const bool must_wait = !has_session || (!from.waiting.empty() && !may_join_writes);
+    if (must_wait) {
+        using state = waiting_request::state;
+        return enqueue(
+            from, {state::deferred, header, at.arrived, bytes{frame}, 0, at.decoding}, at
+        );
+    }
+    perform(from, header, in.rest(), at);
+}
+
+void replica::perform(connection& from, const request_header& header, bytes_view body, turn at) {
+    const request_access access = info_of(header.type).access;
+    observations_.note_request(header.type, body, access == request_access::write);
+    if (header.type == opcode::auth) {
+        authenticate(from, header, body, at);
+    } else if (header.type == opcode::sasl) {
+        submit_token(from, header, body, at);
+    } else if (!satisfies_enforced_authentication(from)) {
+        answer(from, header, at, {header.id, zxid{}, errc::session_closed_require_auth});
+        clients_.close_after_output(from);
+    } else if (access == request_access::read) {
+        answer_read(from, header, body, at);
+    } else if (from.is_local) {
+        refuse_to_write(from, header, at);
+    } else if (access == request_access::write) {
+        submit_write(from, header, body, at);
+    } else if (header.type == opcode::sync) {
+        submit_sync(from, header, body, at);
+    } else {
+        answer(from, header, at, {header.id, zxid{-1}, errc::unimplemented});
+        clients_.close_after_output(from);
+    }
+}
+
+/// Precondition: nothing of this connection waits before the request, so the reply goes straight to
+/// the outbox.
+void replica::answer_read(
+    connection& from, const request_header& header, bytes_view body, turn at
+) {
+    const xid answered_as = header.type == opcode::ping ? ping_xid : header.id;
+    bytes& out = from.outbox;
+    bytes events;
+    const std::size_t start = out.size();
+    const read_context context{
+        state_.nodes(),
+        watches_,
+        settings_.preparation.access,
+        settings_.limits.multi_read_size_max};
+    errc outcome = errc::ok;
+    const bool has_run = contain("reading nodes", [&] {
+        const jute::frame_scope frame{out};
+        jute::writer{out}(reply_header{answered_as, last_applied(), errc::ok});
+        outcome = execute_read(context, from, header.type, body, out, events);
+    });
+    if (!has_run) { // the protocol has no error code for this that all clients know
+        out.resize(start);
+        return clients_.close_after_output(from);
+    }
+    if (outcome != errc::ok) {
+        out.resize(start);
+        append_reply(out, {answered_as, last_applied(), outcome});
+    }
+    const std::size_t size = out.size() - start;
+    if (!events.empty()) {
+        out.insert(start, events);
+    }
+    note_reply(from, header, at.arrived, size);
+    note_read(from, header, body, at);
+}
+
+void replica::submit_write(
+    connection& from, const request_header& header, bytes_view body, turn at
+) {
+    if (refuses_write(header.type, body)) {
+        return answer(from, header, at, {header.id, last_applied(), errc::not_read_only});
+    }
+    const bool has_joined_writes = !at.is_first && !from.waiting.empty(); // so it is whole
+    if (!has_joined_writes && !is_whole_write(header.type, body)) {
+        return answer(from, header, at, {header.id, last_applied(), errc::marshalling_error});
+    }
+    const std::uint64_t sequence = submit(from, header.type, body, at);
+    using state = waiting_request::state;
+    enqueue(from, {state::in_flight, header, at.arrived, {}, sequence, at.decoding}, at);
+    if (header.type == opcode::close_session) {
+        clients_.close_when_answered(from); // later requests are dropped (10.3)
+    }
+}
+
+/// On its way to the leader, which may be this server. The outcome comes back in `complete`.
+std::uint64_t replica::submit(connection& from, opcode type, bytes_view body, turn at) {
+    const bool had_unsent = writes_.has_unsent();
+    own_write& added = writes_.add();
+    added.sequence = writes_.draw_sequence();
+    added.from = from.id;
+    added.arrived = at.arrived;
+    added.decoding = at.decoding;
+    added.submitted = now_.monotonic;
+    added.request.sequence = added.sequence;
+    added.request.session = from.session;
+    added.request.connection = from.id.value;
+    added.request.type = type;
+    added.request.who = from.who;
+    if (settings_.is_audited) {
+        added.audited = audit_of_request(type, body);
+    }
+    const std::uint64_t sequence = added.sequence;
+    pass_on(added, body, had_unsent);
+    return sequence;
+}
+
+/// Proposes the newest own write, or keeps it for the leader. `had_unsent`: others wait before it.
+void replica::pass_on(own_write& added, bytes_view body, bool had_unsent) {
+    // A standalone server will never have to send the request to another leader.
+    const bool goes_at_once = is_leading() && has_begun() && !had_unsent && can_take(added.request);
+    if (!goes_at_once || !is_alone()) {
+        added.request.body = body;
+        writes_.resize(added, body.size() + size_of(added.request.who));
+    }
+    if (goes_at_once) {
+        writes_.mark_sent();
+        propose_request(added, body);
+    }
+}
+
+/// The path is echoed; the barrier says when. Precondition: nothing of this connection waits before
+/// the request.
+void replica::submit_sync(
+    connection& from, const request_header& header, bytes_view body, turn at
+) {
+    jute::reader in{body};
+    optional_path_request request;
+    in(request);
+    if (!in.ok()) {
+        return answer(from, header, at, {header.id, last_applied(), errc::marshalling_error});
+    }
+    bytes echo;
+    jute::writer{echo}(request.path);
+    const std::uint64_t token = writes_.draw_sequence();
+    using state = waiting_request::state;
+    enqueue(from, {state::barrier, header, at.arrived, std::move(echo), token, at.decoding}, at);
+    syncs_.add(token, {barrier_use::sync, from.id});
+    core_->barrier(token);
+}
+
+/// A barrier that failed is repeated under the next leader. Its client has got no answer yet.
+void replica::on_barrier(const zab::barrier_result& result) {
+    if (auto question = directory_.take_for_barrier(result.token)) {
+        return answer_unknown_session(*question, result.is_confirmed);
+    }
+    if (!syncs_.contains(result.token)) {
+        return; // its connection is gone
+    }
+    if (result.is_confirmed && result.at > last_applied()) {
+        syncs_.confirm(result.token, result.at);
+    } else if (result.is_confirmed) {
+        complete_sync(result.token);
+    } else if (is_serving()) {
+        core_->barrier(result.token);
+    }
+}
+
+/// Barriers whose place is applied by now.
+void replica::complete_syncs() {
+    while (const std::optional<std::uint64_t> token = syncs_.take_applied(last_applied())) {
+        complete_sync(*token);
+    }
+}
+
+void replica::complete_sync(std::uint64_t token) {
+    const std::optional<barrier_request> asked = syncs_.take(token);
+    if (asked && asked->use != barrier_use::sync) {
+        return calls_.on_barrier({token, asked->use, last_applied()}, now_.monotonic);
+    }
+    connection* const from = asked ? clients_.find(asked->from) : nullptr;
+    if (from == nullptr) {
+        return;
+    }
+    const waiting_request* request = from->waiting.find(token);
+    CONCLAVE_ASSERT(request != nullptr);
+    bytes reply;
+    {
+        const jute::frame_scope frame{reply};
+        jute::writer{reply}(reply_header{request->header.id, last_applied(), errc::ok});
+        reply += request->content;
+    }
+    answer_waiting(*from, token, std::move(reply));
+}
+
+void replica::enqueue(connection& of, waiting_request request, turn at) {
+    ++waiting_count_;
+    if (at.is_first) {
+        of.waiting.put_back(std::move(request));
+    } else {
+        of.waiting.push(std::move(request));
+    }
+}
+
+/// A reply that is a header alone.
+void replica::answer(
+    connection& to, const request_header& header, turn at, const reply_header& reply
+) {
+    bytes frame;
+    append_reply(frame, reply);
+    answer_in_turn(to, header, at, std::move(frame));
+}
+
+/// Replies at once, or after the earlier requests of the connection are answered.
+void replica::answer_in_turn(connection& to, const request_header& header, turn at, bytes reply) {
+    if (at.is_first || to.waiting.empty()) {
+        to.outbox += reply;
+        return note_reply(to, header, at.arrived, reply.size());
+    }
+    using state = waiting_request::state;
+    enqueue(to, {state::answered, header, at.arrived, std::move(reply), 0, at.decoding}, at);
+}
+
+void replica::answer_waiting(connection& to, std::uint64_t sequence, bytes reply) {
+    to.waiting.answer(sequence, std::move(reply));
+    drain(to);
+}
+
+/// Sends every answer whose turn has come and carries out requests that waited for their turn,
+/// until enough replies are in the outbox: a request of forty bytes may ask for a megabyte.
+void replica::drain(connection& of) {
+    using state = waiting_request::state;
+    while (!of.waiting.empty() && !of.close_after_output) {
+        const state front = of.waiting.front().is;
+        if (front != state::answered && front != state::deferred) {
+            return;
+        }
+        // A write that is under way must not be applied before what was asked ahead of it.
+        const bool may_wait = of.waiting.size() == of.waiting.deferred_count();
+        if (front == state::deferred && !may_wait &&
+            of.outbox.size() >= settings_.limits.replies_ahead_of_write_max) {
+            return clients_.close_after_output(of);
+        }
+        if (front == state::deferred && may_wait &&
+            of.outbox.size() >= settings_.limits.replies_at_once_max) {
+            of.is_held_back = true;
+            clients_.mark_output(of);
+        }
+        if (front == state::deferred && of.is_held_back) {
+            return;
+        }
+        if (front == state::deferred && is_write(of.waiting.front().header.type) &&
+            lacks_log_room()) {
+            stalled_.push_back(of.id);
+            return;
+        }
+        const waiting_request request = of.waiting.pop();
+        --waiting_count_;
+        if (front == state::answered) {
+            of.outbox += request.content;
+            note_reply(of, request.header, request.arrived, request.content.size());
+        } else {
+            const bytes_view body = bytes_view{request.content}.substr(header_size);
+            const bool was_ending = of.close_when_answered;
+            perform(of, request.header, body, {request.arrived, request.decoding, true});
+            if (of.close_when_answered && !was_ending) {
+                // A failed login, or the end of the session: later requests are dropped.
+                drop_waiting(of, request.header.type == opcode::close_session ? 1 : 0);
+            }
+        }
+    }
+    if (of.close_when_answered && of.waiting.empty()) {
+        clients_.close_after_output(of);
+    }
+}
+
+/// All but the first `kept`.
+void replica::drop_waiting(connection& of, std::size_t kept) {
+    const std::size_t count_before = of.waiting.size();
+    of.waiting.keep_first(kept);
+    waiting_count_ -= static_cast<std::int64_t>(count_before - of.waiting.size());
+}
+
+void replica::go_on(connection_id with, instant now) {
+    now_ = now;
+    connection* const held = clients_.find(with);
+    if (held != nullptr && std::exchange(held->is_held_back, false)) {
+        drain(*held);
+        pump();
+    }
+}
+
+} // namespace conclave::replica

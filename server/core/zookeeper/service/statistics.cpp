@@ -1,0 +1,306 @@
+/// Statistics and audit events of the replica. Nothing here has an influence on what it does.
+#include "server/core/etcd/kv/messages/lease_messages.hpp"
+#include "server/core/etcd/kv/state/call_summary.hpp"
+#include "server/core/etcd/kv/state/inspection.hpp"
+#include "server/core/replica/replica.hpp"
+#include "server/core/zookeeper/service/request_path.hpp"
+
+#include <utility>
+
+namespace conclave::replica {
+
+namespace {
+
+bytes path_of_change(const tree::change& what) {
+    return std::visit(
+        [](const auto& each) {
+            if constexpr (requires { each.path; }) {
+                return each.path;
+            } else {
+                return bytes{};
+            }
+        },
+        what
+    );
+}
+
+/// Of a failed write there is the request, unless this server is alone.
+bytes path_of(const action& what, const forwarded_request& request) {
+    const auto* const changes = std::get_if<tree_changes>(&what);
+    return changes != nullptr && !changes->changes.empty()
+               ? path_of_change(changes->changes.front())
+               : bytes{path_of_request(request.type, request.body)};
+}
+
+} // namespace
+
+time_point replica::stopwatch_time() const {
+    return settings_.stopwatch == nullptr ? now_.monotonic : settings_.stopwatch();
+}
+
+void replica::note_applied(const own_write& request, time_point begun, zxid at) {
+    if (request.from == connection_id{}) {
+        return;
+    }
+    const time_point ended = stopwatch_time();
+    const time_point logged = std::max(request.logged, request.submitted);
+    stage_times took{};
+    took[index_of(stage::decode)] = request.decoding;
+    took[index_of(stage::queue)] = between(request.arrived + request.decoding, request.submitted);
+    took[index_of(stage::prepare)] = request.preparing;
+    took[index_of(stage::log)] = between(request.submitted + request.preparing, logged);
+    took[index_of(stage::replicate)] = between(logged, begun);
+    took[index_of(stage::apply)] = between(begun, ended);
+    for (std::size_t index = 0; index < index_of(stage::reply); ++index) {
+        counters_.stages[index].add(took[index]);
+    }
+    counters_.commit_time.add(between(request.submitted, begun));
+    written_reply reply{ended, 0};
+    const auto total = between(request.arrived, ended);
+    if (observations_.is_slow(total)) {
+        const connection* const from = clients_.find(request.from);
+        observations_.note_slow(
+            {now_.wall_ms,
+             request.request.session,
+             from == nullptr ? bytes{} : text_of(from->peer),
+             request.request.type,
+             path_of(request.what.what, request.request),
+             xid{},
+             at,
+             total,
+             took}
+        );
+        reply.slow_number = observations_.slow_count();
+    }
+    unsent_replies_.push_back(reply);
+}
+
+void replica::note_read(
+    const connection& from, const request_header& header, bytes_view body, turn at
+) {
+    const auto total = between(at.arrived, now_.monotonic);
+    if (!observations_.is_slow(total)) {
+        return;
+    }
+    stage_times took{};
+    took[index_of(stage::decode)] = at.decoding;
+    took[index_of(stage::queue)] = total - at.decoding;
+    observations_.note_slow(
+        {now_.wall_ms,
+         from.session,
+         text_of(from.peer),
+         header.type,
+         bytes{path_of_request(header.type, body)},
+         header.id,
+         zxid{},
+         total,
+         took}
+    );
+}
+
+/// The replies of a batch leave together.
+void replica::note_handed_over() {
+    if (unsent_replies_.empty()) {
+        return;
+    }
+    const time_point now = stopwatch_time();
+    for (const written_reply& each : unsent_replies_) {
+        const auto took = between(each.at, now);
+        counters_.stages[index_of(stage::reply)].add(took);
+        if (each.slow_number != 0) {
+            observations_.complete_slow(each.slow_number, took);
+        }
+    }
+    unsent_replies_.clear();
+}
+
+/// Before it is applied: what the session owns is gone then.
+void replica::note_session_end(const transaction& what, zxid at) {
+    const auto* const close = std::get_if<close_session>(&what.what);
+    const session::session_state* const state =
+        close == nullptr ? nullptr : sessions_.find(close->id);
+    if (state == nullptr || core_ == nullptr) {
+        return;
+    }
+    ended_session ended;
+    ended.id = close->id;
+    ended.how = what.session == session_id{} ? session_end::expired : session_end::closed;
+    ended.wall_ms = now_.wall_ms;
+    ended.at = at;
+    ended.timeout = state->timeout;
+    ended.silent = std::chrono::duration_cast<std::chrono::milliseconds>(
+        std::max(time_point{}, now_.monotonic - (state->deadline - state->timeout))
+    );
+    const std::vector<bytes> ephemerals = ephemerals_of(*close, state_.nodes());
+    ended.ephemeral_count = ephemerals.size();
+    for (const bytes& path : ephemerals) {
+        if (ended.ephemerals.size() == observations::ephemerals_kept) {
+            break;
+        }
+        ended.ephemerals.push_back(path.substr(0, observations::path_size_max));
+    }
+    observations_.note_end(std::move(ended), clients_.of_session(close->id));
+    if (settings_.is_audited) {
+        for (const bytes& path : ephemerals) {
+            audit_event& removed = pending_.audit.emplace_back();
+            removed.operation = "ephemeralZNodeDeletionOnSessionCloseOrExpire";
+            removed.session = close->id;
+            removed.path = path;
+        }
+    }
+}
+
+/// To be called before the revocation is applied, which deletes the keys.
+void replica::note_lease_expiry(bytes_view revocation) {
+    const auto asked = kv::decode<kv::lease_request>(revocation);
+    const auto lease = asked ? keys().find_lease(kv::lease_id{asked->id}) : std::nullopt;
+    if (!lease) {
+        return;
+    }
+    expired_lease ended{*lease, now_.wall_ms, {}, false};
+    kv::inspection{keys()}.leases().for_each_key(lease->id, {}, [&](bytes_view key) {
+        ended.has_more_keys = ended.keys.size() == observations::leased_keys_kept;
+        if (!ended.has_more_keys) {
+            ended.keys.emplace_back(key.substr(0, observations::path_size_max));
+        }
+        return !ended.has_more_keys;
+    });
+    observations_.note_expiry(std::move(ended));
+    if (settings_.is_audited) {
+        audit_event& expiry = pending_.audit.emplace_back();
+        expiry.operation = "LeaseExpire";
+        expiry.target = kv::lease_text(lease->id);
+    }
+}
+
+void replica::audit(own_write& request, const write_result& outcome) {
+    if (request.is_resumption) {
+        return;
+    }
+    for (audit_event& each :
+         audit_of_outcome(std::move(request.audited), request.request.type, outcome)) {
+        each.session = request.request.session;
+        each.who = request.request.who;
+        pending_.audit.push_back(std::move(each));
+    }
+}
+
+void replica::audit_login(const connection& by, bool succeeded) {
+    if (settings_.is_audited) {
+        audit_event& login = pending_.audit.emplace_back();
+        login.operation = "addAuth";
+        login.session = by.session;
+        login.who = by.who;
+        login.succeeded = succeeded;
+    }
+}
+
+void replica::note_election() {
+    const time_point took = std::max(time_point{}, now_.monotonic - *leaderless_since_);
+    counters_.election_time.add(between(time_point{}, took));
+    observations_.note_election(
+        {now_.wall_ms,
+         std::chrono::duration_cast<std::chrono::milliseconds>(took),
+         core_->leader(),
+         core_->current_epoch()}
+    );
+}
+
+void replica::report_disk(const disk_message& own, instant now) {
+    now_ = now;
+    disks_[settings_.self] = {own, now.wall_ms};
+    for (const server_id id : core_->members().servers()) {
+        if (id != settings_.self) {
+            send(id, own);
+        }
+    }
+}
+
+void replica::on_disk_told(server_id from, const disk_message& what) {
+    if (core_->members().find(from) != nullptr) {
+        disks_[from] = {what, now_.wall_ms};
+    }
+}
+
+void replica::report(const bytes& content, instant now) {
+    now_ = now;
+    for (const auto& [id, version] : link_versions_) {
+        if (version >= 3) {
+            send(id, report_message{content});
+        }
+    }
+}
+
+void replica::on_report(server_id from, bytes content) {
+    constexpr std::size_t count_max = 256;
+    constexpr std::size_t size_max = std::size_t{64} << 10U;
+    const bool is_known = core_->members().find(from) != nullptr;
+    if (is_known && content.size() <= size_max && settings_.reports_full_disk != nullptr) {
+        note_disk_of(from, settings_.reports_full_disk(content));
+    }
+    if (is_known && content.size() <= size_max && reports_.size() < count_max) {
+        reports_.push_back({from, std::move(content), now_.monotonic});
+    }
+}
+
+namespace {
+
+void note_latency(
+    std::int64_t latency_ms,
+    std::int64_t& count,
+    std::int64_t& least,
+    std::int64_t& most,
+    std::int64_t& sum
+) {
+    least = count == 0 ? latency_ms : std::min(least, latency_ms);
+    most = std::max(most, latency_ms);
+    sum += latency_ms;
+    ++count;
+}
+
+} // namespace
+
+void replica::note_reply(
+    connection& to, const request_header& header, time_point arrived, std::size_t size
+) {
+    const std::int64_t latency_ms = (now_.monotonic - arrived) / std::chrono::milliseconds{1};
+    connection_statistics& own = to.statistics;
+    ++own.sent;
+    own.last_operation = header.type;
+    if (header.id >= xid{}) { // pings and the like do not show in `cons`
+        own.last_xid = header.id;
+    }
+    own.last_zxid = last_applied();
+    own.last_response_ms = now_.monotonic / std::chrono::milliseconds{1};
+    own.latency_ms_last = latency_ms;
+    note_latency(
+        latency_ms, own.latency_count, own.latency_ms_min, own.latency_ms_max, own.latency_ms_sum
+    );
+    counters& all = counters_;
+    note_latency(
+        latency_ms, all.latency_count, all.latency_ms_min, all.latency_ms_max, all.latency_ms_sum
+    );
+    const auto took =
+        std::chrono::duration_cast<std::chrono::microseconds>(now_.monotonic - arrived);
+    (is_write(header.type) ? all.update_latency : all.read_latency).add(took);
+    const auto reply_size = static_cast<std::int64_t>(size);
+    ++all.packets_sent;
+    all.response_bytes += reply_size;
+    all.response_size_last = reply_size;
+    all.response_size_min =
+        all.response_size_min < 0 ? reply_size : std::min(all.response_size_min, reply_size);
+    all.response_size_max = std::max(all.response_size_max, reply_size);
+    clients_.mark_output(to);
+}
+
+void replica::note_proposal(std::size_t size) {
+    counters& all = counters_;
+    ++all.proposals;
+    all.proposal_size_last = static_cast<std::int64_t>(size);
+    all.proposal_size_min = all.proposal_size_min < 0
+                                ? all.proposal_size_last
+                                : std::min(all.proposal_size_min, all.proposal_size_last);
+    all.proposal_size_max = std::max(all.proposal_size_max, all.proposal_size_last);
+}
+
+} // namespace conclave::replica

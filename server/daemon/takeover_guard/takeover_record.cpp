@@ -1,0 +1,141 @@
+#include "server/daemon/takeover_guard/takeover_record.hpp"
+
+#include <conclave/endpoint_text.hpp>
+#include <conclave/text.hpp>
+
+#include <fmt/format.h>
+
+#include <cstdlib>
+#include <fstream>
+#include <stdexcept>
+#include <unistd.h>
+
+namespace conclave::fence {
+
+namespace {
+
+constexpr std::string_view switched_line = "switched";
+constexpr std::string_view switched_back_line = "switched back";
+constexpr std::string_view proved_line = "proved";
+constexpr std::string_view rehearsal_line = "rehearsal";
+constexpr const char* review_variable = "CONCLAVE_TAKEOVER_REVIEWED";
+
+bool is_present(const std::filesystem::path& path) {
+    std::error_code ignored; // the start of the server reports a directory that it cannot use
+    return std::filesystem::exists(path, ignored);
+}
+
+void read_ending(const std::filesystem::path& path, takeover_record& into) {
+    std::ifstream file{path};
+    std::string line;
+    std::getline(file, line);
+    into.ending = line == proved_line      ? takeover_ending::proved
+                  : line == rehearsal_line ? takeover_ending::rehearsal
+                                           : takeover_ending::unknown;
+    std::getline(file, into.source);
+}
+
+} // namespace
+
+std::string ending_text(const takeover_record& record) {
+    const std::string_view line = record.ending == takeover_ending::proved      ? proved_line
+                                  : record.ending == takeover_ending::rehearsal ? rehearsal_line
+                                                                                : "unknown";
+    return fmt::format("{}\n{}\n", line, record.source);
+}
+
+std::string review_mark() {
+    return fmt::format("{}={}", review_variable, ::getpid());
+}
+
+std::string to_text(const takeover_record& record) {
+    std::string text{record.is_switched_back ? switched_back_line : switched_line};
+    for (const endpoint& each : record.old_servers) {
+        text += '\n' + to_string(each);
+    }
+    return text + '\n';
+}
+
+bool takeover_folder::has_server_data() const {
+    return is_present(server_data());
+}
+
+bool takeover_folder::is_unfinished() const {
+    return is_present(copy()) && !has_server_data();
+}
+
+std::optional<takeover_record> takeover_folder::read_record() const {
+    if (!is_present(record_file()) || is_unfinished()) {
+        return std::nullopt;
+    }
+    std::ifstream file{record_file()};
+    std::string line;
+    std::getline(file, line);
+    takeover_record record;
+    record.is_switched_back = text::trim(line) == switched_back_line;
+    bool is_valid = record.is_switched_back || text::trim(line) == switched_line;
+    while (is_valid && file >> line) {
+        const auto address = parse_endpoint(line, 0);
+        is_valid = address.has_value();
+        record.old_servers.push_back(is_valid ? *address : endpoint{});
+    }
+    if (!is_valid) {
+        throw std::runtime_error{fmt::format(
+            "{} is damaged or not readable; copy it from another server of the ensemble",
+            record_file().string()
+        )};
+    }
+    read_ending(ending_file(), record);
+    return record;
+}
+
+bool takeover_folder::must_follow(bool is_configured) const {
+    const std::optional<takeover_record> record = read_record();
+    if (record && record->is_switched_back) {
+        throw std::runtime_error{fmt::format(
+            "the data in {0} was handed back to ZooKeeper and is out of date. To take over again, "
+            "remove {0} and {1}. If ZooKeeper has not run since, remove only {1} and the key "
+            "takeover.from to serve this data again",
+            server_data().string(),
+            path().string()
+        )};
+    }
+    if (!is_configured && is_unfinished()) {
+        throw std::runtime_error{fmt::format(
+            "{0} holds an unfinished copy of a ZooKeeper ensemble. Complete the move with "
+            "\"conclaved switch {0}\", or remove {1} to start without data",
+            data_directory.string(),
+            path().string()
+        )};
+    }
+    return is_configured && !record;
+}
+
+std::string takeover_folder::review_minority(bool has_other_members) const {
+    std::error_code ignored; // the file only prevents a start alone
+    if (has_other_members) {
+        std::filesystem::remove(minority_file(), ignored);
+    }
+    if (has_other_members || !std::filesystem::exists(minority_file(), ignored)) {
+        return {};
+    }
+    return fmt::format(
+        "the takeover in {} was finished with the logs of a minority of ZooKeeper's servers, so "
+        "acknowledged writes may be missing. Start this server as a member of the new ensemble, or "
+        "import the newest old directory into an empty one. To start it all the same, remove {}",
+        data_directory.string(),
+        minority_file().string()
+    );
+}
+
+bool takeover_folder::needs_review(const std::string& source) const {
+    const char* const reviewed_by = std::getenv(review_variable);
+    if (source.empty() || (reviewed_by != nullptr && reviewed_by == std::to_string(::getpid()))) {
+        return false;
+    }
+    const std::optional<takeover_record> record = read_record();
+    return record && (record->ending != takeover_ending::proved || record->source != source ||
+                      !has_server_data());
+}
+
+} // namespace conclave::fence

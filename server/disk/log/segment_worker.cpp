@@ -1,0 +1,167 @@
+#include "server/disk/log/segment_worker.hpp"
+
+#include "server/disk/log/segment_files.hpp"
+#include "server/disk/log/segment_format.hpp"
+
+#include <conclave/log_line.hpp>
+
+#include <algorithm>
+
+namespace conclave::txnlog {
+
+segment_worker::segment_worker(
+    file_system& files,
+    std::string directory,
+    std::chrono::milliseconds retry_interval,
+    std::function<void()> on_news,
+    segment_reserve reserve
+)
+    : files_(files)
+    , directory_(std::move(directory))
+    , retry_interval_(retry_interval)
+    , on_news_(std::move(on_news))
+    , reserve_(std::move(reserve))
+    , lacks_reserve_(reserve_.size != 0)
+    , thread_([this] { run(); }) {}
+
+segment_worker::~segment_worker() {
+    stop();
+}
+
+void segment_worker::order_segment(std::uint64_t size, std::uint64_t size_min) {
+    const std::lock_guard lock{mutex_};
+    if (!order_ && !segment_is_there_) {
+        order_ = size_range{size, size_min};
+        changed_.notify_one();
+    }
+}
+
+bool segment_worker::take_segment() {
+    const std::lock_guard lock{mutex_};
+    if (segment_is_there_) {
+        has_reserved_ = false;
+    }
+    return std::exchange(segment_is_there_, false);
+}
+
+void segment_worker::remove(std::vector<std::string> names) {
+    const std::lock_guard lock{mutex_};
+    garbage_.insert(garbage_.end(), names.begin(), names.end());
+    removal_is_due_ = !garbage_.empty();
+    changed_.notify_one();
+}
+
+void segment_worker::stop() {
+    {
+        const std::lock_guard lock{mutex_};
+        stopping_ = true;
+        changed_.notify_one();
+    }
+    if (thread_.joinable()) {
+        thread_.join();
+    }
+}
+
+void segment_worker::run() {
+    std::unique_lock lock{mutex_};
+    while (!stopping_) {
+        if (removal_is_due_) { // first: it may make the room that the order needs
+            remove_next(lock);
+        } else if (order_) {
+            fill_order(lock);
+        } else {
+            look_at_disk(lock);
+            changed_.wait_for(lock, retry_interval_, [this] {
+                return stopping_ || removal_is_due_ || order_;
+            });
+        }
+    }
+}
+
+void segment_worker::look_at_disk(std::unique_lock<std::mutex>& lock) {
+    lock.unlock();
+    if (lacks_reserve_) {
+        const std::error_code error = keep_reserve(files_, reserve_.directory, reserve_.size);
+        lacks_reserve_ = error && error != std::errc::operation_not_supported;
+    }
+    free_size_ = files_.free_size(directory_);
+    lock.lock();
+}
+
+/// A segment takes at most a quarter of the free space, because the checkpoint may share the disk.
+/// Small segments can also be removed sooner.
+std::error_code segment_worker::prepare(size_range sizes) {
+    free_size_ = files_.free_size(directory_);
+    const std::uint64_t share = free_size_ / 4 / block_size_max * block_size_max;
+    std::error_code error = prepare_with(std::clamp(share, sizes.least, sizes.wanted));
+    if (is_out_of_room(error) && segment_size_ > sizes.least) {
+        error = prepare_with(sizes.least);
+    }
+    if (is_out_of_room(error) && reserve_.size != 0 &&
+        release_reserve(files_, reserve_.directory)) {
+        lacks_reserve_ = true;
+        error = prepare_with(sizes.least);
+    }
+    return error;
+}
+
+std::error_code segment_worker::prepare_with(std::uint64_t size) {
+    has_reserved_ = false;
+    segment_size_ = size;
+    return prepare_segment(files_, directory_, size, [this] {
+        has_reserved_ = true;
+        on_news_();
+    });
+}
+
+void segment_worker::fill_order(std::unique_lock<std::mutex>& lock) {
+    const size_range sizes = *order_;
+    lock.unlock();
+    const std::error_code error = prepare(sizes);
+    if (error && !attempt_failed_) {
+        log(log_level::error,
+            "next log segment could not be prepared directory={} size={} error=\"{}\"",
+            directory_,
+            sizes.least,
+            error.message());
+    } else if (!error && attempt_failed_) {
+        log(log_level::info, "next log segment prepared after failures directory={}", directory_);
+    }
+    lock.lock();
+    attempt_failed_ = static_cast<bool>(error);
+    refused_by_disk_ = error && error != std::errc::too_many_files_open &&
+                       error != std::errc::too_many_files_open_in_system;
+    if (error) {
+        has_reserved_ = false;
+    } else {
+        order_.reset();
+        segment_is_there_ = true;
+    }
+    lock.unlock();
+    on_news_();
+    lock.lock();
+    if (error) {
+        changed_.wait_for(lock, retry_interval_, [this] { return stopping_ || removal_is_due_; });
+    }
+}
+
+void segment_worker::remove_next(std::unique_lock<std::mutex>& lock) {
+    const std::vector<std::string> names{garbage_.front()};
+    removal_is_due_ =
+        false; // after a failure: until more is purged, which may be while the mutex is free
+    lock.unlock();
+    std::error_code error;
+    remove_segments(files_, directory_, names, error);
+    lock.lock();
+    if (error) {
+        log(log_level::warning,
+            "old log segment could not be removed file={} error=\"{}\"",
+            join_path(directory_, names.front()),
+            error.message());
+        return;
+    }
+    garbage_.pop_front();
+    removal_is_due_ = !garbage_.empty();
+}
+
+} // namespace conclave::txnlog

@@ -1,0 +1,87 @@
+#include "server/disk/store/checkpoint_reserve.hpp"
+
+#include "server/disk/store/environment.hpp"
+#include "server/disk/store/file_room.hpp"
+
+#include <algorithm>
+#include <cerrno>
+
+namespace conclave::store {
+
+namespace {
+
+constexpr std::uint64_t reserve_size_min = std::uint64_t{1} << 20U;
+constexpr std::uint64_t reserve_size_max = std::uint64_t{64} << 20U;
+
+/// Stands for the free space of a file system that does not report it.
+constexpr std::uint64_t ample_size = std::uint64_t{1} << 60U;
+
+/// The difference, or 0 if it is negative.
+constexpr std::uint64_t excess_over(std::uint64_t size, std::uint64_t limit) {
+    return size - std::min(size, limit);
+}
+
+} // namespace
+
+checkpoint_reserve::checkpoint_reserve(
+    checkpoint_store& store, std::uint64_t margin, std::uint64_t claimed_size
+)
+    : store_(store), margin_(margin) {
+    measure_file();
+    // A file that an earlier run has given its reserve needs no more, however full the disk is.
+    allocated_end_ = allocated_size_of(data_file(store.directory()));
+    replenish_leaving(margin + claimed_size);
+}
+
+std::uint64_t checkpoint_reserve::size() const {
+    return std::clamp(file_size_ / 8, reserve_size_min, reserve_size_max);
+}
+
+void checkpoint_reserve::measure_file() {
+    file_size_ = store_.used_size();
+    occupied_size_ = store_.occupied_size();
+}
+
+void checkpoint_reserve::replenish_leaving(std::uint64_t margin) {
+    const std::filesystem::path file = data_file(store_.directory());
+    const std::uint64_t begin = std::max<std::uint64_t>(allocated_end_, file_size_);
+    free_size_ = std::min(free_size_of(store_.directory()).value_or(ample_size), ample_size);
+    const std::uint64_t added = std::min(
+        excess_over(file_size_ + size() + lead_size, begin), excess_over(free_size_, margin)
+    );
+    // Where changed blocks move, a commit would fit into the reserve and then fail on LMDB's first
+    // pages, which ends the server. Without a reserve it fails earlier, and is repeated.
+    const int refused = added == 0 ? 0
+                        : moves_changed_blocks(store_.directory())
+                            ? EOPNOTSUPP
+                            : allocate_range(file, begin, begin + added);
+    if (refused == 0) {
+        allocated_end_ = begin + added;
+        free_size_ -= added;
+    } else if (refused == ENOSPC || refused == EDQUOT) {
+        free_size_ = 0; // the quota of a user or group shows in no other way
+    }
+    // A file system that compresses reports fewer bytes than the pages of the file have.
+    allocated_size_ = std::max<std::uint64_t>(allocated_size_of(file), file_size_);
+    // The log may take the other half of the free space.
+    room_ = excess_over(allocated_size_, occupied_size_) + excess_over(free_size_, margin) / 2;
+}
+
+result<void, store_error> checkpoint_reserve::commit(const rows::change_set& changes) {
+    replenish();
+    auto written = store_.commit(changes, excess_over(allocated_size_ + free_size_, size()));
+    if (written && free_size_ < store_.used_size() + reserve_size_max) {
+        // The rows are durable either way; without this commit their old pages stay occupied.
+        if (auto released = store_.release_freed_pages();
+            !released && released.error().is_fatal()) {
+            return released;
+        }
+    }
+    if (written) {
+        measure_file();
+    }
+    replenish();
+    return written;
+}
+
+} // namespace conclave::store

@@ -1,1 +1,0 @@
-conclave_library(conclave-kv USES conclave-common conclave-rows PRIVATE_USES XXHASH)

@@ -1,3 +1,0 @@
-conclave_library(conclave-net
-    USES conclave-common conclave-replica conclave-tls conclave-addresses conclave-asio Boost::headers Threads::Threads
-    PRIVATE_USES URING)

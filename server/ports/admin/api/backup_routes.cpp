@@ -1,0 +1,393 @@
+/// Backups: /v1/backup, /v1/backup/log, and ZooKeeper's /commands/snapshot and /commands/restore.
+#include "server/ports/admin/api/backup_port.hpp"
+#include "server/ports/admin/commands/command_json.hpp"
+#include "server/ports/admin/commands/commands.hpp"
+#include "server/ports/admin/facts/values.hpp"
+#include "server/ports/admin/routing/background_worker.hpp"
+#include "server/ports/admin/routing/pretty_json.hpp"
+#include "server/ports/admin/routing/route_context.hpp"
+
+#include <conclave/log_line.hpp>
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include <chrono>
+#include <memory>
+#include <optional>
+
+namespace conclave::admin {
+
+namespace {
+
+/// Each holds pages of the checkpoint while it lasts, and the disk serves clients besides.
+constexpr int transfer_count_max = 2;
+
+/// For a checkpoint to be written that a backup can be made of.
+constexpr std::chrono::milliseconds checkpoint_time_max{120'000};
+constexpr std::chrono::milliseconds poll_interval{20};
+
+/// What is handed to the connection at once.
+constexpr std::size_t piece_size = std::size_t{256} << 10U;
+
+/// What transfers share; outlives them.
+struct backup_desk {
+    const route_context& context;
+    const backup_port& port;
+    background_worker& worker;
+    snapshot_command_policy policy;
+    int transfer_count = 0;
+    std::optional<replica::time_point> snapshot_taken{}; ///< by the command; when the last one was
+};
+
+/// What the core says first of all.
+struct permission_facts {
+    bool is_allowed = false;
+    bool may_have_keys = false;
+    zxid applied;
+    bool has_keys = false; ///< an etcd client has written
+    bytes cluster;         ///< the id of the ensemble, hexadecimal
+    replica::time_point now{};
+};
+
+bytes text_of(const std::optional<cluster_id>& of) {
+    bytes text;
+    for (const std::uint8_t octet : of.value_or(cluster_id{})) {
+        text += fmt::format("{:02x}", octet);
+    }
+    return of ? text : bytes{};
+}
+
+/// One backup on its way to one reader. Kept by the functions that wait for something of it.
+class backup_transfer : public std::enable_shared_from_this<backup_transfer> {
+public:
+    backup_transfer(backup_desk& desk, routed_request asked)
+        : desk_(desk), asked_(std::move(asked)) {
+        ++desk_.transfer_count;
+    }
+
+    backup_transfer(const backup_transfer&) = delete;
+    backup_transfer& operator=(const backup_transfer&) = delete;
+
+    ~backup_transfer() { --desk_.transfer_count; }
+
+    /// Calls `then` with what is applied by now, if the caller may have everything.
+    template <class Then>
+    void when_permitted(backup_format format, Then then) {
+        desk_.context.core.ask(
+            [by = asked_.by,
+             access = desk_.context.access](server_view& view, replica::instant now) {
+                const auto root = view.server().nodes().find("/");
+                return permission_facts{
+                    root && may_back_up(by, root->acl, access),
+                    may_see_keys(view, by),
+                    view.server().last_applied(),
+                    view.server().keys().is_active(),
+                    text_of(view.server().cluster()),
+                    now.monotonic};
+            },
+            [self = shared_from_this(), format, then](const permission_facts& facts) {
+                if (format == backup_format::conclave && !facts.may_have_keys) {
+                    return self->asked_.exchange->respond(refusal_of_keys());
+                }
+                self->cluster_ = facts.cluster;
+                self->has_keys_ = facts.has_keys;
+                self->permitted_at_ = facts.now;
+                facts.is_allowed ? then(facts.applied)
+                                 : self->asked_.exchange->respond(refusal_of_backup());
+            }
+        );
+    }
+
+    /// Waits for a state that holds everything up to `at_least`, then calls `then` with it.
+    template <class Then>
+    void open(backup_format format, zxid at_least, Then then) {
+        desk_.context.core.command(
+            [open = desk_.port.open, format, at_least](server_view&, replica::instant now) {
+                return open(format, at_least, now);
+            },
+            [self = shared_from_this(), format, at_least, then](auto opened) {
+                if (!opened && self->waited_ < checkpoint_time_max) {
+                    self->waited_ += poll_interval;
+                    return self->desk_.context.call_after(poll_interval, [=] {
+                        self->open(format, at_least, then);
+                    });
+                }
+                if (!opened || !*opened) {
+                    return self->asked_.exchange->respond(problem(
+                        503,
+                        opened ? bytes_view{opened->error()}
+                               : bytes_view{"no checkpoint was written within 2 minutes; see the "
+                                            "log of the server"}
+                    ));
+                }
+                then(std::move(**opened));
+            }
+        );
+    }
+
+    /// Precondition: it was permitted.
+    void open_log(zxid behind, zxid last) {
+        desk_.worker.run(
+            [open = desk_.port.open_log, which = log_range{behind, last, has_keys_}] {
+                return contained_result([&] { return open(which); });
+            },
+            [self = shared_from_this(), last](auto opened) {
+                if (!opened) {
+                    return self->asked_.exchange->respond(problem(410, opened.error()));
+                }
+                self->send(*std::move(opened), self->head_of_backup(last));
+            }
+        );
+    }
+
+    /// By the clock of the core. Precondition: it was permitted.
+    [[nodiscard]] replica::time_point permitted_at() const { return permitted_at_; }
+
+    [[nodiscard]] http_response head_of_backup(zxid at) const {
+        return {
+            200,
+            "application/octet-stream",
+            "",
+            {{"Conclave-Zxid", hex(at.value)}, {"Conclave-Cluster", cluster_}}};
+    }
+
+    void send(std::shared_ptr<backup_source> source, http_response head) {
+        source_ = std::move(source);
+        asked_.exchange->begin_stream(std::move(head), [self = shared_from_this()] {
+            self->source_.reset(); // its reader is gone
+        });
+        send_more();
+    }
+
+private:
+    /// Not before the reader has taken what it was given: nothing piles up here.
+    void send_more() {
+        if (source_ == nullptr) {
+            return;
+        }
+        if (!piece_.empty()) {
+            return send_piece();
+        }
+        desk_.worker.run(
+            [source = source_] {
+                bytes part;
+                result<bool, bytes> more = contained_result([&] { return source->next(part); });
+                return std::pair{std::move(more), std::move(part)};
+            },
+            [self = shared_from_this()](std::pair<result<bool, bytes>, bytes> read) {
+                self->take(std::move(read.first), std::move(read.second));
+            }
+        );
+    }
+
+    void take(const result<bool, bytes>& more, bytes part) {
+        if (source_ == nullptr) {
+            return;
+        }
+        if (!more) {
+            log(log_level::error, "backup aborted: {}", more.error());
+            source_.reset();
+            return asked_.exchange->abort_stream(); // so that nobody takes it for whole
+        }
+        piece_ = std::move(part);
+        if (!*more) {
+            source_.reset();
+            return asked_.exchange->end_stream();
+        }
+        send_more();
+    }
+
+    void send_piece() {
+        asked_.exchange->send(make_part(bytes_view{piece_}.substr(0, piece_size)));
+        piece_.erase(0, piece_size);
+        asked_.exchange->on_drained([self = shared_from_this()] { self->send_more(); });
+    }
+
+    backup_desk& desk_;
+    routed_request asked_;
+    std::shared_ptr<backup_source> source_; ///< none once it is over
+    bytes piece_;
+    bytes cluster_;
+    bool has_keys_ = false;
+    replica::time_point permitted_at_{};
+    std::chrono::milliseconds waited_{};
+};
+
+/// A transfer, unless there are too many; then that is the answer.
+std::shared_ptr<backup_transfer> admit(backup_desk& desk, const routed_request& asked) {
+    if (!desk.port.open) {
+        asked.exchange->respond(problem(503, "this server has no data on disk to back up"));
+        return nullptr;
+    }
+    if (desk.transfer_count >= transfer_count_max) {
+        http_response refusal = problem(
+            503, fmt::format("{} backups are in progress already, retry later", transfer_count_max)
+        );
+        refusal.fields.emplace_back("Retry-After", "10");
+        asked.exchange->respond(std::move(refusal));
+        return nullptr;
+    }
+    return std::make_shared<backup_transfer>(desk, asked);
+}
+
+void answer_backup(backup_desk& desk, const routed_request& asked) {
+    const auto transfer = admit(desk, asked);
+    if (transfer == nullptr) {
+        return;
+    }
+    transfer->when_permitted(backup_format::conclave, [transfer](zxid applied) {
+        transfer->open(backup_format::conclave, applied, [transfer](opened_backup opened) {
+            transfer->send(
+                std::move(opened.source),
+                {200, "application/octet-stream", "", {{"Conclave-Zxid", hex(opened.at.value)}}}
+            );
+        });
+    });
+}
+
+void answer_log(backup_desk& desk, const routed_request& asked) {
+    const auto from = parse_zxid(asked.asked().parameter("from").value_or(bytes_view{}));
+    if (!from) {
+        return asked.exchange->respond(
+            problem(400, "the parameter from must be a zxid, such as 0x100000001")
+        );
+    }
+    const auto transfer = admit(desk, asked);
+    if (transfer == nullptr) {
+        return;
+    }
+    transfer->when_permitted(
+        backup_format::conclave,
+        [transfer, asked, behind = *from](zxid applied) {
+            if (behind > applied) {
+                return asked.exchange->respond(problem(
+                    409,
+                    fmt::format(
+                        "this server has not applied {} yet, only up to {}; retry later",
+                        hex(behind.value),
+                        hex(applied.value)
+                    )
+                ));
+            }
+            transfer->open_log(behind, applied);
+        }
+    );
+}
+
+/// In the form of ZooKeeper's commands.
+http_response refusal_of_command(unsigned status, bytes_view name, bytes_view why) {
+    return {status, "application/json", pretty(command_error(name, why)) + "\n", {}};
+}
+
+/// What the operator does not allow, with the statuses of ZooKeeper 3.9. Nothing: the snapshot is
+/// taken, and counts for the next one.
+std::optional<http_response> refuse_snapshot(backup_desk& desk, replica::time_point now) {
+    if (!desk.policy.snapshot_enabled) {
+        return refusal_of_command(
+            503, "snapshot", "The command is disabled: admin.snapshot.enabled=false"
+        );
+    }
+    const std::chrono::milliseconds interval = desk.policy.interval_min;
+    if (desk.snapshot_taken && now < *desk.snapshot_taken + interval) {
+        http_response refusal = refusal_of_command(
+            429,
+            "snapshot",
+            fmt::format(
+                "The last snapshot was taken less than {} ms ago (admin.rateLimiterIntervalInMS)",
+                interval.count()
+            )
+        );
+        const auto wait =
+            std::chrono::ceil<std::chrono::seconds>(*desk.snapshot_taken + interval - now);
+        refusal.fields.emplace_back("Retry-After", std::to_string(wait.count()));
+        return refusal;
+    }
+    desk.snapshot_taken = now;
+    return std::nullopt;
+}
+
+/// As ZooKeeper 3.9 has it: what it tells about the snapshot stands in the fields.
+void answer_snapshot(backup_desk& desk, const routed_request& asked) {
+    const auto transfer = admit(desk, asked);
+    if (transfer == nullptr) {
+        return;
+    }
+    const bool is_streaming = asked.asked().has_flag("streaming");
+    transfer->when_permitted(
+        backup_format::zookeeper,
+        [&desk, transfer, asked, is_streaming](zxid applied) {
+            if (auto refusal = refuse_snapshot(desk, transfer->permitted_at())) {
+                return asked.exchange->respond(*std::move(refusal));
+            }
+            transfer->open(
+                backup_format::zookeeper,
+                applied,
+                [transfer, asked, is_streaming](opened_backup opened) {
+                    name_values fields{{"last_zxid", hex(opened.at.value)}};
+                    if (opened.omitted_key_count != 0) {
+                        fields.emplace_back(
+                            "omitted_key_count", std::to_string(opened.omitted_key_count)
+                        );
+                    }
+                    if (is_streaming) {
+                        return transfer->send(
+                            std::move(opened.source), {200, "application/octet-stream", "", fields}
+                        );
+                    }
+                    const nlohmann::ordered_json told{{"command", "snapshot"}, {"error", nullptr}};
+                    http_response answer{200, "application/json", pretty(told) + "\n", fields};
+                    answer.fields.emplace_back("snapshot_size", std::to_string(opened.size_bytes));
+                    asked.exchange->respond(std::move(answer));
+                }
+            );
+        }
+    );
+}
+
+http_response refusal_of_restore() {
+    return problem(
+        409,
+        "a running server cannot be restored: clients would lose changes that they have already "
+        "seen, and the data would contradict the transaction log. To write the nodes of a backup "
+        "to running servers, use conclaved restore --subtree and conclave import. To restore the "
+        "whole ensemble, stop all servers and create new data directories with conclaved restore, "
+        "or with conclaved import from a ZooKeeper snapshot"
+    );
+}
+
+} // namespace
+
+void add_backup_routes(
+    route_table& to,
+    const route_context& context,
+    const backup_port& port,
+    background_worker& worker,
+    const bytes& command_url,
+    const snapshot_command_policy& policy
+) {
+    const auto desk = std::make_shared<backup_desk>(backup_desk{context, port, worker, policy});
+    const auto with_desk = [desk](void (*answer)(backup_desk&, const routed_request&)) {
+        return [desk, answer](const routed_request& asked) {
+            answer(*desk, asked);
+        };
+    };
+    to.add({"GET", "/v1/backup", operation::back_up, with_desk(answer_backup)});
+    to.add({"GET", "/v1/backup/log", operation::back_up, with_desk(answer_log)});
+    to.add({"POST", "/v1/restore", operation::operate, {}, 0, refusal_of_restore});
+    for (const char* const name : {"/snapshot", "/snap"}) {
+        to.add({"GET", command_url + name, operation::back_up, with_desk(answer_snapshot)});
+    }
+    const auto refuse_command = [is_enabled = policy.restore_enabled] {
+        return is_enabled
+                   ? refusal_of_restore()
+                   : refusal_of_command(
+                         503, "restore", "The command is disabled: admin.restore.enabled=false"
+                     );
+    };
+    for (const char* const name : {"/restore", "/rest"}) {
+        to.add({"POST", command_url + name, operation::operate, {}, 0, refuse_command});
+    }
+}
+
+} // namespace conclave::admin

@@ -1,0 +1,173 @@
+/// /livez and /readyz: whether to restart this server, and whether to send clients to it.
+#include "server/ports/admin/api/health_routes.hpp"
+
+#include "server/ports/admin/api/session_obstacles.hpp"
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include <memory>
+#include <optional>
+#include <utility>
+
+namespace conclave::admin {
+
+namespace {
+
+using json = nlohmann::ordered_json;
+
+/// A core thread that is busy answers within a millisecond. One that is stuck never does.
+constexpr std::chrono::seconds core_patience{5};
+
+struct health_facts {
+    replica::status status;
+    replica::ensemble_status ensemble;
+    ensemble_health health;
+    session_conditions conditions;
+};
+
+/// What the handlers share.
+struct health_state {
+    const health_settings configured;
+    session_obstacles obstacles{}; ///< admin thread only
+};
+
+using health_pointer = std::shared_ptr<health_state>;
+
+bytes why_not_serving(const replica::ensemble_status& ensemble) {
+    const bytes_view role = replica::name(ensemble.role);
+    return ensemble.leader == server_id{}
+               ? fmt::format(
+                     "role \"{}\", no leader for {} ms; see /v1/why/no-leader",
+                     role,
+                     ensemble.leaderless_ms
+                 )
+               : fmt::format(
+                     "role \"{}\", leader {}; see /v1/ensemble", role, ensemble.leader.value
+                 );
+}
+
+/// The reasons to restart this server; empty if there is none.
+json reasons_to_restart(const health_facts& facts) {
+    json reasons = json::array();
+    if (!facts.status.input_stall.empty()) {
+        reasons.push_back({{"reason", "input_stalled"}, {"detail", facts.status.input_stall}});
+    }
+    return reasons;
+}
+
+/// The reasons to send no clients to this server; empty if it serves them.
+json reasons_against(const health_facts& facts) {
+    json reasons = reasons_to_restart(facts);
+    const auto add = [&](bytes_view what, bytes detail) {
+        reasons.push_back({{"reason", what}, {"detail", std::move(detail)}});
+    };
+    if (!facts.ensemble.quarantine.empty()) {
+        add("quarantined", facts.ensemble.quarantine);
+    } else if (!facts.status.serving) {
+        add("not_serving", why_not_serving(facts.ensemble));
+    }
+    return reasons;
+}
+
+json warnings_of(const health_facts& facts, health_state& state) {
+    const auto now = std::chrono::steady_clock::now().time_since_epoch();
+    json warnings = json::array();
+    if (facts.health.level == health_level::degraded && !facts.ensemble.is_alone) {
+        warnings.push_back({{"reason", "degraded"}, {"detail", facts.health.answer}});
+    }
+    for (obstacle& each : state.obstacles.find(
+             facts.conditions, state.configured, now / std::chrono::milliseconds{1}
+         )) {
+        warnings.push_back({{"reason", each.reason}, {"detail", std::move(each.detail)}});
+    }
+    if (!facts.ensemble.other_lines.empty()) {
+        warnings.push_back(
+            {{"reason", "server_lines"},
+             {"detail",
+              fmt::format(
+                  "the server lines of the configuration file differ from the members of the "
+                  "ensemble: the file {}",
+                  facts.ensemble.other_lines
+              )}}
+        );
+    }
+    for (const std::string& each : state.configured.configuration_warnings) {
+        warnings.push_back({{"reason", "configuration"}, {"detail", each}});
+    }
+    return warnings;
+}
+
+/// Answers with what `tell(asked, facts)` makes of the facts, or with 503 if the core does not
+/// answer in time. What waits for that time holds no connection once it is answered.
+template <class Tell>
+void answer_soon(
+    const route_context& context,
+    const health_pointer& state,
+    const routed_request& asked,
+    Tell tell
+) {
+    const auto waiting = std::make_shared<std::optional<routed_request>>(asked);
+    context.core.ask(
+        [state](server_view& view, replica::instant now) {
+            ensemble_view seen = view.ensemble_now(now);
+            return health_facts{
+                view.server().current_status(now),
+                std::move(seen.known),
+                std::move(seen.health),
+                conditions_now(view, state->configured, now)};
+        },
+        [waiting, state, tell](const health_facts& facts) {
+            if (const auto answered = std::exchange(*waiting, std::nullopt)) {
+                tell(*answered, facts, *state);
+            }
+        }
+    );
+    context.call_after(core_patience, [waiting] {
+        if (const auto answered = std::exchange(*waiting, std::nullopt)) {
+            respond_json(
+                *answered,
+                {{"status", "failing"},
+                 {"reasons",
+                  {{{"reason", "core_stuck"},
+                    {"detail",
+                     "the core thread has not responded for 5 seconds; restart the server"}}}}},
+                503
+            );
+        }
+    });
+}
+
+void tell_live(const routed_request& asked, const health_facts& facts, health_state& /*state*/) {
+    const json reasons = reasons_to_restart(facts);
+    const bool is_live = reasons.empty();
+    respond_json(
+        asked, {{"status", is_live ? "ok" : "failing"}, {"reasons", reasons}}, is_live ? 200 : 503
+    );
+}
+
+void tell_ready(const routed_request& asked, const health_facts& facts, health_state& state) {
+    const json reasons = reasons_against(facts);
+    const bool is_ready = reasons.empty();
+    respond_json(
+        asked,
+        {{"status", is_ready ? "ok" : "failing"},
+         {"reasons", reasons},
+         {"warnings", warnings_of(facts, state)}},
+        is_ready ? 200 : 503
+    );
+}
+
+} // namespace
+
+void add_health_routes(route_table& to, const route_context& context, health_settings configured) {
+    const auto state = std::make_shared<health_state>(health_state{std::move(configured)});
+    to.add({"GET", "/livez", operation::probe, [&context, state](const routed_request& asked) {
+                answer_soon(context, state, asked, tell_live);
+            }});
+    to.add({"GET", "/readyz", operation::probe, [&context, state](const routed_request& asked) {
+                answer_soon(context, state, asked, tell_ready);
+            }});
+}
+
+} // namespace conclave::admin

@@ -1,0 +1,290 @@
+#include "server/ports/admin/api/leadership.hpp"
+
+#include "server/ports/admin/routing/api_json.hpp"
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+
+namespace conclave::admin {
+
+namespace {
+
+using json = nlohmann::ordered_json;
+
+std::int64_t in_ms(std::chrono::nanoseconds time) {
+    return time / std::chrono::milliseconds{1};
+}
+
+template <class Items>
+const typename Items::value_type* find(const Items& in, server_id id) {
+    const auto found = std::ranges::find(in, id, [](const auto& each) { return each.id; });
+    return found == in.end() ? nullptr : &*found;
+}
+
+bytes_view name_of(zab::denial answer) {
+    switch (answer) {
+    case zab::denial::none:
+        return "granted";
+    case zab::denial::leader_alive:
+        return "it leads, or follows a live leader";
+    case zab::denial::stale_epoch:
+        return "it has already voted in this epoch or a higher one";
+    case zab::denial::fresher:
+        return "its log is newer than the candidate's";
+    case zab::denial::membership:
+        return "the candidate is not a voter in its membership";
+    case zab::denial::no_vote:
+        break;
+    }
+    return "it cannot vote: its disk is new, or it is an observer";
+}
+
+constexpr bytes_view without_vote =
+    " cannot vote until it has followed a leader, because its disk is new. If the servers elect "
+    "no leader although all of them run, put the old disk back, or restore a backup on a majority";
+
+/// Why that voter does not help; empty if nothing speaks against it.
+bytes objection_of(const replica::member_status& voter, const leadership_facts& facts) {
+    const bytes who = fmt::format("server {} ({})", voter.id.value, voter.address);
+    const zab::peer_view* const peer = find(facts.election.peers, voter.id);
+    const link_facts* const link = find(facts.links, voter.id);
+    if (peer == nullptr || !peer->is_linked) {
+        const bool has_error = link != nullptr && !link->last_error.empty();
+        return fmt::format(
+            "{} cannot be reached: {}", who, has_error ? link->last_error : "no connection yet"
+        );
+    }
+    if (!peer->status) {
+        return fmt::format("{} is connected, but has not reported its state yet", who);
+    }
+    if (peer->status->is_impaired) {
+        return fmt::format(
+            "{} leads only if no other server can: its disk is full, or it is shutting down", who
+        );
+    }
+    if (peer->status->in == zab::role::stopped) {
+        return fmt::format("{} cannot vote: it has no data or is quarantined", who);
+    }
+    if (peer->is_disk_new) {
+        return fmt::format("{}{}", who, without_vote);
+    }
+    // Last, as it may have been in an election long ago.
+    if (peer->vote && peer->vote->answer != zab::denial::none) {
+        return fmt::format(
+            "{} refused its vote for epoch {}: {}",
+            who,
+            peer->vote->asked.value,
+            name_of(peer->vote->answer)
+        );
+    }
+    return {};
+}
+
+bool has_history(const std::vector<zab::peer_view>& peers) {
+    return std::ranges::any_of(peers, [](const zab::peer_view& each) {
+        return each.status && each.status->last > zxid{};
+    });
+}
+
+/// What an ensemble waits for that has never had a leader (zab 2.4.4).
+void add_bootstrap_reasons(std::vector<bytes>& to, const leadership_facts& facts) {
+    const auto has_data = [&](server_id id) {
+        const zab::peer_view* const peer = find(facts.election.peers, id);
+        return id == facts.ensemble.self
+                   ? facts.ensemble.last_logged > zxid{}
+                   : peer != nullptr && peer->status && peer->status->last > zxid{};
+    };
+    const auto& members = facts.ensemble.members;
+    const auto holder =
+        std::ranges::find_if(members, [&](const auto& each) { return has_data(each.id); });
+    if (holder == members.end()) {
+        to.emplace_back(
+            "this ensemble is not bootstrapped yet: it waits until all voters run, or a few "
+            "seconds after a majority does, because one of them may have the data"
+        );
+    } else if (!holder->is_voter) {
+        to.push_back(fmt::format(
+            "this ensemble is not bootstrapped yet: its data is on server {}, which cannot lead "
+            "because it is an observer. Make it a participant, or import the data on a participant",
+            holder->id.value
+        ));
+    } else {
+        to.push_back(fmt::format(
+            "this ensemble is not bootstrapped yet: its data is on server {}. Start all voters: "
+            "they must run at the same time once, because an empty one may have lost its disk",
+            holder->id.value
+        ));
+    }
+}
+
+void add_own_reasons(std::vector<bytes>& to, const leadership_facts& facts) {
+    if (!facts.ensemble.quarantine.empty()) {
+        to.push_back("this server is quarantined: " + facts.ensemble.quarantine);
+    }
+    if (facts.writes_refused) {
+        to.emplace_back("this server leads only if no other server can: its disk is full");
+    }
+    if (facts.ensemble.membership_version == zxid{} && !facts.ensemble.members.empty()) {
+        add_bootstrap_reasons(to, facts);
+    }
+    if (facts.election.stands_aside) {
+        to.emplace_back(
+            "this server has no data and may not bootstrap an ensemble, because "
+            "db.autocreate=false "
+            "(without the file initialize) or because its data was quarantined: it waits for the "
+            "other servers"
+        );
+    } else if (facts.ensemble.last_logged == zxid{} && has_history(facts.election.peers)) {
+        to.emplace_back("this server has no data, but others have: it waits until one of them leads"
+        );
+    } else if (facts.election.is_disk_new) {
+        to.push_back(fmt::format("this server{}", without_vote));
+    }
+}
+
+json witness_json(const replica::member_status& member, const leadership_facts& facts) {
+    json told{
+        {"server_id", member.id.value},
+        {"address", member.address},
+        {"is_voter", member.is_voter},
+        {"is_self", member.id == facts.ensemble.self}};
+    if (member.id == facts.ensemble.self) {
+        return told;
+    }
+    const zab::peer_view* const peer = find(facts.election.peers, member.id);
+    const link_facts* const link = find(facts.links, member.id);
+    const bool is_linked = peer != nullptr && peer->is_linked;
+    const bool has_error = !is_linked && link != nullptr && !link->last_error.empty();
+    told["is_linked"] = is_linked;
+    told["last_error"] = has_error ? json(link->last_error) : json(nullptr);
+    told["says"] = nullptr;
+    told["vote"] = nullptr;
+    if (peer != nullptr && peer->status) {
+        told["says"] = {
+            {"role", replica::name(peer->status->in)},
+            {"leader_id",
+             peer->status->leader == server_id{} ? json(nullptr)
+                                                 : json(peer->status->leader.value)},
+            {"promised_epoch", peer->status->promised.value},
+            {"last_zxid", hex_text(peer->status->last.value)},
+            {"must_not_lead", peer->status->is_impaired},
+            {"age_ms", in_ms(peer->status->age)}};
+    }
+    // Members state their role in elections only; their reports are of now.
+    const auto contact = facts.contacts.find(member.id);
+    if (is_linked && contact != facts.contacts.end() && contact->second.heard) {
+        const member_report& last = contact->second.last;
+        told["says"] = {
+            {"role", replica::name(last.role)},
+            {"leader_id", last.leader == server_id{} ? json(nullptr) : json(last.leader.value)},
+            {"promised_epoch", last.promised.value},
+            {"last_zxid", hex_text(last.logged.value)},
+            {"must_not_lead", last.is_impaired},
+            {"age_ms", in_ms(facts.now - *contact->second.heard)}};
+    }
+    if (peer != nullptr && peer->vote) {
+        told["vote"] = {
+            {"epoch", peer->vote->asked.value},
+            {"granted", peer->vote->answer == zab::denial::none},
+            {"answer", name_of(peer->vote->answer)},
+            {"age_ms", in_ms(peer->vote->age)}};
+    }
+    return told;
+}
+
+bytes answer_of(const leadership_facts& facts, const std::vector<bytes>& reasons) {
+    const replica::ensemble_status& known = facts.ensemble;
+    if (known.leader != server_id{}) {
+        return fmt::format(
+            "there is a leader: server {} in epoch {}",
+            known.leader.value,
+            known.current_epoch.value
+        );
+    }
+    return fmt::format(
+        "there has been no leader for {} ms: {}",
+        known.leaderless_ms,
+        reasons.empty() ? bytes{"an election is in progress"} : reasons.front()
+    );
+}
+
+} // namespace
+
+leadership_facts leadership_of(const server_view& view, replica::instant now) {
+    const replica::replica& server = view.server();
+    leadership_facts facts;
+    facts.ensemble = server.current_ensemble_status();
+    facts.election = server.election();
+    facts.writes_refused = server.current_status(now).writes_refused;
+    facts.links = view.links();
+    facts.now = now.monotonic;
+    for (const replica::member_status& each : facts.ensemble.members) {
+        if (const member_contact* const contact = view.others().find(each.id)) {
+            facts.contacts.emplace(each.id, *contact);
+        }
+    }
+    facts.reaches_quorum = server.members().is_quorum([&](const zab::member& each) {
+        return each.id == facts.ensemble.self ||
+               std::ranges::any_of(facts.election.peers, [&](const zab::peer_view& peer) {
+                   return peer.id == each.id && peer.is_linked;
+               });
+    });
+    const auto& elections = server.observed().elections();
+    facts.elections.assign(elections.begin(), elections.end());
+    return facts;
+}
+
+std::vector<bytes> reasons_for_no_leader(const leadership_facts& facts) {
+    std::vector<bytes> reasons;
+    if (facts.ensemble.leader != server_id{}) {
+        return reasons;
+    }
+    add_own_reasons(reasons, facts);
+    if (!facts.reaches_quorum) {
+        reasons.emplace_back("this server does not reach a quorum of the voters");
+    }
+    for (const replica::member_status& each : facts.ensemble.members) {
+        if (!each.is_voter || each.id == facts.ensemble.self) {
+            continue;
+        }
+        if (bytes objection = objection_of(each, facts); !objection.empty()) {
+            reasons.push_back(std::move(objection));
+        }
+    }
+    return reasons;
+}
+
+json leadership_json(const leadership_facts& facts) {
+    const std::vector<bytes> reasons = reasons_for_no_leader(facts);
+    json members = json::array();
+    for (const replica::member_status& each : facts.ensemble.members) {
+        members.push_back(witness_json(each, facts));
+    }
+    json elections = json::array();
+    for (auto each = facts.elections.rbegin(); each != facts.elections.rend(); ++each) {
+        elections.push_back(
+            {{"at_ms", each->wall_ms},
+             {"took_ms", each->took.count()},
+             {"leader_id", each->leader.value},
+             {"epoch", each->in.value}}
+        );
+    }
+    const replica::ensemble_status& known = facts.ensemble;
+    const server_id voted_for = facts.election.own_vote.candidate;
+    return {
+        {"answer", answer_of(facts, reasons)},
+        {"leader_id", known.leader == server_id{} ? json(nullptr) : json(known.leader.value)},
+        {"leaderless_ms", known.leaderless_ms},
+        {"role", replica::name(known.role)},
+        {"reaches_quorum", facts.reaches_quorum},
+        {"reasons", reasons},
+        {"own_vote",
+         {{"candidate_id", voted_for == server_id{} ? 0 : voted_for.value},
+          {"epoch", facts.election.own_vote.to.value}}},
+        {"members", std::move(members)},
+        {"elections", std::move(elections)}};
+}
+
+} // namespace conclave::admin

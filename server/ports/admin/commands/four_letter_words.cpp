@@ -1,0 +1,255 @@
+#include "server/ports/admin/commands/four_letter_words.hpp"
+
+#include "server/ports/admin/commands/connection_text.hpp"
+#include "server/ports/admin/facts/server_text.hpp"
+#include "server/ports/admin/facts/values.hpp"
+#include "server/ports/admin/facts/watch_text.hpp"
+#include "server/ports/admin/metrics/metrics.hpp"
+#include "server/ports/admin/metrics/process_info.hpp"
+
+#include <conclave/four_letter_words.hpp>
+#include <conclave/jute.hpp>
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <iterator>
+#include <unordered_map>
+#include <utility>
+
+namespace conclave::admin {
+
+namespace {
+
+using namespace std::string_view_literals;
+
+/// A telnet client sends this on its break key: the connection is closed.
+constexpr bytes_view telnet_break = "\xff\xf4\xff\xfd"sv;
+
+const four_letter_word* find_word(bytes_view name) {
+    const auto* const found =
+        std::ranges::find(all_four_letter_words, name, &four_letter_word::name);
+    return found == std::end(all_four_letter_words) ? nullptr : found;
+}
+
+struct word_request {
+    server_view& view;
+    bytes_view argument;
+    replica::instant now;
+};
+
+/// Selects the function of a word at compile time.
+struct word_name {
+    // NOLINTNEXTLINE(google-explicit-constructor): answer_to<"conf">
+    constexpr word_name(const char (&literal)[5]) { std::copy_n(literal, 4, letters); }
+
+    constexpr explicit word_name(bytes_view name) { std::copy_n(name.begin(), 4, letters); }
+
+    char letters[4]{};
+};
+
+bytes connection_lines(const server_view& view, bool is_long) {
+    bytes lines;
+    view.server().for_each_connection([&](const replica::connection& each) {
+        lines += connection_line(each, view.facts_of(each).is_read, is_long);
+    });
+    return lines;
+}
+
+std::vector<watched_path> data_watches(const server_view& view) {
+    std::unordered_map<replica::connection_id, session_id> sessions;
+    view.server().for_each_connection([&](const replica::connection& each) {
+        sessions.emplace(each.id, each.session);
+    });
+    std::vector<watched_path> found;
+    view.server().watches().for_each([&](bytes_view path, session::watcher_id watcher) {
+        if (view.tells_of(path, watcher)) {
+            found.push_back({path, sessions[watcher]});
+        }
+    });
+    return found;
+}
+
+/// The answer to the word `Name`: one function per row of `all_four_letter_words`.
+template <word_name Name>
+bytes answer_to(const word_request& asked) = delete;
+
+template <>
+bytes answer_to<"admn">(const word_request& asked) {
+    const auto& address = asked.view.settings().admin_address;
+    const auto& etcd = asked.view.settings().etcd_addresses;
+    return fmt::format(
+        "Server: {}\nAdmin: {}\n{}",
+        asked.view.settings().configured.server_id,
+        address ? address() : "none",
+        etcd && !etcd().empty() ? "Etcd: " + etcd() + "\n" : ""
+    );
+}
+
+template <>
+bytes answer_to<"conf">(const word_request& asked) {
+    return conf_text(asked.view.configuration_now(), asked.view.sizes());
+}
+
+template <>
+bytes answer_to<"cons">(const word_request& asked) {
+    return connection_lines(asked.view, true) + "\n";
+}
+
+template <>
+bytes answer_to<"crst">(const word_request& asked) {
+    asked.view.reset_connections();
+    return "Connection stats reset.\n";
+}
+
+template <>
+bytes answer_to<"dirs">(const word_request& asked) {
+    return dirs_text(asked.view.sizes());
+}
+
+template <>
+bytes answer_to<"dump">(const word_request& asked) {
+    const replica::replica& server = asked.view.server();
+    std::vector<connection_expiry> connections;
+    server.for_each_connection([&](const replica::connection& each) {
+        connections.push_back({asked.view.expiry_wall_ms(each, asked.now), each.peer, each.session}
+        );
+    });
+    const session::session_table& sessions = server.sessions();
+    dump_facts facts{asked.now, sessions.buckets(), server.nodes().ephemerals(), connections};
+    if (server.is_following()) {
+        auto& followed = facts.followed_sessions.emplace();
+        for (const auto& [deadline, ids] : sessions.buckets()) {
+            for (const session_id id : ids) {
+                followed[id] = sessions.find(id)->timeout;
+            }
+        }
+    }
+    return dump_text(facts);
+}
+
+template <>
+bytes answer_to<"envi">(const word_request& asked) {
+    return envi_text(read_process_facts(), asked.view.settings().version);
+}
+
+template <>
+bytes answer_to<"gtmk">(const word_request& asked) {
+    return fmt::format("{}", asked.view.trace_mask());
+}
+
+/// Clients read the digest as a Java long: of the 128 bits they get the lower half.
+template <>
+bytes answer_to<"hash">(const word_request& asked) {
+    bytes out;
+    for (const replica::digest_point& each : asked.view.server().digest_log()) {
+        fmt::format_to(
+            std::back_inserter(out),
+            "{:x}: {}\n",
+            each.at.value,
+            static_cast<std::int64_t>(each.value.low)
+        );
+    }
+    return out;
+}
+
+template <>
+bytes answer_to<"isro">(const word_request& asked) {
+    const replica::replica& server = asked.view.server();
+    return server.is_read_only() ? "ro" : server.serves_clients() ? "rw" : "null";
+}
+
+template <>
+bytes answer_to<"mntr">(const word_request& asked) {
+    const measured_facts measured = asked.view.measured_now(asked.now);
+    const process_facts process = read_process_facts();
+    return mntr_text(collect_metrics({measured, process}));
+}
+
+template <>
+bytes answer_to<"ruok">(const word_request& /*asked*/) {
+    return "imok";
+}
+
+template <>
+bytes answer_to<"srst">(const word_request& asked) {
+    asked.view.reset_server();
+    return "Server stats reset.\n";
+}
+
+template <>
+bytes answer_to<"srvr">(const word_request& asked) {
+    return srvr_text(asked.view.server_now(asked.now));
+}
+
+template <>
+bytes answer_to<"stat">(const word_request& asked) {
+    return stat_text(asked.view.server_now(asked.now), connection_lines(asked.view, false));
+}
+
+template <>
+bytes answer_to<"stmk">(const word_request& asked) {
+    std::int64_t mask = asked.view.trace_mask();
+    jute::reader{asked.argument}(mask);
+    asked.view.set_trace_mask(mask);
+    return fmt::format("{}", asked.view.trace_mask());
+}
+
+template <>
+bytes answer_to<"wchc">(const word_request& asked) {
+    return wchc_text(data_watches(asked.view));
+}
+
+template <>
+bytes answer_to<"wchp">(const word_request& asked) {
+    return wchp_text(data_watches(asked.view));
+}
+
+template <>
+bytes answer_to<"wchs">(const word_request& asked) {
+    return wchs_text(data_watches(asked.view));
+}
+
+/// In the order of `all_four_letter_words`.
+constexpr auto answers = []<std::size_t... Row>(std::index_sequence<Row...>) {
+    return std::array{&answer_to<word_name{all_four_letter_words[Row].name}>...};
+}
+(std::make_index_sequence<std::size(all_four_letter_words)>{});
+
+} // namespace
+
+std::optional<std::size_t> word_argument_size(bytes_view first_four) {
+    if (first_four == telnet_break) {
+        return 0;
+    }
+    const four_letter_word* const word = find_word(first_four);
+    return word == nullptr ? std::nullopt : std::optional{word->argument_size};
+}
+
+four_letter_words::four_letter_words(
+    server_view& view, std::function<bool(bytes_view text)> is_allowed
+)
+    : view_(view), is_allowed_(std::move(is_allowed)) {}
+
+bool four_letter_words::is_allowed(bytes_view text) const {
+    return is_allowed_ ? is_allowed_(text) : text == "srvr" || text == "admn";
+}
+
+std::optional<bytes>
+four_letter_words::answer(bytes_view text, bytes_view argument, replica::instant now) {
+    const four_letter_word* const word = find_word(text);
+    if (word == nullptr) {
+        return std::nullopt;
+    }
+    if (!is_allowed(text)) {
+        return fmt::format("{} is not executed because it is not in the whitelist.\n", text);
+    }
+    if (!view_.serves() && !word->is_answered_always) {
+        return "This ZooKeeper instance is not currently serving requests\n";
+    }
+    const auto row = static_cast<std::size_t>(word - std::begin(all_four_letter_words));
+    return answers[row]({view_, argument, now});
+}
+
+} // namespace conclave::admin

@@ -1,0 +1,35 @@
+#include "server/ports/admin/facts/values.hpp"
+
+#include <fmt/format.h>
+
+#include <array>
+#include <cmath>
+#include <ctime>
+
+namespace conclave::admin {
+
+bytes decimal(double number) {
+    constexpr double places = 10'000;
+    bytes text = fmt::format("{:.4f}", std::round(number * places) / places);
+    while (text.back() == '0' && text[text.size() - 2] != '.') {
+        text.pop_back();
+    }
+    return text;
+}
+
+bytes date(std::int64_t wall_ms) {
+    const std::time_t seconds = wall_ms / 1000;
+    std::tm fields{};
+    ::gmtime_r(&seconds, &fields);
+    std::array<char, 64> text{};
+    const std::size_t size =
+        std::strftime(text.data(), text.size(), "%a %b %d %H:%M:%S UTC %Y", &fields);
+    return {text.data(), size};
+}
+
+bytes address(const replica::peer_address& peer) {
+    const bool is_v6 = peer.ip.find(':') != bytes::npos;
+    return fmt::format("/{}{}{}:{}", is_v6 ? "[" : "", peer.ip, is_v6 ? "]" : "", peer.port);
+}
+
+} // namespace conclave::admin

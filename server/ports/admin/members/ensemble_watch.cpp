@@ -1,0 +1,102 @@
+#include "server/ports/admin/members/ensemble_watch.hpp"
+
+#include "server/ports/admin/facts/values.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace conclave::admin {
+
+void ensemble_watch::collect(replica::instant now) {
+    for (const replica::heard_report& each : server_.take_reports()) {
+        others_.learn(each);
+    }
+    others_.follow(links_ ? links_() : std::vector<link_facts>{}, now);
+}
+
+/// A few clients for each report; all of them within half a minute.
+std::vector<client_report> ensemble_watch::next_clients() {
+    constexpr std::size_t report_count = 60;
+    constexpr std::size_t count_min = 32;
+    constexpr std::size_t count_max = member_directory::client_count_max / report_count;
+    if (next_told_ >= told_in_turn_.size()) {
+        told_in_turn_ = server_.connection_ids();
+        next_told_ = 0;
+    }
+    const std::size_t count =
+        std::clamp(told_in_turn_.size() / report_count + 1, count_min, count_max);
+    std::vector<client_report> clients;
+    for (; next_told_ < told_in_turn_.size() && clients.size() < count; ++next_told_) {
+        const replica::connection* const each = server_.find_connection(told_in_turn_[next_told_]);
+        if (each != nullptr && each->phase == replica::connection_phase::established) {
+            clients.push_back({each->session, address(each->peer).substr(1)});
+        }
+    }
+    return clients;
+}
+
+std::vector<follower_report>
+ensemble_watch::followers_in(const replica::ensemble_status& known, replica::time_point now) const {
+    std::vector<follower_report> followers;
+    for (const replica::member_status& each : known.members) {
+        if (each.follower) {
+            followers.push_back(
+                {each.id,
+                 lag_of(each.follower->acknowledged, known.last_logged),
+                 committed_.behind_ms(each.follower->acknowledged, now)}
+            );
+        }
+    }
+    return followers;
+}
+
+void ensemble_watch::report(replica::instant now) {
+    collect(now);
+    const replica::ensemble_status known = server_.current_ensemble_status();
+    if (known.is_alone) {
+        return;
+    }
+    committed_.note(known.committed, now.monotonic);
+    const replica::status status = server_.current_status(now);
+    member_report own;
+    own.role = known.role;
+    own.leader = known.leader;
+    own.promised = known.promised_epoch;
+    own.logged = known.last_logged;
+    own.applied = status.last_applied;
+    own.is_impaired = status.writes_refused;
+    own.started_wall_ms = now.wall_ms - status.uptime_ms;
+    own.connection_count = status.connection_count;
+    own.console = console_;
+    own.version = version_;
+    own.followers = followers_in(known, now.monotonic);
+    own.clients = next_clients();
+    server_.report(encode(own), now);
+}
+
+ensemble_view ensemble_watch::look(replica::instant now) {
+    collect(now);
+    const replica::status status = server_.current_status(now);
+    ensemble_facts facts;
+    facts.known = server_.current_ensemble_status();
+    facts.members = server_.members();
+    facts.refuses_writes = status.writes_refused;
+    facts.uptime_ms = status.uptime_ms;
+    facts.now = now;
+    const member_contact* const leader = others_.find(facts.known.leader);
+    if (facts.known.role == zab::role::leading) {
+        facts.followers = followers_in(facts.known, now.monotonic);
+        facts.followers_at = now.monotonic;
+    } else if (leader != nullptr && leader->heard && leader->last.role == zab::role::leading) {
+        facts.followers = leader->last.followers;
+        facts.followers_at = *leader->heard;
+    }
+    ensemble_view seen;
+    seen.members = conditions_of(facts, others_);
+    seen.health = health_of(facts, seen.members);
+    seen.known = std::move(facts.known);
+    seen.applied = status.last_applied;
+    return seen;
+}
+
+} // namespace conclave::admin

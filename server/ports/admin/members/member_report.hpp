@@ -1,0 +1,86 @@
+/// The report that each server of an ensemble sends to the others about itself
+/// (docs/formats/peer-messages.md, "Report"), so that operators see the whole ensemble at any of
+/// them.
+#pragma once
+
+#include "server/core/replica/status.hpp"
+
+#include <optional>
+#include <vector>
+
+namespace conclave::admin {
+
+/// A follower, as its leader sees it.
+struct follower_report {
+    server_id id;
+    std::int64_t lag_transactions{};
+    std::int64_t behind_ms{}; ///< 0: it has everything that is committed
+
+    static void fields(auto& archive, auto& record) {
+        archive(record.id, record.lag_transactions, record.behind_ms);
+    }
+
+    friend bool operator==(const follower_report&, const follower_report&) = default;
+};
+
+/// A client that is connected to the sender.
+struct client_report {
+    session_id session;
+    bytes address; ///< "10.0.0.1:5000"
+
+    static void fields(auto& archive, auto& record) { archive(record.session, record.address); }
+
+    friend bool operator==(const client_report&, const client_report&) = default;
+};
+
+/// Later versions add fields at the end, which earlier ones ignore.
+struct member_report {
+    zab::role role{};
+    server_id leader; ///< none without one
+    epoch promised;
+    zxid logged;
+    zxid applied;
+    bool is_impaired{}; ///< it must not lead now: its disk is full, or it is about to stop
+    std::int64_t started_wall_ms{};
+    std::int64_t connection_count{};
+    bytes console; ///< URL of its admin endpoint, with the address it listens on; empty without one
+    bytes version;
+    std::vector<follower_report> followers; ///< of a leader
+    std::vector<client_report> clients;     ///< some of them; all of them in turn
+
+    static void fields(auto& archive, auto& record) {
+        auto role = static_cast<std::uint8_t>(record.role);
+        archive(
+            role,
+            record.leader,
+            record.promised,
+            record.logged,
+            record.applied,
+            record.is_impaired,
+            record.started_wall_ms,
+            record.connection_count,
+            record.console,
+            record.version,
+            record.followers,
+            record.clients
+        );
+        if constexpr (!std::is_const_v<std::remove_reference_t<decltype(record)>>) {
+            record.role = static_cast<zab::role>(role);
+        }
+    }
+
+    friend bool operator==(const member_report&, const member_report&) = default;
+};
+
+[[nodiscard]] bytes encode(const member_report& from);
+
+/// @return nothing if the content is not a report
+[[nodiscard]] std::optional<member_report> decode_member_report(bytes_view content);
+
+/// Where a browser finds the console of another member, which listens at `console`. The host of a
+/// member that listens on all its addresses is that of its server line. Empty if it listens for its
+/// own machine only, and `own_address` is the server line of another machine.
+[[nodiscard]] bytes
+reachable_console(bytes_view console, bytes_view member_address, bytes_view own_address);
+
+} // namespace conclave::admin

@@ -1,0 +1,192 @@
+#include "server/ports/admin/view/server_view.hpp"
+
+#include "server/ports/admin/facts/values.hpp"
+
+#include <conclave/server_list.hpp>
+#include <conclave/text.hpp>
+
+#include <utility>
+
+namespace conclave::admin {
+
+namespace {
+
+/// Takes role and ports from the present members, because reconfig may have changed them.
+void follow_own_line(membership_facts& member, std::uint32_t id) {
+    const std::string key = "server." + std::to_string(id) + '=';
+    for (const std::string_view line : text::split(member.text, '\n')) {
+        if (!line.starts_with(key)) {
+            continue;
+        }
+        if (const auto own = parse_server(line.substr(key.size()))) {
+            member.election_port = own->addresses.front().election_port;
+            member.quorum_port = own->addresses.front().quorum_port;
+            member.is_observer = own->role == server_role::observer;
+        }
+    }
+}
+
+} // namespace
+
+server_view::server_view(replica::replica& server, view_settings configured)
+    : replica_(server)
+    , settings_(std::move(configured))
+    , watch_(replica_, settings_.links, settings_.version)
+    , calls_(server.observed().slow_threshold(), [&server](const kv::call& of) {
+        return server.user_of(of);
+    }) {}
+
+void server_view::look_around(replica::instant now) {
+    watch_.report(now);
+    if (history_.is_due(now.monotonic)) {
+        history_.add(replica_.statistics(), replica_.current_status(now), now, calls_.totals());
+    }
+}
+
+std::optional<client_place> server_view::place_of(session_id session, replica::instant now) const {
+    if (const replica::connection* const here = replica_.connection_of(session)) {
+        return client_place{replica_.self(), address(here->peer).substr(1), now.monotonic};
+    }
+    const client_place* const elsewhere = watch_.others().place_of(session);
+    return elsewhere == nullptr ? std::nullopt : std::optional{*elsewhere};
+}
+
+server_facts server_view::server_now(replica::instant now) const {
+    return {
+        settings_.version,
+        replica_.mode(),
+        replica_.is_read_only(),
+        replica_.current_status(now),
+        replica_.statistics()};
+}
+
+measured_facts server_view::measured_now(replica::instant now) const {
+    return {
+        server_now(now),
+        replica_.current_ensemble_status(),
+        network_now(),
+        quotas(),
+        settings_.summaries ? settings_.summaries() : std::vector<summary>{},
+        sizes(),
+        links(),
+        talk_now(),
+        replica_.disks(),
+        settings_.log_queue_size ? settings_.log_queue_size() : 0,
+        keys_now()};
+}
+
+key_facts server_view::keys_now() const {
+    const kv::state& keys = replica_.keys();
+    return {
+        .has_port = settings_.etcd_addresses && !settings_.etcd_addresses().empty(),
+        .is_authentication_enabled = keys.access().is_enabled(),
+        .key_count = keys.key_count(),
+        .size = keys.live_size(),
+        .stored_size = keys.stored_size(),
+        .quota = settings_.key_quota,
+        .revision = keys.revision(),
+        .compacted = keys.compacted(),
+        .lease_count = static_cast<std::int64_t>(replica_.leases().count()),
+        .expired_lease_count = replica_.observed().expired_lease_count(),
+        .watcher_count = static_cast<std::int64_t>(replica_.key_watches().watch_count()),
+        .behind_watcher_count = static_cast<std::int64_t>(replica_.key_watches().behind_count()),
+        .lock_waiter_count = calls_.lock_waiter_count(),
+        .calls = calls_.totals()};
+}
+
+std::vector<link_facts> server_view::links() const {
+    return settings_.links ? settings_.links() : std::vector<link_facts>{};
+}
+
+talk_facts server_view::talk_now() const {
+    const replica::observations& seen = replica_.observed();
+    return {seen.operations(), seen.talkers().list(), seen.slow_count()};
+}
+
+configuration_facts server_view::configuration_now() const {
+    configuration_facts now = settings_.configured;
+    if (now.membership) {
+        now.membership->text = replica_.configuration_text();
+        follow_own_line(*now.membership, now.server_id);
+    }
+    return now;
+}
+
+directory_sizes server_view::sizes() const {
+    return settings_.sizes ? settings_.sizes() : directory_sizes{};
+}
+
+network_facts server_view::network_now() const {
+    network_facts now = settings_.network ? settings_.network() : network_facts{};
+    now.connections_rejected -= network_at_reset_.connections_rejected;
+    now.connections_closed -= network_at_reset_.connections_closed;
+    return now;
+}
+
+std::vector<quota_facts> server_view::quotas() const {
+    constexpr std::size_t count_max = 1000;
+    std::vector<quota_facts> found;
+    const tree::tree& nodes = replica_.nodes();
+    if (!nodes.has_quotas()) {
+        return found;
+    }
+    std::vector<bytes> names;
+    nodes.for_each_child("/zookeeper/quota", [&](bytes_view name) {
+        names.emplace_back(name);
+        return names.size() < count_max;
+    });
+    for (const bytes& name : names) {
+        const bytes path = "/" + name;
+        const std::optional<tree::quota_status> quota = nodes.quota_of(path);
+        if (!quota || quota->prefix != path) {
+            continue;
+        }
+        const tree::quota_limits& limits = quota->limits;
+        const tree::quota_usage used = quota->usage.value_or(tree::quota_usage{});
+        found.push_back(
+            {name,
+             limits.count_hard >= 0 ? limits.count_hard : limits.count,
+             limits.bytes_hard >= 0 ? limits.bytes_hard : limits.bytes,
+             used.count,
+             used.bytes}
+        );
+    }
+    return found;
+}
+
+connection_facts server_view::facts_of(const replica::connection& which) const {
+    const bool is_read =
+        which.phase != replica::connection_phase::closing && replica_.wants_input(which.id);
+    return {
+        which.id,
+        which.peer,
+        which.session,
+        which.timeout_ms,
+        is_read,
+        which.waiting.size(),
+        which.statistics};
+}
+
+std::int64_t
+server_view::expiry_wall_ms(const replica::connection& of, replica::instant now) const {
+    if (const session::session_state* const state = replica_.sessions().find(of.session)) {
+        return now.wall_ms + (state->deadline - now.monotonic) / std::chrono::milliseconds{1};
+    }
+    return of.statistics.established_wall_ms + settings_.handshake_timeout.count();
+}
+
+bool server_view::tells_of(bytes_view path, session::watcher_id watcher) const {
+    using selection = session::watch_selection;
+    const session::watch_table& table = replica_.watches();
+    return table.contains(watcher, path, selection::data) ||
+           table.contains(watcher, path, selection::persistent) ||
+           table.contains(watcher, path, selection::recursive);
+}
+
+void server_view::reset_server() {
+    replica_.reset_statistics();
+    calls_.reset();
+    network_at_reset_ = settings_.network ? settings_.network() : network_facts{};
+}
+
+} // namespace conclave::admin

@@ -1,0 +1,104 @@
+#include "server/ports/etcd/gateway.hpp"
+
+#include "server/ports/etcd/gateway_exchange.hpp"
+#include "server/ports/etcd/gateway_stream.hpp"
+#include "server/ports/etcd/web_refusal.hpp"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+namespace conclave::etcd {
+
+namespace {
+
+constexpr std::array<bytes_view, 3> prefixes{"/v3/", "/v3beta/", "/v3alpha/"};
+
+/// One request and one answer.
+class unary_exchange final : public gateway_exchange {
+public:
+    unary_exchange(
+        std::uint32_t stream,
+        const web_request& request,
+        const web_settings& settings,
+        const gateway_method& method
+    )
+        : gateway_exchange(stream, request, settings, method) {
+        if (!kv::is_open_ended(method.what)) {
+            limit_time(call_timeout, false);
+        }
+    }
+
+    void receive(bytes_view body, session_requests& into) override {
+        if (needs_request()) {
+            documents().append(body);
+            try_begin(into);
+        }
+    }
+
+    void end_request(session_requests& into) override {
+        if (needs_request()) {
+            documents().finish();
+            try_begin(into);
+        }
+        if (needs_request()) {
+            begin({}, into); // no document means an empty message
+        }
+    }
+
+    void deliver(kv::call_output what, session_requests& /*into*/) override {
+        answer_ = answer_.empty() ? std::move(what.message) : answer_ + what.message;
+        if (what.shared != nullptr) {
+            answer_ += *what.shared;
+        }
+        if (!what.end) {
+            return;
+        }
+        on_call_ended(what.to.stream);
+        if (*what.end != kv::error::none) {
+            return fail(grpc_status_of(*what.end, method().what));
+        }
+        count_end(kv::grpc_code::ok);
+        bytes json;
+        method().append_answer(json, std::exchange(answer_, {}));
+        respond(200, json_type, std::move(json));
+    }
+
+private:
+    [[nodiscard]] bool needs_request() const { return response() == nullptr && !has_calls(); }
+
+    /// Begins the call as soon as its request is there. Whatever follows is ignored, as in etcd.
+    void try_begin(session_requests& into) {
+        if (auto request = take_request()) {
+            *request ? begin(**std::move(request), into) : fail(request->error());
+        }
+    }
+
+    bytes answer_; ///< in protobuf
+};
+
+} // namespace
+
+bool is_gateway_path(bytes_view path) {
+    return std::ranges::any_of(prefixes, [&](bytes_view each) { return path.starts_with(each); });
+}
+
+std::unique_ptr<web_exchange> begin_gateway_exchange(
+    std::uint32_t stream, const web_request& request, const web_settings& settings
+) {
+    const bytes_view path = request.path();
+    const bytes_view path_in_version = path.substr(path.find('/', 1));
+    const gateway_method* const method = find_gateway_method(path_in_version);
+    if (method == nullptr) {
+        return std::make_unique<web_refusal>(stream, settings, 404, "Not Found");
+    }
+    if (request.method != "POST") {
+        return std::make_unique<web_refusal>(stream, settings, 405, "Method Not Allowed");
+    }
+    if (kv::is_stream(method->what) || kv::is_answer_stream(method->what)) {
+        return std::make_unique<gateway_stream>(stream, request, settings, *method);
+    }
+    return std::make_unique<unary_exchange>(stream, request, settings, *method);
+}
+
+} // namespace conclave::etcd

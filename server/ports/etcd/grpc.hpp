@@ -1,0 +1,133 @@
+/// The conventions of gRPC: which path is which call, and how messages, timeouts and errors are
+/// written into HTTP/2.
+#pragma once
+
+#include "server/core/etcd/kv/messages/error.hpp"
+#include "server/core/etcd/kv/messages/method.hpp"
+
+#include <conclave/types.hpp>
+
+#include <array>
+#include <chrono>
+#include <cstdint>
+#include <list>
+#include <memory>
+#include <optional>
+
+namespace conclave::etcd {
+
+/// How a call ended, as its client sees it.
+struct grpc_status {
+    kv::grpc_code code{};
+    bytes text{};
+
+    friend bool operator==(const grpc_status&, const grpc_status&) = default;
+};
+
+[[nodiscard]] grpc_status grpc_status_of(kv::error which);
+[[nodiscard]] grpc_status grpc_status_of(kv::error which, kv::method in);
+
+/// The login token in the value of a header field `token` or `authorization`.
+[[nodiscard]] bytes_view token_in(bytes_view field);
+
+/// Whether the value of the field `content-type` announces gRPC.
+[[nodiscard]] bool is_grpc_type(bytes_view content_type);
+
+/// The call with that path, such as "/etcdserverpb.KV/Range".
+[[nodiscard]] std::optional<kv::method> find_method(bytes_view path);
+
+/// etcd's answer to a path that it does not know.
+[[nodiscard]] grpc_status status_of_unknown(bytes_view path);
+
+/// The value of `grpc-timeout`: up to 8 digits and a unit. Nothing if it is malformed.
+[[nodiscard]] std::optional<std::chrono::nanoseconds> parse_timeout(bytes_view text);
+
+/// The value of `grpc-message`: characters outside of printable ASCII are escaped.
+[[nodiscard]] bytes percent_encoded(bytes_view text);
+
+/// The path of the standard health check, which load balancers call.
+inline constexpr bytes_view health_check_path = "/grpc.health.v1.Health/Check";
+
+/// Whether `request`, a message for the health check, asks for the server as a whole and not for
+/// one of its services, of which there are none.
+[[nodiscard]] bool asks_for_server(bytes_view request);
+
+/// The answer to that: SERVING.
+inline constexpr bytes_view health_check_answer = "\x08\x01";
+
+/// Before each message: a flag, which is 0 for one that is not compressed, and the length.
+inline constexpr std::size_t message_prefix_size = 5;
+
+/// Cuts messages out of the bytes of a stream. Its memory grows with what has arrived, not with
+/// what a prefix promises.
+class message_reader {
+public:
+    enum class result {
+        need_more,
+        whole,        ///< `take` returns the message
+        too_large,    ///< final, as the following
+        compressed,   ///< with an encoding that was not announced
+        unknown_flag, ///< neither compressed nor not
+    };
+
+    /// Takes bytes off the front of `from`, up to the end of a message.
+    [[nodiscard]] result read(bytes_view& from, std::size_t size_max);
+
+    /// The whole message. The next one begins.
+    [[nodiscard]] bytes take();
+
+    /// True between two messages.
+    [[nodiscard]] bool is_at_start() const { return prefix_size_ == 0; }
+
+    /// Of the current message, as its prefix says. Precondition: the prefix is whole.
+    [[nodiscard]] std::size_t announced_size() const;
+
+    /// Bytes of the current message that have arrived.
+    [[nodiscard]] std::size_t size() const { return message_.size(); }
+
+    [[nodiscard]] int flag() const { return prefix_[0]; }
+
+private:
+    [[nodiscard]] result check_prefix(std::size_t size_max) const;
+
+    std::array<std::uint8_t, message_prefix_size> prefix_{};
+    std::size_t prefix_size_ = 0;
+    bytes message_;
+};
+
+/// The messages of a stream that wait to be sent.
+class message_queue {
+public:
+    /// Appends the message that consists of `first` and `rest`, which may be null.
+    void push(bytes first, std::shared_ptr<const bytes> rest);
+
+    /// With the prefixes.
+    [[nodiscard]] std::size_t size() const { return size_; }
+
+    /// Bytes of memory. A part that many queues share counts in each with its fraction.
+    [[nodiscard]] std::size_t memory_size() const { return memory_size_; }
+
+    /// Moves the first `count` bytes to the end of `out`. Precondition: there are that many.
+    /// @return the size, without prefixes, of the messages that have left completely
+    std::size_t move(std::size_t count, bytes& out);
+
+private:
+    struct message {
+        bytes first;
+        std::shared_ptr<const bytes> rest;
+        std::size_t memory_size{};
+
+        [[nodiscard]] std::size_t size() const {
+            return first.size() + (rest == nullptr ? 0 : rest->size());
+        }
+    };
+
+    void append_front(std::size_t count, bytes& out) const;
+
+    std::list<message> messages_;
+    std::size_t sent_ = 0; ///< of the first message, with its prefix
+    std::size_t size_ = 0;
+    std::size_t memory_size_ = 0;
+};
+
+} // namespace conclave::etcd

@@ -1,0 +1,205 @@
+/// Answers to clients over HTTP/2.
+#include "server/ports/etcd/h2_callbacks.hpp"
+
+#include <fmt/format.h>
+
+#include <array>
+#include <utility>
+#include <vector>
+
+namespace conclave::etcd {
+
+namespace {
+
+std::uint8_t* octets(bytes_view text) {
+    return reinterpret_cast<std::uint8_t*>(const_cast<char*>(text.data()));
+}
+
+/// A header field whose name lives as long as the program, and perhaps its value as well.
+nghttp2_nv field(bytes_view name, bytes_view value, bool is_constant = true) {
+    const std::uint8_t flags =
+        NGHTTP2_NV_FLAG_NO_COPY_NAME | (is_constant ? NGHTTP2_NV_FLAG_NO_COPY_VALUE : 0);
+    return {octets(name), octets(value), name.size(), value.size(), flags};
+}
+
+const nghttp2_nv status_field = field(":status", "200");
+const nghttp2_nv content_type_field = field("content-type", "application/grpc");
+
+/// The text of a status may quote the request, and is kept until the client has read it.
+constexpr std::size_t status_size_max = 512;
+
+/// The status codes of gRPC as text.
+constexpr std::array<bytes_view, 17> code_texts{
+    "0", "1", "2", "3", "4", "5", "6", "7", "8", "9", "10", "11", "12", "13", "14", "15", "16"};
+
+} // namespace
+
+void h2_session::deliver(kv::call_output what, session_requests& into) {
+    if (what.end) {
+        gate_.on_ended(what.to.stream);
+    }
+    h2_stream* const of = find(exchange_of(what.to.stream));
+    if (of != nullptr && of->exchange != nullptr) {
+        of->exchange->deliver(std::move(what), requests_);
+        send_web(*of);
+    } else if (of != nullptr && of->is_open) {
+        const std::optional<kv::error> how = what.end;
+        push(*of, std::move(what));
+        if (how) {
+            of->is_open = false;
+            end(*of, grpc_status_of(*how, *of->what));
+        } else if (of->has_ended && of->what == kv::method::lease_keep_alive && of->unanswered == 0) {
+            end(*of, {});
+        } else {
+            send(*of);
+        }
+    }
+    hand_over(into);
+}
+
+void h2_session::deliver_metrics(std::uint32_t stream, std::shared_ptr<const bytes> page) {
+    gate_.on_metrics_delivered();
+    h2_stream* const of = find(exchange_of(stream));
+    if (of != nullptr && of->exchange != nullptr) {
+        of->exchange->deliver_metrics(*page);
+        send_web(*of);
+    }
+}
+
+/// The call is over although the replica has not ended it.
+void h2_session::end_call(h2_stream& of) {
+    if (std::exchange(of.is_open, false)) {
+        requests_.gone.push_back(of.id);
+    }
+    if (of.exchange != nullptr) {
+        of.exchange->abandon(requests_);
+    }
+}
+
+/// Queues a message of an answer. `send` or `end` must follow.
+void h2_session::push(h2_stream& of, kv::call_output what) {
+    const bool is_message = !what.message.empty() || what.shared != nullptr;
+    // An answer in good order has a message, be it an empty one.
+    const bool is_missing =
+        what.end == kv::error::none && !of.has_begun && !kv::is_stream(*of.what);
+    if (!is_message && !is_missing) {
+        return;
+    }
+    of.unanswered -= of.unanswered == 0 ? 0 : 1;
+    of.output.push(std::move(what.message), std::move(what.shared));
+}
+
+/// Ends the answer, after the messages that are queued. The rest of the request does not matter.
+void h2_session::end(h2_stream& of, grpc_status how) {
+    end_call(of);
+    set_deadline(of, time_point::max());
+    of.is = role::ignored;
+    of.unanswered = 0;
+    static_cast<void>(of.input.take()); // frees a message that is not whole
+    open_window(of);
+    recount(of);
+    if (!of.end) {
+        if (of.counted) {
+            of.counted->end(how.code);
+        }
+        how.text = how.text.substr(0, status_size_max);
+        of.end = std::move(how);
+        send(of);
+    }
+}
+
+/// Lets nghttp2 send what is queued.
+void h2_session::send(h2_stream& of) {
+    recount(of);
+    const auto id = static_cast<std::int32_t>(of.id);
+    if (std::exchange(of.has_begun, true)) {
+        nghttp2_session_resume_data(native_.get(), id); // fails if it has not come to a halt
+        return;
+    }
+    if (of.end && of.output.size() == 0) {
+        return submit_end(of, true);
+    }
+    const std::array head{status_field, content_type_field};
+    nghttp2_data_provider body{};
+    body.read_callback = &callbacks::contained<&callbacks::measure>;
+    nghttp2_submit_response(native_.get(), id, head.data(), head.size(), &body);
+}
+
+/// Sends how the call ended: after the messages or, if there are none, instead of them.
+void h2_session::submit_end(h2_stream& of, bool is_alone) {
+    const auto code = static_cast<std::size_t>(of.end->code);
+    const bytes text = percent_encoded(of.end->text);
+    const std::array fields{
+        status_field,
+        content_type_field,
+        field("grpc-status", code_texts.at(code)),
+        field("grpc-message", text, false)};
+    const std::size_t count = fields.size() - (text.empty() ? 1 : 0);
+    const auto id = static_cast<std::int32_t>(of.id);
+    if (is_alone) {
+        nghttp2_submit_response(native_.get(), id, fields.data(), count, nullptr);
+    } else {
+        constexpr std::size_t head_count = 2;
+        nghttp2_submit_trailer(native_.get(), id, fields.data() + head_count, count - head_count);
+    }
+}
+
+/// Sends what there is of a response that is not gRPC's.
+void h2_session::send_web(h2_stream& of) {
+    recount(of);
+    if (of.exchange->wants_body()) {
+        open_window(of);
+    }
+    const auto id = static_cast<std::int32_t>(of.id);
+    if (of.has_begun) {
+        nghttp2_session_resume_data(native_.get(), id);
+        return;
+    }
+    const web_response* const response = of.exchange->response();
+    if (response == nullptr) {
+        return;
+    }
+    of.has_begun = true;
+    const bytes status = fmt::to_string(response->status);
+    const bytes length = fmt::to_string(response->length.value_or(0));
+    std::vector<nghttp2_nv> fields{field(":status", status, false)};
+    for (const auto& [name, value] : response->fields) {
+        fields.push_back(
+            {octets(name), octets(value), name.size(), value.size(), NGHTTP2_NV_FLAG_NONE}
+        );
+    }
+    if (response->length) {
+        fields.push_back(field("content-length", length, false));
+    }
+    nghttp2_data_provider body{};
+    body.read_callback = &callbacks::contained<&callbacks::measure>;
+    const bool has_body = of.verb != "HEAD";
+    nghttp2_submit_response(
+        native_.get(), id, fields.data(), fields.size(), has_body ? &body : nullptr
+    );
+}
+
+/// Writes the next part of an answer into the current output.
+void h2_session::on_sent(h2_stream& of, std::size_t size) {
+    const bool is_paced = of.is_paced();
+    if (!is_paced && total_.unpaced_size > settings_.output_size_max / 2) {
+        backlog_moved_ = now_;
+    }
+    std::size_t completed = 0;
+    if (of.exchange != nullptr) {
+        out_->append(of.exchange->body().substr(0, size));
+        of.exchange->on_body_sent(size);
+        completed = of.exchange->take_sent();
+    } else {
+        completed = of.output.move(size, *out_);
+    }
+    recount(of);
+    if (is_paced && completed > 0) {
+        sent_.emplace_back(of.id, completed);
+    }
+    if (of.is != role::web || of.exchange->wants_body()) {
+        open_window(of);
+    }
+}
+
+} // namespace conclave::etcd

@@ -1,0 +1,280 @@
+#include "server/ports/etcd/h2_session.hpp"
+
+#include "server/ports/etcd/h2_callbacks.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <iterator>
+#include <new>
+#include <nghttp2/nghttp2.h>
+#include <utility>
+
+namespace conclave::etcd {
+
+namespace {
+
+/// Bytes that a client may send ahead, for each stream and for the connection.
+constexpr std::int32_t window_size = std::int32_t{1} << 20;
+
+/// Frames that wait to be sent, apart from two for each answer. There are that many only if the
+/// client sends frames that need a reply and does not read.
+constexpr std::size_t control_frame_count_max = 10'000;
+
+/// With so much unsent output, a stream must read before it may ask for more.
+constexpr std::size_t stream_output_size_max = std::size_t{64} << 10U;
+
+/// As etcd: clients may send a ping every 5 s, and more if they got data since the last one.
+constexpr std::chrono::seconds ping_interval_min{5};
+constexpr int ping_strike_count_max = 2;
+
+template <class Element>
+void move_to(std::vector<Element>& to, std::vector<Element>& from) {
+    if (to.empty()) {
+        to.swap(from);
+    } else {
+        std::move(from.begin(), from.end(), std::back_inserter(to));
+        from.clear();
+    }
+}
+
+} // namespace
+
+void h2_session::deleter::operator()(nghttp2_session* which) const {
+    nghttp2_session_del(which);
+}
+
+h2_session::h2_session(const h2_settings& settings) : settings_(settings) {
+    nghttp2_session* created = nullptr;
+    const int failed =
+        nghttp2_session_server_new2(&created, callbacks::table(), this, callbacks::options());
+    if (failed != 0) {
+        throw std::bad_alloc{};
+    }
+    native_.reset(created);
+    const std::array<nghttp2_settings_entry, 3> announced{{
+        {NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, 0xffff'ffff},
+        {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, static_cast<std::uint32_t>(window_size)},
+        {NGHTTP2_SETTINGS_NO_RFC7540_PRIORITIES, 1}, // spares the tree of streams
+    }};
+    nghttp2_submit_settings(created, NGHTTP2_FLAG_NONE, announced.data(), announced.size());
+    nghttp2_session_set_local_window_size(created, NGHTTP2_FLAG_NONE, 0, window_size);
+}
+
+h2_session::~h2_session() = default;
+
+void h2_session::receive(bytes_view data, time_point now, session_requests& into) {
+    now_ = now;
+    filter_.read(data, [this](bytes_view part) { read_frames(part); });
+    hand_over(into);
+}
+
+void h2_session::read_frames(bytes_view data) {
+    if (!is_broken_) {
+        const ssize_t taken = nghttp2_session_mem_recv(
+            native_.get(), reinterpret_cast<const std::uint8_t*>(data.data()), data.size()
+        );
+        if (taken < 0) {
+            is_broken_ = true;
+            fail(nghttp2_strerror(static_cast<int>(taken)));
+        } else if (nghttp2_session_get_outbound_queue_size(native_.get()) >
+                   control_frame_count_max + 2 * streams_.size()) {
+            is_broken_ = true;
+            fail("it does not read the replies to its frames");
+        }
+    }
+}
+
+void h2_session::on_begun(std::uint32_t stream) {
+    if (h2_stream* const of = find(exchange_of(stream))) {
+        open_window(*of);
+    }
+}
+
+void h2_session::take_output(bytes& out, std::size_t size_max) {
+    if (is_broken_) {
+        return;
+    }
+    out_ = &out;
+    out_size_max_ = size_max;
+    while (out.size() < size_max) {
+        const std::uint8_t* piece = nullptr;
+        const ssize_t size = nghttp2_session_mem_send(native_.get(), &piece);
+        if (size < 0) {
+            is_broken_ = true;
+            fail(nghttp2_strerror(static_cast<int>(size)));
+        }
+        if (size <= 0) {
+            break;
+        }
+        out.append(reinterpret_cast<const char*>(piece), static_cast<std::size_t>(size));
+    }
+    out_ = nullptr;
+}
+
+void h2_session::take_sent(std::vector<std::pair<std::uint32_t, std::size_t>>& into) {
+    move_to(into, sent_);
+}
+
+void h2_session::on_time(time_point now, session_requests& into) {
+    now_ = now;
+    if (deadline_count_ > 0) {
+        for (h2_stream& each : streams_) {
+            if (each.deadline <= now) {
+                on_time_over(each);
+            }
+        }
+    }
+    hand_over(into);
+}
+
+void h2_session::on_time_over(h2_stream& of) {
+    // A call that waits for its client to read earlier answers is not late while the client reads.
+    const time_point extended = std::min(of.asked_deadline, backlog_moved_ + call_timeout);
+    if (extended > now_) {
+        return set_deadline(of, extended);
+    }
+    if (of.exchange == nullptr) {
+        return end(of, grpc_status_of(kv::error::timeout));
+    }
+    set_deadline(of, time_point::max());
+    of.exchange->on_time_over(requests_);
+    send_web(of);
+}
+
+void h2_session::on_closed(session_requests& into) {
+    for (h2_stream& each : streams_) {
+        end_call(each);
+    }
+    is_broken_ = true;
+    hand_over(into);
+    total_ = {};
+}
+
+/// Calls that have begun get their answers; streams would never end by themselves.
+void h2_session::stop() {
+    if (is_broken_) {
+        return;
+    }
+    // nghttp2 admits new streams until the GOAWAY has left, and their clients would repeat them.
+    is_stopping_ = true;
+    nghttp2_submit_goaway(
+        native_.get(),
+        NGHTTP2_FLAG_NONE,
+        nghttp2_session_get_last_proc_stream_id(native_.get()),
+        NGHTTP2_NO_ERROR,
+        nullptr,
+        0
+    );
+    for (h2_stream& each : streams_) {
+        if (each.what && kv::is_open_ended(*each.what)) {
+            end(each, grpc_status_of(kv::error::stopped));
+        } else if (each.exchange != nullptr) {
+            each.exchange->stop(requests_);
+            send_web(each);
+        }
+    }
+}
+
+bool h2_session::has_deadline() const {
+    return deadline_count_ > 0 || !gate_.is_empty() || !requests_.gone.empty();
+}
+
+bool h2_session::is_over() const {
+    return is_broken_ || !failure_.empty() ||
+           (nghttp2_session_want_read(native_.get()) == 0 &&
+            nghttp2_session_want_write(native_.get()) == 0);
+}
+
+/// Null if the stream is closed.
+h2_stream* h2_session::find(std::uint32_t stream) {
+    return is_broken_ ? nullptr : stream_of(static_cast<std::int32_t>(stream));
+}
+
+/// Null if the stream is closed or was refused.
+h2_stream* h2_session::stream_of(std::int32_t id) {
+    if (recent_ == nullptr || recent_->id != static_cast<std::uint32_t>(id)) {
+        recent_ = static_cast<h2_stream*>(nghttp2_session_get_stream_user_data(native_.get(), id));
+    }
+    return recent_;
+}
+
+void h2_session::fail(bytes_view why) {
+    if (failure_.empty()) {
+        failure_ = why;
+    }
+}
+
+void h2_session::on_ping() {
+    const bool is_early = now_ < last_ping_ + ping_interval_min;
+    last_ping_ = now_;
+    if (std::exchange(has_sent_since_ping_, false) || !is_early) {
+        ping_strikes_ = 0;
+        return;
+    }
+    if (++ping_strikes_ > ping_strike_count_max) {
+        constexpr bytes_view reason = "too_many_pings"; // clients know this text
+        nghttp2_submit_goaway(
+            native_.get(),
+            NGHTTP2_FLAG_NONE,
+            nghttp2_session_get_last_proc_stream_id(native_.get()),
+            NGHTTP2_ENHANCE_YOUR_CALM,
+            reinterpret_cast<const std::uint8_t*>(reason.data()),
+            reason.size()
+        );
+        fail("too many pings");
+    }
+}
+
+void h2_session::hand_over(session_requests& into) {
+    gate_.filter(requests_, !is_broken_ && has_room_for_answers());
+    move_to(into.calls, requests_.calls);
+    move_to(into.messages, requests_.messages);
+    move_to(into.gone, requests_.gone);
+    move_to(into.metrics, requests_.metrics);
+}
+
+/// The differences wrap around when a number falls.
+void h2_session::set_cost(h2_stream& of, const h2_stream::cost& now) {
+    const h2_stream::cost before = std::exchange(of.counted_cost, now);
+    total_.input_size += now.input_size - before.input_size;
+    total_.answer_size += now.answer_size - before.answer_size;
+    total_.unpaced_size += now.unpaced_size - before.unpaced_size;
+    total_.unfinished_count += now.unfinished_count - before.unfinished_count;
+}
+
+/// Lets the client send as much again as was read of this request, unless it must first read its
+/// answers. Unanswered renewals stop only their own stream: the client is not to blame for them.
+void h2_session::open_window(h2_stream& of) {
+    const bool is_streaming = of.is == role::streaming;
+    if (is_streaming && of.output.size() > stream_output_size_max) {
+        return;
+    }
+    if (of.unread_size > 0) {
+        nghttp2_session_consume_connection(native_.get(), of.unread_size);
+        of.withheld_size += std::exchange(of.unread_size, 0);
+    }
+    if (of.withheld_size > 0 && (!is_streaming || of.unanswered < unanswered_count_max)) {
+        nghttp2_session_consume_stream(
+            native_.get(), static_cast<std::int32_t>(of.id), std::exchange(of.withheld_size, 0)
+        );
+    }
+}
+
+void h2_session::set_deadline(h2_stream& of, time_point when) {
+    deadline_count_ -= of.deadline == time_point::max() ? 0 : 1;
+    deadline_count_ += when == time_point::max() ? 0 : 1;
+    of.deadline = when;
+}
+
+/// Ends a request without an answer.
+void h2_session::reset(h2_stream& of, std::uint32_t code) {
+    of.is = role::ignored;
+    recount(of);
+    nghttp2_submit_rst_stream(
+        native_.get(), NGHTTP2_FLAG_NONE, static_cast<std::int32_t>(of.id), code
+    );
+}
+
+} // namespace conclave::etcd

@@ -1,0 +1,18 @@
+/// Pages of etcd's port beside its calls: /version, /health, /livez, /readyz and /metrics.
+#pragma once
+
+#include "server/ports/etcd/web_exchange.hpp"
+
+namespace conclave::etcd {
+
+/// The version of etcd whose API this server has. Clients take features from it.
+inline constexpr bytes_view api_version = "3.5.21";
+
+[[nodiscard]] std::unique_ptr<web_exchange> begin_plain_exchange(
+    std::uint32_t stream,
+    const web_request& request,
+    const web_settings& settings,
+    session_requests& into
+);
+
+} // namespace conclave::etcd

@@ -1,0 +1,120 @@
+/// The protocol of one connection of an etcd client, as a state machine: bytes and answers in,
+/// calls and bytes out.
+///
+/// `h2_session` speaks HTTP/2, `http1_session` HTTP/1.1. Neither knows a socket, a thread or a
+/// clock: `connection` has these, and gives the time with each input that needs it.
+#pragma once
+
+#include "server/core/etcd/kv/messages/call.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <utility>
+#include <vector>
+
+namespace conclave::etcd {
+
+/// A call that begins. Streams are numbered by the session, and never twice.
+struct started_call {
+    std::uint32_t stream{};
+    kv::method what{};
+    bytes request; ///< in protobuf; the messages of a stream come by `call_message`
+    bool needs_leader = false;
+    bytes token{};
+    bool is_health_check = false; ///< the server itself asks, so it needs no login
+};
+
+struct call_message {
+    std::uint32_t stream{};
+    bytes content; ///< in protobuf
+};
+
+/// Work for the server from the requests that were read, in their order within each list.
+struct session_requests {
+    std::vector<started_call> calls;
+    std::vector<call_message> messages;
+    std::vector<std::uint32_t> gone;    ///< calls that are over before the server has ended them
+    std::vector<std::uint32_t> metrics; ///< streams that ask for the page /metrics
+};
+
+/// etcd gives up a call of one request and one answer after this time: 5 s, and twice its election
+/// timeout. Its client may ask for less.
+inline constexpr std::chrono::seconds call_timeout{7};
+
+/// About the memory of a lease renewal that waits for the leader. It counts as a request.
+inline constexpr std::size_t renewal_size = 128;
+
+/// A stream with so many unanswered renewals may send no more. They pile up without a leader.
+inline constexpr std::size_t unanswered_count_max = 4'096;
+
+class session {
+public:
+    using time_point = std::chrono::steady_clock::time_point;
+
+    virtual ~session() = default;
+
+    /// Takes what was read from the socket.
+    virtual void receive(bytes_view data, time_point now, session_requests& into) = 0;
+
+    /// False while the socket should not be read. Ask again after each call that is not const.
+    [[nodiscard]] virtual bool wants_input() const { return true; }
+
+    /// True in the middle of a request: the connection may be closed if the rest does not come
+    /// soon. A client that waits for answers, or has nothing to ask, may be silent for any time.
+    [[nodiscard]] virtual bool awaits_rest_of_request() const { return false; }
+
+    /// Bytes of memory for requests that have not been handed over, and for open streams.
+    [[nodiscard]] virtual std::size_t input_size() const = 0;
+
+    /// Bytes of memory for answers that `take_output` has not given yet.
+    [[nodiscard]] virtual std::size_t answer_size() const = 0;
+
+    /// False while so many answers are unsent that the server should make no more.
+    [[nodiscard]] virtual bool has_room_for_answers() const = 0;
+
+    /// True if requests have waited for that room, and `on_time` would hand them over now.
+    [[nodiscard]] virtual bool can_resume() const { return false; }
+
+    /// True while the server has a call of this connection, or its client waits for an answer.
+    [[nodiscard]] virtual bool is_busy() const = 0;
+
+    /// An answer to a call of this connection. No effect if its client has given up. It may be the
+    /// last one that the client wants: then the call is among `session_requests::gone`.
+    virtual void deliver(kv::call_output what, session_requests& into) = 0;
+
+    /// The page that `session_requests::metrics` asked for.
+    virtual void deliver_metrics(std::uint32_t stream, std::shared_ptr<const bytes> page) = 0;
+
+    /// The server has begun with the call: its request counts no longer against what the client may
+    /// send ahead.
+    virtual void on_begun(std::uint32_t stream) = 0;
+
+    /// Appends what can be sent now, until `out` has about `size_max` bytes.
+    virtual void take_output(bytes& out, std::size_t size_max) = 0;
+
+    /// Bytes of messages that left by `take_output` since the last call, by stream; only those of
+    /// calls for which `kv::is_paced` holds.
+    virtual void take_sent(std::vector<std::pair<std::uint32_t, std::size_t>>& into) = 0;
+
+    /// Ends each call whose time is over: its client gets an error, and `into.gone` its number. To
+    /// be called several times a second while `has_deadline` is true.
+    virtual void on_time(time_point now, session_requests& into) = 0;
+
+    /// The socket is closed: adds all calls that have not ended to `into.gone`. Nothing follows.
+    virtual void on_closed(session_requests& into) = 0;
+
+    /// The server stops: asks the client to end, and refuses new calls.
+    virtual void stop() = 0;
+
+    [[nodiscard]] virtual bool has_deadline() const = 0;
+
+    /// True once the connection is to be closed after its output.
+    [[nodiscard]] virtual bool is_over() const = 0;
+
+    /// Why the server ends the connection, for its log; empty if there is nothing to complain
+    /// about.
+    [[nodiscard]] virtual bytes_view failure() const { return {}; }
+};
+
+} // namespace conclave::etcd

@@ -1,0 +1,135 @@
+#include "server/ports/etcd/web_exchange.hpp"
+
+#include "server/ports/etcd/gateway.hpp"
+#include "server/ports/etcd/plain_routes.hpp"
+
+#include <algorithm>
+
+namespace conclave::etcd {
+
+namespace {
+
+/// With so much unsent output, a client must read before it may ask for more.
+constexpr std::size_t unsent_size_max = std::size_t{1} << 20U;
+
+/// A buffer that has grown beyond this is released once it is empty.
+constexpr std::size_t kept_capacity_max = std::size_t{1} << 10U;
+
+} // namespace
+
+bytes_view web_request::field(bytes_view name) const {
+    const auto found = std::ranges::find(fields, name, &std::pair<bytes, bytes>::first);
+    return found == fields.end() ? bytes_view{} : bytes_view{found->second};
+}
+
+bytes_view web_request::path() const {
+    return bytes_view{target}.substr(0, target.find('?'));
+}
+
+std::vector<bytes_view> web_request::parameters(bytes_view name) const {
+    std::vector<bytes_view> values;
+    bytes_view rest = bytes_view{target}.substr(path().size());
+    while (!rest.empty()) {
+        rest.remove_prefix(1); // the separator
+        const bytes_view pair = rest.substr(0, rest.find('&'));
+        if (pair == name) {
+            values.emplace_back();
+        } else if (pair.starts_with(name) && pair[name.size()] == '=') {
+            values.push_back(pair.substr(name.size() + 1));
+        }
+        rest.remove_prefix(pair.size());
+    }
+    return values;
+}
+
+// ---- calls ----
+
+void web_exchange::limit_time(std::chrono::nanoseconds limit, bool is_asked_for) {
+    if (!time_limit_ || limit < *time_limit_) {
+        time_limit_ = limit;
+        is_limit_of_client_ = is_asked_for;
+    }
+}
+
+void web_exchange::begin_call(started_call begun, session_requests& into) {
+    open_calls_.push_back(begun.stream);
+    into.calls.push_back(std::move(begun));
+}
+
+void web_exchange::on_time_over(session_requests& into) {
+    end_calls(is_limit_of_client_ ? kv::error::deadline_exceeded : kv::error::timeout, into);
+}
+
+void web_exchange::end_calls(kv::error why, session_requests& into) {
+    const std::vector<std::uint32_t> given_up = open_calls_;
+    abandon(into);
+    for (const std::uint32_t each : given_up) {
+        deliver({{0, each}, {}, nullptr, why}, into);
+    }
+}
+
+void web_exchange::abandon(session_requests& into) {
+    into.gone.insert(into.gone.end(), open_calls_.begin(), open_calls_.end());
+    open_calls_.clear();
+}
+
+// ---- the response ----
+
+bool web_exchange::wants_body() const {
+    return body_.size() - sent_size_ < unsent_size_max;
+}
+
+void web_exchange::begin_response(unsigned status, bytes_view content_type, web_fields more) {
+    response_ = {status, std::move(more), std::nullopt};
+    response_->fields.emplace_back("content-type", content_type);
+    response_->fields.emplace_back("server", settings_.server);
+}
+
+void web_exchange::append_body(bytes_view text, std::size_t message_size) {
+    if (sent_size_ > body_.size() / 2) {
+        body_.substr(std::exchange(sent_size_, 0)).swap(body_); // returns the memory
+    }
+    body_ += text;
+    unsent_message_size_ += message_size;
+}
+
+void web_exchange::respond(unsigned status, bytes_view content_type, bytes body, web_fields more) {
+    begin_response(status, content_type, std::move(more));
+    response_->length = body.size();
+    body_ = std::move(body);
+    complete_response();
+}
+
+void web_exchange::respond(unsigned status, bytes_view line, web_fields more) {
+    more.emplace_back("x-content-type-options", "nosniff");
+    respond(status, "text/plain; charset=utf-8", bytes{line} + "\n", std::move(more));
+}
+
+/// A message counts as sent when nothing waits any more: that is exact for a client that reads, and
+/// never too early for one that does not.
+void web_exchange::on_body_sent(std::size_t size) {
+    sent_size_ += size;
+    if (sent_size_ < body_.size()) {
+        return;
+    }
+    sent_message_size_ += std::exchange(unsent_message_size_, 0);
+    sent_size_ = 0;
+    body_.clear();
+    if (body_.capacity() > kept_capacity_max) {
+        body_.shrink_to_fit();
+    }
+}
+
+// ---- routes ----
+
+std::unique_ptr<web_exchange> begin_exchange(
+    std::uint32_t stream,
+    const web_request& request,
+    const web_settings& settings,
+    session_requests& into
+) {
+    return is_gateway_path(request.path()) ? begin_gateway_exchange(stream, request, settings)
+                                           : begin_plain_exchange(stream, request, settings, into);
+}
+
+} // namespace conclave::etcd

@@ -1,0 +1,200 @@
+/// Requests that are plain HTTP and no gRPC calls: etcd's JSON gateway, /version, /health,
+/// /metrics.
+///
+/// Both protocols use it. `http1_session` and `h2_session` cut requests out of their connection,
+/// ask `begin_exchange` for the exchange that answers one, and send its response in their own
+/// framing.
+#pragma once
+
+#include "server/ports/etcd/call_statistics.hpp"
+#include "server/ports/etcd/session.hpp"
+
+#include <atomic>
+#include <chrono>
+#include <optional>
+
+namespace conclave::etcd {
+
+/// Header fields in the order in which they came. Names are in lower case.
+using web_fields = std::vector<std::pair<bytes, bytes>>;
+
+struct web_request {
+    bytes method; ///< as it came: "POST"
+    bytes target; ///< path and query as they came: "/health?serializable=true"
+    web_fields fields;
+
+    /// About the memory that a field takes apart from its text.
+    static constexpr std::size_t field_size = 64;
+
+    /// The first field of that name (lower case); empty if there is none.
+    [[nodiscard]] bytes_view field(bytes_view name) const;
+
+    /// The target without its query.
+    [[nodiscard]] bytes_view path() const;
+
+    /// The values of a parameter of the query, as they came. Empty for "?name".
+    [[nodiscard]] std::vector<bytes_view> parameters(bytes_view name) const;
+};
+
+struct web_response {
+    unsigned status = 200;
+    web_fields fields; ///< without those of the framing: content-length, transfer-encoding
+    std::optional<std::size_t> length; ///< of the body; nothing while its end is not known
+};
+
+/// The answers to /health, for the metrics. Any thread.
+struct health_counts {
+    std::atomic<std::uint64_t> good{0};
+    std::atomic<std::uint64_t> bad{0};
+};
+
+struct web_settings {
+    bytes server = "Conclave";                            ///< the field `server` of each response
+    std::size_t message_size_max = std::size_t{2} << 20U; ///< of a request, in protobuf
+    std::shared_ptr<health_counts> health = std::make_shared<health_counts>();
+    std::shared_ptr<call_statistics> calls = std::make_shared<call_statistics>();
+};
+
+/// One request and its response, as a state machine: the body and answers of the replica in, calls
+/// and the response out. It knows no socket, no framing, no thread and no clock.
+///
+/// Owner: the session that it was made for.
+class web_exchange {
+public:
+    virtual ~web_exchange() = default;
+
+    // ---- the request ----
+
+    /// Takes the next piece of the request's body. To be called also when the response is complete:
+    /// the piece is ignored then.
+    virtual void receive(bytes_view /*body*/, session_requests& /*into*/) {}
+
+    /// The request has no more body. To be called once for each request, also for one without body.
+    virtual void end_request(session_requests& /*into*/) {}
+
+    /// Bytes of memory for the request: parts that wait for the rest, and unanswered messages.
+    [[nodiscard]] virtual std::size_t held_size() const { return 0; }
+
+    /// False while the client should send no more, because it does not read what it asked for,
+    /// or because too many of its messages are unanswered.
+    [[nodiscard]] virtual bool wants_body() const;
+
+    /// True if a stream whose call has begun holds a part of a further message.
+    [[nodiscard]] virtual bool awaits_rest_of_message() const { return false; }
+
+    /// Ends the exchange with an error, and frees what `held_size` counts.
+    virtual void refuse(kv::error /*why*/, session_requests& /*into*/) {}
+
+    // ---- the replica ----
+
+    /// Takes an answer to one of the calls of this exchange. See `exchange_of`.
+    // NOLINTNEXTLINE(performance-unnecessary-value-param): overrides move from it
+    virtual void deliver(kv::call_output /*what*/, session_requests& /*into*/) {}
+
+    /// Takes the page that `session_requests::metrics` asked for.
+    virtual void deliver_metrics(bytes_view /*page*/) {}
+
+    /// True while the replica has calls of this exchange.
+    [[nodiscard]] bool has_calls() const { return !open_calls_.empty(); }
+
+    /// How long the replica may take, from the end of the request on. Nothing: any time.
+    [[nodiscard]] std::optional<std::chrono::nanoseconds> time_limit() const { return time_limit_; }
+
+    /// That time is over: gives up the calls that have not ended, and tells the client.
+    void on_time_over(session_requests& into);
+
+    /// The server stops: ends a response that would never end by itself.
+    virtual void stop(session_requests& /*into*/) {}
+
+    /// The client has left, or takes no more: gives up the calls that have not ended.
+    void abandon(session_requests& into);
+
+    // ---- the response ----
+
+    /// Null until the response begins. Valid as long as the exchange.
+    [[nodiscard]] const web_response* response() const { return response_ ? &*response_ : nullptr; }
+
+    /// The part of the response's body that can be sent now. A response to HEAD is sent without it.
+    /// Valid until the next call that is not const.
+    [[nodiscard]] bytes_view body() const { return bytes_view{body_}.substr(sent_size_); }
+
+    /// Bytes of memory for the body, of which some may be sent.
+    [[nodiscard]] std::size_t body_memory_size() const { return body_.size(); }
+
+    /// True if `body` has messages whose amount the replica limits (`kv::is_paced`).
+    [[nodiscard]] bool is_paced() const { return unsent_message_size_ > 0; }
+
+    /// So many bytes of `body` have been sent.
+    void on_body_sent(std::size_t size);
+
+    /// True once `body` has the rest of the response.
+    [[nodiscard]] bool is_complete() const { return is_complete_; }
+
+    /// The size, in protobuf, of the messages of a watch that were sent since the last call. For
+    /// `session::take_sent`.
+    [[nodiscard]] std::size_t take_sent() { return std::exchange(sent_message_size_, 0); }
+
+protected:
+    /// `settings` must outlive the exchange.
+    web_exchange(std::uint32_t stream, const web_settings& settings)
+        : settings_(settings), stream_(stream) {}
+
+    [[nodiscard]] const web_settings& settings() const { return settings_; }
+
+    [[nodiscard]] std::uint32_t stream() const { return stream_; }
+
+    /// The client may ask for less time than a call may take, or for a limit where there is none.
+    void limit_time(std::chrono::nanoseconds limit, bool is_asked_for);
+
+    /// Begins a call with the number `stream()` or the one below.
+    void begin_call(started_call begun, session_requests& into);
+
+    /// The replica has ended the call.
+    void on_call_ended(std::uint32_t ended) { std::erase(open_calls_, ended); }
+
+    /// Gives up the calls that have not ended, as if the replica had ended them with `why`.
+    void end_calls(kv::error why, session_requests& into);
+
+    void begin_response(unsigned status, bytes_view content_type, web_fields more = {});
+
+    /// Continues the body of the response. `message_size`: see `take_sent`.
+    void append_body(bytes_view text, std::size_t message_size = 0);
+
+    void complete_response() { is_complete_ = true; }
+
+    /// The whole response at once.
+    void respond(unsigned status, bytes_view content_type, bytes body, web_fields more = {});
+
+    /// The same with a line of text, as a Go server does it.
+    void respond(unsigned status, bytes_view line, web_fields more = {});
+
+private:
+    const web_settings& settings_;
+    std::uint32_t stream_;
+    std::vector<std::uint32_t> open_calls_;
+    std::optional<std::chrono::nanoseconds> time_limit_;
+    bool is_limit_of_client_ = false;
+    std::optional<web_response> response_;
+    bytes body_;
+    std::size_t sent_size_ = 0; ///< of `body_`
+    bool is_complete_ = false;
+    std::size_t unsent_message_size_ = 0; ///< of messages in `body_`
+    std::size_t sent_message_size_ = 0;
+};
+
+/// Begins to answer a request whose head has arrived. `stream` must be odd, as the numbers of
+/// HTTP/2's streams are: the exchange may begin a second call with the number below. `settings`
+/// must outlive the exchange.
+[[nodiscard]] std::unique_ptr<web_exchange> begin_exchange(
+    std::uint32_t stream,
+    const web_request& request,
+    const web_settings& settings,
+    session_requests& into
+);
+
+/// The stream whose exchange has begun the call `stream`.
+[[nodiscard]] constexpr std::uint32_t exchange_of(std::uint32_t stream) {
+    return stream | 1U;
+}
+
+} // namespace conclave::etcd

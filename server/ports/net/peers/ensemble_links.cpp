@@ -1,0 +1,107 @@
+#include "server/ports/net/peers/ensemble_links.hpp"
+
+#include "server/ports/net/peers/provisional_cluster.hpp"
+
+#include <utility>
+
+namespace conclave::net {
+
+namespace {
+
+/// A process that has ended closes its links or leaves them to be reset; a host that vanished does
+/// neither.
+zab::link_loss meaning_of(link_loss how) {
+    const bool is_gone = how == link_loss::closed || how == link_loss::reset;
+    return is_gone ? zab::link_loss::refused : zab::link_loss::silent;
+}
+
+} // namespace
+
+ensemble_links::ensemble_links(
+    asio::io_context& context,
+    peer_network_settings configured,
+    peer_addresses addresses,
+    replica::replica& server,
+    std::function<replica::instant()> open_batch,
+    peer_stream_factory make_stream
+)
+    : addresses_(std::move(addresses))
+    , replica_(server)
+    , open_batch_(std::move(open_batch))
+    , network_(context, std::move(configured), *this, std::move(make_stream)) {}
+
+void ensemble_links::start() {
+    adopt_cluster();
+    use_addresses();
+}
+
+void ensemble_links::follow_members() {
+    const zab::membership_state& members = replica_.members();
+    const std::pair now{members.version(), members.is_joint};
+    if (now == followed_) {
+        return;
+    }
+    followed_ = now;
+    addresses_.follow(members);
+    use_addresses();
+}
+
+void ensemble_links::use_addresses() {
+    network_.set_listeners(addresses_.listened());
+    network_.set_peers(addresses_.dialed());
+}
+
+/// A server without history belongs to no cluster, until it has applied the beginning of one.
+void ensemble_links::adopt_cluster() {
+    if (is_cluster_known_) {
+        return;
+    }
+    if (const std::optional<cluster_id> cluster = replica_.cluster()) {
+        is_cluster_known_ = true;
+        network_.set_cluster(*cluster, replica_.origin());
+    } else if (replica_.last_applied() > zxid{}) {
+        network_.set_cluster(provisional_cluster(replica_.last_applied().in_epoch()));
+    }
+}
+
+void ensemble_links::deliver(std::vector<replica::peer_output>& frames) {
+    for (replica::peer_output& each : frames) {
+        const auto link = links_.find(each.to);
+        if (link != links_.end()) {
+            network_.send(
+                each.to, link->second, {std::make_shared<const bytes>(std::move(each.frame))}
+            );
+        }
+    }
+    frames.clear();
+    adopt_cluster();
+    network_.require_version(replica_.peer_version_needed());
+}
+
+void ensemble_links::on_link_up(server_id peer, link_generation generation) {
+    static_assert(peer_version_max == replica::peer_version_max);
+    links_[peer] = generation;
+    replica_.on_link_up(peer, open_batch_(), network_.version_with(peer));
+}
+
+void ensemble_links::on_link_down(server_id peer, link_generation, link_loss how) {
+    links_.erase(peer);
+    replica_.on_link_down(peer, meaning_of(how), open_batch_());
+}
+
+void ensemble_links::on_peer_frame(server_id peer, link_generation generation, bytes_view frame) {
+    if (!replica_.on_peer_frame(peer, frame, open_batch_())) {
+        network_.drop(peer, generation, "it sent a frame that is not a valid message");
+    }
+}
+
+void ensemble_links::on_dial_refused(server_id peer) {
+    if (!links_.contains(peer)) {
+        replica_.on_link_down(peer, zab::link_loss::refused, open_batch_());
+    }
+}
+
+/// The replication core keeps what is in flight within its own window.
+void ensemble_links::on_writable(server_id, link_generation) {}
+
+} // namespace conclave::net

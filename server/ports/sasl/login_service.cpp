@@ -1,0 +1,114 @@
+#include "server/ports/sasl/login_service.hpp"
+
+#include "server/core/replica/containment.hpp"
+#include "server/system/ownership/inherited_owner.hpp"
+
+#include <cerrno>
+#include <fcntl.h>
+#include <pthread.h>
+#include <system_error>
+#include <unistd.h>
+
+namespace conclave::sasl {
+
+namespace {
+
+/// Every login would fail without this file, and the library would give it to root.
+void create_replay_cache(const std::string& path) {
+    const int file = ownership::open_or_create(path, O_RDWR, S_IRUSR | S_IWUSR);
+    if (file < 0) {
+        throw std::system_error{
+            errno, std::generic_category(), "cannot write the Kerberos replay cache " + path};
+    }
+    ::close(file);
+}
+
+} // namespace
+
+login_service::login_service(
+    mechanism chosen, const configuration::sasl_options& options, answer report
+)
+    : mechanism_(std::move(chosen))
+    , names_(options, mechanism_.default_realm)
+    , report_(std::move(report)) {
+    if (!mechanism_.replay_cache.empty()) {
+        create_replay_cache(mechanism_.replay_cache);
+    }
+    thread_ = std::thread{[this] {
+        run();
+    }};
+}
+
+login_service::~login_service() {
+    {
+        const std::lock_guard lock{mutex_};
+        is_stopping_ = true;
+    }
+    work_.notify_one();
+    thread_.join();
+}
+
+void login_service::check(replica::login_token token) {
+    {
+        const std::lock_guard lock{mutex_};
+        const std::shared_ptr<exchange>& login = logins_[token.from];
+        jobs_.push_back({std::move(token), login});
+    }
+    work_.notify_one();
+}
+
+void login_service::forget(replica::connection_id gone) {
+    const std::lock_guard lock{mutex_};
+    if (logins_.erase(gone) != 0) {
+        std::erase_if(jobs_, [gone](const job& each) { return each.token.from == gone; });
+    }
+}
+
+void login_service::run() {
+    ::pthread_setname_np(::pthread_self(), "logins");
+    while (std::optional<job> next = await_job()) {
+        outcome checked = step{};
+        if (!contain("checking a SASL token", [&] { checked = perform(*next); })) {
+            checked = unexpected{std::string{internal_error_text}};
+        }
+        finish(*next, checked && !checked->is_complete);
+        report_(next->token.from, std::move(checked));
+    }
+}
+
+std::optional<login_service::job> login_service::await_job() {
+    std::unique_lock lock{mutex_};
+    work_.wait(lock, [this] { return is_stopping_ || !jobs_.empty(); });
+    if (is_stopping_) {
+        return std::nullopt;
+    }
+    job oldest = std::move(jobs_.front());
+    jobs_.pop_front();
+    return oldest;
+}
+
+outcome login_service::perform(job& next) const {
+    if (next.login == nullptr) {
+        next.login = mechanism_.begin();
+    }
+    outcome checked = next.login->next(next.token.content);
+    if (checked && checked->is_complete) {
+        auto id = names_.id_of(checked->name);
+        if (!id) {
+            return unexpected{id.error()};
+        }
+        checked->name = *std::move(id);
+    }
+    return checked;
+}
+
+void login_service::finish(const job& done, bool continues) {
+    const std::lock_guard lock{mutex_};
+    if (!continues) {
+        logins_.erase(done.token.from);
+    } else if (const auto open = logins_.find(done.token.from); open != logins_.end()) {
+        open->second = done.login;
+    }
+}
+
+} // namespace conclave::sasl

@@ -1,0 +1,57 @@
+/// Checks the tokens of SASL logins off the core thread.
+#pragma once
+
+#include "server/core/zookeeper/service/login_port.hpp"
+#include "server/ports/sasl/mechanism.hpp"
+#include "server/ports/sasl/name_mapping.hpp"
+
+#include <condition_variable>
+#include <deque>
+#include <functional>
+#include <mutex>
+#include <thread>
+#include <unordered_map>
+
+namespace conclave::sasl {
+
+/// Checks one token after the other on a thread of its own, because Kerberos uses files.
+///
+/// It keeps at most one token and one unfinished login for each open connection. That bound holds
+/// even while the thread waits for a disk: `forget` removes them itself, under the mutex, which is
+/// never held during a check.
+class login_service final : public replica::login_port {
+public:
+    /// Called on the service's thread.
+    using answer = std::function<void(replica::connection_id, outcome)>;
+
+    /// @throws std::runtime_error if the replay cache cannot be written
+    login_service(mechanism chosen, const configuration::sasl_options& options, answer report);
+    ~login_service() override;
+
+    void check(replica::login_token token) override;
+    void forget(replica::connection_id gone) override;
+
+private:
+    struct job {
+        replica::login_token token;
+        std::shared_ptr<exchange> login; ///< null for a first token
+    };
+
+    void run();
+    [[nodiscard]] std::optional<job> await_job();
+    [[nodiscard]] outcome perform(job& next) const;
+    void finish(const job& done, bool continues);
+
+    const mechanism mechanism_;
+    const name_mapping names_;
+    const answer report_;
+
+    std::mutex mutex_;
+    std::condition_variable work_;
+    std::deque<job> jobs_;
+    std::unordered_map<replica::connection_id, std::shared_ptr<exchange>> logins_;
+    bool is_stopping_ = false;
+    std::thread thread_;
+};
+
+} // namespace conclave::sasl

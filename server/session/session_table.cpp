@@ -1,7 +1,0 @@
-#include "server/session/session_table.hpp"
-
-namespace conclave::session {
-
-template class expiry_table<session_id>;
-
-} // namespace conclave::session

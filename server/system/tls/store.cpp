@@ -1,0 +1,392 @@
+#include "server/system/tls/store.hpp"
+
+#include <conclave/text_encoding.hpp>
+
+#include <fmt/format.h>
+#include <openssl/err.h>
+#include <openssl/pem.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdio>
+#include <cstring>
+#include <stdexcept>
+
+namespace conclave::tls {
+
+namespace {
+
+/// Far above the certificates of all public authorities together.
+constexpr std::size_t file_size_max = std::size_t{16} << 20U;
+
+/// A file, and the configuration key that names it; empty if that is not known.
+struct configured_file {
+    std::string path;
+    std::string key;
+};
+
+configured_file file_of(const store_settings& store) {
+    return {store.location, store.key_prefix.empty() ? "" : store.key_prefix + ".location"};
+}
+
+configured_file password_file_of(const store_settings& store) {
+    return {
+        store.password_file, store.key_prefix.empty() ? "" : store.key_prefix + ".passwordPath"};
+}
+
+[[noreturn]] void fail(const configured_file& file, std::string_view why) {
+    throw std::runtime_error{
+        file.key.empty() ? fmt::format("cannot use {}: {}", file.path, why)
+                         : fmt::format("cannot use {} ({}): {}", file.path, file.key, why)};
+}
+
+[[noreturn]] void fail(const store_settings& store, std::string_view why) {
+    fail(file_of(store), why);
+}
+
+/// For a store with a password that is not configured.
+std::string password_advice(const store_settings& store) {
+    return store.key_prefix.empty()
+               ? "configure its password"
+               : fmt::format("set {0}.password or {0}.passwordPath", store.key_prefix);
+}
+
+std::string read_file(const configured_file& from) {
+    const std::unique_ptr<std::FILE, freed_by<std::fclose>> file{
+        std::fopen(from.path.c_str(), "rbe")};
+    if (file == nullptr) {
+        fail(from, std::strerror(errno));
+    }
+    std::string content;
+    char part[16384];
+    std::size_t size = 0;
+    while ((size = std::fread(part, 1, sizeof part, file.get())) > 0) {
+        content.append(part, size);
+        if (content.size() > file_size_max) {
+            fail(from, "it is larger than 16 MiB");
+        }
+    }
+    if (std::ferror(file.get()) != 0) {
+        fail(from, std::strerror(errno));
+    }
+    return content;
+}
+
+/// The content of a text file, as Windows and others save it.
+std::string text_of(const configured_file& from, const std::string& content) {
+    const result<bytes, text::encoding_error> converted = text::to_utf8(content);
+    if (!converted) {
+        fail(from, "it " + text::to_string(converted.error()));
+    }
+    return *converted;
+}
+
+std::string password_of(const store_settings& store) {
+    if (store.password_file.empty()) {
+        return store.password;
+    }
+    const configured_file file = password_file_of(store);
+    const std::string content = text_of(file, read_file(file));
+    return content.substr(0, content.find_first_of("\r\n"));
+}
+
+enum class store_format { pem, pkcs12, jks, jceks, bcfks, der_certificate };
+
+/// The content decides: since Java 9 a file is PKCS12 unless keytool was told otherwise, whatever
+/// its name, and Java itself goes by the content as well.
+store_format format_of(std::string_view content) {
+    constexpr char sequence = 0x30; // tags of ASN.1
+    constexpr char integer = 0x02;
+    if (content.starts_with("\xfe\xed\xfe\xed")) {
+        return store_format::jks;
+    }
+    if (content.starts_with("\xce\xce\xce\xce")) {
+        return store_format::jceks;
+    }
+    // A length of 128 octets or more, as every store has: a text may begin with the same tag, '0'.
+    if (content.size() < 2 || content[0] != sequence || (content[1] & 0x80) == 0) {
+        return store_format::pem;
+    }
+    // In front of its length stands how many octets that takes; none, if the end is marked instead.
+    const std::size_t first = 2 + static_cast<std::size_t>(content[1] & 0x7f);
+    if (first >= content.size() || content[first] == integer) {
+        return store_format::pkcs12;
+    }
+    const auto* at = reinterpret_cast<const unsigned char*>(content.data());
+    const certificate_pointer certificate{
+        d2i_X509(nullptr, &at, static_cast<long>(content.size()))};
+    (void)take_error_text();
+    return certificate == nullptr ? store_format::bcfks : store_format::der_certificate;
+}
+
+[[noreturn]] void refuse_java_store(const store_settings& store, std::string_view type) {
+    fail(
+        store,
+        fmt::format(
+            "only Java can read {0} stores; convert it with: keytool -importkeystore -srcstoretype "
+            "{0} -srckeystore {1} -deststoretype PKCS12 -destkeystore store.p12",
+            type,
+            store.location
+        )
+    );
+}
+
+bio_pointer reader_of(std::string_view content) {
+    return bio_pointer{BIO_new_mem_buf(content.data(), static_cast<int>(content.size()))};
+}
+
+struct asked_password {
+    std::string text;
+    bool was_asked_for = false;
+};
+
+/// Gives the password that is there; asks nobody on the terminal.
+int give_password(char* into, int size_max, int, void* password) {
+    auto& known = *static_cast<asked_password*>(password);
+    known.was_asked_for = true;
+    if (known.text.size() > static_cast<std::size_t>(size_max)) {
+        return -1;
+    }
+    std::memcpy(into, known.text.data(), known.text.size());
+    return static_cast<int>(known.text.size());
+}
+
+/// The text of a PEM file without the blanks around its lines, which OpenSSL does not expect.
+std::string pem_text_of(const store_settings& store, const std::string& content) {
+    constexpr std::string_view blanks = " \t\r";
+    const std::string text = text_of(file_of(store), content);
+    const char line_end = text.find('\n') == std::string::npos ? '\r' : '\n';
+    std::string lines;
+    for (std::size_t begin = 0; begin < text.size();) {
+        const std::size_t end = std::min(text.find(line_end, begin), text.size());
+        std::string_view line = std::string_view{text}.substr(begin, end - begin);
+        line.remove_prefix(std::min(line.find_first_not_of(blanks), line.size()));
+        line = line.substr(0, line.find_last_not_of(blanks) + 1);
+        lines.append(line).push_back('\n');
+        begin = end + 1;
+    }
+    return lines;
+}
+
+/// All objects of one kind in a PEM file, in their order; others are passed over.
+template <class Pointer, auto Read>
+std::vector<Pointer>
+read_all(const store_settings& store, const std::string& content, std::string_view kind) {
+    const bio_pointer from = reader_of(content);
+    std::vector<Pointer> all;
+    while (Pointer next{Read(from.get(), nullptr, nullptr, nullptr)}) {
+        all.push_back(std::move(next));
+    }
+    const bool is_end = ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
+    const std::string why = take_error_text();
+    if (!is_end) {
+        fail(store, fmt::format("{} {} in it is damaged ({})", kind, all.size() + 1, why));
+    }
+    return all;
+}
+
+std::vector<certificate_pointer>
+read_certificates(const store_settings& store, const std::string& content) {
+    return read_all<certificate_pointer, PEM_read_bio_X509>(store, content, "certificate");
+}
+
+[[noreturn]] void refuse_key(const store_settings& store, bool was_locked, const std::string& why) {
+    if (was_locked && store.password.empty() && store.password_file.empty()) {
+        fail(
+            store,
+            "its private key is encrypted, and no password is configured: " + password_advice(store)
+        );
+    }
+    fail(
+        store,
+        fmt::format(
+            "its private key cannot be read{} ({})",
+            was_locked ? " with the configured password" : "",
+            why
+        )
+    );
+}
+
+/// The private keys of a PEM file, in their order.
+std::vector<key_pointer> read_keys(const store_settings& store, std::string_view content) {
+    constexpr std::string_view mark = "-----BEGIN ";
+    std::vector<key_pointer> all;
+    for (std::size_t at = content.find(mark); at != std::string_view::npos;
+         at = content.find(mark, at + 1)) {
+        const std::string_view label = content.substr(at, content.find('\n', at) - at);
+        if ((at != 0 && content[at - 1] != '\n') || !label.ends_with("PRIVATE KEY-----")) {
+            continue;
+        }
+        asked_password password{password_of(store)};
+        key_pointer key{PEM_read_bio_PrivateKey(
+            reader_of(content.substr(at)).get(), nullptr, &give_password, &password
+        )};
+        const std::string why = take_error_text();
+        if (key == nullptr) {
+            refuse_key(store, password.was_asked_for, why);
+        }
+        all.push_back(std::move(key));
+    }
+    return all;
+}
+
+/// The one that opens the file: `password`, or null for a file without any, as Java writes trust
+/// stores on request.
+const char*
+fitting_password(const store_settings& store, PKCS12* file, const std::string& password) {
+    if (PKCS12_mac_present(file) != 1) {
+        return nullptr;
+    }
+    const bool fits = PKCS12_verify_mac(file, password.c_str(), -1) == 1;
+    if (!fits && PKCS12_verify_mac(file, nullptr, 0) != 1) {
+        fail(
+            store,
+            password.empty()
+                ? "it has a password, and none is configured: " + password_advice(store)
+                : std::string{"the configured password is wrong"}
+        );
+    }
+    (void)take_error_text();
+    return fits ? password.c_str() : nullptr;
+}
+
+/// What a PKCS12 file holds; members that are not in it are null or empty.
+own_identity parse_pkcs12(const store_settings& store, const std::string& content) {
+    const pkcs12_pointer parsed{d2i_PKCS12_bio(reader_of(content).get(), nullptr)};
+    if (parsed == nullptr) {
+        (void)take_error_text();
+        fail(store, "it is not a valid PKCS12 file");
+    }
+    EVP_PKEY* key = nullptr;
+    X509* certificate = nullptr;
+    STACK_OF(X509)* others = nullptr;
+    const std::string password = password_of(store);
+    const char* const fitting = fitting_password(store, parsed.get(), password);
+    if (PKCS12_parse(parsed.get(), fitting, &key, &certificate, &others) != 1) {
+        const std::string why = take_error_text();
+        fail(
+            store,
+            why == "unsupported" ? "it is encrypted with an outdated cipher; create it again with "
+                                   "a current version of openssl or keytool"
+                                 : why
+        );
+    }
+    own_identity found{key_pointer{key}, certificate_pointer{certificate}, {}};
+    for (int index = 0; index < sk_X509_num(others); ++index) {
+        found.intermediates.emplace_back(sk_X509_value(others, index));
+    }
+    sk_X509_free(others);
+    return found;
+}
+
+/// Makes the first certificate that one of the keys belongs to the own one. Without such a pair,
+/// the first of each kind stay together, for the caller to refuse.
+own_identity pair_up(std::vector<key_pointer> keys, std::vector<certificate_pointer> all) {
+    own_identity found;
+    std::size_t own = 0;
+    std::size_t key = 0;
+    for (std::size_t index = all.size() * keys.size(); index-- > 0;) {
+        const std::size_t certificate_index = index / keys.size();
+        const std::size_t key_index = index % keys.size();
+        if (X509_check_private_key(all[certificate_index].get(), keys[key_index].get()) == 1) {
+            own = certificate_index;
+            key = key_index;
+        }
+    }
+    (void)take_error_text(); // of the pairs that do not match
+    if (!keys.empty()) {
+        found.key = std::move(keys[key]);
+    }
+    if (!all.empty()) {
+        found.certificate = std::move(all[own]);
+        all.erase(all.begin() + static_cast<std::ptrdiff_t>(own));
+    }
+    found.intermediates = std::move(all);
+    return found;
+}
+
+own_identity parse_pem(const store_settings& store, const std::string& content) {
+    const std::string lines = pem_text_of(store, content);
+    return pair_up(read_keys(store, lines), read_certificates(store, lines));
+}
+
+trust parse_pkcs12_trust(const store_settings& store, const std::string& content) {
+    own_identity parsed = parse_pkcs12(store, content);
+    trust found{std::move(parsed.intermediates), {}};
+    if (parsed.certificate != nullptr) {
+        found.certificates.push_back(std::move(parsed.certificate));
+    }
+    return found;
+}
+
+trust parse_pem_trust(const store_settings& store, const std::string& content) {
+    const std::string lines = pem_text_of(store, content);
+    return {
+        read_certificates(store, lines),
+        read_all<revocation_pointer, PEM_read_bio_X509_CRL>(store, lines, "revocation list")};
+}
+
+/// Calls the reader of the store's format.
+template <class Pem, class Pkcs12>
+auto load(const store_settings& from, Pem read_pem, Pkcs12 read_pkcs12) {
+    const std::string content = read_file(file_of(from));
+    switch (format_of(content)) {
+    case store_format::pkcs12:
+        return read_pkcs12(from, content);
+    case store_format::jks:
+        refuse_java_store(from, "JKS");
+    case store_format::jceks:
+        refuse_java_store(from, "JCEKS");
+    case store_format::bcfks:
+        refuse_java_store(from, "BCFKS");
+    case store_format::der_certificate:
+        fail(
+            from,
+            fmt::format(
+                "it is a single certificate in binary form; convert it with: openssl x509 -inform "
+                "DER -in {} -out certificate.pem",
+                from.location
+            )
+        );
+    case store_format::pem:
+        break;
+    }
+    return read_pem(from, content);
+}
+
+} // namespace
+
+own_identity load_own_identity(const store_settings& from) {
+    own_identity found = load(from, parse_pem, parse_pkcs12);
+    if (found.key == nullptr) {
+        fail(from, "it contains no private key");
+    }
+    if (found.certificate == nullptr) {
+        fail(from, "it contains no certificate");
+    }
+    if (X509_check_private_key(found.certificate.get(), found.key.get()) != 1) {
+        (void)take_error_text();
+        fail(from, "its private key does not match its certificate");
+    }
+    return found;
+}
+
+trust load_trust(const store_settings& from) {
+    trust found = load(from, parse_pem_trust, parse_pkcs12_trust);
+    if (found.certificates.empty()) {
+        fail(from, "it contains no certificate");
+    }
+    return found;
+}
+
+std::vector<std::string> files_of(const store_settings& store) {
+    std::vector<std::string> files;
+    for (const std::string& each : {store.location, store.password_file}) {
+        if (!each.empty()) {
+            files.push_back(each);
+        }
+    }
+    return files;
+}
+
+} // namespace conclave::tls

@@ -1,3 +1,0 @@
-conclave_library(conclave-takeover
-    USES conclave-common conclave-fence conclave-maintenance conclave-tree conclave-tls Threads::Threads
-    PRIVATE_USES conclave-archive conclave-ownership nlohmann_json::nlohmann_json XXHASH)

@@ -1,0 +1,49 @@
+/// Requests to an admin endpoint that finds out by itself which token it needs.
+#pragma once
+
+#include "server/tools/commands/admin_download.hpp"
+
+#include <string>
+#include <vector>
+
+namespace conclave {
+
+/// Uses the first server that can be reached. If that asks for the token of operators, runs on this
+/// machine and has created the token itself, the client reads the token where the server says it
+/// is.
+class admin_client {
+public:
+    /// `servers` must not be empty.
+    /// @param advice  what the operator should do if no server is reached
+    explicit admin_client(
+        std::vector<admin_address> servers,
+        std::string advice =
+            "Name the endpoint of a running server with --admin; its port is admin.serverPort"
+    )
+        : servers_(std::move(servers)), advice_(std::move(advice)) {}
+
+    /// As the function `download`. A refusal (status 401 or 403) is an error message that says what
+    /// to do.
+    [[nodiscard]] result<download_outcome, std::string>
+    download(const std::string& target, function_ref<bool(bytes_view)> sink);
+
+    /// True if the server has aborted the last download.
+    [[nodiscard]] bool was_aborted() const { return was_aborted_; }
+
+private:
+    [[nodiscard]] result<download_outcome, download_failure>
+    reach(const std::string& target, function_ref<bool(bytes_view)> sink);
+
+    std::vector<admin_address> servers_; ///< those before the first were not reached
+    std::string advice_;
+    bool was_aborted_ = false;
+};
+
+/// The authorization with the token in `file`, which a server at `from` has named. Reads nothing
+/// but a token that a server has created, and only if the server runs as root or as the owner of
+/// the file: another user's program could listen at `from` to collect the token.
+/// @return an error message that says what to do
+[[nodiscard]] result<std::string, std::string>
+created_token(const std::string& file, const admin_address& from, std::optional<uid_t> answered_by);
+
+} // namespace conclave

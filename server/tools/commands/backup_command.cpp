@@ -1,0 +1,164 @@
+#include "server/tools/commands/backup_command.hpp"
+
+#include "server/tools/maintenance/backup_directory.hpp"
+#include "server/tools/maintenance/progress.hpp"
+#include "server/tools/maintenance/snapshot_file.hpp"
+#include "server/tools/maintenance/times.hpp"
+
+#include <fmt/format.h>
+
+#include <chrono>
+#include <optional>
+
+namespace conclave {
+
+namespace {
+
+using maintenance::backup_directory;
+using maintenance::octet_sink;
+using maintenance::progress;
+using answer = result<std::string, std::string>;
+
+constexpr unsigned status_ok = 200;
+constexpr unsigned status_gone = 410;
+
+std::string hex_of(zxid at) {
+    return fmt::format("0x{:x}", at.value);
+}
+
+/// The time in milliseconds. It ends the names of files, so that each backup has its own file and a
+/// listing shows them in order.
+std::string stamp() {
+    const auto now = std::chrono::system_clock::now().time_since_epoch();
+    return fmt::format("{}", std::chrono::duration_cast<std::chrono::milliseconds>(now).count());
+}
+
+/// A file that was fetched, or what the server answered instead.
+struct fetched {
+    std::string file;
+    std::int64_t size = 0;
+    download_outcome outcome;
+};
+
+result<fetched, std::string> fetch(
+    backup_directory& into, admin_client& from, const std::string& target, const std::string& file
+) {
+    fetched got;
+    got.file = file;
+    const auto size = into.write_new(file, [&](octet_sink sink) -> result<void, std::string> {
+        progress& seen = progress::current();
+        seen.begin("waiting for the server");
+        const auto count_and_write = [&](bytes_view part) {
+            if (seen.done() == 0) {
+                seen.begin("receiving");
+            }
+            seen.count_only(static_cast<std::int64_t>(part.size()));
+            return sink(part);
+        };
+        const auto done = from.download(target, count_and_write);
+        seen.stop_if_interrupted();
+        if (!done) {
+            return unexpected{done.error()};
+        }
+        got.outcome = *done;
+        if (done->status != status_ok) {
+            return unexpected{fmt::format(
+                "the server rejected the request (status {}): {}", done->status, done->problem
+            )};
+        }
+        return {};
+    });
+    if (!size && got.outcome.status != status_gone) {
+        return unexpected{size.error()};
+    }
+    got.size = size ? *size : 0;
+    return got;
+}
+
+answer take_snapshot(backup_directory& into, admin_client& from) {
+    const auto got = fetch(into, from, "/v1/backup", "snapshot-" + stamp());
+    if (!got) {
+        return unexpected{got.error()};
+    }
+    const auto added = into.add_snapshot(got->file, got->size);
+    if (!added) {
+        return unexpected{added.error()};
+    }
+    return fmt::format(
+        "snapshot {}: {} as of zxid {}, {}, {} bytes, digest {} verified\n",
+        added->file,
+        maintenance::count_text(added->node_count, added->key_count),
+        hex_of(added->at.at),
+        maintenance::iso_time(added->time_ms),
+        added->size_bytes,
+        added->digest
+    );
+}
+
+/// Takes the transactions since the last backup.
+/// @return nothing if the log of the server no longer holds them
+result<std::optional<std::string>, std::string>
+take_increment(backup_directory& into, admin_client& from) {
+    const zxid end = into.manifest().series.back().end().at;
+    const std::string target = "/v1/backup/log?from=" + hex_of(end);
+    auto got = fetch(into, from, target, "log-" + stamp());
+    if (!got && from.was_aborted()) {
+        // The server may have purged its log during the transfer. A new request gets that answer.
+        got = fetch(into, from, target, "log-" + stamp());
+    }
+    if (!got) {
+        return unexpected{got.error()};
+    }
+    if (got->outcome.status == status_gone) {
+        return std::optional<std::string>{};
+    }
+    if (got->outcome.cluster != into.manifest().cluster) {
+        return unexpected{fmt::format(
+            "{} holds backups of another ensemble: use another directory for the backups of this "
+            "server",
+            into.path().string()
+        )};
+    }
+    const auto added = into.add_log(got->file, got->size);
+    if (!added) {
+        return unexpected{added.error()};
+    }
+    if (added->transaction_count == 0) {
+        return std::optional{fmt::format("nothing new after zxid {}\n", hex_of(end))};
+    }
+    return std::optional{fmt::format(
+        "log {}: {} transactions after zxid {} up to {}, {}, {} bytes, verified\n",
+        added->file,
+        added->transaction_count,
+        hex_of(added->behind),
+        hex_of(added->last.at),
+        maintenance::iso_time(added->time_ms),
+        added->size_bytes
+    )};
+}
+
+} // namespace
+
+result<std::string, std::string> take_backup(const backup_order& order) {
+    auto opened = backup_directory::open(order.into, backup_directory::purpose::writing);
+    if (!opened) {
+        return unexpected{opened.error()};
+    }
+    admin_client from{order.from};
+    std::string told;
+    if (!opened->manifest().series.empty() && !order.is_whole) {
+        auto increment = take_increment(*opened, from);
+        if (!increment) {
+            return unexpected{increment.error()};
+        }
+        if (*increment) {
+            return **increment;
+        }
+        told =
+            "the server's log does not reach back to the last backup: a new snapshot is needed\n";
+    }
+    const answer snapshot = take_snapshot(*opened, from);
+    return snapshot ? answer{told + *snapshot} : snapshot;
+}
+
+} // namespace conclave

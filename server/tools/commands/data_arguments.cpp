@@ -1,0 +1,72 @@
+#include "server/tools/commands/data_arguments.hpp"
+
+#include "server/tools/from_zookeeper/import/zookeeper_files.hpp"
+
+#include <fmt/format.h>
+
+#include <filesystem>
+
+namespace conclave {
+
+namespace fs = std::filesystem;
+
+void add_log_directory(CLI::App& to, std::string& directory, const std::string& otherwise) {
+    to.add_option("--log-dir", directory, "dataLogDir of the server. " + otherwise)
+        ->option_text("DIRECTORY");
+}
+
+std::optional<configuration::loaded>
+load_named_configuration(const std::string& file, configuration::load_options options) {
+    configuration::loaded read = configuration::load(file, options);
+    if (read.usable()) {
+        return read;
+    }
+    if (read.values.data_directory.empty()) { // each line of another kind of file would be an error
+        fmt::print(
+            stderr, "{} sets no dataDir, so it is not the configuration file of a server\n", file
+        );
+        return std::nullopt;
+    }
+    for (const configuration::diagnostic& each : read.diagnostics) {
+        fmt::print(stderr, "{}\n", to_string(each));
+    }
+    return std::nullopt;
+}
+
+std::optional<maintenance::data_place> find_data(const std::string& given, std::string log) {
+    std::error_code failed;
+    if (fs::is_regular_file(given, failed)) {
+        const auto read = load_named_configuration(given);
+        if (!read) {
+            return std::nullopt;
+        }
+        return maintenance::data_place{read->values.data_directory, read->values.log_directory};
+    }
+    fs::path directory = fs::path{given}.lexically_normal();
+    if (!directory.has_filename()) {
+        directory = directory.parent_path();
+    }
+    if (directory.filename() == "conclave" && !fs::exists(directory / "conclave", failed)) {
+        directory = directory.parent_path(); // the folder in dataDir was named
+    }
+    return maintenance::data_place{directory.empty() ? "." : directory.string(), std::move(log)};
+}
+
+std::optional<maintenance::data_place> find_place(const std::string& given, std::string log) {
+    std::error_code failed;
+    if (!fs::is_regular_file(given, failed) || maintenance::is_zookeeper_snapshot(given)) {
+        return maintenance::data_place{given, std::move(log)};
+    }
+    if (!log.empty()) {
+        fmt::print(
+            stderr,
+            "the configuration file {} already determines the log directory: omit {}\n",
+            given,
+            log
+        );
+        return std::nullopt;
+    }
+    return find_data(given, {});
+}
+
+} // namespace conclave

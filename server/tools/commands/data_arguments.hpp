@@ -1,0 +1,33 @@
+/// How the offline commands name the data directory of a server.
+#pragma once
+
+#include "server/configuration/load.hpp"
+#include "server/tools/maintenance/data_place.hpp"
+
+#include <CLI/CLI.hpp>
+
+#include <optional>
+#include <string>
+
+namespace conclave {
+
+/// Adds the option --log-dir. `otherwise`: a sentence that says what the default is.
+void add_log_directory(CLI::App& to, std::string& directory, const std::string& otherwise);
+
+/// Reads a file that was named instead of a data directory.
+/// @return nothing if it is not a usable configuration; the reason was printed
+[[nodiscard]] std::optional<configuration::loaded>
+load_named_configuration(const std::string& file, configuration::load_options options = {});
+
+/// The directories that a configuration file names, or `given` itself if it is a directory.
+/// @return nothing if the configuration file has errors, which were printed
+[[nodiscard]] std::optional<maintenance::data_place>
+find_data(const std::string& given, std::string log);
+
+/// The directories of a server: `given` and `log`, or those that the configuration file `given`
+/// names.
+/// @return nothing if there is an error, which was printed
+[[nodiscard]] std::optional<maintenance::data_place>
+find_place(const std::string& given, std::string log);
+
+} // namespace conclave

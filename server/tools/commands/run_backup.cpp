@@ -1,0 +1,212 @@
+#include "server/tools/commands/all_commands.hpp"
+#include "server/tools/commands/backup_command.hpp"
+#include "server/tools/commands/command_parser.hpp"
+#include "server/tools/commands/progress_display.hpp"
+#include "server/tools/commands/secret_file.hpp"
+#include "server/tools/maintenance/backup_directory.hpp"
+#include "server/tools/maintenance/times.hpp"
+
+#include <conclave/text.hpp>
+
+#include <fmt/format.h>
+
+#include <cstdlib>
+#include <vector>
+
+namespace conclave {
+
+namespace {
+
+int verify_backup(const std::string& directory) {
+    using maintenance::backup_directory;
+    const auto opened = backup_directory::open(directory, backup_directory::purpose::reading);
+    if (!opened) {
+        return failure(opened.error());
+    }
+    const std::vector<maintenance::verification_failure> wrong = [&] {
+        const progress_display display;
+        return opened->verify();
+    }();
+    bool is_damaged = false;
+    for (const maintenance::verification_failure& each : wrong) {
+        fmt::print(stderr, "{}\n", each.text);
+        is_damaged = is_damaged || each.is_damage;
+    }
+    for (const maintenance::backup_series& each : opened->manifest().series) {
+        const auto& end = each.logs.empty() ? each.snapshot.time_ms : each.logs.back().time_ms;
+        fmt::print(
+            "zxid 0x{:x} ({}) to 0x{:x} ({})\n",
+            each.snapshot.at.at.value,
+            maintenance::iso_time(each.snapshot.time_ms),
+            each.end().at.value,
+            maintenance::iso_time(end)
+        );
+    }
+    fmt::print("{}\n", wrong.empty() ? "whole" : is_damaged ? "damaged" : "not verified");
+    return wrong.empty() ? EXIT_SUCCESS : exit_failed;
+}
+
+/// "Bearer TOKEN" or "digest NAME:PASSWORD", from the first line of a file.
+result<std::string, std::string>
+read_authorization(const std::string& scheme, const std::string& file) {
+    const auto line = read_secret(file);
+    return line ? result<std::string, std::string>{scheme + " " + *line} : line;
+}
+
+/// The arguments of `conclaved backup`.
+struct backup_arguments {
+    std::string directory;
+    std::string address;
+    std::string token_file;
+    std::string credentials_file;
+    bool verifies = false;
+    bool is_whole = false;
+    download_keys keys;
+    std::int64_t timeout_s = admin_address{}.patience.count();
+};
+
+void add_tls_options(CLI::App& to, download_keys& keys) {
+    add_option(
+        to,
+        "--ca",
+        "FILE",
+        keys.trusted,
+        "With https: the trusted CA certificates (PEM). Default: those of the system"
+    );
+    auto* const certificate = add_option(
+        to,
+        "--certificate",
+        "FILE",
+        keys.certificate,
+        "With https: the client certificate (PEM). Default: none"
+    );
+    add_option(to, "--key", "FILE", keys.private_key, "With --certificate: its private key (PEM)")
+        ->needs(certificate);
+}
+
+void add_options(CLI::App& to, backup_arguments& given) {
+    to.add_option(
+          "directory", given.directory, "The directory of the backup, created if it is missing"
+    )
+        ->required()
+        ->option_text("DIRECTORY");
+    auto* const admin = add_option(
+        to,
+        "-a,--admin",
+        "[https://]HOST:PORT",
+        given.address,
+        "The admin endpoint of any server of the ensemble. Of several, separated by commas, the "
+        "first that can be reached is used. Default: $CONCLAVE_ADMIN, or localhost:2180"
+    );
+    to.add_flag(
+          "--verify", given.verifies, "Take no backup, but verify all files of the existing one"
+    )
+        ->excludes(admin);
+    auto* const token = add_option(
+        to,
+        "--token-file",
+        "FILE",
+        given.token_file,
+        "Authenticate as an operator with the token in the first line of FILE. Default: the token "
+        "that the server has created, if it runs on this machine"
+    );
+    add_option(
+        to,
+        "--credentials-file",
+        "FILE",
+        given.credentials_file,
+        "Authenticate with the NAME:PASSWORD in the first line of FILE (scheme digest)"
+    )
+        ->excludes(token);
+    to.add_flag(
+        "--full", given.is_whole, "Take a snapshot even if the new transactions would be enough"
+    );
+    add_option(
+        to,
+        "--timeout",
+        "SECONDS",
+        given.timeout_s,
+        fmt::format(
+            "Give up if the server sends nothing for this long, 1 to 86400. Default: {}",
+            given.timeout_s
+        )
+    )
+        ->check(CLI::Range(1, 86'400));
+    add_tls_options(to, given.keys);
+}
+
+/// The token or password that was given; empty without.
+result<std::string, std::string> authorization_of(const backup_arguments& given) {
+    if (!given.token_file.empty()) {
+        return read_authorization("Bearer", given.token_file);
+    }
+    return given.credentials_file.empty() ? result<std::string, std::string>{std::string{}}
+                                          : read_authorization("digest", given.credentials_file);
+}
+
+/// @return an error message if an argument cannot be used
+result<backup_order, std::string> order_of(const backup_arguments& given) {
+    const char* const usual = std::getenv("CONCLAVE_ADMIN");
+    const std::string addresses = !given.address.empty()                 ? given.address
+                                  : usual != nullptr && usual[0] != '\0' ? usual
+                                                                         : "localhost:2180";
+    const auto authorization = authorization_of(given);
+    if (!authorization) {
+        return unexpected{authorization.error()};
+    }
+    backup_order order{{}, given.directory, given.is_whole};
+    for (const std::string& each : text::parse_words(addresses)) {
+        auto from = parse_admin_address(each);
+        if (!from) {
+            return unexpected{from.error()};
+        }
+        from->keys = given.keys;
+        from->patience = std::chrono::seconds{given.timeout_s};
+        from->authorization = *authorization;
+        order.from.push_back(*std::move(from));
+    }
+    return order.from.empty() ? result<backup_order, std::string>{unexpected{
+                                    std::string{"--admin names no admin endpoint"}}}
+                              : order;
+}
+
+} // namespace
+
+int run_backup(int count, char** values) {
+    backup_arguments given;
+    CLI::App command{
+        "Back up a running server. The first backup in a directory is a snapshot, later ones add "
+        "the transactions since the last backup. Each file is verified before it counts; a backup "
+        "that fails leaves nothing behind.",
+        "conclaved backup"};
+    add_options(command, given);
+    command.footer(
+        "Examples:\n"
+        "  conclaved backup /backup/conclave\n"
+        "  conclaved backup --admin server-2:2180 --token-file token /backup/conclave\n"
+        "  conclaved backup --verify /backup/conclave\n\n"
+        "Exit codes: 0 success, 1 the backup failed, is damaged or could not be verified,\n"
+        "2 an argument is wrong."
+    );
+    if (const auto done = parse(command, "[OPTIONS] DIRECTORY", count, values)) {
+        return *done;
+    }
+    if (given.verifies) {
+        return verify_backup(given.directory);
+    }
+    const auto order = order_of(given);
+    if (!order) {
+        return usage_error(order.error());
+    }
+    const auto taken = [&] {
+        const progress_display display;
+        return take_backup(*order);
+    }();
+    if (!taken) {
+        return failure(taken.error());
+    }
+    fmt::print("{}", *taken);
+    return EXIT_SUCCESS;
+}
+
+} // namespace conclave

@@ -1,0 +1,64 @@
+#include "server/disk/log/posix_file_system.hpp"
+#include "server/tools/commands/all_commands.hpp"
+#include "server/tools/commands/command_parser.hpp"
+#include "server/tools/commands/data_arguments.hpp"
+#include "server/tools/commands/progress_display.hpp"
+#include "server/tools/maintenance/examination.hpp"
+#include "server/tools/maintenance/temporary_directory.hpp"
+
+#include <fmt/format.h>
+
+#include <cstdlib>
+
+namespace conclave {
+
+int run_doctor(int count, char** values) {
+    std::string given;
+    std::string log_directory;
+    bool as_json = false;
+    CLI::App command{
+        "Check the data directory of a stopped server: list its contents, verify all checksums, "
+        "and print what to do about each problem. Nothing is changed.",
+        "conclaved doctor"};
+    command.add_option("directory", given, "dataDir of the server, or its configuration file")
+        ->required()
+        ->option_text("DIRECTORY");
+    add_log_directory(
+        command, log_directory, "Default: where the server had its log at its last start"
+    );
+    command.add_flag("--json", as_json, "Print the report as JSON");
+    command.footer(
+        "Examples:\n"
+        "  conclaved doctor /var/lib/conclave\n"
+        "  conclaved doctor /etc/conclave/conclave.cfg\n\n"
+        "Exit codes: 0 a server can start with this data, 1 the data is damaged or incomplete,\n"
+        "2 there is no data directory, or an argument is wrong."
+    );
+    if (const auto done = parse(command, "[OPTIONS] DIRECTORY", count, values)) {
+        return *done;
+    }
+    const auto where = find_data(given, log_directory);
+    if (!where) {
+        return exit_bad_usage;
+    }
+    const auto scratch = maintenance::temporary_directory::parent();
+    if (!scratch) {
+        return usage_error(scratch.error());
+    }
+    txnlog::posix_file_system files;
+    const auto report = [&] {
+        const progress_display display;
+        return maintenance::examine(files, *where, scratch->string());
+    }();
+    if (!report) {
+        return usage_error(fmt::format(
+            "there is no readable folder \"conclave\" in {}: name the dataDir of a server, or its "
+            "configuration file",
+            where->data_directory
+        ));
+    }
+    fmt::print("{}", as_json ? to_json(*report) : to_text(*report));
+    return report->is_usable() ? EXIT_SUCCESS : exit_failed;
+}
+
+} // namespace conclave

@@ -1,0 +1,163 @@
+#include "server/configuration/binary_file.hpp"
+#include "server/configuration/data_directory.hpp"
+#include "server/daemon/import_check.hpp"
+#include "server/disk/log/posix_file_system.hpp"
+#include "server/tools/commands/all_commands.hpp"
+#include "server/tools/commands/command_parser.hpp"
+#include "server/tools/commands/data_arguments.hpp"
+#include "server/tools/commands/progress_display.hpp"
+#include "server/tools/from_etcd/etcd_import.hpp"
+#include "server/tools/from_etcd/key_restore.hpp"
+#include "server/tools/from_zookeeper/import/import.hpp"
+#include "server/tools/from_zookeeper/import/zookeeper_files.hpp"
+#include "server/tools/from_zookeeper/takeover/log_tail.hpp"
+#include "server/tools/maintenance/durable_file.hpp"
+
+#include <fmt/format.h>
+
+#include <cstdlib>
+#include <vector>
+
+namespace conclave {
+
+namespace {
+
+/// The arguments of `conclaved import`.
+struct import_order {
+    std::string source;
+    std::string source_log; ///< empty: the usual place
+    maintenance::data_place into;
+    bool is_snapshot_only = false;
+};
+
+int import_from_zookeeper(const import_order& order) {
+    const auto from = find_place(order.source, order.source_log);
+    if (!from) {
+        return exit_bad_usage;
+    }
+    const bool reads_log =
+        !order.is_snapshot_only && std::filesystem::is_directory(from->data_directory);
+    const maintenance::zookeeper_listing source =
+        reads_log ? maintenance::list_zookeeper_files(from->data_directory, from->log_directory)
+                  : maintenance::zookeeper_listing{};
+    if (takeover::is_log_in_use(source).value_or(false)) {
+        return failure(fmt::format(
+            "ZooKeeper is running on {}, and the import would lack its further writes. Stop it "
+            "first; for a rehearsal, import a copy of its files",
+            from->data_directory
+        ));
+    }
+    txnlog::posix_file_system files;
+    const auto report = [&] {
+        const progress_display display;
+        return maintenance::import_zookeeper(
+            files,
+            from->data_directory,
+            from->log_directory,
+            order.into,
+            order.is_snapshot_only ? maintenance::zookeeper_log_use::ignored
+                                   : maintenance::zookeeper_log_use::required
+        );
+    }();
+    if (!report) {
+        return failure(report.error());
+    }
+    fmt::print("{}", to_text(*report));
+    if (source.logs.empty()) {
+        return EXIT_SUCCESS;
+    }
+    const auto noted = maintenance::write_text_durably(
+        import_source_file(order.into.data_directory),
+        import_source_text(std::max(report->last, source.logs.back().at), source.folders)
+    );
+    return noted ? EXIT_SUCCESS : failure(noted.error());
+}
+
+int import_from_etcd(migration::etcd_files from, const import_order& order) {
+    if (order.is_snapshot_only) {
+        from.log.clear();
+    } else if (!order.source_log.empty()) {
+        from.log = order.source_log;
+    }
+    const std::string report = [&] {
+        const progress_display display;
+        return migration::import_etcd(from, order.into);
+    }();
+    fmt::print("{}", report);
+    return EXIT_SUCCESS;
+}
+
+/// Only ZooKeeper compresses its snapshots itself.
+std::string objection_to_packing(const std::string& source) {
+    constexpr std::size_t beginning_size = 512;
+    std::error_code ignored;
+    if (!std::filesystem::is_regular_file(source, ignored) ||
+        maintenance::is_zookeeper_snapshot(source)) {
+        return {};
+    }
+    const auto beginning = configuration::read_file(source, beginning_size);
+    return beginning ? configuration::objection_to_packed_file(*beginning) : "";
+}
+
+int import_source(const import_order& order) {
+    if (migration::is_key_snapshot(order.source)) {
+        return usage_error(
+            fmt::format("{} is a snapshot of Conclave: use conclaved restore", order.source)
+        );
+    }
+    if (const std::string packed = objection_to_packing(order.source); !packed.empty()) {
+        return usage_error(fmt::format("cannot import {}: {}", order.source, packed));
+    }
+    const auto of_etcd = migration::find_etcd_files(order.source);
+    return of_etcd ? import_from_etcd(*of_etcd, order) : import_from_zookeeper(order);
+}
+
+} // namespace
+
+int run_import(int count, char** values) {
+    std::vector<std::string> given;
+    std::string log_directory;
+    bool is_snapshot_only = false;
+    CLI::App command{
+        "Create a data directory from the files of a stopped ZooKeeper server (3.4 to 3.9) or etcd "
+        "member (3.4 to 3.6): its newest valid snapshot and the transactions after it. These files "
+        "are not changed. For an ensemble, import the same files on each server.",
+        "conclaved import"};
+    command
+        .add_option(
+            "directories",
+            given,
+            "The dataDir and dataLogDir of ZooKeeper, then the new dataDir, which must hold no "
+            "data of Conclave. A configuration file can replace the directories of either server. "
+            "The first argument can also be a single snapshot file of ZooKeeper or etcd, or the "
+            "--data-dir of etcd, followed by its --wal-dir if it has one"
+        )
+        ->required()
+        ->expected(2, 3)
+        ->option_text("DIRECTORY...");
+    add_log_directory(command, log_directory, "Default: the new dataDir");
+    command.add_flag(
+        "--snapshot-only",
+        is_snapshot_only,
+        "Import the newest snapshot without the transaction log. Changes after the snapshot are "
+        "lost"
+    );
+    command.footer("Examples:\n"
+                   "  conclaved import /etc/zookeeper/conf/zoo.cfg /var/lib/conclave\n"
+                   "  conclaved import /var/lib/zookeeper /var/lib/conclave\n"
+                   "  conclaved import etcd-snapshot.db /var/lib/conclave\n\n"
+                   "Exit codes: 0 success, 1 the import failed, 2 an argument is wrong.");
+    const char* const usage = "[OPTIONS] ZOOKEEPER_DATA_DIR [ZOOKEEPER_LOG_DIR] DATADIR\n"
+                              "       conclaved import [OPTIONS] ETCD_DATA [ETCD_WAL_DIR] DATADIR";
+    if (const auto done = parse(command, usage, count, values)) {
+        return *done;
+    }
+    const auto into = find_place(given.back(), log_directory);
+    if (!into) {
+        return exit_bad_usage;
+    }
+    const std::string source_log = given.size() == 3 ? given[1] : std::string{};
+    return import_source({given.front(), source_log, *into, is_snapshot_only});
+}
+
+} // namespace conclave

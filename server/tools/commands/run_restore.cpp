@@ -1,0 +1,239 @@
+#include "server/disk/log/posix_file_system.hpp"
+#include "server/tools/commands/all_commands.hpp"
+#include "server/tools/commands/command_parser.hpp"
+#include "server/tools/commands/data_arguments.hpp"
+#include "server/tools/commands/progress_display.hpp"
+#include "server/tools/from_etcd/etcd_import.hpp"
+#include "server/tools/from_etcd/key_restore.hpp"
+#include "server/tools/maintenance/restore.hpp"
+#include "server/tools/maintenance/subtree_extraction.hpp"
+#include "server/tools/maintenance/times.hpp"
+
+#include <conclave/text.hpp>
+
+#include <fmt/format.h>
+
+#include <cerrno>
+#include <cstdlib>
+#include <cstring>
+#include <fstream>
+#include <iostream>
+
+namespace conclave {
+
+namespace {
+
+/// The arguments of `conclaved restore`.
+struct restore_order {
+    std::string backup;
+    maintenance::data_place into;
+    std::string to_zxid;
+    std::string to_time;
+    maintenance::restore_target target;
+    std::string subtree;
+    std::string file;
+    std::optional<std::int64_t> skipped_revision_count;
+};
+
+int restore_keys(const restore_order& order) {
+    const std::string report = [&] {
+        const progress_display display;
+        return migration::restore_key_snapshot(
+            order.backup,
+            order.into,
+            order.skipped_revision_count.value_or(maintenance::revisions_per_restore)
+        );
+    }();
+    fmt::print("{}", report);
+    return EXIT_SUCCESS;
+}
+
+int restore_data(const restore_order& order) {
+    txnlog::posix_file_system files;
+    const auto report = [&] {
+        const progress_display display;
+        return maintenance::restore_backup(files, order.backup, order.into, order.target);
+    }();
+    if (!report) {
+        return failure(report.error());
+    }
+    fmt::print("{}", to_text(*report));
+    return EXIT_SUCCESS;
+}
+
+int extract_subtree(const restore_order& order) {
+    errno = 0; // a stream does not say why it cannot open a file
+    std::ofstream file;
+    const bool is_file = order.file != "-";
+    if (is_file) {
+        file.open(order.file, std::ios::binary);
+    }
+    if (!file) {
+        return failure(fmt::format("cannot write {}: {}", order.file, std::strerror(errno)));
+    }
+    std::ostream& to = is_file ? file : std::cout;
+    const auto report = maintenance::extract_subtree(order.backup, order.target, order.subtree, to);
+    if (!report) {
+        return failure(report.error());
+    }
+    fmt::print(is_file ? stdout : stderr, "{}", to_text(*report));
+    return EXIT_SUCCESS;
+}
+
+void add_target_options(CLI::App& to, restore_order& order) {
+    auto* const by_zxid = add_option(
+        to,
+        "--to-zxid",
+        "ZXID",
+        order.to_zxid,
+        "Restore the state as of this zxid, such as 0x100000001. Default: the newest"
+    );
+    add_option(
+        to,
+        "--to-time",
+        "TIME",
+        order.to_time,
+        "Restore the state as of this time: UTC, such as 2026-11-27T20:15:03Z, or milliseconds "
+        "since 1970. Default: the newest"
+    )
+        ->excludes(by_zxid);
+    add_option(
+        to,
+        "--epochs",
+        "COUNT",
+        order.target.epochs_passed_over,
+        "Continue this many epochs after the restored zxid, so that no client sees a zxid twice: "
+        "more than the number of leader elections, and of starts of a standalone server, since the "
+        "backup. Default: 1048576 after the highest epoch that the backup knows"
+    )
+        ->check(CLI::PositiveNumber);
+    add_option(
+        to,
+        "--bump-revision",
+        "COUNT",
+        order.skipped_revision_count,
+        "For a file of etcdctl snapshot save: raise the revision by COUNT and compact there, so "
+        "that no client sees a revision twice. 0 keeps the revision and the history. Default: "
+        "1000000000"
+    )
+        ->check(CLI::Range(std::int64_t{0}, std::int64_t{1} << 59U));
+}
+
+void add_options(CLI::App& to, restore_order& order) {
+    to.add_option(
+          "backup",
+          order.backup,
+          "The directory of the backup, or a snapshot file from etcdctl snapshot save or /v1/backup"
+    )
+        ->required()
+        ->option_text("BACKUP");
+    auto* const directory = to.add_option(
+        "directory",
+        order.into.data_directory,
+        "The dataDir to create, which must hold no data of Conclave; or the configuration file of "
+        "the server, which names dataDir and dataLogDir"
+    );
+    directory->option_text("DATADIR");
+    add_log_directory(to, order.into.log_directory, "Default: dataDir");
+    add_target_options(to, order);
+    auto* const subtree = add_option(
+        to,
+        "--subtree",
+        "PATH",
+        order.subtree,
+        "Extract this node and all nodes below it to --to-file"
+    );
+    auto* const file = add_option(
+        to,
+        "--to-file",
+        "FILE",
+        order.file,
+        "With --subtree: the file to write, or - for standard output"
+    );
+    subtree->needs(file)->excludes(directory);
+    file->needs(subtree);
+}
+
+/// @return an error message if the zxid or the time cannot be parsed; else an empty string
+std::string parse_target(restore_order& order) {
+    order.target.at = text::parse_zxid(order.to_zxid);
+    order.target.time_ms = maintenance::parse_time(order.to_time);
+    if (!order.to_zxid.empty() && !order.target.at) {
+        return fmt::format(
+            "invalid --to-zxid \"{}\": expected a number such as 0x100000001", order.to_zxid
+        );
+    }
+    if (!order.to_time.empty() && !order.target.time_ms) {
+        return fmt::format(
+            "invalid --to-time \"{}\": expected a UTC time such as 2026-11-27T20:15:03Z, or "
+            "milliseconds since 1970",
+            order.to_time
+        );
+    }
+    return {};
+}
+
+/// @return an error message if the options do not fit this kind of backup; else an empty string
+std::string check_kind(const restore_order& order) {
+    const bool is_of_keys = migration::is_key_snapshot(order.backup);
+    const bool selects = order.target.at || order.target.time_ms || !order.subtree.empty();
+    std::error_code failed;
+    if (selects && std::filesystem::is_regular_file(order.backup, failed)) {
+        return "--to-zxid, --to-time and --subtree need the directory of a backup, not a file";
+    }
+    if (is_of_keys ? order.target.epochs_passed_over.has_value()
+                   : order.skipped_revision_count.has_value()) {
+        return "--bump-revision is for a file of etcdctl snapshot save, --epochs for other backups";
+    }
+    if (migration::is_etcd_database(order.backup)) {
+        return fmt::format("{} is a snapshot of etcd: use conclaved import", order.backup);
+    }
+    return {};
+}
+
+} // namespace
+
+int run_restore(int count, char** values) {
+    restore_order order;
+    CLI::App command{
+        "Create a data directory from a backup, for a server that is stopped. For an ensemble, "
+        "stop all servers and restore the same backup, zxid or time on each. With --subtree, "
+        "extract a part of the tree to a file instead, which `conclave import` writes to a running "
+        "ensemble.",
+        "conclaved restore"};
+    add_options(command, order);
+    command.footer(
+        "Examples:\n"
+        "  conclaved restore /backup/conclave /var/lib/conclave\n"
+        "  conclaved restore --to-time 2026-11-27T20:15:03Z /backup/conclave /var/lib/conclave\n"
+        "  conclaved restore /backup/conclave --subtree /app --to-file app.json\n\n"
+        "Exit codes: 0 success, 1 the restore failed, 2 an argument is wrong."
+    );
+    const char* const usage = "[OPTIONS] BACKUP DATADIR\n"
+                              "       conclaved restore BACKUP --subtree PATH --to-file FILE";
+    if (const auto done = parse(command, usage, count, values)) {
+        return *done;
+    }
+    if (const std::string problem = parse_target(order); !problem.empty()) {
+        return usage_error(problem);
+    }
+    if (const std::string problem = check_kind(order); !problem.empty()) {
+        return usage_error(problem);
+    }
+    if (!order.subtree.empty()) {
+        return extract_subtree(order);
+    }
+    if (order.into.data_directory.empty()) {
+        return usage_error(
+            "the dataDir to create is missing: name it, or use --subtree and --to-file"
+        );
+    }
+    const auto into = find_place(order.into.data_directory, order.into.log_directory);
+    if (!into) {
+        return exit_bad_usage;
+    }
+    order.into = *into;
+    return migration::is_key_snapshot(order.backup) ? restore_keys(order) : restore_data(order);
+}
+
+} // namespace conclave

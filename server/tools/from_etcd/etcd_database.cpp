@@ -1,0 +1,153 @@
+#include "server/tools/from_etcd/etcd_database.hpp"
+
+#include "server/core/etcd/kv/messages/auth_messages.hpp"
+#include "server/disk/archive/sha256.hpp"
+#include "server/tools/from_etcd/stored_fields.hpp"
+#include "server/tools/maintenance/progress.hpp"
+
+#include <conclave/identity.hpp>
+#include <conclave/text.hpp>
+
+#include <algorithm>
+
+namespace conclave::migration {
+
+namespace {
+
+struct stored_lease {
+    std::int64_t id{};
+    std::int64_t ttl{};
+
+    static void fields(auto& archive, auto& message) {
+        archive(1, "ID", message.id);
+        archive(2, "TTL", message.ttl);
+    }
+};
+
+struct stored_user {
+    kv::text_view name;
+    bytes_view password_hash;
+    std::vector<kv::text_view> roles;
+    std::optional<kv::user_options> options;
+
+    static void fields(auto& archive, auto& message) {
+        archive(1, "name", message.name);
+        archive(2, "password", message.password_hash);
+        archive(3, "roles", message.roles);
+        archive(4, "options", message.options);
+    }
+};
+
+struct stored_role {
+    kv::text_view name;
+    std::vector<kv::permission> permissions;
+
+    static void fields(auto& archive, auto& message) {
+        archive(1, "name", message.name);
+        archive(2, "keyPermission", message.permissions);
+    }
+};
+
+/// The key of a row is the revision (8 bytes), '_', the number of the change in it (8 bytes), and
+/// 't' for a deletion.
+void copy_change(bytes_view place, bytes_view row, std::int64_t compacted, key_copy& to) {
+    constexpr std::size_t put_size = 17;
+    const bool is_deletion = place.size() == put_size + 1 && place.ends_with('t');
+    const auto revision = static_cast<std::int64_t>(big_endian(place));
+    if (row.empty() && revision <= compacted) {
+        return; // written by `etcdutl snapshot restore --bump-revision`
+    }
+    auto changed = decoded<kv::key_value>(row, "a key");
+    if (!is_deletion && (place.size() != put_size || changed.mod_revision != revision)) {
+        refuse<damage>("the row of revision {} holds revision {}", revision, changed.mod_revision);
+    }
+    changed.mod_revision = revision;
+    to.add(is_deletion ? kv::event_type::deletion : kv::event_type::put, changed, compacted);
+}
+
+void copy_role(const stored_role& role, key_copy& to) {
+    const std::string subject = "the role " + text::printable(role.name.value);
+    to.apply(kv::method::role_add, kv::encode(kv::name_request{role.name}), subject);
+    for (const kv::permission& each : role.permissions) {
+        const kv::role_grant_request grant{role.name, each};
+        to.apply(kv::method::role_grant, kv::encode(grant), subject);
+    }
+}
+
+void copy_user(const stored_user& user, key_copy& to) {
+    const std::string subject = "the user " + text::printable(user.name.value);
+    const bytes hash = base64(user.password_hash);
+    kv::user_add_request added;
+    added.name = user.name;
+    added.options = user.options;
+    added.hashed_password = {hash};
+    to.apply(kv::method::user_add, kv::encode(added), subject);
+    for (const kv::text_view& each : user.roles) {
+        const kv::user_grant_request grant{user.name, each};
+        to.apply(kv::method::user_grant, kv::encode(grant), subject);
+    }
+}
+
+} // namespace
+
+etcd_database::etcd_database(bytes_view file) : file_(file) {
+    if (file_.has_torn_commit() && archive::has_checksum(file)) {
+        refuse<damage>("a meta page has a wrong checksum"); // no crash tears a snapshot
+    }
+    if (file.size() % archive::snapshot_block_size != 0 && !archive::has_valid_checksum(file)) {
+        refuse<damage>("its SHA-256 checksum does not match");
+    }
+    if (!file_.has_bucket("key") || !file_.has_bucket("meta")) {
+        refuse<damage>("it is a database of bbolt without the buckets of etcd");
+    }
+}
+
+void etcd_database::copy_keys(key_copy& to) const {
+    // A compaction counts as soon as it is scheduled: some of its rows may be gone.
+    const auto compacted = static_cast<std::int64_t>(
+        std::max(number("meta", "scheduledCompactRev"), number("meta", "finishedCompactRev"))
+    );
+    maintenance::progress& shown = maintenance::progress::current();
+    shown.begin("copying keys");
+    file_.for_each("key", [&](bytes_view place, bytes_view row) {
+        copy_change(place, row, compacted, to);
+        shown.advance(static_cast<std::int64_t>(row.size()));
+    });
+    to.compact(compacted);
+}
+
+void etcd_database::copy_users(key_copy& to) const {
+    file_.for_each("authRoles", [&](bytes_view /*name*/, bytes_view row) {
+        copy_role(decoded<stored_role>(row, "a role"), to);
+    });
+    file_.for_each("authUsers", [&](bytes_view /*name*/, bytes_view row) {
+        copy_user(decoded<stored_user>(row, "a user"), to);
+    });
+    if (file_.find("auth", "authEnabled") == "\x01") {
+        to.apply(kv::method::auth_enable, {}, "the authentication");
+    }
+}
+
+lease_times etcd_database::leases() const {
+    lease_times all;
+    file_.for_each("lease", [&](bytes_view /*id*/, bytes_view row) {
+        const auto lease = decoded<stored_lease>(row, "a lease");
+        all.emplace(lease.id, lease.ttl);
+    });
+    return all;
+}
+
+std::vector<kv::alarm_member> etcd_database::alarms() const {
+    std::vector<kv::alarm_member> all;
+    file_.for_each("alarm", [&](bytes_view alarm, bytes_view /*nothing*/) {
+        all.push_back(decoded<kv::alarm_member>(alarm, "an alarm"));
+    });
+    return all;
+}
+
+std::uint64_t etcd_database::number(bytes_view bucket, bytes_view key) const {
+    const std::optional<bytes_view> row = file_.find(bucket, key);
+    return row ? big_endian(*row) : 0;
+}
+
+} // namespace conclave::migration

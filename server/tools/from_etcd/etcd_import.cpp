@@ -1,0 +1,147 @@
+#include "server/tools/from_etcd/etcd_import.hpp"
+
+#include "server/disk/archive/sha256.hpp"
+#include "server/tools/from_etcd/etcd_database.hpp"
+#include "server/tools/from_etcd/etcd_log.hpp"
+#include "server/tools/from_etcd/log_replay.hpp"
+#include "server/tools/from_etcd/mapped_file.hpp"
+#include "server/tools/from_etcd/new_directory.hpp"
+#include "server/tools/from_etcd/v2_keys.hpp"
+#include "server/tools/from_zookeeper/import/zookeeper_files.hpp"
+
+#include <conclave/text.hpp>
+
+#include <set>
+
+namespace conclave::migration {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+/// Runs `read`, and names the file if it is damaged.
+auto reading(const fs::path& file, auto read) {
+    try {
+        return read();
+    } catch (const damage& found) {
+        refuse(
+            "{} is damaged: {}. Take a new snapshot with etcdctl snapshot save, or use the files "
+            "of another member. After a crash, let etcd repair its files: start it, and stop it",
+            file.string(),
+            found.what()
+        );
+    }
+}
+
+/// The names begin with a number of fixed width, so the newest file comes last.
+std::set<fs::path>
+files_in(const fs::path& directory, std::string_view extension, std::error_code& failed) {
+    std::set<fs::path> files;
+    for (const fs::directory_entry& each : fs::directory_iterator{directory, failed}) {
+        if (each.path().extension() == extension) {
+            files.insert(each.path());
+        }
+    }
+    return files;
+}
+
+etcd_log read_log(const fs::path& directory, std::uint64_t applied_index) {
+    std::error_code failed;
+    const std::set<fs::path> files = files_in(directory, ".wal", failed);
+    if (files.empty()) {
+        refuse(
+            "cannot read the write-ahead log of etcd in {}: {}. If etcd ran with --wal-dir, name "
+            "that directory after its data directory. --snapshot-only imports the database alone, "
+            "which may lack the last writes",
+            directory.string(),
+            failed ? failed.message() : "there is no .wal file"
+        );
+    }
+    etcd_log log{applied_index};
+    for (const fs::path& each : files) {
+        reading(each, [&] { log.read(mapped_file{each}.content(), each == *files.rbegin()); });
+    }
+    return log;
+}
+
+/// @param logged_key  see `etcd_log::v2_key`
+void note_v2_keys(const etcd_files& from, const bytes& logged_key, key_copy& to) {
+    const fs::path folder = from.database.parent_path();
+    std::error_code ignored; // the database in that folder was read
+    const std::set<fs::path> snapshots =
+        folder.filename() == "snap" ? files_in(folder, ".snap", ignored) : std::set<fs::path>{};
+    const bytes key = logged_key.empty() && !snapshots.empty()
+                          ? v2_key_in_snapshot(mapped_file{*snapshots.rbegin()}.content())
+                          : logged_key;
+    if (!key.empty()) {
+        to.note(fmt::format(
+            "clients have written keys through the v2 API, such as {}. Those keys were not "
+            "imported, and Conclave does not serve that API: move such clients to v3 first",
+            text::printable(key)
+        ));
+    } else if (from.log.empty() && to.state().key_count() == 0) {
+        to.note(std::string{no_v3_keys_note});
+    }
+}
+
+} // namespace
+
+bool is_etcd_database(const fs::path& file) {
+    return bolt_file::has_signature(beginning_of(file));
+}
+
+std::optional<etcd_files> find_etcd_files(const fs::path& given) {
+    std::error_code failed;
+    for (const fs::path& member : {given / "member", given}) {
+        if (fs::is_regular_file(member / "snap" / "db", failed)) {
+            return etcd_files{member / "snap" / "db", member / "wal"};
+        }
+    }
+    // By its name, a snapshot is recognized even if its beginning is damaged.
+    const bool is_named_so = given.extension() == ".db" && !fs::is_directory(given, failed) &&
+                             !maintenance::is_zookeeper_snapshot(given.string());
+    if (is_named_so || is_etcd_database(given)) {
+        return etcd_files{given, {}};
+    }
+    return std::nullopt;
+}
+
+std::string import_etcd(const etcd_files& from, const maintenance::data_place& into) {
+    const mapped_file file{from.database};
+    return reading(from.database, [&] {
+        const etcd_database database{file.content()};
+        new_directory directory{into};
+        key_copy& copy = directory.keys();
+        database.copy_keys(copy);
+        copy.add_leases(database.leases());
+        database.copy_users(copy);
+        if (database.has_torn_commit()) {
+            copy.note("one of the two meta pages of the database is damaged, as after a power "
+                      "failure. Like etcd, the import has used the other one");
+        }
+        bytes logged_v2_key;
+        if (!from.log.empty()) {
+            const etcd_log log = read_log(from.log, database.applied_index());
+            reading(from.log, [&] { replay(log, database, copy); });
+            logged_v2_key = log.v2_key();
+        } else if (!archive::has_checksum(file.content())) {
+            copy.note("the write-ahead log was not read: the last writes may be missing");
+        }
+        note_v2_keys(from, logged_v2_key, copy);
+        if (const auto present = find_etcd_files(into.data_directory);
+            present && !fs::equivalent(present->database, from.database)) {
+            copy.note(fmt::format(
+                "{} may have newer writes than these. To keep them, remove the folder conclave "
+                "beside it and import {} instead",
+                present->database.string(),
+                into.data_directory
+            ));
+        }
+        if (!database.alarms().empty()) {
+            copy.note("etcd had raised an alarm, which was not imported");
+        }
+        return "imported " + directory.finish(secret_origin::content);
+    });
+}
+
+} // namespace conclave::migration

@@ -1,0 +1,161 @@
+#include "server/tools/from_etcd/etcd_source.hpp"
+
+#include "server/core/etcd/kv/messages/auth_messages.hpp"
+#include "server/core/etcd/kv/messages/kv_messages.hpp"
+#include "server/core/etcd/kv/messages/lease_messages.hpp"
+#include "server/core/etcd/kv/messages/maintenance_messages.hpp"
+#include "server/core/etcd/kv/messages/watch_messages.hpp"
+#include "server/tools/from_etcd/stored_fields.hpp"
+
+#include <cerrno>
+#include <cstring>
+#include <fstream>
+
+namespace conclave::migration {
+
+namespace {
+
+/// The lowest key; as the end of a range it means "no end".
+constexpr bytes_view zero_byte{"\0", 1};
+
+/// The cheapest read that is linearizable.
+kv::range_request probe(std::int64_t revision = 0) {
+    return {.key = zero_byte, .revision = revision, .count_only = true};
+}
+
+} // namespace
+
+etcd_source::etcd_source(source_settings settings) : settings_(std::move(settings)) {}
+
+template <class Response, class Request>
+Response etcd_source::call(const char* method, const Request& request) {
+    answer_ = grpc_call{target_, method, kv::encode(request)}.next().value_or(bytes{});
+    auto response = decoded<Response>(answer_, "an answer of etcd");
+    response.header = response.header.value_or(kv::response_header{});
+    return response;
+}
+
+void etcd_source::connect() {
+    for (std::size_t tried_count = 1;; ++tried_count) {
+        target_ = {settings_.urls[member_index_], settings_.tls, {}};
+        try {
+            log_in();
+            return check_cluster();
+        } catch (const call_failure& failed) {
+            member_index_ = (member_index_ + 1) % settings_.urls.size();
+            const bool is_of_member = failed.code() == kv::grpc_code::unavailable;
+            if (!is_of_member || tried_count == settings_.urls.size()) {
+                throw;
+            }
+        }
+    }
+}
+
+void etcd_source::log_in() {
+    if (settings_.user.empty()) {
+        return;
+    }
+    const kv::authenticate_request login{{settings_.user}, {settings_.password}};
+    try {
+        target_.token = call<kv::authenticate_response>("Auth/Authenticate", login).token.value;
+    } catch (const call_failure& failed) {
+        if (failed.code() != kv::grpc_code::failed_precondition) { // authentication is disabled
+            throw;
+        }
+    }
+}
+
+void etcd_source::check_cluster() {
+    const kv::response_header header = *call<kv::range_response>("KV/Range", probe()).header;
+    first_header_ = first_header_.value_or(header);
+    if (header.cluster_id != first_header_->cluster_id) {
+        refuse(
+            "{} belongs to the cluster {:x}, but the copy is of {:x}: name members of one cluster",
+            url(),
+            header.cluster_id,
+            first_header_->cluster_id
+        );
+    }
+}
+
+std::int64_t etcd_source::revision() {
+    return call<kv::range_response>("KV/Range", probe()).header->revision;
+}
+
+std::int64_t etcd_source::key_count(std::int64_t at_revision) {
+    kv::range_request all = probe(at_revision);
+    all.range_end = zero_byte;
+    return call<kv::range_response>("KV/Range", all).count;
+}
+
+bool etcd_source::is_compacted(std::int64_t revision) {
+    try {
+        call<kv::range_response>("KV/Range", probe(revision));
+        return false;
+    } catch (const call_failure& failed) {
+        if (!bytes_view{failed.what()}.ends_with(kv::status_of(kv::error::compacted).text)) {
+            throw;
+        }
+        return true;
+    }
+}
+
+/// No cheap call returns the compacted revision, so this bisects. It mostly is `low`.
+std::int64_t etcd_source::oldest_revision(std::int64_t low, std::int64_t high) {
+    for (std::int64_t tried = low; low < high; tried = low + (high - low) / 2) {
+        if (is_compacted(tried)) {
+            low = tried + 1;
+        } else {
+            high = tried;
+        }
+    }
+    return low;
+}
+
+lease_times etcd_source::leases(const lease_times& known) {
+    lease_times all;
+    const auto listed = call<kv::lease_leases_response>("Lease/LeaseLeases", kv::empty_request{});
+    for (const auto [id] : listed.leases) {
+        if (const auto found = known.find(id); found != known.end()) {
+            all.insert(*found);
+            continue;
+        }
+        const auto lease = call<kv::lease_time_to_live_response>(
+            "Lease/LeaseTimeToLive", kv::lease_time_to_live_request{id}
+        );
+        if (lease.granted_ttl > 0) { // else it has ended in the meantime
+            all.emplace(id, lease.granted_ttl);
+        }
+    }
+    return all;
+}
+
+void etcd_source::download(const std::filesystem::path& to, function_ref<void()> meanwhile) {
+    std::ofstream file{to, std::ios::binary};
+    grpc_call stream{target_, "Maintenance/Snapshot", {}};
+    while (const std::optional<bytes> part = stream.next()) {
+        file << decoded<kv::snapshot_response>(*part, "an answer of etcd").blob << std::flush;
+        if (!file) {
+            refuse("cannot write {}: {}", to.string(), std::strerror(errno));
+        }
+        meanwhile();
+    }
+}
+
+std::unique_ptr<grpc_call> etcd_source::watch(std::int64_t from_revision) const {
+    kv::watch_create_request all;
+    all.key = zero_byte;
+    all.range_end = zero_byte;
+    all.start_revision = from_revision;
+    return std::make_unique<grpc_call>(target_, "Watch/Watch", kv::encode(kv::watch_request{all}));
+}
+
+/// The alarm is raised in the name of the cluster. So it is none that a member has raised about
+/// itself, and ending it ends no other.
+void etcd_source::set_alarm(kv::alarm_action action) {
+    const kv::alarm_request alarm{
+        action, first_header_.value().cluster_id, kv::alarm_type::corrupt};
+    call<kv::alarm_response>("Maintenance/Alarm", alarm);
+}
+
+} // namespace conclave::migration

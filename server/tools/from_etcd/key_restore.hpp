@@ -1,0 +1,24 @@
+/// Creates a data directory from the file that `etcdctl snapshot save` got from Conclave.
+#pragma once
+
+#include "server/tools/maintenance/data_place.hpp"
+
+#include <cstdint>
+#include <filesystem>
+#include <string>
+
+namespace conclave::migration {
+
+[[nodiscard]] bool is_key_snapshot(const std::filesystem::path& file);
+
+/// @param skipped_count  raises the revision by so much, and compacts there, so that clients that
+///   have seen later revisions read their keys again. 0 keeps the revision and the history.
+/// @return the report for the operator
+/// @throws refusal; nothing is left in the data directory then
+[[nodiscard]] std::string restore_key_snapshot(
+    const std::filesystem::path& file,
+    const maintenance::data_place& into,
+    std::int64_t skipped_count
+);
+
+} // namespace conclave::migration

@@ -1,0 +1,53 @@
+/// The Unix socket by which `conclaved mirror --finish` reaches the mirror that runs.
+#pragma once
+
+#include "server/system/sockets/sockets.hpp"
+
+#include <conclave/result.hpp>
+
+#include <filesystem>
+#include <optional>
+#include <string>
+
+namespace conclave::migration {
+
+/// The value is the byte that is sent.
+enum class finish_mode : char {
+    stop_writes = 's',
+    rehearsal = 'r', ///< etcd stays writable
+};
+
+/// A report, or an error message.
+using finish_answer = result<std::string, std::string>;
+
+/// The side of the mirror. It owns the folder `etcd-mirror` in the data directory, which only its
+/// user can enter, and removes it at the end.
+class mirror_control {
+public:
+    /// Precondition: this process has locked the data directory.
+    /// @throws refusal
+    explicit mirror_control(const std::filesystem::path& data_directory);
+    ~mirror_control();
+    mirror_control(const mirror_control&) = delete;
+    mirror_control& operator=(const mirror_control&) = delete;
+
+    /// The mirror keeps its temporary files here too.
+    [[nodiscard]] const std::filesystem::path& folder() const { return folder_; }
+
+    /// Returns at once. A request whose sender has left is ignored.
+    [[nodiscard]] std::optional<finish_mode> take_request();
+
+    /// Answers the request that was taken last, if it has no answer yet.
+    void answer(const finish_answer& what);
+
+private:
+    std::filesystem::path folder_;
+    fence::descriptor listener_;
+    fence::descriptor sender_;
+};
+
+/// Sends the request to the mirror that fills the data directory, and waits for its answer.
+[[nodiscard]] finish_answer
+request_finish(const std::filesystem::path& data_directory, finish_mode how);
+
+} // namespace conclave::migration

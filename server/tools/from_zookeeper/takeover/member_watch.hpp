@@ -1,0 +1,43 @@
+/// Watches whether the servers of the old ensemble run.
+#pragma once
+
+#include "server/tools/from_zookeeper/takeover/inbox.hpp"
+#include "server/tools/from_zookeeper/takeover/settings.hpp"
+
+#include <atomic>
+#include <thread>
+#include <vector>
+
+namespace conclave::takeover {
+
+/// Lets the learner and the watches react to each other while the follower is busy.
+struct link_hints {
+    std::atomic<server_id> leader;  ///< that the learner follows
+    std::atomic<server_id> rival;   ///< another server that leads, so one of the two is deposed
+    std::atomic<instant> last_stop; ///< of any member; echoes are frequent for a while after it
+    /// The new servers have addresses of the old ones, so they cannot run while ZooKeeper does.
+    std::atomic<bool> shares_hosts;
+    std::atomic<std::int64_t> running_new_server{-1}; ///< the id of another one; -1: none
+};
+
+/// Finds out once whether a server runs.
+[[nodiscard]] member_state
+probe_member(server_id id, const ensemble_server& server, const source_settings& source);
+
+/// Starts a thread for each member that posts `event::member_seen`. It keeps a connection to the
+/// election port open, as an observer does, and so notices the end of the process at once. It sends
+/// no vote. `source`, `hints` and `to` must outlive the threads.
+[[nodiscard]] std::vector<std::jthread> watch_members(
+    const server_list& members, const source_settings& source, link_hints& hints, inbox& to
+);
+
+/// Finds out once which of the other new servers have stopped following and run as servers.
+[[nodiscard]] std::set<server_id> running_new_servers(const new_server& own);
+
+/// Starts a thread that posts `event::left_behind` if a quorum of the other new servers runs and
+/// ZooKeeper does not, and notes in `hints` if any of them runs. `settings` must have a server, and
+/// the arguments must outlive the thread.
+[[nodiscard]] std::jthread
+watch_new_servers(const follower_settings& settings, link_hints& hints, inbox& to);
+
+} // namespace conclave::takeover

@@ -1,0 +1,302 @@
+#include "server/tools/from_zookeeper/takeover/readiness.hpp"
+
+#include "server/tools/from_zookeeper/import/zookeeper_files.hpp"
+#include "server/tools/from_zookeeper/takeover/discovery.hpp"
+#include "server/tools/from_zookeeper/takeover/disk_space.hpp"
+#include "server/tools/from_zookeeper/takeover/finishing.hpp"
+#include "server/tools/from_zookeeper/takeover/old_members.hpp"
+#include "server/tools/from_zookeeper/takeover/refusal.hpp"
+#include "server/tools/from_zookeeper/takeover/source.hpp"
+#include "server/tools/maintenance/temporary_directory.hpp"
+
+#include <algorithm>
+#include <cmath>
+
+namespace conclave::takeover {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr std::int32_t safe_timeout_ms = 3000;
+
+struct sample {
+    server_list members;
+    event::snapshot snapshot; ///< without its content
+    event::linked link;
+    std::chrono::milliseconds duration{};
+};
+
+/// A leader sends a snapshot of today. A snapshot file may be old, so the transactions after it are
+/// applied to a temporary copy.
+class sampler {
+public:
+    sample take(const source_settings& source) {
+        const instant begun = std::chrono::steady_clock::now();
+        link_hints hints;
+        inbox events;
+        const std::jthread thread = start_source({source, hints, events});
+        while (!is_linked_) {
+            if (std::optional<timed_event> next = events.take(1s)) {
+                taken_.duration = std::chrono::ceil<std::chrono::milliseconds>(next->at - begun);
+                std::visit([&](const auto& what) { on(what); }, next->what);
+            }
+        }
+        if (copy_) {
+            taken_.snapshot.counted = copy_->nodes().totals().counted;
+            taken_.snapshot.sessions = copy_->nodes().sessions();
+        }
+        return std::move(taken_);
+    }
+
+private:
+    void on(const event::members& what) { taken_.members = what.list; }
+
+    void on(const event::snapshot& what) {
+        taken_.snapshot = {what.at, nullptr, false, what.counted, what.sessions};
+        if (what.content) {
+            scratch_.emplace(or_refuse(maintenance::temporary_directory::make()));
+            require_space(scratch_->path(), copy_size_of(what.counted));
+            copy_ = stored_copy::load(scratch_->path() / "copy", what);
+        }
+    }
+
+    void on(const event::committed& what) {
+        if (copy_) {
+            or_refuse(
+                copy_->apply(*maintenance::decode_zookeeper_transaction(what.transaction), false)
+            );
+        }
+    }
+
+    void on(const event::linked& what) {
+        taken_.link = what;
+        is_linked_ = true;
+    }
+
+    void on(const event::unlinked& what) const {
+        if (taken_.duration > first_link_patience) {
+            throw refusal{what.reason};
+        }
+    }
+
+    static void on(const event::failed& what) { throw refusal{what.reason}; }
+
+    static void on(const auto& /*other*/) {}
+
+    sample taken_;
+    std::optional<maintenance::temporary_directory> scratch_;
+    std::unique_ptr<stored_copy> copy_;
+    bool is_linked_ = false;
+};
+
+void review_members(const sample& taken, const follower_settings& settings, findings& found) {
+    switch_proof view;
+    view.on_members(taken.members, {});
+    view.on_linked(taken.link.leader, {});
+    for (const auto& [id, server] : taken.members.servers) {
+        const member_state state = probe_member(id, server, settings.source);
+        view.on_member_state(id, state, {});
+        if (state == member_state::stopped) {
+            found.notes.push_back(fmt::format("ZooKeeper server {} is not running", id.value));
+        }
+    }
+    review_network(view, settings, found);
+    if (std::string differs = objection_to_members(taken.members, settings); !differs.empty()) {
+        found.objections.push_back(std::move(differs));
+    }
+    if (settings.server && !share_a_server(taken.members, settings.server->members)) {
+        for (const server_id id : running_new_servers(*settings.server)) {
+            found.objections.push_back(early_server_text(id.value));
+        }
+    }
+}
+
+bool are_loopback(const std::vector<endpoint>& addresses) {
+    return std::all_of(addresses.begin(), addresses.end(), [](const endpoint& each) {
+        return each.host == "localhost" || each.host.starts_with("127.") || each.host == "::1";
+    });
+}
+
+/// With the same zoo.cfg, ZooKeeper listens on all addresses and Conclave on 127.0.0.1.
+void review_listeners(const server_list& old, const new_server& own, findings& found) {
+    if (are_loopback(own.listeners) && are_loopback(own.secure_listeners)) {
+        (are_loopback(election_addresses(old)) ? found.notes : found.objections)
+            .emplace_back("the new server will accept only clients of its own machine; set "
+                          "clientPortAddress=* for others");
+    }
+}
+
+void review_sessions(const sample& taken, findings& found) {
+    const auto& sessions = taken.snapshot.sessions;
+    const auto short_count = std::count_if(sessions.begin(), sessions.end(), [](const auto& each) {
+        return each.second < safe_timeout_ms;
+    });
+    if (short_count > 0) {
+        found.notes.push_back(fmt::format(
+            "sessions with a timeout below 3 s ({}): their clients may give them up during the "
+            "pause; let conclaved switch --stop keep it short",
+            short_count
+        ));
+    }
+}
+
+/// Uses the four-letter words that the servers allow. @return their version; empty if unknown
+std::string review_servers(const source_settings& source, findings& found) {
+    std::string version;
+    for (const endpoint& each : source.client_addresses) {
+        if (const auto answer = ask_word(each, "srvr"); answer && version.empty()) {
+            version = value_in(*answer, "Zookeeper version:");
+            version = version.substr(0, version.find_first_of("-,"));
+        }
+        const auto metrics = ask_word(each, "mntr");
+        const std::string local = metrics ? value_in(*metrics, "zk_local_sessions") : "";
+        if (!local.empty() && local != "0") {
+            found.notes.push_back(fmt::format(
+                "local sessions at {} ({}): they are in no log and end at the switch",
+                to_string(each),
+                local
+            ));
+        }
+    }
+    if (version.starts_with("3.5.")) {
+        found.notes.emplace_back("ZooKeeper 3.5 has no digests, so the copies of the new servers "
+                                 "are compared only with each other");
+    }
+    return version;
+}
+
+void review_directory(const follower_settings& settings, const census& counted, findings& found) {
+    try {
+        require_unused(settings);
+    } catch (const std::runtime_error& problem) {
+        found.objections.emplace_back(problem.what());
+    }
+    review_start(settings, settings.folder.is_unfinished() ? 0 : copy_size_of(counted), found);
+}
+
+} // namespace
+
+std::string objection_to_members(const server_list& old, const follower_settings& settings) {
+    if (!settings.server || settings.source.files) {
+        return {};
+    }
+    if (settings.server->members.servers.empty() && old.servers.size() > 1 &&
+        std::filesystem::exists(settings.folder.data_directory / "myid")) {
+        return "the new server has a myid but no server.N lines, so it would serve a tree of its "
+               "own. Add the lines, which ZooKeeper may have in its dynamicConfigFile. If one "
+               "server is to replace the ensemble, remove myid";
+    }
+    // ZooKeeper also serves an observer that only its own file lists.
+    server_list configured = settings.server->members;
+    std::erase_if(configured.servers, [&](const auto& each) {
+        return !is_voter(each.second) && !old.servers.contains(each.first);
+    });
+    const std::string steps = describe_difference(old, configured, settings.source.dead_servers);
+    return steps.empty() ? steps
+                         : fmt::format(
+                               "the server lines of the new server differ from ZooKeeper's present "
+                               "members, so the switch would undo a reconfig. On each new server, "
+                               "{}, and restart it. Change the members after the move",
+                               steps
+                           );
+}
+
+std::string early_server_text(std::int64_t id) {
+    return fmt::format(
+        "the new server {} runs with other data instead of following ZooKeeper. If that is left "
+        "from a rehearsal, stop the server, remove the folders conclave and takeover from its "
+        "dataDir, and let it follow. Otherwise correct the server.N lines",
+        id
+    );
+}
+
+void review_start(const follower_settings& settings, std::int64_t copy_size, findings& found) {
+    const findings& known = settings.of_configuration;
+    found.notes.insert(found.notes.end(), known.notes.begin(), known.notes.end());
+    found.objections.insert(
+        found.objections.end(), known.objections.begin(), known.objections.end()
+    );
+    try {
+        require_space_to_start(settings, copy_size);
+    } catch (const refusal& problem) {
+        found.objections.emplace_back(problem.what());
+    }
+}
+
+void review_network(const switch_proof& view, const follower_settings& settings, findings& found) {
+    for (const auto& [id, server] : view.members().servers) {
+        if (view.state_of(id) == member_state::unreachable && is_voter(server)) {
+            found.objections.push_back(fmt::format(
+                "{0} does not answer, so it is unknown whether ZooKeeper server {1} runs. Open "
+                "that port in the firewall; if its host is switched off, say --dead {1} or "
+                "takeover.deadServers={1}",
+                to_string(election_address(server)),
+                id.value
+            ));
+        }
+    }
+    if (view.is_linked() && !view.members().servers.empty() && view.is_view_wrong()) {
+        found.objections.emplace_back(
+            "ZooKeeper's servers are not found running at the addresses of its "
+            "configuration, so their end could not be proved. Check that they run, "
+            "and that no firewall rejects their ports"
+        );
+    }
+    if (!settings.source.files &&
+        is_quorum(view.members(), [&](server_id id) { return id == view.leader(); })) {
+        found.objections.emplace_back(
+            "the leader is a quorum by itself and accepts writes until it ends, so "
+            "conclaved switch cannot be used. Stop it, then run conclaved follow "
+            "--finish --old-data with its files"
+        );
+    }
+    if (settings.server) {
+        review_listeners(view.members(), *settings.server, found);
+    }
+}
+
+readiness_report check_readiness(const follower_settings& settings) {
+    constexpr double mebibyte = 1 << 20;
+    const sample taken = sampler{}.take(settings.source);
+    const census& counted = taken.snapshot.counted;
+    findings found = counted.review(settings.server);
+    review_members(taken, settings, found);
+    review_sessions(taken, found);
+    const std::string version = review_servers(settings.source, found);
+    if (!settings.folder.data_directory.empty()) {
+        review_directory(settings, counted, found);
+    }
+    std::string text = fmt::format(
+        "ZooKeeper{}{}, {}\n"
+        "{} nodes ({} ephemeral) with {:.1f} MiB, {} sessions; read in {} ms\n"
+        "each new server needs up to {:.0f} MiB of disk for its copy, and {:.0f} MiB for its log\n"
+        "expected pause: under 1 s, plus the time that it takes to stop the leader\n",
+        version.empty() ? "" : " ",
+        version,
+        settings.source.files ? "standalone"
+                              : fmt::format(
+                                    "{} servers, leader {}, epoch {}",
+                                    taken.members.servers.size(),
+                                    to_string(taken.link.leader),
+                                    taken.link.of_leader.value
+                                ),
+        counted.node_count,
+        counted.ephemeral_count,
+        static_cast<double>(counted.data_size) / mebibyte,
+        taken.snapshot.sessions.size(),
+        taken.duration.count(),
+        std::ceil(static_cast<double>(copy_size_of(counted)) / mebibyte),
+        std::ceil(static_cast<double>(settings.log_size) / mebibyte)
+    );
+    for (const std::string& each : found.notes) {
+        text += fmt::format("note: {}\n", each);
+    }
+    for (const std::string& each : found.objections) {
+        text += fmt::format("problem: {}\n", each);
+    }
+    const bool is_ready = found.objections.empty();
+    return {text + (is_ready ? "ready for a takeover\n" : "not ready for a takeover\n"), is_ready};
+}
+
+} // namespace conclave::takeover

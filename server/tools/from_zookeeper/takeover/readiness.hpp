@@ -1,0 +1,35 @@
+/// Reports whether a running ZooKeeper can be taken over.
+#pragma once
+
+#include "server/tools/from_zookeeper/takeover/census.hpp"
+#include "server/tools/from_zookeeper/takeover/switch_proof.hpp"
+
+#include <string>
+
+namespace conclave::takeover {
+
+/// Adds what would prevent a proof at the switch, or keep clients from the new server.
+void review_network(const switch_proof& view, const follower_settings& settings, findings& found);
+
+/// Returns an objection if the switch would undo a change of ZooKeeper's members; else an empty
+/// text. Resolves names.
+[[nodiscard]] std::string
+objection_to_members(const server_list& old, const follower_settings& settings);
+
+/// Returns the objection to a new server that serves before the switch.
+[[nodiscard]] std::string early_server_text(std::int64_t id);
+
+/// Adds what the new server lacks for its start, once it has a copy of `copy_size` more bytes.
+void review_start(const follower_settings& settings, std::int64_t copy_size, findings& found);
+
+struct readiness_report {
+    std::string text;
+    bool is_ready = false;
+};
+
+/// Reads one snapshot the way a follower would, and keeps nothing. Also checks the data directory,
+/// if `settings` name one.
+/// @throws refusal if ZooKeeper cannot be followed
+[[nodiscard]] readiness_report check_readiness(const follower_settings& settings);
+
+} // namespace conclave::takeover

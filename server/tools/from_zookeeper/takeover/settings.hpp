@@ -1,0 +1,87 @@
+/// Describes which ZooKeeper a takeover follows, and the server that replaces it.
+#pragma once
+
+#include "server/daemon/takeover_guard/takeover_record.hpp"
+#include "server/tools/maintenance/data_place.hpp"
+
+#include <conclave/server_list.hpp>
+
+#include <memory>
+#include <optional>
+#include <set>
+#include <vector>
+
+namespace conclave::tls {
+class context;
+}
+
+namespace conclave::takeover {
+
+/// How this process introduces itself on the ports between ZooKeeper's servers.
+struct credentials {
+    /// Must be above 255: the leader would count acknowledgements under the id of a voter.
+    std::int64_t observer_id = 0;
+    std::shared_ptr<const tls::context> keys; ///< null without TLS
+    bool verifies_host_name = true;
+    std::string user; ///< for DIGEST-MD5; empty without SASL
+    std::string password;
+};
+
+struct source_settings {
+    std::string name; ///< see `fence::takeover_record::source`
+    std::vector<endpoint> client_addresses;
+    std::vector<endpoint> quorum_addresses; ///< if empty, they are read from /zookeeper/config
+    std::optional<maintenance::data_place> files; ///< of a standalone server on this machine
+    credentials own;
+    std::set<server_id> dead_servers; ///< they count as stopped although their hosts do not answer
+    bool verifies_digests = true;
+};
+
+/// Lists what an operator should know before the switch, in sentences.
+struct findings {
+    std::vector<std::string> objections; ///< must be mended before
+    std::vector<std::string> notes;
+};
+
+/// Says which parts of a Kerberos principal are left out of the id in an ACL.
+struct principal_rules {
+    bool removes_host = false;
+    bool removes_realm = false;
+};
+
+/// Holds what the configuration of the new server says.
+struct new_server {
+    server_id id;
+    server_list members;              ///< empty for a standalone server
+    std::optional<bool> has_peer_tls; ///< nothing if it accepts servers with and without
+    std::vector<endpoint> listeners;
+    std::vector<endpoint> secure_listeners;
+    std::set<std::string> acl_schemes; ///< for which its clients can authenticate
+    std::int64_t request_size_max = 0;
+    bool has_ttl_nodes = false;
+    bool skips_acls = false;
+    bool enforces_quotas = false;
+    std::size_t digest_size = 0;               ///< of the hash in an id of the scheme digest
+    std::optional<principal_rules> principals; ///< set if clients log in with Kerberos
+};
+
+struct follower_settings {
+    source_settings source;
+    fence::takeover_folder folder;
+    std::filesystem::path log_directory; ///< the dataLogDir of the new server
+    std::int64_t log_size = 0;           ///< bytes that its first start allocates there
+    findings of_configuration;           ///< about its keys and ports
+    std::optional<new_server> server;    ///< unknown if the operator has named only a directory
+    /// The follower waits for a ZooKeeper that it cannot reach, and finishes without a command once
+    /// ZooKeeper is stopped.
+    bool is_automatic = false;
+    bool discards_copy = false; ///< of an earlier run
+};
+
+/// Holds what the operator has said with `--finish`.
+struct finish_order {
+    std::vector<maintenance::data_place> old_data; ///< of stopped ZooKeeper servers
+    bool is_forced = false;                        ///< finish without a proof
+};
+
+} // namespace conclave::takeover

@@ -1,0 +1,123 @@
+/// A backup on disk: snapshots, the transactions after them, and a manifest that lists the valid
+/// files (docs/formats/backup.md).
+#pragma once
+
+#include "server/core/zab/entry.hpp"
+#include "server/tools/maintenance/snapshot_file.hpp"
+
+#include <conclave/function_ref.hpp>
+#include <conclave/result.hpp>
+#include <conclave/types.hpp>
+
+#include <cstdint>
+#include <filesystem>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace conclave::maintenance {
+
+struct backup_snapshot {
+    std::string file;
+    zab::position at;
+    std::int64_t time_ms = 0; ///< of its newest transaction
+    std::string digest;       ///< of the whole state, hexadecimal
+    std::int64_t size_bytes = 0;
+    std::int64_t node_count = 0;
+    std::int64_t key_count = 0; ///< of etcd clients
+};
+
+/// Transactions without a gap, which continue the snapshot or log before it in the manifest.
+struct backup_log {
+    std::string file;
+    zxid behind;
+    zab::position last;
+    std::int64_t time_ms = 0; ///< of its newest transaction
+    std::int64_t size_bytes = 0;
+    std::int64_t transaction_count = 0;
+};
+
+/// A snapshot, and the logs that continue it.
+struct backup_series {
+    backup_snapshot snapshot;
+    std::vector<backup_log> logs;
+
+    /// The position of the newest transaction.
+    [[nodiscard]] const zab::position& end() const {
+        return logs.empty() ? snapshot.at : logs.back().last;
+    }
+};
+
+struct backup_manifest {
+    std::string cluster; ///< hexadecimal: only backups of one ensemble share a directory
+    std::vector<backup_series> series; ///< oldest first
+};
+
+/// Receives bytes as they arrive. Returns false to stop.
+using octet_sink = function_ref<bool(bytes_view)>;
+
+/// The directory of a backup. Only one process at a time can open it for writing.
+///
+/// A file is valid if the manifest lists it; it is complete, verified and durable by then. The
+/// manifest is replaced atomically. Opening the directory for writing removes the files that an
+/// interrupted backup has left, unless the manifest is missing: then it was lost, and all files
+/// stay. A directory in which no backup was ever completed is left as it was found.
+class backup_directory {
+public:
+    enum class purpose { reading, writing };
+
+    /// Opens the directory. For writing, it is created if it does not exist.
+    [[nodiscard]] static result<backup_directory, std::string>
+    open(const std::filesystem::path& path, purpose of);
+
+    backup_directory(backup_directory&&) noexcept;
+    backup_directory& operator=(backup_directory&&) = delete;
+    ~backup_directory();
+
+    [[nodiscard]] const backup_manifest& manifest() const { return manifest_; }
+
+    [[nodiscard]] const std::filesystem::path& path() const { return path_; }
+
+    /// Writes the bytes from `fetch` to a new file, durably. @return its size
+    [[nodiscard]] result<std::int64_t, std::string>
+    write_new(const std::string& file, function_ref<result<void, std::string>(octet_sink)> fetch);
+
+    /// Verifies a new snapshot by building its state, and adds it to the manifest.
+    [[nodiscard]] result<backup_snapshot, std::string>
+    add_snapshot(const std::string& file, std::int64_t size);
+
+    /// Verifies that a new log continues the newest series, and adds it to the manifest. A log
+    /// without transactions is removed.
+    [[nodiscard]] result<backup_log, std::string>
+    add_log(const std::string& file, std::int64_t size);
+
+    /// Verifies every file again. @return the files that are damaged or could not be verified
+    [[nodiscard]] std::vector<verification_failure> verify() const;
+
+private:
+    backup_directory(std::filesystem::path path, int lock);
+
+    [[nodiscard]] static result<backup_directory, std::string>
+    open_locked(const std::filesystem::path& path);
+
+    [[nodiscard]] result<void, std::string> read_manifest();
+    [[nodiscard]] result<void, std::string> write_manifest();
+    [[nodiscard]] result<void, std::string> prepare();
+    void remove_leftovers(const std::vector<std::filesystem::path>& found) const;
+    void end_writing();
+
+    std::filesystem::path path_;
+    int lock_ = -1;
+    bool is_begun_ = false;    ///< there is a manifest
+    bool is_prepared_ = false; ///< for writing: all files but those in the manifest are leftovers
+    /// The lock file and directories that did not exist, innermost first.
+    std::vector<std::filesystem::path> created_;
+    backup_manifest manifest_;
+};
+
+[[nodiscard]] std::string to_json(const backup_manifest& manifest);
+
+/// @return an error message if `text` is not a manifest of a supported format
+[[nodiscard]] result<backup_manifest, std::string> parse_manifest(bytes_view text);
+
+} // namespace conclave::maintenance

@@ -1,0 +1,192 @@
+#include "server/tools/maintenance/backup_state.hpp"
+
+#include "server/tools/maintenance/history_archive.hpp"
+#include "server/tools/maintenance/progress.hpp"
+#include "server/tools/maintenance/snapshot_file.hpp"
+#include "server/tools/maintenance/times.hpp"
+#include "server/tools/maintenance/written_by.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <limits>
+
+namespace conclave::maintenance {
+
+namespace {
+
+/// The last zxid that the target allows; nothing if all in the backup is later.
+std::optional<zxid> end_of(const backup_directory& from, const backup_target& target) {
+    constexpr zxid newest{std::numeric_limits<std::int64_t>::max()};
+    const std::optional<zxid> by_time =
+        target.time_ms ? last_written_by(from, *target.time_ms) : std::optional{newest};
+    return by_time ? std::optional{std::min(*by_time, target.at.value_or(newest))} : std::nullopt;
+}
+
+/// The newest series that does not begin behind `end`.
+const backup_series* choose(const backup_manifest& from, std::optional<zxid> end) {
+    const auto found =
+        std::find_if(from.series.rbegin(), from.series.rend(), [&](const backup_series& each) {
+            return end && each.snapshot.at.at <= *end;
+        });
+    return found == from.series.rend() ? nullptr : &*found;
+}
+
+std::int64_t end_time(const backup_series& of) {
+    return of.logs.empty() ? of.snapshot.time_ms : of.logs.back().time_ms;
+}
+
+/// Builds the checkpoint that a snapshot holds, and looks whether it is what was taken.
+result<void, std::string> load(
+    const std::filesystem::path& file,
+    const backup_snapshot& taken,
+    const std::filesystem::path& checkpoint
+) {
+    if (auto loaded = load_snapshot(file, checkpoint); !loaded) {
+        return loaded;
+    }
+    const auto proved = prove_checkpoint(checkpoint);
+    if (!proved || proved->digest != taken.digest) {
+        return unexpected{fmt::format(
+            "{}: {}",
+            taken.file,
+            proved ? "its digest differs from the one in backup.json" : proved.error()
+        )};
+    }
+    return {};
+}
+
+} // namespace
+
+result<void, std::string> holds(const backup_directory& from, const backup_target& target) {
+    const backup_series* const series = choose(from.manifest(), end_of(from, target));
+    if (series != nullptr && target.at && *target.at > series->end().at) {
+        const bool is_newest = series == &from.manifest().series.back();
+        return unexpected{fmt::format(
+            "{} {} zxid 0x{:x} ({}){}: it does not hold the target 0x{:x}",
+            from.path().string(),
+            is_newest ? "ends at" : "holds no transactions after",
+            series->end().at.value,
+            iso_time(end_time(*series)),
+            is_newest ? "" : " until its next snapshot",
+            target.at->value
+        )};
+    }
+    if (series != nullptr) {
+        return {};
+    }
+    const backup_snapshot& oldest = from.manifest().series.front().snapshot;
+    return unexpected{fmt::format(
+        "the oldest snapshot in {} is of zxid 0x{:x} ({}), which is behind the target",
+        from.path().string(),
+        oldest.at.at.value,
+        iso_time(oldest.time_ms)
+    )};
+}
+
+backup_state::backup_state(std::unique_ptr<checkpoint_builder> opened)
+    : opened_(std::move(opened)), replaying_(*opened_) {}
+
+result<std::unique_ptr<backup_state>, std::string> backup_state::build(
+    const backup_directory& from,
+    const backup_target& target,
+    const std::filesystem::path& checkpoint
+) {
+    const zxid end = *end_of(from, target);
+    const backup_series& series = *choose(from.manifest(), end);
+    if (auto loaded = load(from.path() / series.snapshot.file, series.snapshot, checkpoint);
+        !loaded) {
+        return unexpected{loaded.error()};
+    }
+    auto opened = checkpoint_builder::open(checkpoint);
+    if (!opened) {
+        return unexpected{opened.error()};
+    }
+    if (!(*opened)->history()) {
+        return unexpected{fmt::format("{}: the snapshot has no zxid", series.snapshot.file)};
+    }
+    std::unique_ptr<backup_state> state{new backup_state{*std::move(opened)}};
+    state->snapshot_file_ = series.snapshot.file;
+    if (auto done = state->replay(from.path(), series, end, target.time_ms); !done) {
+        return unexpected{done.error()};
+    }
+    return state;
+}
+
+result<std::unique_ptr<backup_state>, std::string> backup_state::load_file(
+    const std::filesystem::path& file, const std::filesystem::path& checkpoint
+) {
+    if (auto loaded = load_snapshot(file, checkpoint); !loaded) {
+        return unexpected{loaded.error()};
+    }
+    if (const auto proved = prove_checkpoint(checkpoint); !proved) {
+        return unexpected{fmt::format("{}: {}", file.string(), proved.error())};
+    }
+    auto opened = checkpoint_builder::open(checkpoint);
+    if (!opened) {
+        return unexpected{opened.error()};
+    }
+    std::unique_ptr<backup_state> state{new backup_state{*std::move(opened)}};
+    state->snapshot_file_ = file.string();
+    return state;
+}
+
+/// Applies the logs up to `end`.
+result<void, std::string> backup_state::replay(
+    const std::filesystem::path& backup,
+    const backup_series& of,
+    zxid end,
+    std::optional<std::int64_t> wanted_time_ms
+) {
+    std::int64_t later_count = 0;
+    std::int64_t known_count = 0;
+    for (const backup_log& each : of.logs) {
+        known_count += each.behind < end ? each.transaction_count : 0;
+    }
+    progress::current().begin("applying transactions", known_count, progress::unit::transactions);
+    for (const backup_log& each : of.logs) {
+        auto source = open_source((backup / each.file).string());
+        if (!source) {
+            return unexpected{source.error()};
+        }
+        std::string refused;
+        bool is_behind = false;
+        const auto read = read_history_archive(**source, [&](const zab::entry& next) {
+            is_behind = next.at > end;
+            if (is_behind) {
+                return false;
+            }
+            later_count += wanted_time_ms && next.time_ms > *wanted_time_ms ? 1 : 0;
+            if (const auto applied = replaying_.apply(next); !applied) {
+                refused = applied.error();
+            }
+            ++replayed_count_;
+            progress::current().advance(1);
+            return refused.empty();
+        });
+        if (!read || !refused.empty()) {
+            return unexpected{fmt::format("{}: {}", each.file, read ? refused : read.error())};
+        }
+        if (is_behind) {
+            break;
+        }
+    }
+    if (later_count > 0) {
+        note_ = fmt::format(
+            "{} of these transactions have a later time than the target, because a clock was "
+            "ahead. If this is not the state that you need, use --to-zxid\n",
+            later_count
+        );
+    }
+    if (wanted_time_ms && end >= of.end().at && *wanted_time_ms > end_time(of)) {
+        note_ += fmt::format(
+            "the backup ends at zxid 0x{:x} ({}), before the target: it does not hold later "
+            "changes\n",
+            of.end().at.value,
+            iso_time(end_time(of))
+        );
+    }
+    return {};
+}
+
+} // namespace conclave::maintenance

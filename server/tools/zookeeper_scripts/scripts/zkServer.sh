@@ -1,0 +1,217 @@
+#!/usr/bin/env bash
+# Starts, stops and asks a Conclave server, with the arguments, output and exit codes of ZooKeeper's zkServer.sh.
+#
+#   zkServer.sh [--config DIR] {start|start-foreground|stop|version|restart|status|print-cmd} [FILE]
+#
+# FILE is a name in the configuration directory, or a path. With the configuration of the systemd service `conclave`, the
+# script starts and stops that service.
+
+ZOOBINDIR=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
+# shellcheck source=server/tools/zookeeper_scripts/scripts/zkEnv.sh
+. "$ZOOBINDIR/zkEnv.sh"
+
+stop_seconds=60
+
+case ${2:-} in
+'') ;;
+*/*) ZOOCFG=$2 ;;
+*) ZOOCFG=$ZOOCFGDIR/$2 ;;
+esac
+[ -z "${2:-}" ] || unlinked_configuration=
+echo "Using config: $ZOOCFG" >&2
+if [ ! -r "$ZOOCFG" ]; then
+    echo "$ZOOCFG does not exist or cannot be read" >&2
+fi
+
+data_directory=$(setting dataDir)
+pid_file=${ZOOPIDFILE:-$data_directory/zookeeper_server.pid}
+output=$ZOO_LOG_DIR/zookeeper-${USER:-$(id -un)}-server-${HOSTNAME:-$(uname -n)}.out
+
+if [ -n "${ZOO_DATADIR_AUTOCREATE_DISABLE:-}" ] && [ ! -d "$data_directory" ]; then
+    echo "ZooKeeper data directory is missing at $data_directory fix the path or run initialize"
+    exit 1
+fi
+
+is_service() {
+    [ "$ZOOCFG" = "$service_configuration" ] && [ -d /run/systemd/system ]
+}
+
+# The server gets the flags about SASL, because ZooKeeper's guides put them here and not into zoo.cfg.
+sasl_flags=()
+has_other_flags=false
+for flag in ${SERVER_JVMFLAGS:-} ${JVMFLAGS:-}; do
+    case $flag in
+    -Djava.security.auth.login.config=* | -Djava.security.krb5.conf=* | -Dzookeeper.sasl.serverconfig=* | \
+        -Dzookeeper.authProvider.* | -Dzookeeper.kerberos.* | -Dzookeeper.security.auth_to_local=* | \
+        -Dzookeeper.superUser* | -Dzookeeper.SASLAuthenticationProvider.* | -Dzookeeper.allowSaslFailedClients=* | \
+        -Dzookeeper.sessionRequireClientSASLAuth=* | -Dzookeeper.enforce.auth.*) sasl_flags+=("$flag") ;;
+    *) has_other_flags=true ;;
+    esac
+done
+if is_service && [ ${#sasl_flags[@]} -gt 0 ]; then
+    echo "SERVER_JVMFLAGS and JVMFLAGS do not reach the service conclave: write the settings for SASL into $ZOOCFG" >&2
+elif [ "$has_other_flags" = true ]; then
+    echo "Apart from SASL, SERVER_JVMFLAGS and JVMFLAGS have no effect on Conclave: write such settings into $ZOOCFG" >&2
+fi
+
+# Prints the id of the server's process, if it runs.
+running() {
+    local pid
+    if is_service; then
+        pid=$(systemctl show --property MainPID --value conclave)
+        [ "${pid:-0}" -ne 0 ] && echo "$pid"
+    else
+        pid=$(cat "$pid_file" 2>/dev/null) && [ -n "$pid" ] && kill -0 "$pid" 2>/dev/null && echo "$pid"
+    fi
+}
+
+# Succeeds if the server still runs a second after its start. A configuration that cannot be used ends it at once.
+launch() {
+    if is_service; then
+        systemctl start conclave && sleep 1 && running >/dev/null
+        return
+    fi
+    mkdir -p "$data_directory" "$(dirname "$pid_file")" "$ZOO_LOG_DIR" && : >>"$output" || return
+    nohup "$server" "$ZOOCFG" "${sasl_flags[@]}" >>"$output" 2>&1 </dev/null &
+    printf '%s' $! >"$pid_file" || return
+    sleep 1
+    if ! running >/dev/null; then
+        tail -n 1 "$output" >&2
+        return 1
+    fi
+}
+
+# Ends the script if the server would serve an empty tree to the clients of the ZooKeeper that ran on this machine.
+check_start() {
+    if [ -n "$unlinked_configuration" ] && ! { is_service && systemctl --quiet is-enabled conclave; }; then
+        echo "/etc/zookeeper/conf/zoo.cfg is missing, but ZooKeeper has left $unlinked_configuration." \
+            "Link its directory to /etc/zookeeper/conf, or name the file to use: $0 start $service_configuration" >&2
+    elif ! "$server" --check "$ZOOCFG" "${sasl_flags[@]}" 2>&1 >/dev/null | grep 'error: .* holds data of ' >&2; then
+        return 0
+    fi
+    echo "Starting zookeeper ... FAILED TO START"
+    exit 1
+}
+
+warn_of_purge() {
+    if [[ $data_directory/ == /var/lib/zookeeper/* ]] &&
+        [ "$(dpkg-query --show --showformat='${db:Status-Status}' zookeeper 2>/dev/null)" = config-files ]; then
+        echo "A purge of the removed package zookeeper would delete $data_directory, with the data of this server." \
+            "Move the data to another dataDir before that" >&2
+    fi
+}
+
+start() {
+    local pid
+    printf 'Starting zookeeper ... '
+    if pid=$(running); then
+        echo "already running as process $pid."
+        exit 1
+    fi
+    if ! launch; then
+        echo "FAILED TO START"
+        exit 1
+    fi
+    echo STARTED
+}
+
+# Returns when the server has ended, so that another one can have its port and its data.
+stop() {
+    local pid tries=0
+    printf 'Stopping zookeeper ... '
+    if is_service; then
+        systemctl stop conclave || exit 1
+    elif [ ! -f "$pid_file" ]; then
+        echo "no zookeeper to stop (could not find file $pid_file)"
+        return
+    elif pid=$(running); then
+        kill "$pid"
+        while kill -0 "$pid" 2>/dev/null && [ $((tries += 1)) -le $((stop_seconds * 10)) ]; do
+            sleep 0.1
+        done
+    fi
+    rm -f "$pid_file"
+    echo STOPPED
+}
+
+# Sets `address`, `port` and `is_secure` to those of the client port.
+find_client_port() {
+    local id line secure=
+    is_secure=false
+    address=$(setting clientPortAddress)
+    port=$(setting clientPort)
+    if [ -z "$port" ]; then
+        id=$(cat "$data_directory/myid" 2>/dev/null)
+        line=$(setting "server\.$id" | sed -n 's/^[^;]*;//p')
+        if [ -z "$line" ]; then
+            echo "Client port not found in static config file. Looking in dynamic config file."
+            line=$(setting "server\.$id" "$(setting dynamicConfigFile)" | sed -n 's/^[^;]*;//p')
+        fi
+        IFS=';' read -r line secure <<<"${line// /}"
+        port=${line##*:}
+        [ "$port" = "$line" ] || address=${line%:*}
+    fi
+    if [ -z "$port" ]; then
+        echo "Client port not found. Looking for secureClientPort in the static config."
+        is_secure=true
+        port=$(setting secureClientPort)
+        address=$(setting secureClientPortAddress)
+        port=${port:-${secure##*:}}
+        [[ $secure != *:* ]] || address=${secure%:*}
+    fi
+    address=${address#[}
+    address=${address%]}
+    case $address in
+    '' | '*') address=localhost ;;
+    esac
+}
+
+# The line `Mode: ...` of the server at $address and $port.
+mode() {
+    if [ "$is_secure" = true ]; then
+        "$shell" --client-configuration <(client_properties && echo zookeeper.sasl.client=false) \
+            --server "$address:$port" --output json status 2>/dev/null |
+            sed -n 's/.*"mode": *"\([a-z-]*\)".*/Mode: \1/p' | head -n 1
+    else
+        # shellcheck disable=SC2016 # the inner shell expands it
+        timeout 5 bash -c 'exec 3<>"/dev/tcp/$0/$1" && printf srvr >&3 && cat <&3' "$address" "$port" 2>/dev/null |
+            grep Mode
+    fi
+}
+
+status() {
+    local found
+    find_client_port
+    if [ -z "$port" ]; then
+        echo "Unable to find either secure or unsecure client port in any configs. Terminating."
+        exit 1
+    fi
+    echo "Client port found: $port. Client address: $address. Client SSL: $is_secure."
+    found=$(mode)
+    if [ -z "$found" ]; then
+        echo "Error contacting service. It is probably not running."
+        exit 1
+    fi
+    echo "$found"
+}
+
+case ${1:-} in
+start | start-foreground | restart)
+    check_start
+    warn_of_purge
+    ;;
+esac
+
+case ${1:-} in
+start) start ;;
+start-foreground) exec "$server" "$ZOOCFG" "${sasl_flags[@]}" ;;
+print-cmd) echo "\"$server\" \"$ZOOCFG\"${sasl_flags[*]:+ ${sasl_flags[*]@Q}} >> \"$output\" 2>&1 < /dev/null" ;;
+stop) stop ;;
+version) "$server" --version ;;
+restart)
+    stop
+    start
+    ;;
+status) status ;;
+*) echo "Usage: $0 [--config <conf-dir>] {start|start-foreground|stop|version|restart|status|print-cmd}" >&2 ;;
+esac

@@ -1,8 +1,0 @@
-#!/usr/bin/env bash
-# Prints the nodes and sessions of a snapshot of ZooKeeper: zkSnapShotToolkit.sh [-d|-json] FILE
-
-ZOOBINDIR=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
-# shellcheck source=server/zookeeper/scripts/zkEnv.sh
-. "$ZOOBINDIR/zkEnv.sh"
-
-exec "$files" snapshot "$@"

@@ -1,8 +1,0 @@
-#!/usr/bin/env bash
-# Prints a transaction log of ZooKeeper, repairs its checksums or copies its beginning: zkTxnLogToolkit.sh --help
-
-ZOOBINDIR=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
-# shellcheck source=server/zookeeper/scripts/zkEnv.sh
-. "$ZOOBINDIR/zkEnv.sh"
-
-exec "$files" log "$@"

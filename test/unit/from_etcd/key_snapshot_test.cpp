@@ -1,0 +1,59 @@
+#include "server/core/rows/write_buffer.hpp"
+#include "server/disk/archive/key_snapshot.hpp"
+#include "test/support/memory_tables.hpp"
+
+#include <catch2/catch.hpp>
+
+namespace conclave::archive {
+
+namespace {
+
+using namespace std::string_literals;
+
+/// The example of docs/formats/key-snapshot.md, without its checksum.
+bytes example_content() {
+    bytes content = "conclave-keys\n\0\0\0\1\x08\0\0\0\x09\0\0\0\0\0\0\0\7k\0\0\0\0"s;
+    content.resize(snapshot_block_size);
+    return content;
+}
+
+/// The keys of the rows, or the error.
+bytes read_with_checksum(const bytes& content) {
+    sha256 hash;
+    hash.add(content);
+    bytes keys;
+    const auto read =
+        read_key_snapshot(content + hash.finish(), [&](rows::table, bytes_view key, bytes_view) {
+            keys += key;
+        });
+    return read ? keys : read.error();
+}
+
+} // namespace
+
+TEST_CASE("key_snapshot: the file has only the rows of etcd clients", "[migration]") {
+    const bytes key = "\0\0\0\0\0\0\0\7k"s;
+    test::memory_tables tables;
+    rows::write_buffer buffer{tables};
+    buffer.put(rows::table::meta, "history", "secret");
+    buffer.put(rows::table::kv_attached, key, "");
+    tables.commit(*buffer.freeze());
+    buffer.release_frozen();
+    bytes content;
+    for (key_snapshot_writer writer{tables}; !writer.is_complete();) {
+        writer.write(content, content.size() + 1);
+    }
+    CHECK(content == example_content());
+    CHECK(read_with_checksum(content) == key);
+}
+
+TEST_CASE("key_snapshot: a later version and a row of another table are refused", "[migration]") {
+    CHECK_THAT(
+        read_with_checksum(example_content().replace(17, 1, "\2")), Catch::Contains("later version")
+    );
+    CHECK_THAT(
+        read_with_checksum(example_content().replace(18, 1, "\1")), Catch::Contains("damaged")
+    );
+}
+
+} // namespace conclave::archive
