@@ -31,12 +31,12 @@ MODULES = {
     "common/kerberos": ("kerberos", "common", "fmt gssapi os"),
     "server/core/zab": ("zab", "common", "fmt xxhash"),
     "server/core/rows": ("rows", "common", "fmt xxhash"),
-    "server/core/replica": ("replica", CORE, "fmt"),
+    "server/core/replica": ("replica", "common zab rows", "fmt"),
     "server/core/zookeeper/tree": ("tree", "common rows", "fmt xxhash"),
-    "server/core/zookeeper/sessions": ("session", CORE, "fmt"),
-    "server/core/zookeeper/service": ("zookeeper-service", CORE, "fmt"),
+    "server/core/zookeeper/sessions": ("session", "common replica", "fmt"),
+    "server/core/zookeeper/service": ("zookeeper-service", "common zab rows replica tree session entries", "fmt"),
     "server/core/etcd/kv": ("kv", "common rows", "fmt protozero xxhash"),
-    "server/core/etcd/service": ("etcd-service", CORE, "fmt"),
+    "server/core/etcd/service": ("etcd-service", "common zab replica kv entries", "fmt"),
     "server/core/entries": ("entries", "common tree kv", "fmt"),
     "server/core": ("core", CORE, "fmt"),
     "server/system/ownership": ("ownership", "", "os"),
@@ -54,7 +54,7 @@ MODULES = {
     "server/ports/sasl": ("sasl", "common kerberos replica zookeeper-service configuration ownership",
                           "fmt openssl os threads"),
     "server/configuration": ("configuration", "common", "fmt os"),
-    "server/testing": ("testing", "common replica session core", "fmt boost threads"),
+    "server/testing": ("testing", "common replica tree session kv core", "fmt boost threads"),
     "server/tools/maintenance": ("maintenance", "common zab rows replica tree kv core log store archive ownership",
                                  "fmt json snappy zlib os"),
     "server/tools/from_zookeeper/import": ("zookeeper-import", "common rows replica tree session log archive maintenance",
@@ -266,7 +266,7 @@ def check_link(here: str, target: str) -> Optional[str]:
 def check_cmake(root: Path, file: Path) -> Iterator[Violation]:
     text = re.sub(r"#[^\n]*", "", (root / file).read_text(encoding="utf-8"))
     text = re.sub(r"\$<BUILD_INTERFACE:([^>]*)>", r"\1", text)
-    text = re.sub(r"\bFOLDERS(\s+[a-z_./]+)+", lambda found: "\n" * found.group().count("\n"), text)
+    text = re.sub(r"\bFOLDERS(\s+[a-z_]+)+", lambda found: "\n" * found.group().count("\n"), text)
     for call in CMAKE_CALL.finditer(text):
         name, *targets = call.group(1).split()
         owner = OUR_TARGETS.get(name) or room_of(file)

@@ -5,12 +5,7 @@
 set(CMAKE_UNITY_BUILD_BATCH_SIZE 0)
 
 # Conclave::testing, the server inside other people's tests, consists of these.
-add_subdirectory(core/zab)
-add_subdirectory(core/rows)
-add_subdirectory(core/zookeeper/tree)
-add_subdirectory(core/etcd/kv)
-add_subdirectory(core/zookeeper/sessions)
-add_subdirectory(core/replica)
+add_subdirectory(core)
 add_subdirectory(testing)
 if(NOT CONCLAVE_SERVER)
     return()
@@ -47,7 +42,7 @@ add_executable(conclaved main.cpp)
 target_link_libraries(conclaved PRIVATE conclave-daemon conclave-command-line conclave-takeover-guard conclave-version conclave-warnings)
 conclave_use_jemalloc(conclaved)
 # The linker keeps the first copy of each inline function. That must be one from a module that is optimized for speed.
-foreach(module IN ITEMS replica tree rows session zab kv net etcd log store)
+foreach(module IN ITEMS core replica zookeeper-service etcd-service entries tree rows session zab kv net etcd log store)
     target_sources(conclaved PRIVATE $<TARGET_OBJECTS:conclave-${module}>)
 endforeach()
 

@@ -1,56 +1,19 @@
-/// Work for the owner of a replica, as plain values. The owner takes them after each batch of
-/// inputs and carries them out in any order: no item waits for another one. Work that must wait for
-/// the disk comes out after `on_persisted`.
+/// Work for the owner of a server: that of the replica, and the answers of its services.
 #pragma once
 
 #include "server/core/etcd/kv/messages/call.hpp"
-#include "server/core/rows/write_buffer.hpp"
-#include "server/core/zab/core.hpp"
-#include "server/core/zookeeper/service/audit.hpp"
+#include "server/core/replica/outputs.hpp"
 #include "server/core/zookeeper/service/login_port.hpp"
-#include "server/core/zookeeper/sessions/connection.hpp"
+#include "server/core/zookeeper/sessions/client_table.hpp"
 
-#include <memory>
-#include <optional>
 #include <vector>
 
-namespace conclave::replica {
+namespace conclave::core {
 
-/// Frames for one connection, then perhaps the end of it.
-struct client_output {
-    connection_id to;
-    bytes frames;
-    bool close = false; ///< after the frames were sent
-    /// More replies are ready to be made: report `go_on` when there is room for them.
-    bool has_more = false;
+struct outputs : replica::outputs {
+    std::vector<zookeeper::client_output> clients;
+    std::vector<zookeeper::login_token> logins; ///< check each, then report `on_login`
+    std::vector<kv::call_output> calls;         ///< messages to etcd clients
 };
 
-/// A frame for another server; it may get lost if there is no link.
-struct peer_output {
-    server_id to;
-    bytes frame;
-};
-
-struct outputs {
-    std::vector<client_output> clients;
-    std::vector<kv::call_output> calls; ///< messages to etcd clients
-    std::vector<peer_output> peers;
-    std::vector<login_token> logins;           ///< check each, then report `on_login`
-    std::vector<zab::history_request> history; ///< read the log, then report `on_history_...`
-    /// Open the newest checkpoint as a snapshot, then report `on_snapshot_opened` or `_failed`.
-    std::vector<zab::snapshot_request> snapshots;
-    std::vector<zab::snapshot_read_request> snapshot_reads; ///< then report `on_snapshot_read`
-    std::vector<server_id> ended_snapshots;  ///< their followers receive them no longer: close them
-    std::vector<zab::snapshot_piece> pieces; ///< store, then report `on_snapshot_stored`
-    std::vector<zab::log_record> records; ///< make durable, then report `on_persisted(operation)`
-    zab::operation_id operation;
-    std::shared_ptr<const rows::change_set> checkpoint; ///< write, then report `on_checkpoint`
-    /// A checkpoint that is durable: to be destroyed elsewhere, it is large.
-    std::shared_ptr<const rows::change_set> written;
-    std::vector<audit_event> audit; ///< empty if the audit log is off
-    std::optional<bytes> members;   ///< text of the membership that is in force from now on
-    std::optional<zxid>
-        log_needed_from; ///< a checkpoint is durable: the log up to here may be purged
-};
-
-} // namespace conclave::replica
+} // namespace conclave::core

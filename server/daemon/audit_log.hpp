@@ -1,7 +1,7 @@
 /// The audit log: who changed what, from where, with which outcome.
 #pragma once
 
-#include "server/core/zookeeper/service/audit.hpp"
+#include "server/core/replica/audit_event.hpp"
 
 #include <condition_variable>
 #include <cstdint>

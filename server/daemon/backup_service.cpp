@@ -161,7 +161,7 @@ opening open_zookeeper(storage& disk) {
 /// Core thread. A checkpoint that is being written is waited for.
 std::optional<opening> open_backup(
     storage& disk,
-    replica::replica& server,
+    core::server& server,
     admin::backup_format format,
     zxid at_least,
     replica::instant now
@@ -199,7 +199,7 @@ open_log(storage& disk, const admin::log_range& which) {
 
 } // namespace
 
-admin::backup_port make_backup_port(storage& disk, replica::replica& server) {
+admin::backup_port make_backup_port(storage& disk, core::server& server) {
     return {
         [&disk, &server](admin::backup_format format, zxid at_least, replica::instant now) {
             return open_backup(disk, server, format, at_least, now);

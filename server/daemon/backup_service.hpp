@@ -1,13 +1,13 @@
 /// What the admin endpoint's backups are made of: the checkpoint and the log of a running server.
 #pragma once
 
-#include "server/core/replica/replica.hpp"
+#include "server/core/server.hpp"
 #include "server/daemon/storage.hpp"
 #include "server/ports/admin/api/backup_port.hpp"
 
 namespace conclave {
 
 /// Both must outlive what the port opens, and the port.
-[[nodiscard]] admin::backup_port make_backup_port(storage& disk, replica::replica& server);
+[[nodiscard]] admin::backup_port make_backup_port(storage& disk, core::server& server);
 
 } // namespace conclave

@@ -1,7 +1,7 @@
 #include "server/daemon/daemon.hpp"
 
-#include "server/core/replica/replica.hpp"
 #include "server/core/rows/corrupt_state.hpp"
+#include "server/core/server.hpp"
 #include "server/daemon/admin_facts.hpp"
 #include "server/daemon/audit_log.hpp"
 #include "server/daemon/backup_service.hpp"
@@ -50,9 +50,9 @@ namespace conclave {
 
 namespace {
 
-replica::settings
+core::settings
 make_settings(const configuration::settings& configured, const storage& disk, bool has_sasl) {
-    replica::settings made = make_replica_settings(configured, wall_clock_ms());
+    core::settings made = make_replica_settings(configured, wall_clock_ms());
     const txnlog::unique_id& storage = disk.identity().storage;
     bytes_view octets{reinterpret_cast<const char*>(storage.data()), storage.size()};
     jute::reader{octets}(made.storage);
@@ -296,13 +296,15 @@ private:
             made.credentials.token_file = std::move(kept.file);
         }
         made.clients = {
-            [this](replica::peer_address peer, const identities& granted, auto receiver) {
-                return loop_.open_local(std::move(peer), granted, std::move(receiver));
-            },
-            [this](replica::connection_id from, bytes_view frames) {
+            [this](
+                zookeeper::peer_address peer,
+                const identities& granted,
+                admin::local_client_port::receiver receiver
+            ) { return loop_.open_local(std::move(peer), granted, std::move(receiver)); },
+            [this](zookeeper::connection_id from, bytes_view frames) {
                 loop_.send_local(from, frames);
             },
-            [this](replica::connection_id gone) {
+            [this](zookeeper::connection_id gone) {
                 loop_.close_local(gone);
             }};
         made.backups = make_backup_port(storage_, replica_);
@@ -356,12 +358,12 @@ private:
             return;
         }
         passwords_.emplace(loop_.context(), options.bcrypt_cost, [this](const auto& done) {
-            replica_.on_password_result(done, loop_.begin_input());
+            replica_.etcd().on_password_result(done, loop_.begin_input());
         });
         loop_.set_other_clients([this] { return has_etcd_clients_; });
         loop_.set_call_receiver([this](std::vector<kv::call_output> answers) {
             etcd_snapshots_.after_batch(answers);
-            passwords_->run(replica_.take_password_tasks());
+            passwords_->run(replica_.etcd().take_password_tasks());
             deliver_to_etcd_clients(std::move(answers));
         });
     }
@@ -528,7 +530,7 @@ private:
         const auto count = static_cast<std::uint64_t>(measured.count);
         const std::uint64_t recent = count - disk_reported_count_;
         const std::uint64_t sum = us(measured.sum);
-        replica_.report_disk(
+        replica_.reports().report_disk(
             {count,
              us(measured.times.percentile(0.5)),
              us(measured.times.percentile(0.99)),
@@ -545,8 +547,8 @@ private:
     missing_ports missing_ports_;
     std::optional<sasl::mechanism> mechanism_;
     storage storage_;
-    replica::settings settings_;
-    replica::replica replica_;
+    core::settings settings_;
+    core::server replica_;
     admin::server_view view_;
     admin::leadership_log leadership_log_;
     admin::four_letter_words words_;

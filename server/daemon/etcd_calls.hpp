@@ -1,7 +1,7 @@
 /// Joins the port for etcd clients to the replica.
 #pragma once
 
-#include "server/core/replica/replica.hpp"
+#include "server/core/server.hpp"
 #include "server/daemon/etcd_snapshots.hpp"
 #include "server/ports/admin/facts/call_observer.hpp"
 #include "server/ports/etcd/call_port.hpp"
@@ -16,7 +16,7 @@ class etcd_calls final : public etcd::call_port {
 public:
     /// `begin_input` opens a batch of the core and gives its time; `metrics` makes the page.
     etcd_calls(
-        replica::replica& server,
+        core::server& server,
         admin::call_observer& observer,
         etcd_snapshots& snapshots,
         std::function<replica::instant()> begin_input,
@@ -28,24 +28,24 @@ public:
         , begin_input_(std::move(begin_input))
         , metrics_(std::move(metrics)) {}
 
-    [[nodiscard]] bool wants_calls() const override { return replica_.wants_calls(); }
+    [[nodiscard]] bool wants_calls() const override { return replica_.etcd().wants_calls(); }
 
     void begin(std::span<const kv::call> calls) override {
-        replica_.on_calls(calls, begin_input_());
+        replica_.etcd().on_calls(calls, begin_input_());
         observer_.on_calls(calls, begin_input_());
     }
 
     void on_message(kv::call_id from, bytes_view message) override {
-        replica_.on_call_message(from, message, begin_input_());
+        replica_.etcd().on_call_message(from, message, begin_input_());
     }
 
     void on_sent(kv::call_id of, std::size_t size) override {
         snapshots_.on_sent(of, size);
-        replica_.on_call_sent(of, size, begin_input_());
+        replica_.etcd().on_call_sent(of, size, begin_input_());
     }
 
     void on_gone(kv::call_id gone) override {
-        replica_.on_call_gone(gone, begin_input_());
+        replica_.etcd().on_call_gone(gone, begin_input_());
         observer_.on_gone(gone, begin_input_());
         snapshots_.on_gone(gone);
     }
@@ -53,7 +53,7 @@ public:
     [[nodiscard]] std::shared_ptr<const bytes> metrics() override { return metrics_(); }
 
 private:
-    replica::replica& replica_;
+    core::server& replica_;
     admin::call_observer& observer_;
     etcd_snapshots& snapshots_;
     std::function<replica::instant()> begin_input_;

@@ -41,19 +41,19 @@ void add_ensemble(etcd::etcd_metrics& to, const admin::measured_facts& from) {
     to.checkpoints = find_durations(from, "snapshottime");
 }
 
-void add_keys(etcd::etcd_metrics& to, const replica::replica& from) {
-    const kv::state& keys = from.keys();
+void add_keys(etcd::etcd_metrics& to, const core::server& from) {
+    const kv::state& keys = from.etcd().keys();
     to.size_bytes = keys.stored_size();
     to.revision = keys.revision();
     to.compacted_revision = keys.compacted();
     to.keys = keys.key_count();
-    const kv::watch_streams& watches = from.key_watches();
+    const kv::watch_streams& watches = from.etcd().key_watches();
     to.watch_streams = static_cast<std::int64_t>(watches.stream_count());
     to.watchers = static_cast<std::int64_t>(watches.watch_count());
     to.slow_watchers = static_cast<std::int64_t>(watches.behind_count());
 }
 
-void add_calls(etcd::etcd_metrics& to, const replica::counters& from) {
+void add_calls(etcd::etcd_metrics& to, const core::counters& from) {
     const auto count_of = [&](kv::method which) {
         return from.calls.at(static_cast<std::size_t>(which));
     };
@@ -86,7 +86,7 @@ void add_process(etcd::etcd_metrics& to) {
 
 etcd::etcd_metrics gather_etcd_metrics(
     const admin::measured_facts& measured,
-    const replica::replica& server,
+    const core::server& server,
     const etcd::endpoint& port,
     replica::instant now
 ) {
@@ -94,7 +94,7 @@ etcd::etcd_metrics gather_etcd_metrics(
     made.version = program_version;
     if (const auto cluster = server.cluster()) {
         made.member_id =
-            replica::member_number(replica::cluster_number(*cluster), measured.ensemble.self);
+            etcd::member_number(etcd::cluster_number(*cluster), measured.ensemble.self);
     }
     add_ensemble(made, measured);
     add_keys(made, server);

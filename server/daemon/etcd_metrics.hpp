@@ -11,7 +11,7 @@ namespace conclave {
 /// thread.
 [[nodiscard]] etcd::etcd_metrics gather_etcd_metrics(
     const admin::measured_facts& measured,
-    const replica::replica& server,
+    const core::server& server,
     const etcd::endpoint& port,
     replica::instant now
 );

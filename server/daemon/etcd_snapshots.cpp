@@ -14,7 +14,7 @@ namespace conclave {
 
 etcd_snapshots::etcd_snapshots(
     storage& disk,
-    replica::replica& server,
+    core::server& server,
     boost::asio::io_context& core,
     std::function<replica::instant()> begin_input
 )
@@ -26,7 +26,7 @@ etcd_snapshots::etcd_snapshots(
 
 void etcd_snapshots::after_batch(std::vector<kv::call_output>& answers) {
     constexpr std::size_t count_max = 8;
-    for (const kv::call_id each : server_.take_snapshot_calls()) {
+    for (const kv::call_id each : server_.etcd().take_snapshot_calls()) {
         if (transfers_.size() == count_max && !try_make_room(each)) {
             answers.push_back({each, {}, nullptr, kv::error::too_many_requests});
             continue;

@@ -1,7 +1,7 @@
 /// Answers the Snapshot calls of etcd clients from the checkpoint.
 #pragma once
 
-#include "server/core/replica/replica.hpp"
+#include "server/core/server.hpp"
 #include "server/daemon/storage.hpp"
 
 #include <boost/asio/io_context.hpp>
@@ -29,7 +29,7 @@ public:
     /// `begin_input` opens a batch of the core. All others must outlive this.
     etcd_snapshots(
         storage& disk,
-        replica::replica& server,
+        core::server& server,
         boost::asio::io_context& core,
         std::function<replica::instant()> begin_input
     );
@@ -60,7 +60,7 @@ private:
     void on_read(kv::call_id id, std::vector<kv::call_output> messages);
 
     storage& disk_;
-    replica::replica& server_;
+    core::server& server_;
     boost::asio::io_context& core_;
     std::function<replica::instant()> begin_input_;
     boost::asio::steady_timer timer_; ///< runs while there are transfers

@@ -26,11 +26,11 @@ account append_events(const zab::entry& of, std::vector<admin::watch_event>& to)
     if (of.kind != zab::entry_kind::application) {
         return account::whole;
     }
-    const auto what = replica::decode_transaction(of.body);
+    const auto what = entries::decode_transaction(of.body);
     if (!what) {
         return account::damaged;
     }
-    const auto* const closed = std::get_if<replica::close_session>(&what->what);
+    const auto* const closed = std::get_if<entries::close_session>(&what->what);
     if (closed != nullptr && !closed->are_named) {
         return account::none;
     }

@@ -45,8 +45,8 @@ std::size_t transaction_size_max(const configuration::settings& configured) {
     return std::max(least, twice - std::min(twice, overhead));
 }
 
-replica::key_settings key_settings_of(const configuration::etcd_options& configured) {
-    replica::key_settings made;
+etcd::key_settings key_settings_of(const configuration::etcd_options& configured) {
+    etcd::key_settings made;
     made.client_urls.assign(configured.advertised_urls.begin(), configured.advertised_urls.end());
     if (configured.quota_bytes != 0) {
         made.quota = configured.quota_bytes < 0 ? std::numeric_limits<std::int64_t>::max()
@@ -72,10 +72,10 @@ std::vector<bytes> enforced_schemes(const configuration::settings& configured) {
     return configured.enforce_auth_enabled ? configured.enforce_auth_schemes : std::vector<bytes>{};
 }
 
-replica::settings
+core::settings
 make_replica_settings(const configuration::settings& configured, std::int64_t wall_ms) {
     constexpr std::size_t kibibyte = 1024;
-    replica::settings made;
+    core::settings made;
     made.self = configured.server;
     made.boot = random_number();
     if (configuration::is_ensemble(configured)) {

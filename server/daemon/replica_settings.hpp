@@ -3,7 +3,7 @@
 #pragma once
 
 #include "server/configuration/configuration.hpp"
-#include "server/core/replica/settings.hpp"
+#include "server/core/settings.hpp"
 
 namespace conclave {
 
@@ -11,7 +11,7 @@ namespace conclave {
 [[nodiscard]] std::vector<bytes> enforced_schemes(const configuration::settings& configured);
 
 /// `wall_ms` is the time of this start; the session ids of this incarnation count on from it.
-[[nodiscard]] replica::settings
+[[nodiscard]] core::settings
 make_replica_settings(const configuration::settings& configured, std::int64_t wall_ms);
 
 } // namespace conclave

@@ -4,7 +4,7 @@
 
 #include "server/configuration/configuration.hpp"
 #include "server/core/replica/ports.hpp"
-#include "server/core/replica/replica.hpp"
+#include "server/core/server.hpp"
 #include "server/daemon/storage_space.hpp"
 #include "server/disk/log/data_directory.hpp"
 #include "server/disk/log/log_thread.hpp"
@@ -85,7 +85,7 @@ public:
     /// Replays the log after the checkpoint into the replica, removes a torn end of the log, and
     /// starts to write.
     /// @throws damaged_state if log and checkpoint are not the whole of what was acknowledged
-    void recover_into(replica::replica& server, storage_reports reports);
+    void recover_into(core::server& server, storage_reports reports);
 
     void append(zab::operation_id operation, std::vector<zab::log_record> records) override;
     void purge(zxid upto) override;
@@ -144,11 +144,11 @@ private:
 
     [[nodiscard]] std::error_code submit_oldest();
     void open_checkpoint();
-    [[nodiscard]] txnlog::recovery_report read_log(replica::replica& server);
+    [[nodiscard]] txnlog::recovery_report read_log(core::server& server);
     void keep_newer_promise(bytes_view payload);
     void tell_room(std::uint64_t room);
     void
-    check_completeness(const txnlog::recovery_report& report, const replica::replica& server) const;
+    check_completeness(const txnlog::recovery_report& report, const core::server& server) const;
     void
     note_checkpoint(const result<void, store::store_error>& outcome, std::chrono::nanoseconds took);
     void note_sync(const txnlog::commit_sample& sample);

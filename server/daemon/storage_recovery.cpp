@@ -26,7 +26,7 @@ bool is_damage(const txnlog::recovery_report& report) {
 
 } // namespace
 
-void storage::recover_into(replica::replica& server, storage_reports reports) {
+void storage::recover_into(core::server& server, storage_reports reports) {
     const auto started = std::chrono::steady_clock::now();
     const zxid checkpoint = server.last_applied();
     txnlog::recovery_report report = read_log(server);
@@ -76,7 +76,7 @@ void storage::recover_into(replica::replica& server, storage_reports reports) {
     checkpoints_ = std::make_unique<store::checkpoint_thread>(*store_, reserve_.get());
 }
 
-txnlog::recovery_report storage::read_log(replica::replica& server) {
+txnlog::recovery_report storage::read_log(core::server& server) {
     txnlog::recovery_options options;
     options.above = server.last_applied();
     options.strict = configured_.tail_policy == configuration::torn_tail::strict;
@@ -135,9 +135,8 @@ void storage::keep_newer_promise(bytes_view payload) {
 
 /// Refuses to start with a part of the data only: a file may be missing although no file is damaged
 /// (B37).
-void storage::check_completeness(
-    const txnlog::recovery_report& report, const replica::replica& server
-) const {
+void storage::check_completeness(const txnlog::recovery_report& report, const core::server& server)
+    const {
     const bool has_state = server.last_applied() > zxid{};
     txnlog::posix_file_system files;
     const std::string elsewhere =

@@ -12,7 +12,7 @@ constexpr std::size_t frame_size_max = 0xfffff;
 
 } // namespace
 
-connection::connection(tcp::socket socket, replica::connection_id id, callbacks told)
+connection::connection(tcp::socket socket, zookeeper::connection_id id, callbacks told)
     : input(frame_size_max), socket_(std::move(socket)), id_(id), told_(std::move(told)) {
     error_code ignored;
     socket_.set_option(tcp::no_delay{true}, ignored);

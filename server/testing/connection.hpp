@@ -28,9 +28,9 @@ public:
         std::function<void(connection&)> on_closed;
     };
 
-    connection(tcp::socket socket, replica::connection_id id, callbacks told);
+    connection(tcp::socket socket, zookeeper::connection_id id, callbacks told);
 
-    [[nodiscard]] replica::connection_id id() const { return id_; }
+    [[nodiscard]] zookeeper::connection_id id() const { return id_; }
 
     /// Reads on, unless it is held or reading already.
     void read();
@@ -62,7 +62,7 @@ private:
     void fail();
 
     tcp::socket socket_;
-    replica::connection_id id_;
+    zookeeper::connection_id id_;
     callbacks told_;
     std::array<char, 16384> buffer_{};
     bytes waiting_;

@@ -25,10 +25,10 @@ secret random_secret() {
     return key;
 }
 
-replica::settings settings_of(const server_settings& chosen, const secret& password_key) {
+core::settings settings_of(const server_settings& chosen, const secret& password_key) {
     constexpr std::uint64_t of_server_1 = std::uint64_t{1} << 56U;
     constexpr std::uint64_t drawn_bits = 0x0000ffffffff0000;
-    replica::settings made;
+    core::settings made;
     made.boot = random_number();
     made.fresh_password_key = password_key;
     made.fresh_hash_seed = random_number();
@@ -42,7 +42,7 @@ replica::settings settings_of(const server_settings& chosen, const secret& passw
     made.checkpoint.dirty_size_max = std::numeric_limits<std::size_t>::max();
     made.checkpoint.transaction_count_max = std::numeric_limits<std::uint64_t>::max();
     made.checkpoint.interval = never;
-    made.limits.dirty_backlog_max = std::numeric_limits<std::size_t>::max();
+    made.flow.dirty_backlog_max = std::numeric_limits<std::size_t>::max();
     return made;
 }
 
@@ -90,7 +90,7 @@ service::service(asio::io_context& context, const server_settings& chosen)
     , timer_(context)
     , accept_pause_(context)
     , password_key_(random_secret()) {
-    replica_ = std::make_unique<replica::replica>(settings_of(chosen, password_key_), tables_);
+    replica_ = std::make_unique<core::server>(settings_of(chosen, password_key_), tables_);
     replica_->start(now());
     pump();
     accept();
@@ -105,23 +105,23 @@ replica::instant service::now() const {
 }
 
 std::size_t service::session_count() const {
-    return replica_->sessions().count();
+    return replica_->zookeeper().sessions().count();
 }
 
 // ---- what tests ask for ----
 
 /// The session moves to a connection of our own, which closes it.
 bool service::expire(session_id which) {
-    if (replica_->sessions().find(which) == nullptr) {
+    if (replica_->zookeeper().sessions().find(which) == nullptr) {
         return false;
     }
     const bytes password = session_password(password_key_, which);
-    const replica::connection_id own = replica_->on_connect({"127.0.0.1", 0}, now());
+    const zookeeper::connection_id own = replica_->zookeeper().on_connect({"127.0.0.1", 0}, now());
     for (const bytes& frame : {resume_frame(which, password), close_session_frame()}) {
-        replica_->on_frame(own, frame, now());
+        replica_->zookeeper().on_frame(own, frame, now());
         pump();
     }
-    replica_->on_disconnect(own);
+    replica_->zookeeper().on_disconnect(own);
     pump();
     return true;
 }
@@ -135,7 +135,7 @@ void service::advance(std::chrono::milliseconds by) {
 void service::drop_connections() {
     for (const auto& [id, each] : connections_) {
         each->close_now();
-        replica_->on_disconnect(id);
+        replica_->zookeeper().on_disconnect(id);
     }
     connections_.clear();
     for (const auto& each : std::exchange(parting_, {})) {
@@ -190,7 +190,8 @@ void service::admit(tcp::socket socket) {
     if (failed) {
         return; // it has gone already
     }
-    const auto id = replica_->on_connect({peer.address().to_string(), peer.port()}, now());
+    const auto id =
+        replica_->zookeeper().on_connect({peer.address().to_string(), peer.port()}, now());
     connection::callbacks told;
     told.on_read = [this](connection& from) {
         feed(from);
@@ -214,7 +215,7 @@ void service::feed(connection& from) {
     const auto keep = from.shared_from_this();
     from.is_stalled = false;
     while (!from.is_held() && !from.is_closing()) {
-        if (!replica_->wants_input(from.id())) {
+        if (!replica_->zookeeper().wants_input(from.id())) {
             from.is_stalled = true;
             return;
         }
@@ -242,11 +243,11 @@ void service::take_frame(connection& from, bytes_view frame) {
         --break_->after;
     }
     request_count_ += counts ? 1U : 0U;
-    replica_->on_frame(from.id(), frame, now());
+    replica_->zookeeper().on_frame(from.id(), frame, now());
 }
 
 bool service::counts_for_break(const connection& from) const {
-    const replica::connection* known = replica_->find_connection(from.id());
+    const zookeeper::connection* known = replica_->zookeeper().find_connection(from.id());
     return break_ && known != nullptr &&
            (break_->of == session_id{} || break_->of == known->session);
 }
@@ -258,7 +259,7 @@ void service::break_at(connection& from, bytes_view frame) {
     from.close_when_sent();
     if (planned.fate == server::last_request::is_unanswered) {
         ++request_count_;
-        replica_->on_frame(from.id(), frame, now());
+        replica_->zookeeper().on_frame(from.id(), frame, now());
         take_outputs();
     }
     remove(from.id());
@@ -280,7 +281,7 @@ void service::feed_stalled() {
         has_fed = false;
         const auto all = connections_;
         for (const auto& [id, each] : all) {
-            if (each->is_stalled && !each->is_held() && replica_->wants_input(id)) {
+            if (each->is_stalled && !each->is_held() && replica_->zookeeper().wants_input(id)) {
                 feed(*each);
                 take_outputs();
                 has_fed = true;
@@ -289,9 +290,9 @@ void service::feed_stalled() {
     }
 }
 
-void service::remove(replica::connection_id which) {
+void service::remove(zookeeper::connection_id which) {
     if (connections_.erase(which) > 0) {
-        replica_->on_disconnect(which);
+        replica_->zookeeper().on_disconnect(which);
     }
 }
 
@@ -305,10 +306,10 @@ void service::pump() {
 
 void service::take_outputs() {
     while (true) {
-        replica::outputs out;
+        core::outputs out;
         bool has_more = false;
         replica_->take_outputs(out, now());
-        for (const replica::client_output& each : out.clients) {
+        for (const zookeeper::client_output& each : out.clients) {
             const auto found = connections_.find(each.to);
             if (found == connections_.end()) {
                 continue;
@@ -318,7 +319,7 @@ void service::take_outputs() {
             to->send(each.frames);
             if (each.has_more) {
                 has_more = true;
-                replica_->go_on(each.to, now());
+                replica_->zookeeper().go_on(each.to, now());
             }
             if (each.close) {
                 to->close_when_sent();

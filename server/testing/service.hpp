@@ -1,7 +1,7 @@
 /// The replica of a server for tests, joined to sockets and a clock that can be moved.
 #pragma once
 
-#include "server/core/replica/replica.hpp"
+#include "server/core/server.hpp"
 #include "server/testing/connection.hpp"
 
 #include <conclave/testing/server.hpp>
@@ -70,7 +70,7 @@ private:
     void break_at(connection& from, bytes_view frame);
     void feed_all();
     void feed_stalled();
-    void remove(replica::connection_id which);
+    void remove(zookeeper::connection_id which);
     void pump();
     void take_outputs();
     void arm_timer();
@@ -81,8 +81,8 @@ private:
     no_tables tables_;
     secret password_key_;
     std::chrono::nanoseconds ahead_{0}; ///< of the real clocks
-    std::unique_ptr<replica::replica> replica_;
-    std::map<replica::connection_id, std::shared_ptr<connection>> connections_;
+    std::unique_ptr<core::server> replica_;
+    std::map<zookeeper::connection_id, std::shared_ptr<connection>> connections_;
     /// The replica has done with them, but a partition keeps the end from their clients.
     std::vector<std::shared_ptr<connection>> parting_;
     std::optional<planned_break> break_;

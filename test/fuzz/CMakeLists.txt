@@ -43,7 +43,7 @@ endfunction()
 conclave_fuzz_target(configuration USES conclave-configuration)
 conclave_fuzz_target(frame USES conclave-common)
 conclave_fuzz_target(sasl USES conclave-sasl)
-conclave_fuzz_target(transaction USES conclave-replica)
+conclave_fuzz_target(transaction USES conclave-core)
 conclave_fuzz_target(request USES conclave-test-support)
 conclave_fuzz_target(kv_message USES conclave-test-support)
 conclave_fuzz_target(etcd_files USES conclave-from-etcd conclave-test-support)
@@ -51,7 +51,8 @@ conclave_fuzz_target(log_reader USES conclave-test-support)
 conclave_fuzz_target(client USES conclave-client)
 
 # Optimized modules try more inputs in the same time. Those with the templates of Asio and JSON would compile for too long.
-foreach(module IN ITEMS common configuration kv log replica rows sasl session tree zab)
+foreach(module IN ITEMS common configuration entries etcd-service kv log replica rows sasl session tree zab
+        zookeeper-service)
     target_compile_options(conclave-${module} PRIVATE -O1)
 endforeach()
 conclave_fuzz_target(etcd_http USES conclave-etcd)

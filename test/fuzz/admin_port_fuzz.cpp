@@ -16,7 +16,7 @@ void add_nodes(fuzz::memory_server& to) {
     for (const char* const path : {"/app", "/app/x", "/locks", "/locks/a-0000000001"}) {
         frames += test::framed(test::create_frame(1, path, "data"));
     }
-    const replica::connection_id client =
+    const zookeeper::connection_id client =
         to.core().open_local({"10.0.0.1", 5000}, {}, [](const bytes& /*frames*/, bool /*is_over*/) {
             return true;
         });

@@ -44,7 +44,7 @@ private:
 
     replica::instant now() { return host_.core().begin_input(); }
 
-    [[nodiscard]] bool wants_calls() const override { return host_.server().wants_calls(); }
+    [[nodiscard]] bool wants_calls() const override { return host_.server().etcd().wants_calls(); }
 
     void begin(std::span<const kv::call> calls) override {
         constexpr bytes_view user_mark = "as-";
@@ -56,20 +56,20 @@ private:
                 each.user = users.emplace_back(kv::encode(kv::caller{name}));
             }
         }
-        host_.server().on_calls(begun, now());
+        host_.server().etcd().on_calls(begun, now());
         host_.view().calls().on_calls(begun, now());
     }
 
     void on_message(kv::call_id from, bytes_view message) override {
-        host_.server().on_call_message(from, message, now());
+        host_.server().etcd().on_call_message(from, message, now());
     }
 
     void on_sent(kv::call_id of, std::size_t size) override {
-        host_.server().on_call_sent(of, size, now());
+        host_.server().etcd().on_call_sent(of, size, now());
     }
 
     void on_gone(kv::call_id gone) override {
-        host_.server().on_call_gone(gone, now());
+        host_.server().etcd().on_call_gone(gone, now());
         host_.view().calls().on_gone(gone, now());
     }
 
@@ -78,10 +78,10 @@ private:
     }
 
     void deliver(std::vector<kv::call_output> answers) {
-        for (const kv::call_id each : host_.server().take_snapshot_calls()) {
+        for (const kv::call_id each : host_.server().etcd().take_snapshot_calls()) {
             answers.push_back({each, {}, nullptr, kv::error::unhealthy});
         }
-        for (const kv::password_task& each : host_.server().take_password_tasks()) {
+        for (const kv::password_task& each : host_.server().etcd().take_password_tasks()) {
             hash_later(each);
         }
         if (!answers.empty()) {
@@ -96,7 +96,7 @@ private:
         const kv::password_result done{
             task.of, task.expected_hash.value_or(hash) == hash ? hash : bytes{}};
         net::asio::post(host_.core().context(), [this, done] {
-            host_.server().on_password_result(done, now());
+            host_.server().etcd().on_password_result(done, now());
         });
     }
 

@@ -9,6 +9,7 @@
 #include "server/ports/net/peers/peer_links.hpp"
 #include "test/fuzz/ports/input_check.hpp"
 #include "test/fuzz/ports/script.hpp"
+#include "test/support/peer_messages.hpp"
 #include "test/support/replica_ensemble.hpp"
 
 #include <conclave/assert.hpp>
@@ -157,7 +158,7 @@ private:
                       std::variant_alternative_t<snapshot_type, zab::message>,
                       zab::snapshot_message>);
         if (payload.starts_with(snapshot_type)) {
-            static_cast<void>(replica::decode_peer_message(payload));
+            static_cast<void>(test::decode_peer_message(payload));
         } else if (!driver_.server().on_peer_frame(from.peer(), payload, driver_.now())) {
             from.fail({net::peer_failure::kind::given_up, net::link_loss::dropped, "no message"});
         }

@@ -80,7 +80,7 @@ private:
             const std::optional<connection>& sender = client(from.octet());
             const std::size_t size = from.octet() * std::size_t{256} + from.octet();
             const bytes_view frame = from.octets(size);
-            if (sender && driver_->server().wants_input(*sender)) {
+            if (sender && driver_->server().zookeeper().wants_input(*sender)) {
                 driver_->send(*sender, frame);
             }
             return;
@@ -141,12 +141,12 @@ private:
     }
 
     void check() {
-        replica::replica& server = driver_->server();
+        core::server& server = driver_->server();
         CONCLAVE_ASSERT(server.nodes().current_digest() == server.nodes().compute_digest());
         const auto open = std::count_if(clients_.begin(), clients_.end(), [this](const auto& each) {
             return each && !driver_->log_of(*each).closed;
         });
-        const replica::status now = server.current_status(driver_->now());
+        const core::status now = server.current_status(driver_->now());
         CONCLAVE_ASSERT(now.serving);
         CONCLAVE_ASSERT(now.connection_count == open);
         CONCLAVE_ASSERT(now.outstanding == 0);
@@ -158,7 +158,7 @@ private:
     /// A server that starts on what is durable now has the same tree.
     void check_restart(const rows::digest& before) {
         restart();
-        CONCLAVE_ASSERT(driver_->server().nodes().current_digest() == before);
+        CONCLAVE_ASSERT(driver_->server().zookeeper().nodes().current_digest() == before);
     }
 
     test::replica_disk disk_;

@@ -13,8 +13,8 @@ namespace {
 using namespace conclave;
 
 void check_transaction(bytes_view body) {
-    if (const auto read = replica::decode_transaction(body)) {
-        CONCLAVE_ASSERT(replica::decode_transaction(replica::encode(*read)) == read);
+    if (const auto read = entries::decode_transaction(body)) {
+        CONCLAVE_ASSERT(entries::decode_transaction(replica::encode(*read)) == read);
     }
 }
 

@@ -12,8 +12,8 @@ constexpr std::int32_t session_timeout_ms = 10'000;
 
 const std::vector<bytes> hot_paths{"/a", "/b", "/a/x", "/a/y", "/b/z", "/a/x/1"};
 
-bool is_multi_failure(const replica::transaction& made) {
-    const auto* failed = std::get_if<replica::failure>(&made.what);
+bool is_multi_failure(const entries::transaction& made) {
+    const auto* failed = std::get_if<entries::failure>(&made.what);
     return failed != nullptr && failed->error == errc::ok;
 }
 
@@ -30,7 +30,7 @@ bytes client::some_path() {
     return hot_paths[below(random_, hot_paths.size())];
 }
 
-void client::connected(replica::connection_id connection) {
+void client::connected(zookeeper::connection_id connection) {
     connection_ = connection;
     log_ = {};
     handshake_sent_ = false;
@@ -168,7 +168,7 @@ bytes client::multi_frame() {
     return frame;
 }
 
-void client::judge(const model& now, const replica::transaction* made) {
+void client::judge(const model& now, const entries::transaction* made) {
     const test::received_frame frame = log_.take();
     ++judged_;
     if (frame.is_event()) {
@@ -238,7 +238,7 @@ void client::judge_reply(
     const test::received_frame& frame,
     const asked_request& request,
     const model& now,
-    const replica::transaction* made
+    const entries::transaction* made
 ) {
     switch (request.type) {
     case opcode::ping:
@@ -299,7 +299,7 @@ void client::judge_read(
 void client::judge_write(
     const test::received_frame& frame,
     const asked_request& request,
-    const replica::transaction* made
+    const entries::transaction* made
 ) const {
     if (made == nullptr || made->session != session_) {
         violated(fmt::format(
@@ -308,12 +308,12 @@ void client::judge_write(
             frame.header.at.value
         ));
     }
-    const auto* failed = std::get_if<replica::failure>(&made->what);
+    const auto* failed = std::get_if<entries::failure>(&made->what);
     const errc expected = failed == nullptr ? errc::ok : failed->error;
     if (frame.header.error != expected) {
         violated(fmt::format("{}: reply and transaction differ in their outcome (I23)", name_));
     }
-    const auto* changes = std::get_if<replica::tree_changes>(&made->what);
+    const auto* changes = std::get_if<entries::tree_changes>(&made->what);
     if (changes != nullptr && request.type != opcode::multi && changes->changes.size() == 1) {
         if (const auto* created = std::get_if<tree::create_node>(&changes->changes[0])) {
             if (frame.text() != created->path || !created->path.starts_with(request.path)) {

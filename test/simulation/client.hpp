@@ -54,15 +54,15 @@ public:
 
     /// Judges and drops the oldest frame. `now` is the model at the frame's zxid; `made` the
     /// transaction there.
-    void judge(const model& now, const replica::transaction* made);
+    void judge(const model& now, const entries::transaction* made);
 
     /// The TCP connection ended. `closed_by_server` after all frames were judged.
     void disconnected();
 
     /// The server accepted a new connection for this client.
-    void connected(replica::connection_id connection);
+    void connected(zookeeper::connection_id connection);
 
-    [[nodiscard]] std::optional<replica::connection_id> connection() const { return connection_; }
+    [[nodiscard]] std::optional<zookeeper::connection_id> connection() const { return connection_; }
 
     /// True when a handshake is complete and the session lives, as far as the client knows.
     [[nodiscard]] bool is_established() const { return connection_ && log_.handshake.has_value(); }
@@ -92,21 +92,21 @@ private:
         const test::received_frame& frame,
         const asked_request& request,
         const model& now,
-        const replica::transaction* made
+        const entries::transaction* made
     );
     void
     judge_read(const test::received_frame& frame, const asked_request& request, const model& now);
     void judge_write(
         const test::received_frame& frame,
         const asked_request& request,
-        const replica::transaction* made
+        const entries::transaction* made
     ) const;
     void check_missed_events(const model& now) const;
 
     std::string name_;
     generator random_;
     test::frame_log log_;
-    std::optional<replica::connection_id> connection_;
+    std::optional<zookeeper::connection_id> connection_;
     session_id session_;
     bytes password_;
     zxid last_seen_;

@@ -72,9 +72,9 @@ void model::remove(const bytes& path) {
     child_triggers_[parent] = at_;
 }
 
-void model::apply(zxid at, std::int64_t time_ms, const replica::transaction& what) {
+void model::apply(zxid at, std::int64_t time_ms, const entries::transaction& what) {
     at_ = at;
-    if (const auto* changes = std::get_if<replica::tree_changes>(&what.what)) {
+    if (const auto* changes = std::get_if<entries::tree_changes>(&what.what)) {
         for (const tree::change& change : changes->changes) {
             if (const auto* created = std::get_if<tree::create_node>(&change)) {
                 create(*created, time_ms);
@@ -93,9 +93,9 @@ void model::apply(zxid at, std::int64_t time_ms, const replica::transaction& wha
                 nodes_.at(guarded->path).about.aversion = guarded->aversion;
             }
         }
-    } else if (const auto* opened = std::get_if<replica::open_session>(&what.what)) {
+    } else if (const auto* opened = std::get_if<entries::open_session>(&what.what)) {
         sessions_.insert(opened->id);
-    } else if (const auto* closed = std::get_if<replica::close_session>(&what.what)) {
+    } else if (const auto* closed = std::get_if<entries::close_session>(&what.what)) {
         for (const bytes& path : closed->ephemerals) {
             remove(path);
         }

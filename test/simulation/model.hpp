@@ -28,7 +28,7 @@ public:
     model();
 
     /// Applies the transaction that stands at `at`.
-    void apply(zxid at, std::int64_t time_ms, const replica::transaction& what);
+    void apply(zxid at, std::int64_t time_ms, const entries::transaction& what);
 
     /// An entry without effect on the znodes (EpochStart).
     void skip(zxid at) { at_ = at; }

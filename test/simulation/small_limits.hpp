@@ -1,7 +1,7 @@
 /// Limits that simulated clients reach with kilobytes, for all simulators of whole servers.
 #pragma once
 
-#include "server/core/replica/settings.hpp"
+#include "server/core/settings.hpp"
 
 #include <cstdint>
 #include <limits>
@@ -11,7 +11,9 @@
 namespace conclave::simulation {
 
 struct drawn_limits {
-    replica::limit_settings limits;
+    zookeeper::limit_settings limits;
+    replica::flow_limits flow;
+    std::size_t unfinished_size_max = etcd::key_settings{}.unfinished_size_max;
     std::size_t dirty_size_max = replica::checkpoint_settings{}.dirty_size_max;
     std::uint64_t log_room = std::numeric_limits<std::uint64_t>::max();
     std::uint64_t log_reserve = 0; ///< ample where the room is small, so that deletions always fit
@@ -25,11 +27,11 @@ inline drawn_limits draw_small_limits(function_ref<std::uint64_t(std::uint64_t)>
         limit = below(2) == 0 ? small : limit;
     };
     drawn_limits drawn;
-    replica::limit_settings& limits = drawn.limits;
+    zookeeper::limit_settings& limits = drawn.limits;
     draw(drawn.dirty_size_max, 500, 20'000);
-    draw(limits.dirty_backlog_max, 2000, 40'000);
-    draw(limits.unfinished_size_max, 100, 5000);
-    draw(limits.uncommitted_size_max, 500, 10'000);
+    draw(drawn.flow.dirty_backlog_max, 2000, 40'000);
+    draw(drawn.unfinished_size_max, 100, 5000);
+    draw(drawn.flow.uncommitted_size_max, 500, 10'000);
     draw(limits.outstanding_max, 1, 20);
     draw(limits.waiting_per_connection_max, 1, 20);
     draw(limits.deferred_per_connection_max, 1, 10);

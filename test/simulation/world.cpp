@@ -18,8 +18,8 @@ constexpr std::string_view log_directory = "/log";
 constexpr std::size_t client_count = 4;
 constexpr std::uint64_t segment_size = 64 * 1024;
 
-replica::settings make_settings(std::uint64_t boot, const drawn_limits& drawn, generator& random) {
-    replica::settings made;
+core::settings make_settings(std::uint64_t boot, const drawn_limits& drawn, generator& random) {
+    core::settings made;
     made.boot = boot;
     made.first_session =
         session_id{static_cast<std::int64_t>((std::uint64_t{1} << 56) | (boot << 16))};
@@ -27,6 +27,8 @@ replica::settings make_settings(std::uint64_t boot, const drawn_limits& drawn, g
     made.fresh_hash_seed = random();
     made.tick = std::chrono::milliseconds{1000};
     made.limits = drawn.limits;
+    made.flow = drawn.flow;
+    made.keys.unfinished_size_max = drawn.unfinished_size_max;
     made.checkpoint.dirty_size_max = std::min(drawn.dirty_size_max, std::size_t{64} << 10U);
     made.checkpoint.interval = std::chrono::milliseconds{20'000};
     return made;
@@ -125,7 +127,7 @@ void world::step() {
 }
 
 void world::connect(client& who) {
-    const replica::connection_id id = server_->on_connect({"127.0.0.1", 1}, now_);
+    const zookeeper::connection_id id = server_->zookeeper().on_connect({"127.0.0.1", 1}, now_);
     who.connected(id);
     by_connection_[id] = &who;
     if (who.session() != session_id{}) {
@@ -145,7 +147,7 @@ void world::client_step(client& of) {
         take_outputs(); // so that all entries of its session are known
         connect(of);
         note(fmt::format("connect session=0x{:x}", of.session().value));
-        server_->on_frame(*of.connection(), of.next_frame(), now_);
+        server_->zookeeper().on_frame(*of.connection(), of.next_frame(), now_);
         return;
     }
     if (!of.is_established()) {
@@ -153,12 +155,12 @@ void world::client_step(client& of) {
     }
     if (below(random_, 50) == 0) {
         note("a client breaks its connection");
-        server_->on_disconnect(*of.connection());
+        server_->zookeeper().on_disconnect(*of.connection());
         by_connection_.erase(*of.connection());
         return of.disconnected();
     }
     for (std::uint64_t burst = 1 + below(random_, 6); burst != 0; --burst) {
-        if (!server_->wants_input(*of.connection())) {
+        if (!server_->zookeeper().wants_input(*of.connection())) {
             ++coverage_.input_held_back;
             break;
         }
@@ -171,7 +173,7 @@ void world::client_step(client& of) {
             static_cast<int>(header.type),
             of.connection()->value
         ));
-        server_->on_frame(*of.connection(), frame, now_);
+        server_->zookeeper().on_frame(*of.connection(), frame, now_);
     }
     if (below(random_, 2) == 0) {
         take_outputs();
@@ -179,7 +181,7 @@ void world::client_step(client& of) {
 }
 
 void world::take_outputs() {
-    replica::outputs out;
+    core::outputs out;
     server_->take_outputs(out, now_);
     if (!out.records.empty()) {
         note_records(out.records);
@@ -191,7 +193,7 @@ void world::take_outputs() {
     if (out.log_needed_from) {
         purge_to_ = out.log_needed_from;
     }
-    for (replica::client_output& each : out.clients) {
+    for (zookeeper::client_output& each : out.clients) {
         const auto at = by_connection_.find(each.to);
         if (at == by_connection_.end()) {
             continue;
@@ -206,14 +208,14 @@ void world::take_outputs() {
         }
     }
     judge_frames();
-    for (const replica::connection_id id : std::exchange(closing_, {})) {
+    for (const zookeeper::connection_id id : std::exchange(closing_, {})) {
         note("the server closes a connection");
         by_connection_.at(id)->disconnected();
         by_connection_.erase(id);
-        server_->on_disconnect(id);
+        server_->zookeeper().on_disconnect(id);
     }
-    for (const replica::connection_id id : std::exchange(has_more_, {})) {
-        server_->go_on(id, now_);
+    for (const zookeeper::connection_id id : std::exchange(has_more_, {})) {
+        server_->zookeeper().go_on(id, now_);
     }
 }
 
@@ -228,7 +230,7 @@ void world::note_records(const std::vector<zab::log_record>& records) {
         }
         made_entry made{entry->time_ms, entry->body, std::nullopt};
         if (entry->kind == zab::entry_kind::application) {
-            made.what = replica::decode_transaction(entry->body);
+            made.what = entries::decode_transaction(entry->body);
             if (!made.what) {
                 violated("the server made a transaction that cannot be decoded");
             }
@@ -267,7 +269,7 @@ void world::judge_frames() {
         seen_by_clients_ = std::max(seen_by_clients_, at);
         advance_model(at);
         const auto made = made_.find(at);
-        const replica::transaction* what =
+        const entries::transaction* what =
             made == made_.end() || !made->second.what ? nullptr : &*made->second.what;
         next->judge(model_, what);
     }
@@ -418,7 +420,7 @@ void world::crash() {
 void world::start() {
     tables_.reopen();
     ++boots_;
-    server_ = std::make_unique<replica::replica>(make_settings(boots_, drawn_, random_), tables_);
+    server_ = std::make_unique<core::server>(make_settings(boots_, drawn_, random_), tables_);
     server_->limit_log_room(drawn_.log_room);
     zab::log_record next;
     bytes promise;
@@ -545,10 +547,10 @@ void world::check_new_client() {
     connect(added);
     for (int frame = 0; frame < 2; ++frame) { // the handshake and a request
         finish_disk_work();
-        if (!added.connection() || !server_->wants_input(*added.connection())) {
+        if (!added.connection() || !server_->zookeeper().wants_input(*added.connection())) {
             violated("the server takes no input although all is well (I44)");
         }
-        server_->on_frame(*added.connection(), added.next_frame(), now_);
+        server_->zookeeper().on_frame(*added.connection(), added.next_frame(), now_);
     }
     finish_disk_work();
     if (added.judged_count() == 0) {
@@ -558,7 +560,7 @@ void world::check_new_client() {
 
 void world::compare_everything() {
     advance_model(server_->last_applied());
-    const tree::tree& real = server_->nodes();
+    const tree::tree& real = server_->zookeeper().nodes();
     for (const auto& [path, expected] : model_.nodes()) {
         const std::optional<tree::node_view> node = real.find(path);
         if (!node || node->to_stat() != expected.about ||
@@ -573,7 +575,7 @@ void world::compare_everything() {
     if (real.current_digest() != real.compute_digest()) {
         violated("the digest is not the sum over all nodes (I33)");
     }
-    if (server_->sessions().count() != model_.sessions().size()) {
+    if (server_->zookeeper().sessions().count() != model_.sessions().size()) {
         violated("the number of sessions differs from the model");
     }
     for (const auto& [owner, paths] : real.ephemerals()) {

@@ -5,7 +5,7 @@
 /// the power fails in the middle of any of them. The same seed gives the same run, always.
 #pragma once
 
-#include "server/core/replica/replica.hpp"
+#include "server/core/server.hpp"
 #include "server/disk/log/log_writer.hpp"
 #include "test/simulation/client.hpp"
 #include "test/simulation/small_limits.hpp"
@@ -71,7 +71,7 @@ private:
     struct made_entry {
         std::int64_t time_ms{};
         bytes body;
-        std::optional<replica::transaction> what; ///< nothing: an EpochStart
+        std::optional<entries::transaction> what; ///< nothing: an EpochStart
     };
 
     void step();
@@ -106,18 +106,18 @@ private:
 
     test::memory_file_system files_;
     test::memory_tables tables_;
-    std::unique_ptr<replica::replica> server_;
+    std::unique_ptr<core::server> server_;
     std::unique_ptr<txnlog::log_writer> log_;
     std::vector<pending_write> writes_;
     std::shared_ptr<const rows::change_set> checkpoint_;
     std::optional<zxid> purge_to_;
 
     std::vector<std::unique_ptr<client>> clients_;
-    std::map<replica::connection_id, client*> by_connection_;
+    std::map<zookeeper::connection_id, client*> by_connection_;
     /// For each resumed session, its newest entry then: no reply may show an earlier state (D1).
     std::map<session_id, zxid> resumed_after_;
-    std::vector<replica::connection_id> closing_;
-    std::vector<replica::connection_id> has_more_; ///< replies, as soon as it is told to go on
+    std::vector<zookeeper::connection_id> closing_;
+    std::vector<zookeeper::connection_id> has_more_; ///< replies, which `go_on` releases
 
     std::map<zxid, made_entry> made_; ///< the history, as far as it is not known to be lost
     zxid

@@ -9,4 +9,4 @@ file(GLOB support_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cpp)
 list(FILTER support_sources EXCLUDE REGEX "(test_main|source_tree|coroutines).cpp$") # who needs coroutines names them
 add_library(conclave-test-support STATIC ${support_sources})
 target_include_directories(conclave-test-support PUBLIC ${PROJECT_SOURCE_DIR})
-target_link_libraries(conclave-test-support PUBLIC conclave-log conclave-replica OpenSSL::Crypto PRIVATE conclave-warnings)
+target_link_libraries(conclave-test-support PUBLIC conclave-log conclave-core OpenSSL::Crypto PRIVATE conclave-warnings)

@@ -20,8 +20,8 @@ public:
     local_server() {
         server_.start(now_);
         settle();
-        client_ = server_.on_connect({"10.0.0.1", 5000}, now_);
-        server_.on_frame(client_, connect_frame(10'000), now_);
+        client_ = server_.zookeeper().on_connect({"10.0.0.1", 5000}, now_);
+        server_.zookeeper().on_frame(client_, connect_frame(10'000), now_);
         settle();
     }
 
@@ -29,11 +29,11 @@ public:
     local_server& operator=(const local_server&) = delete;
 
     /// From a client that has nothing to do with the endpoint. Takes effect with `settle`.
-    void give(bytes_view frame) { server_.on_frame(client_, frame, now_); }
+    void give(bytes_view frame) { server_.zookeeper().on_frame(client_, frame, now_); }
 
     /// Until nothing is left to be done.
     void settle() {
-        replica::outputs out;
+        core::outputs out;
         bool is_idle = false;
         while (!is_idle) {
             out = {};
@@ -42,7 +42,7 @@ public:
                 server_.on_persisted(out.operation, now_);
             }
             is_idle = out.records.empty() && out.clients.empty();
-            for (replica::client_output& each : out.clients) {
+            for (zookeeper::client_output& each : out.clients) {
                 deliver(std::move(each));
             }
             is_idle = !run_posted() && is_idle;
@@ -69,31 +69,32 @@ public:
 private:
     admin::local_client_port make_port() {
         return {
-            [this](replica::peer_address peer, const identities& granted, auto receiver) {
-                const replica::connection_id id = server_.on_connect(std::move(peer), now_);
+            [this](zookeeper::peer_address peer, const identities& granted, auto receiver) {
+                const zookeeper::connection_id id =
+                    server_.zookeeper().on_connect(std::move(peer), now_);
                 for (const identity& each : granted) {
-                    server_.grant(id, each);
+                    server_.zookeeper().grant(id, each);
                 }
                 receivers_[id] = std::move(receiver);
                 return id;
             },
-            [this](replica::connection_id from, bytes_view frames) {
+            [this](zookeeper::connection_id from, bytes_view frames) {
                 while (!frames.empty()) {
                     std::int32_t length = 0;
                     jute::reader in{frames};
                     in(length);
                     const bytes_view frame = in.rest().substr(0, static_cast<std::size_t>(length));
-                    server_.on_frame(from, frame, now_);
+                    server_.zookeeper().on_frame(from, frame, now_);
                     frames.remove_prefix(sizeof length + frame.size());
                 }
             },
-            [this](replica::connection_id gone) {
+            [this](zookeeper::connection_id gone) {
                 receivers_.erase(gone);
-                server_.on_disconnect(gone);
+                server_.zookeeper().on_disconnect(gone);
             }};
     }
 
-    void deliver(replica::client_output output) {
+    void deliver(zookeeper::client_output output) {
         const auto at = receivers_.find(output.to);
         if (at == receivers_.end()) {
             return;
@@ -102,7 +103,7 @@ private:
         const bool takes_more = receive(std::move(output.frames), output.close);
         if (output.close || !takes_more) {
             receivers_.erase(output.to);
-            server_.on_disconnect(output.to);
+            server_.zookeeper().on_disconnect(output.to);
         }
     }
 
@@ -126,10 +127,10 @@ private:
 
     replica::instant now_{std::chrono::hours{1}, 1'700'000'000'000};
     memory_tables tables_;
-    replica::replica server_{{}, tables_};
+    core::server server_{{}, tables_};
     admin::server_view view_{server_, {}};
-    replica::connection_id client_;
-    std::map<replica::connection_id, admin::local_client_port::receiver> receivers_;
+    zookeeper::connection_id client_;
+    std::map<zookeeper::connection_id, admin::local_client_port::receiver> receivers_;
     std::mutex mutex_; ///< of what other threads post
     std::condition_variable is_posted_;
     std::deque<std::function<void()>> posted_;

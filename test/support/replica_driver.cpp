@@ -46,19 +46,17 @@ void replica_disk::settle_incoming() {
     }
 }
 
-replica_driver::replica_driver(
-    replica_disk& disk, replica::settings configured, replica::instant now
-)
+replica_driver::replica_driver(replica_disk& disk, core::settings configured, replica::instant now)
     : disk_(disk), now_(now) {
     configured.boot = next_boot();
     configured.started_wall_ms = now.wall_ms;
-    if (configured.first_session == replica::settings{}.first_session) {
+    if (configured.first_session == core::settings{}.first_session) {
         configured.first_session = session_id{
             static_cast<std::int64_t>((std::uint64_t{1} << 56) + (configured.boot << 16))};
     }
     disk_.settle_incoming();
     disk_.tables.refresh();
-    replica_ = std::make_unique<replica::replica>(std::move(configured), disk_.tables);
+    replica_ = std::make_unique<core::server>(std::move(configured), disk_.tables);
     for (const zab::log_record& record : disk_.log) {
         const auto recovered = replica_->recover(record);
         CONCLAVE_ASSERT(recovered.has_value());
@@ -68,7 +66,7 @@ replica_driver::replica_driver(
 }
 
 replica_driver::connection replica_driver::connect() {
-    return replica_->on_connect({"127.0.0.1", 40'000}, now_);
+    return replica_->zookeeper().on_connect({"127.0.0.1", 40'000}, now_);
 }
 
 replica_driver::connection replica_driver::open(std::int32_t timeout_ms) {
@@ -87,7 +85,7 @@ replica_driver::resume(session_id session, bytes_view password, std::int32_t tim
 }
 
 void replica_driver::send(connection from, bytes_view frame) {
-    replica_->on_frame(from, frame, now_);
+    replica_->zookeeper().on_frame(from, frame, now_);
 }
 
 received_frame replica_driver::call(connection from, bytes_view frame) {
@@ -101,7 +99,7 @@ kv::call_id replica_driver::begin_call(kv::method what, bytes request, bool need
     const kv::call_id id{etcd_connection, static_cast<std::uint32_t>(calls_.size() + 1)};
     calls_[id];
     const kv::call begun{id, what, request, needs_leader, certified_user, token};
-    replica_->on_calls({&begun, 1}, now_);
+    replica_->etcd().on_calls({&begun, 1}, now_);
     return id;
 }
 
@@ -111,24 +109,24 @@ call_log& replica_driver::wait_for(kv::call_id which) {
 }
 
 void replica_driver::disconnect(connection which) {
-    replica_->on_disconnect(which);
+    replica_->zookeeper().on_disconnect(which);
 }
 
 /// @return whether it may have more to say: to other servers that it had to serve, or to clients.
 bool replica_driver::take() {
-    replica::outputs out;
+    core::outputs out;
     replica_->take_outputs(out, now_);
     bool has_more = false;
-    for (replica::client_output& each : out.clients) {
+    for (zookeeper::client_output& each : out.clients) {
         frame_log& log = logs_[each.to];
         log.append(each.frames);
         if (each.has_more && !hold_replies) {
             has_more = true;
-            replica_->go_on(each.to, now_);
+            replica_->zookeeper().go_on(each.to, now_);
         }
         if (each.close) {
             log.closed = true;
-            replica_->on_disconnect(each.to);
+            replica_->zookeeper().on_disconnect(each.to);
         }
     }
     for (kv::call_output& each : out.calls) {
@@ -137,7 +135,7 @@ bool replica_driver::take() {
             each.message += *each.shared;
         }
         if (!each.message.empty()) {
-            replica_->on_call_sent(each.to, each.message.size(), now_);
+            replica_->etcd().on_call_sent(each.to, each.message.size(), now_);
             log.messages.push_back(std::move(each.message));
         }
         log.end = each.end;
@@ -159,20 +157,22 @@ bool replica_driver::take() {
     return serve_snapshots(out) || has_served || has_more;
 }
 
-bool replica_driver::serve_history(const replica::outputs& wanted) {
+bool replica_driver::serve_history(const core::outputs& wanted) {
     for (const zab::history_request& each : wanted.history) {
         auto entries = disk_.entries_behind(each.behind);
         if (entries) {
-            replica_->on_history_read(each.peer, each.number, *std::move(entries), now_);
+            replica_->transfers().on_history_read(
+                each.peer, each.number, *std::move(entries), now_
+            );
         } else {
-            replica_->on_history_gone(each.peer, each.number, now_);
+            replica_->transfers().on_history_gone(each.peer, each.number, now_);
         }
     }
     return !wanted.history.empty();
 }
 
 /// In one piece.
-bool replica_driver::serve_snapshots(const replica::outputs& wanted) {
+bool replica_driver::serve_snapshots(const core::outputs& wanted) {
     for (const zab::snapshot_request& each : wanted.snapshots) {
         memory_tables newest = disk_.tables;
         newest.refresh();
@@ -180,11 +180,13 @@ bool replica_driver::serve_snapshots(const replica::outputs& wanted) {
         const auto history = row ? replica::decode_history_row(*row) : std::nullopt;
         CONCLAVE_ASSERT(history.has_value());
         snapshots_[each.peer] = newest.dump();
-        replica_->on_snapshot_opened(each.peer, each.number, history->applied, now_);
+        replica_->transfers().on_snapshot_opened(each.peer, each.number, history->applied, now_);
     }
     for (const zab::snapshot_read_request& each : wanted.snapshot_reads) {
         const bytes& content = snapshots_.at(each.peer);
-        replica_->on_snapshot_read(each.peer, each.number, each.offset, content, true, now_);
+        replica_->transfers().on_snapshot_read(
+            each.peer, each.number, each.offset, content, true, now_
+        );
     }
     for (const zab::snapshot_piece& each : wanted.pieces) {
         store_piece(each);
@@ -195,7 +197,7 @@ bool replica_driver::serve_snapshots(const replica::outputs& wanted) {
 void replica_driver::store_piece(const zab::snapshot_piece& piece) {
     CONCLAVE_ASSERT(piece.offset == 0 && piece.is_last);
     disk_.incoming = stored_snapshot{piece.of.at, memory_tables::restored_from(piece.content)};
-    replica_->on_snapshot_stored(piece.number, piece.content.size(), now_);
+    replica_->transfers().on_snapshot_stored(piece.number, piece.content.size(), now_);
 }
 
 void replica_driver::deliver() {

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "server/core/etcd/kv/messages/wire.hpp"
-#include "server/core/replica/replica.hpp"
+#include "server/core/server.hpp"
 #include "test/support/memory_tables.hpp"
 #include "test/support/wire_client.hpp"
 
@@ -70,12 +70,12 @@ struct call_log {
 /// crash. Past entries and snapshots for other servers are read from the disk at once.
 class replica_driver {
 public:
-    using connection = replica::connection_id;
+    using connection = zookeeper::connection_id;
 
     static constexpr replica::instant first_instant{std::chrono::hours{1}, 1'700'000'000'000};
 
     explicit replica_driver(
-        replica_disk& disk, replica::settings configured = {}, replica::instant now = first_instant
+        replica_disk& disk, core::settings configured = {}, replica::instant now = first_instant
     );
 
     // ---- clients ----
@@ -122,7 +122,7 @@ public:
     /// Sends a message on a stream; settles.
     template <class Message>
     void send(kv::call_id stream, const Message& message) {
-        replica_->on_call_message(stream, kv::encode(message), now_);
+        replica_->etcd().on_call_message(stream, kv::encode(message), now_);
         settle();
     }
 
@@ -176,19 +176,19 @@ public:
         return std::exchange(peer_frames_, {});
     }
 
-    replica::replica& server() { return *replica_; }
+    core::server& server() { return *replica_; }
 
 private:
     kv::call_id begin_call(kv::method what, bytes request, bool needs_leader);
     call_log& wait_for(kv::call_id which);
     bool take();
-    bool serve_history(const replica::outputs& wanted);
-    bool serve_snapshots(const replica::outputs& wanted);
+    bool serve_history(const core::outputs& wanted);
+    bool serve_snapshots(const core::outputs& wanted);
     void store_piece(const zab::snapshot_piece& piece);
 
     replica_disk& disk_;
     replica::instant now_;
-    std::unique_ptr<replica::replica> replica_;
+    std::unique_ptr<core::server> replica_;
     std::map<connection, frame_log> logs_;
     std::map<kv::call_id, call_log> calls_;
     std::vector<zab::log_record> written_; ///< taken, not durable

@@ -27,12 +27,12 @@ bytes replica_ensemble::address_of(std::uint32_t id, bool is_voter) {
            ";0.0.0.0:3";
 }
 
-replica_ensemble::replica_ensemble(std::uint32_t count, replica::settings configured)
+replica_ensemble::replica_ensemble(std::uint32_t count, core::settings configured)
     : count_(count), configured_(std::move(configured)) {}
 
-replica::settings replica_ensemble::settings_of(std::uint32_t id) {
+core::settings replica_ensemble::settings_of(std::uint32_t id) {
     const std::uint64_t losses = losses_[id];
-    replica::settings own = configured_;
+    core::settings own = configured_;
     own.self = server_id{id};
     own.storage = {id, id + (losses << 32)};
     own.fresh_hash_seed = id;

@@ -18,7 +18,7 @@ class replica_ensemble {
 public:
     /// Servers 1 to `count` are the members that the configuration names; none is started.
     /// `configured`: of each server, apart from its id, storage and members.
-    explicit replica_ensemble(std::uint32_t count, replica::settings configured = {});
+    explicit replica_ensemble(std::uint32_t count, core::settings configured = {});
 
     /// Starts a server, on a new disk if it never was, and links it with all that run. If it is not
     /// one of the members it knows them and itself.
@@ -26,7 +26,7 @@ public:
 
     /// From its next start on, each server has these settings, apart from its id, storage and
     /// members.
-    void configure(replica::settings configured) { configured_ = std::move(configured); }
+    void configure(core::settings configured) { configured_ = std::move(configured); }
 
     /// From its next start on, the configuration file of the server lists these.
     void edit_server_lines(std::uint32_t id, const std::vector<std::uint32_t>& listed);
@@ -80,12 +80,12 @@ public:
     [[nodiscard]] static bytes address_of(std::uint32_t id, bool is_voter = true);
 
 private:
-    [[nodiscard]] replica::settings settings_of(std::uint32_t id);
+    [[nodiscard]] core::settings settings_of(std::uint32_t id);
     bool restart_where_needed();
     void empty(std::uint32_t id);
 
     std::uint32_t count_;
-    replica::settings configured_;
+    core::settings configured_;
     std::map<std::uint32_t, zab::membership> files_; ///< those that were edited
     std::map<std::uint32_t, replica_disk> disks_;
     std::map<std::uint32_t, std::uint64_t> losses_; ///< how often a disk was emptied

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace conclave::replica {
+namespace conclave::entries {
 
 namespace {
 
@@ -182,24 +182,13 @@ std::optional<transaction> decode_transaction(bytes_view body) {
     return read;
 }
 
-bytes encode(const epoch_start& from) {
-    bytes out;
-    jute::writer{out}(
-        bytes_view{from.password_key.data(), from.password_key.size()}, from.boot, from.leader
-    );
-    return out;
+bool is_of_etcd(bytes_view body) {
+    session_id session;
+    std::uint8_t number = 0;
+    jute::reader{body}(session, number);
+    const auto tag = static_cast<action_tag>(number);
+    return tag == action_tag::order || tag == action_tag::later_order ||
+           (tag == action_tag::failure && session == session_id{});
 }
 
-std::optional<epoch_start> decode_epoch_start(bytes_view body) {
-    jute::reader in{body};
-    epoch_start read;
-    bytes_view key;
-    in(key, read.boot, read.leader);
-    if (!in.ok() || key.size() != read.password_key.size()) {
-        return std::nullopt;
-    }
-    std::copy(key.begin(), key.end(), read.password_key.begin());
-    return read;
-}
-
-} // namespace conclave::replica
+} // namespace conclave::entries

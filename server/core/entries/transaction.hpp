@@ -11,10 +11,9 @@
 #include <vector>
 
 #include "conclave/errc.hpp"
-#include "conclave/identity.hpp"
 #include "conclave/jute.hpp"
 
-namespace conclave::replica {
+namespace conclave::entries {
 
 /// Changes of the tree, all of them together: one for a single request, one per operation for a
 /// multi.
@@ -68,17 +67,12 @@ struct transaction {
 /// @return nothing if the body is not a whole transaction. Orders are views of `body`.
 [[nodiscard]] std::optional<transaction> decode_transaction(bytes_view body);
 
-/// Body of an EpochStart entry. The key of the first one that an ensemble ever commits becomes its
-/// secret.
-struct epoch_start {
-    secret password_key{};
-    std::uint64_t boot{};
-    server_id leader;
+/// On the way to the leader, the writes of etcd clients have types from here on. ZooKeeper's
+/// opcodes are below.
+inline constexpr std::int32_t first_order_type = 1000;
 
-    friend bool operator==(const epoch_start&, const epoch_start&) = default;
-};
+/// True for the entries of etcd clients: orders, and failures without a session. Reads only the
+/// first bytes.
+[[nodiscard]] bool is_of_etcd(bytes_view body);
 
-[[nodiscard]] bytes encode(const epoch_start& from);
-[[nodiscard]] std::optional<epoch_start> decode_epoch_start(bytes_view body);
-
-} // namespace conclave::replica
+} // namespace conclave::entries

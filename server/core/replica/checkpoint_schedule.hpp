@@ -1,9 +1,9 @@
 /// When the applied state is written to disk.
 #pragma once
 
+#include "server/core/replica/instant.hpp"
 #include "server/core/replica/settings.hpp"
 #include "server/core/replica/status.hpp"
-#include "server/core/zookeeper/sessions/connection.hpp"
 
 #include <cstddef>
 #include <cstdint>

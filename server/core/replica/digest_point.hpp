@@ -1,7 +1,7 @@
-/// The sum over the tree at one place of the history, by which servers compare themselves.
+/// The sum over the state at one place of the history, by which servers compare themselves.
 #pragma once
 
-#include "server/core/zookeeper/tree/digest.hpp"
+#include "server/core/rows/digest.hpp"
 
 #include "conclave/types.hpp"
 

@@ -1,8 +1,8 @@
 /// The space that a server's disk has for writes.
 #pragma once
 
+#include "server/core/replica/instant.hpp"
 #include "server/core/zab/membership.hpp"
-#include "server/core/zookeeper/sessions/connection.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -5,26 +5,37 @@
 
 namespace conclave::replica {
 
-/// An unfinished order has a part in the digest of its place, which is noted when it is finished.
+/// An unfinished entry has a part in the digest of its place, which is noted when it is finished.
 void replica::note_digest() {
     if (!divergence_detector::compares_at(last_applied())) {
         return;
     }
-    if (unfinished_orders_.empty()) {
-        divergence_.note(last_applied(), state_.digest());
-    } else {
-        late_digests_.push_back({last_applied(), state_.nodes().current_digest()});
+    rows::digest sum;
+    bool is_whole = true;
+    for (const service* each : services_) {
+        if (each->oldest_unfinished()) {
+            is_whole = false;
+        } else {
+            sum += each->digest();
+        }
+    }
+    is_whole ? divergence_.note(last_applied(), sum)
+             : late_digests_.push_back({last_applied(), sum});
+}
+
+/// Notes those that the entry which was just finished had held up.
+void replica::note_late_digests(const service& by) {
+    const std::optional<zxid> unfinished = by.oldest_unfinished();
+    while (!late_digests_.empty() && (!unfinished || late_digests_.front().at < *unfinished)) {
+        digest_point next = late_digests_.front();
+        late_digests_.pop_front();
+        next.value += by.digest();
+        divergence_.note(next.at, next.value);
     }
 }
 
-/// Notes those that the order which was just finished had held up.
-void replica::note_late_digests() {
-    while (!late_digests_.empty() && late_digests_.front().at <= orders_finished_up_to()) {
-        digest_point next = late_digests_.front();
-        late_digests_.pop_front();
-        next.value += state_.keys().digest();
-        divergence_.note(next.at, next.value);
-    }
+const std::deque<digest_point>& replica::digest_log() const {
+    return divergence_.points();
 }
 
 /// Once per batch of inputs.
@@ -36,7 +47,7 @@ void replica::compare_digests() {
         act_on(divergence_.compare(core_->members().stable, core_->current_epoch(), now_.monotonic)
         );
     } else if (std::optional<digests_message> news = divergence_.report(core_->current_epoch())) {
-        send(core_->leader(), *std::move(news));
+        port_.send(core_->leader(), encode_message(*news));
     }
 }
 
@@ -56,7 +67,7 @@ void replica::on_divergence(server_id from, const divergence_message& what) {
 
 void replica::act_on(const divergence_detector::findings& found) {
     for (const divergence_detector::notice& each : found.notices) {
-        send(each.to, each.what);
+        port_.send(each.to, encode_message(each.what));
     }
     if (!found.own_divergence.empty()) {
         core_->withdraw(found.own_divergence);

@@ -106,7 +106,7 @@ void divergence_detector::learn(server_id follower, const std::vector<digest_poi
 }
 
 divergence_detector::findings
-divergence_detector::compare(const zab::membership& members, epoch in, session::time_point now) {
+divergence_detector::compare(const zab::membership& members, epoch in, time_point now) {
     for (const auto& [follower, points] : followers_) {
         const auto newest_common =
             std::find_if(points.rbegin(), points.rend(), [&](const digest_point& each) {
@@ -129,9 +129,8 @@ const rows::digest* divergence_detector::digest_of(server_id which, zxid at) con
 }
 
 /// Precondition: two servers differ at that place.
-divergence_detector::findings divergence_detector::judge_at(
-    zxid at, const zab::membership& members, epoch in, session::time_point now
-) {
+divergence_detector::findings
+divergence_detector::judge_at(zxid at, const zab::membership& members, epoch in, time_point now) {
     bool all_have_reported = true;
     for (const zab::member& each : members.members) {
         const rows::digest* candidate = digest_of(each.id, at);
@@ -195,7 +194,7 @@ bytes divergence_detector::objection_to_own(zxid at, const rows::digest& right) 
     );
 }
 
-void divergence_detector::log_undecided(zxid at, session::time_point now) {
+void divergence_detector::log_undecided(zxid at, time_point now) {
     constexpr std::chrono::minutes log_interval{1};
     if (now < next_log_) {
         return;

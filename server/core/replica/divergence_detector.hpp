@@ -5,9 +5,9 @@
 /// disagree with it must fetch the state again.
 #pragma once
 
+#include "server/core/replica/instant.hpp"
 #include "server/core/replica/peer_message.hpp"
 #include "server/core/zab/membership.hpp"
-#include "server/core/zookeeper/sessions/session_table.hpp"
 
 #include <cstdint>
 #include <deque>
@@ -72,23 +72,22 @@ public:
 
     /// Compares the newest points that followers share with this server. A difference never
     /// disappears, so older points need no look.
-    [[nodiscard]] findings
-    compare(const zab::membership& members, epoch in, session::time_point now);
+    [[nodiscard]] findings compare(const zab::membership& members, epoch in, time_point now);
 
 private:
     [[nodiscard]] findings
-    judge_at(zxid at, const zab::membership& members, epoch in, session::time_point now);
+    judge_at(zxid at, const zab::membership& members, epoch in, time_point now);
     [[nodiscard]] findings separate_minority(zxid at, const rows::digest& right, epoch in);
     [[nodiscard]] bytes objection_to_own(zxid at, const rows::digest& right) const;
     [[nodiscard]] const rows::digest* digest_of(server_id which, zxid at) const;
-    void log_undecided(zxid at, session::time_point now);
+    void log_undecided(zxid at, time_point now);
 
     server_id self_;
     std::deque<digest_point> points_;
     bool has_news_ = false;
     zxid reported_; ///< the newest point that the leader of this epoch has got
     std::map<server_id, std::deque<digest_point>> followers_; ///< reports of this epoch
-    session::time_point next_log_{};
+    time_point next_log_{};
     std::optional<zxid> undecided_at_;
     bool may_stop_ = false;
 };

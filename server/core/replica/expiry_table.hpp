@@ -1,6 +1,8 @@
 /// Timeouts of things that clients keep alive, and when each would expire.
 #pragma once
 
+#include "server/core/replica/instant.hpp"
+
 #include <conclave/assert.hpp>
 #include <conclave/types.hpp>
 
@@ -12,11 +14,7 @@
 #include <unordered_map>
 #include <vector>
 
-namespace conclave::session {
-
-/// Monotonic time since an arbitrary start. Given by the caller, never read here, so a test can
-/// live a year in a millisecond.
-using time_point = std::chrono::nanoseconds;
+namespace conclave::replica {
 
 struct expiry_settings {
     std::chrono::milliseconds tick{3000};
@@ -35,7 +33,7 @@ struct expiring_state {
 ///
 /// Invariant: an entry that is not closing is in exactly one bucket, the one of its `deadline`; a
 /// closing one is in none, because its end is decided.
-/// Owner: the replica; core thread only. Decides nothing: expiry is a transaction that the replica
+/// Owner: a service; core thread only. Decides nothing: expiry is a transaction that the leader
 /// proposes for an entry that is due.
 template <class Id>
 class expiry_table {
@@ -232,4 +230,4 @@ void expiry_table<Id>::leave_bucket(Id id, const expiring_state& entry) {
     }
 }
 
-} // namespace conclave::session
+} // namespace conclave::replica

@@ -11,12 +11,12 @@
 namespace conclave::replica {
 
 std::optional<cluster_id> replica::cluster() const {
-    return state_.password_key() ? std::optional{cluster_id_of(*state_.password_key())}
-                                 : std::nullopt;
+    return history_.password_key() ? std::optional{cluster_id_of(*history_.password_key())}
+                                   : std::nullopt;
 }
 
 std::optional<epoch> replica::origin() const {
-    const zab::base_state& reached = state_.reached();
+    const zab::base_state& reached = history_.reached();
     if (!reached.epochs_are_cut || reached.epochs.size() < 2) {
         return std::nullopt;
     }
@@ -41,7 +41,7 @@ void replica::take_over_lone_data() {
     recovery_->found_anew(settings_.ensemble, [&](const zab::entry& committed) {
         apply(committed);
     });
-    state_.found(settings_.ensemble);
+    history_.found(settings_.ensemble);
 }
 
 /// A copy of another server's directory knows what that one has promised, and would vote as well.

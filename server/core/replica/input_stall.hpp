@@ -1,7 +1,7 @@
 /// Notices that the server has taken no requests for a long time.
 #pragma once
 
-#include "server/core/zookeeper/sessions/connection.hpp"
+#include "server/core/replica/instant.hpp"
 
 #include <chrono>
 #include <optional>

@@ -62,14 +62,14 @@ std::vector<std::string_view> words_of(bytes_view text, std::string_view separat
     return words;
 }
 
-using text_check = result<void, errc>;
+using text_check = result<void, membership_error>;
 
 text_check remove_leaving(server_list& from, bytes_view leaving) {
     for (const std::string_view word : words_of(leaving, ",")) {
         // Nobody can be the member with an id that is too large, so it is ignored like any other.
         const auto id = text::parse_integer(word, 0, std::numeric_limits<std::int64_t>::max());
         if (!id) {
-            return unexpected{errc::bad_arguments};
+            return unexpected{membership_error::bad_arguments};
         }
         if (const auto known = parse_server_id(word)) {
             from.servers.erase(*known);
@@ -83,32 +83,32 @@ text_check add_joining(server_list& to, bytes_view joining) {
     for (const std::string_view word : words_of(joining, ",")) {
         const std::size_t equals = word.find('=');
         if (equals == std::string_view::npos) {
-            return unexpected{errc::bad_arguments};
+            return unexpected{membership_error::bad_arguments};
         }
         const std::string_view key = text::trim(word.substr(0, equals));
         const auto id = text::parse_integer(key.substr(key.rfind('.') + 1), 0, id_written_max);
         auto server = parse_server(text::trim(word.substr(equals + 1)));
         if (!id || !server || !server->client) {
-            return unexpected{errc::bad_arguments};
+            return unexpected{membership_error::bad_arguments};
         }
         to.servers.insert_or_assign(server_id{static_cast<std::uint32_t>(*id)}, *std::move(server));
     }
     return {};
 }
 
-result<server_list> list_from(bytes_view lines) {
+result<server_list, membership_error> list_from(bytes_view lines) {
     server_list list;
     for (const std::string_view line : words_of(lines, ",\n\r")) {
         const std::size_t equals = line.find('=');
         if (equals == std::string_view::npos) {
-            return unexpected{errc::bad_arguments};
+            return unexpected{membership_error::bad_arguments};
         }
         const std::string_view key = text::trim(line.substr(0, equals));
         if (key == "version") {
             continue; // of the file that it comes from
         }
         if (!add_line(list, key, text::trim(line.substr(equals + 1)))) {
-            return unexpected{errc::bad_arguments};
+            return unexpected{membership_error::bad_arguments};
         }
     }
     return list;
@@ -210,29 +210,29 @@ bool are_ids_possible(const zab::membership& members, const reconfig_rules& rule
     });
 }
 
-result<zab::membership> reconfigured(
-    const zab::membership& current, const reconfig_request& request, const reconfig_rules& rules
+result<zab::membership, membership_error> reconfigured(
+    const zab::membership& current, const membership_request& request, const reconfig_rules& rules
 ) {
     constexpr std::int64_t any_version = -1;
     if (request.current_config != any_version &&
         request.current_config != current.configured.value) {
-        return unexpected{errc::bad_version};
+        return unexpected{membership_error::bad_version};
     }
     server_list list;
     if (request.new_members) {
-        result<server_list> whole = list_from(*request.new_members);
+        result<server_list, membership_error> whole = list_from(*request.new_members);
         if (!whole) {
             return unexpected{whole.error()};
         }
         list = *std::move(whole);
     } else if (has_groups(current)) {
-        return unexpected{errc::bad_arguments};
+        return unexpected{membership_error::bad_arguments};
     } else {
         list = list_of(current);
         const text_check left = remove_leaving(list, request.leaving.value_or(bytes_view{}));
         const text_check joined = add_joining(list, request.joining.value_or(bytes_view{}));
         if (!left || !joined) {
-            return unexpected{errc::bad_arguments};
+            return unexpected{membership_error::bad_arguments};
         }
     }
     zab::membership next = membership_of(list);
@@ -240,7 +240,7 @@ result<zab::membership> reconfigured(
     const bool is_decidable = next.is_quorum([](const zab::member&) { return true; });
     if (next.voter_count() < voters_min || !is_decidable || !are_groups_whole(list) ||
         has_shared_address(list) || !are_addresses_allowed(list, rules)) {
-        return unexpected{errc::bad_arguments};
+        return unexpected{membership_error::bad_arguments};
     }
     return next;
 }

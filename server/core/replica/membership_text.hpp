@@ -4,7 +4,6 @@
 
 #include "server/core/zab/membership.hpp"
 
-#include "conclave/protocol.hpp"
 #include "conclave/result.hpp"
 #include "conclave/server_list.hpp"
 
@@ -25,13 +24,23 @@ struct reconfig_rules {
     bool extended_types_enabled = false;
 };
 
+/// The lists are as in the configuration file. With `new_members`, the other two do not count.
+struct membership_request {
+    std::optional<bytes_view> joining;
+    std::optional<bytes_view> leaving;
+    std::optional<bytes_view> new_members;
+    std::int64_t current_config{}; ///< the version that it changes; -1: any
+};
+
+enum class membership_error { bad_version, bad_arguments };
+
 /// The membership that `request` makes of `current`, without storages; perhaps with ids that are
 /// not possible.
 /// @return bad_version if the request is for another version than the current one; bad_arguments if
 /// it cannot be understood, a change by lists is asked for where there are groups, two servers
 /// would share an address, or the voters would be too few.
-[[nodiscard]] result<zab::membership> reconfigured(
-    const zab::membership& current, const reconfig_request& request, const reconfig_rules& rules
+[[nodiscard]] result<zab::membership, membership_error> reconfigured(
+    const zab::membership& current, const membership_request& request, const reconfig_rules& rules
 );
 
 /// Whether sessions can tell these servers apart. ZooKeeper does not ask, so this comes after all

@@ -1,15 +1,10 @@
 #include "server/core/replica/replica.hpp"
 
-#include "server/core/replica/history_row.hpp"
-#include "server/core/rows/corrupt_state.hpp"
+#include <conclave/assert.hpp>
 
 #include <algorithm>
-#include <array>
-#include <stdexcept>
+#include <iterator>
 #include <utility>
-
-#include "conclave/assert.hpp"
-#include "conclave/log_line.hpp"
 
 namespace conclave::replica {
 
@@ -26,37 +21,29 @@ settings with_members(settings configured) {
 /// Long work and input wait for a checkpoint, so one must be due before they do.
 checkpoint_settings checkpoint_settings_of(const settings& configured) {
     checkpoint_settings made = configured.checkpoint;
-    made.dirty_size_max = std::min(made.dirty_size_max, configured.limits.long_work_backlog_max());
+    made.dirty_size_max = std::min(made.dirty_size_max, configured.flow.long_work_backlog_max());
     return made;
 }
 
 } // namespace
 
-replica::replica(settings configured, rows::table_reader& base)
+replica::replica(
+    const settings& configured, std::chrono::milliseconds timeout_max, rows::table_reader& base
+)
     : is_alone_(configured.ensemble.members.empty())
-    , settings_(with_members(std::move(configured)))
+    , settings_(with_members(configured))
     , rows_(base, settings_.fresh_hash_seed)
-    , state_(rows_, settings_.fresh_hash_seed, settings_.started_wall_ms)
+    , history_(rows_)
     , checkpoints_(checkpoint_settings_of(settings_), last_applied())
     , divergence_(settings_.self)
-    , throttle_(settings_.connection_throttle, settings_.boot)
-    , sessions_({settings_.tick})
-    , local_sessions_({settings_.tick})
-    , expiry_(std::chrono::milliseconds{settings_.session_timeout_ms_max})
-    , next_session_(settings_.first_session)
-    , calls_(state_.keys(), settings_, *this)
-    , preparation_(state_.nodes(), settings_.preparation)
-    , configured_(settings_.self, settings_.ensemble)
-    , observations_(settings_.slow_request_threshold) {
+    , expiry_(timeout_max)
+    , configured_(settings_.self, settings_.ensemble) {
     // Until the ensemble has written down its members, the configuration names them.
-    const zab::membership_state& members = state_.members();
+    const zab::membership_state& members = history_.members();
     if (!members.is_joint && members.stable.version == zxid{}) {
-        state_.found(settings_.ensemble);
+        history_.found(settings_.ensemble);
     }
-    recovery_.emplace(state_.reached(), state_.history().time_ms);
-    state_.for_each_session([&](session_id id, std::int32_t timeout_ms) {
-        sessions_.open(id, std::chrono::milliseconds{timeout_ms}, now_.monotonic);
-    });
+    recovery_.emplace(history_.reached(), history_.row().time_ms);
 }
 
 replica::~replica() = default;
@@ -72,7 +59,9 @@ void replica::start(instant now) {
     started_ = now;
     checkpoints_.start(now);
     leaderless_since_ = now.monotonic;
-    reap_due_ = now.monotonic + settings_.reaper.check_interval;
+    for (service* each : services_) {
+        each->on_start();
+    }
     zab::core_settings core;
     core.self = settings_.self;
     core.storage = settings_.storage;
@@ -95,112 +84,6 @@ void replica::start(instant now) {
     );
 }
 
-connection_id replica::on_connect(peer_address peer, instant now) {
-    now_ = now;
-    ++counters_.connections_opened;
-    const connection_id id = clients_.add(std::move(peer), now).id;
-    handshakes_.expect(id, now.monotonic + settings_.limits.handshake_timeout);
-    return id;
-}
-
-void replica::on_disconnect(connection_id gone) {
-    const connection* const closed = clients_.find(gone);
-    if (closed == nullptr) {
-        return;
-    }
-    waiting_count_ -= static_cast<std::int64_t>(closed->waiting.size());
-    watches_.drop(gone);
-    if (clients_.of_session(closed->session) == closed) {
-        observations_.note_departure(*closed, now_.wall_ms);
-    }
-    clients_.remove(*closed);
-}
-
-void replica::on_frame(connection_id from, bytes_view frame, instant now, time_point arrived) {
-    now_ = now;
-    frame_arrived_ = arrived == time_point{} ? now.monotonic : std::min(arrived, now.monotonic);
-    connection* sender = clients_.find(from);
-    if (sender == nullptr || sender->phase == connection_phase::closing) {
-        return;
-    }
-    ++counters_.packets_received;
-    counters_.request_bytes += static_cast<std::int64_t>(frame.size());
-    ++sender->statistics.received;
-    if (sender->phase == connection_phase::awaiting_handshake) {
-        on_handshake(*sender, frame);
-    } else if (sender->phase == connection_phase::catching_up || (!is_serving() && !sender->is_local)) {
-        sender->held_frames.emplace_back(frame);
-    } else {
-        on_request(*sender, frame);
-    }
-    pump();
-}
-
-/// The rows of a repeated checkpoint still count, or each attempt would admit as many again.
-std::size_t replica::backlog_size() const {
-    return rows_.active_size() + disk_.repeated_size();
-}
-
-bool replica::has_too_much_in_flight() const {
-    return writes_.size() > settings_.limits.uncommitted_size_max ||
-           (backlog_size() > settings_.limits.dirty_backlog_max && !disk_.cannot_save()) ||
-           lacks_log_room();
-}
-
-/// Writes in flight also wait while there is no leader, which the health checks report as such.
-std::optional<stall_cause> replica::cause_of_stall() const {
-    // A deletion that waits for a slow checkpoint is normal while other requests are taken.
-    if (!unfinished_orders_.empty() && !has_room_for_long_work() &&
-        (disk_.has_checkpoint_failed() || !wants_calls())) {
-        return stall_cause::unsaved_changes;
-    }
-    if (!has_too_much_in_flight()) {
-        const bool awaits_log = core_->durable() < core_->last().at;
-        return awaits_log ? std::optional{stall_cause::log_write} : std::nullopt;
-    }
-    if (writes_.size() > settings_.limits.uncommitted_size_max) {
-        return is_serving() ? std::optional{stall_cause::writes_in_flight} : std::nullopt;
-    }
-    if (lacks_log_room()) {
-        return is_serving() ? std::optional{stall_cause::log_room} : std::nullopt;
-    }
-    return stall_cause::unsaved_changes;
-}
-
-/// Continues with the connections whose next request was a write that had to wait for room in the
-/// log.
-void replica::resume_stalled() {
-    if (lacks_log_room()) {
-        return;
-    }
-    for (const connection_id id : std::exchange(stalled_, {})) {
-        if (connection* waiting = clients_.find(id)) {
-            drain(*waiting);
-        }
-    }
-}
-
-bool replica::wants_input(connection_id from) const {
-    const connection* const found = clients_.find(from);
-    if (found == nullptr) {
-        return true;
-    }
-    const connection& sender = *found;
-    const bool is_parked =
-        !is_serving() && !sender.is_local && sender.phase != connection_phase::awaiting_handshake;
-    if (is_parked || sender.phase == connection_phase::catching_up) {
-        return false;
-    }
-    const request_queue& waiting = sender.waiting;
-    if (waiting.empty()) {
-        return !has_too_much_in_flight();
-    }
-    return waiting.size() < settings_.limits.waiting_per_connection_max &&
-           waiting.deferred_count() < settings_.limits.deferred_per_connection_max &&
-           waiting.content_size() < settings_.limits.waiting_content_max &&
-           writes_.count() <= settings_.limits.outstanding_max && !has_too_much_in_flight();
-}
-
 void replica::on_persisted(zab::operation_id operation, instant now) {
     now_ = now;
     core_->persisted(operation);
@@ -220,41 +103,81 @@ void replica::pump() {
             on_barrier(each);
         }
     }
-    resume_awaited_sessions();
+    for (service* each : services_) {
+        each->before_sending();
+    }
     follow_role();
-    resume_held_handshakes();
+    for (service* each : services_) {
+        each->after_sending();
+    }
 }
 
-bool replica::end_session(session_id which, instant now) {
-    now_ = now;
-    if (!may_propose_own() || !sessions_.mark_closing(which)) {
-        return false;
+// ---- barriers ----
+
+/// A barrier that failed is repeated under the next leader. Its client has got no answer yet.
+void replica::on_barrier(const zab::barrier_result& result) {
+    if (!barriers_.contains(result.token)) {
+        return; // it was repeated, and is reached already
     }
-    log(log_level::info, "session ended by an operator id=0x{:x}", which.value);
-    preparation_.begin(false);
-    propose_unrequested(
-        prepare_close(preparation_, which, settings_.limits.named_ephemerals_size_max), which
-    );
+    const bool is_reached = result.is_confirmed && result.at <= last_applied();
+    if (is_reached || barriers_.at(result.token).wants_first_result) {
+        complete_barrier(result.token, result.is_confirmed);
+    } else if (result.is_confirmed) {
+        barriers_.confirm(result.token, result.at);
+    } else if (is_serving()) {
+        core_->barrier(result.token);
+    }
+}
+
+void replica::complete_barrier(std::uint64_t token, bool is_confirmed) {
+    if (const std::optional<barrier_request> asked = barriers_.take(token)) {
+        asked->owner->on_barrier(token, asked->subject, is_confirmed);
+    }
+}
+
+// ---- time ----
+
+void replica::on_tick(instant now) {
+    const time_point due = next_deadline();
+    now_ = now;
+    expiry_.on_tick(due, now.monotonic);
+    core_->advance(now.monotonic, now.wall_ms);
     pump();
-    return true;
+    expiry_.on_input(has_too_much_in_flight(), now.monotonic);
+    adopt_configured_members();
+    const bool may_propose = may_propose_own();
+    for (service* each : services_) {
+        each->on_tick();
+    }
+    if (may_propose) {
+        for (service* each : services_) {
+            each->propose_due();
+        }
+    }
 }
 
-bool replica::hand_over(server_id to, instant now) {
+time_point replica::next_deadline() const {
+    time_point next = core_->next_deadline();
+    next = std::min(next, checkpoints_.next_deadline().value_or(next));
+    for (const service* each : services_) {
+        next = each->next_deadline(next);
+    }
+    return next;
+}
+
+bool replica::has_work() const {
+    return core_ != nullptr && std::ranges::any_of(services_, &service::has_work);
+}
+
+void replica::on_idle(instant now) {
     now_ = now;
-    const bool is_begun = begin_hand_over(to);
-    if (is_begun) {
-        pump();
+    for (service* each : services_) {
+        each->work();
     }
-    return is_begun;
+    pump();
 }
 
-bool replica::begin_hand_over(server_id to) {
-    const bool is_begun = is_leading() && to != settings_.self && core_->transfer_leadership(to);
-    if (is_begun) {
-        log(log_level::info, "leadership handed over by an operator to={}", to.value);
-    }
-    return is_begun;
-}
+// ---- checkpoints ----
 
 void replica::start_checkpoint_if_due() {
     const std::size_t unsaved_size = rows_.active_size();
@@ -263,7 +186,11 @@ void replica::start_checkpoint_if_due() {
         return;
     }
     disk_.on_checkpoint_begun(unsaved_rows());
-    pending_.checkpoint = state_.freeze();
+    for (service* each : services_) {
+        each->save();
+    }
+    history_.save(history_.row());
+    pending_.checkpoint = rows_.freeze();
 }
 
 void replica::request_checkpoint(instant now) {
@@ -278,31 +205,34 @@ void replica::on_checkpoint(bool succeeded, instant now) {
     if (succeeded) {
         ++counters_.checkpoints;
         pending_.written = rows_.release_frozen();
-        pending_.log_needed_from = snapshots_.log_kept_above(checkpoints_.newest().at);
+        pending_.log_needed_from = catch_up_.log_kept_above(checkpoints_.newest().at);
     } else {
         // The log still holds everything; the next attempt includes later changes too.
         rows_.restore_frozen();
     }
     disk_.on_checkpoint_ended(succeeded, last_applied(), unsaved_rows(), now.monotonic);
-    calls_.on_checkpoint(succeeded);
+    for (service* each : services_) {
+        each->on_checkpoint(succeeded);
+    }
 }
 
-void replica::take_outputs(outputs& into, instant now) {
+// ---- outputs ----
+
+void replica::end_batch(outputs& into, instant now) {
     now_ = now;
     expiry_.on_input(has_too_much_in_flight(), now.monotonic);
-    if (calls_.request_barriers(now.monotonic)) {
-        pump(); // a server that is a quorum by itself confirms them at once
+    for (service* each : services_) {
+        each->end_batch();
     }
     divergence_.stop_if_undecided();
     compare_digests();
-    resume_stalled();
-    request_early_checkpoint();
+    if (!checkpoints_.is_running() && disk_.needs_checkpoint(unsaved_rows())) {
+        checkpoints_.request();
+    }
     start_checkpoint_if_due();
     const std::optional<stall_cause> stall = cause_of_stall();
     const zxid reached = stall == stall_cause::log_write ? core_->durable() : last_applied();
     input_stall_.note(stall, reached, now.monotonic);
-    note_handed_over();
-    clients_.take_output(into.clients);
     zab::core_outputs wanted;
     core_->take_outputs(wanted);
     if (!wanted.disk.records.empty()) {
@@ -311,20 +241,19 @@ void replica::take_outputs(outputs& into, instant now) {
             wanted.disk.records.begin(), wanted.disk.records.end(), std::back_inserter(into.records)
         );
     }
-    for (zab::outgoing& each : wanted.messages) {
-        into.peers.push_back({each.to, encode(peer_message{std::move(each.what)})});
+    for (const zab::outgoing& each : wanted.messages) {
+        into.peers.push_back({each.to, encode_message(each.what)});
     }
     std::move(pending_.peers.begin(), pending_.peers.end(), std::back_inserter(into.peers));
     pending_.peers.clear();
     into.history = std::move(wanted.history);
-    into.logins = std::exchange(pending_.logins, {});
     std::move(pending_.audit.begin(), pending_.audit.end(), std::back_inserter(into.audit));
     pending_.audit.clear();
-    calls_.take_output(into.calls);
     into.members = std::exchange(pending_.members, std::nullopt);
-    snapshots_.request(wanted.snapshots);
-    open_wanted_snapshots(into);
-    end_abandoned_snapshots(into);
+    if (!catch_up_.open_wanted(wanted.snapshots, checkpoints_.newest().at, into)) {
+        request_checkpoint(now);
+    }
+    catch_up_.end_abandoned(into);
     into.snapshot_reads = std::move(wanted.snapshot_reads);
     into.pieces = std::move(wanted.pieces);
     if (pending_.checkpoint != nullptr) {

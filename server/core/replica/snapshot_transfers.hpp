@@ -1,8 +1,8 @@
 /// Snapshots that this server, as the leader, sends to followers (zab 2.6.4, 6.4).
 #pragma once
 
+#include "server/core/replica/instant.hpp"
 #include "server/core/zab/core.hpp"
-#include "server/core/zookeeper/sessions/connection.hpp"
 
 #include <map>
 #include <vector>

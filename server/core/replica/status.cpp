@@ -25,18 +25,6 @@ bytes_view name(zab::role role) {
     return "stopped";
 }
 
-void replica::grant(connection_id to, identity proved) {
-    if (connection* const granted = clients_.find(to)) {
-        granted->is_of_operator = granted->is_of_operator || proved.scheme == "super";
-        granted->who.push_back(std::move(proved));
-    }
-}
-
-bytes replica::configuration_text() const {
-    const std::optional<tree::node_view> node = state_.nodes().find("/zookeeper/config");
-    return node && node->data ? bytes{*node->data} : bytes{};
-}
-
 ensemble_status replica::current_ensemble_status() const {
     ensemble_status told;
     told.self = settings_.self;
@@ -80,38 +68,18 @@ ensemble_status replica::current_ensemble_status() const {
     return told;
 }
 
-void replica::for_each_connection(function_ref<void(const connection&)> visit) const {
-    for (const connection_id id : clients_.ids()) {
-        visit(*clients_.find(id));
-    }
-}
-
-void replica::reset_connection_statistics() {
-    clients_.for_each([](connection& each) {
-        const std::int64_t established = each.statistics.established_wall_ms;
-        each.statistics = {};
-        each.statistics.established_wall_ms = established;
-    });
-}
-
-status replica::current_status(instant now) const {
+status replica::own_status(instant now) const {
     status current;
     current.serving = is_serving();
     current.writes_refused = disk_.is_full();
     current.input_stall = input_stall_.describe(now.monotonic);
     current.last_applied = last_applied();
     current.uptime_ms = (now.monotonic - started_.monotonic) / std::chrono::milliseconds{1};
-    current.node_count = state_.nodes().node_count();
-    current.ephemeral_count = state_.nodes().ephemeral_count();
-    current.data_size = state_.nodes().data_size();
-    current.watch_count = static_cast<std::int64_t>(watches_.watch_count());
-    current.watched_path_count = static_cast<std::int64_t>(watches_.path_count());
-    current.watcher_count = static_cast<std::int64_t>(watches_.watcher_count());
-    current.session_count = static_cast<std::int64_t>(sessions_.count());
-    current.connection_count = static_cast<std::int64_t>(clients_.size());
-    current.outstanding = waiting_count_;
-    current.connection_drop_probability = throttle_.drop_probability();
     return current;
+}
+
+const checkpoint_point& replica::newest_checkpoint() const {
+    return checkpoints_.newest();
 }
 
 } // namespace conclave::replica

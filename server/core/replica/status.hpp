@@ -1,18 +1,15 @@
 /// The read-only view of the replica: what four-letter words and the admin endpoint report.
 #pragma once
 
-#include "server/core/etcd/kv/messages/method.hpp"
 #include "server/core/replica/digest_point.hpp"
+#include "server/core/replica/instant.hpp"
+#include "server/core/replica/latency_histogram.hpp"
 #include "server/core/replica/peer_message.hpp"
 #include "server/core/zab/core_counters.hpp"
 #include "server/core/zab/election_view.hpp"
 #include "server/core/zab/message.hpp"
 #include "server/core/zab/progress.hpp"
-#include "server/core/zookeeper/service/write_stages.hpp"
-#include "server/core/zookeeper/sessions/connection.hpp"
-#include "server/core/zookeeper/tree/tree.hpp"
 
-#include <array>
 #include <cstdint>
 #include <deque>
 #include <optional>
@@ -20,44 +17,22 @@
 
 namespace conclave::replica {
 
-/// Counters since the start or the last reset (`srst`).
+/// Counters since the start or the last reset.
 struct counters {
-    std::int64_t packets_received = 0;
-    std::int64_t packets_sent = 0;
-    std::int64_t latency_ms_min = 0;
-    std::int64_t latency_ms_max = 0;
-    std::int64_t latency_ms_sum = 0;
-    std::int64_t latency_count = 0;
-    std::array<std::int64_t, kv::method_numbers> calls{}; ///< of etcd clients, by kv::method
     std::int64_t proposals = 0;
     std::int64_t proposal_size_last = -1; ///< octets; -1: none yet
     std::int64_t proposal_size_min = -1;
     std::int64_t proposal_size_max = -1;
     std::int64_t commits = 0;
     std::int64_t checkpoints = 0;
-    std::int64_t sessions_opened = 0;
-    std::int64_t sessions_expired = 0;
-    std::int64_t sessions_revalidated = 0;
-    std::int64_t handshakes_timed_out = 0;
-    std::int64_t authentications_failed = 0;
-    std::int64_t logins_accepted = 0; ///< with SASL
-    std::int64_t logins_rejected = 0;
-    std::int64_t response_size_last = -1;
-    std::int64_t response_size_min = -1;
-    std::int64_t response_size_max = -1;
-    std::int64_t response_bytes = 0;
-    std::int64_t request_bytes = 0;
-    std::int64_t watch_events[5] = {}; ///< by event_type
-    std::int64_t watch_bytes = 0;
-    std::int64_t connections_opened = 0;
-    std::int64_t connections_throttled = 0;
-    std::int64_t replies_without_receiver = 0; ///< the connection had gone meanwhile
-    latency_histogram read_latency;            ///< arrival to reply, of reads
-    latency_histogram update_latency;          ///< and of writes
-    // Of the writes that clients of this server asked for: where that time goes.
-    stage_histograms stages;
-    latency_histogram commit_time;   ///< from being proposed to being applied: log and replicate
     latency_histogram election_time; ///< from losing a leader to serving again
+};
+
+struct election_note {
+    std::int64_t wall_ms = 0; ///< when it was over
+    std::chrono::milliseconds took{};
+    server_id leader;
+    epoch in;
 };
 
 struct status {
@@ -66,16 +41,6 @@ struct status {
     bytes input_stall;           ///< why requests have waited for long; empty if they have not
     zxid last_applied;
     std::int64_t uptime_ms = 0;
-    std::int64_t node_count = 0;
-    std::int64_t ephemeral_count = 0;
-    std::int64_t data_size = 0;
-    std::int64_t watch_count = 0;
-    std::int64_t watched_path_count = 0;
-    std::int64_t watcher_count = 0;
-    std::int64_t session_count = 0;
-    std::int64_t connection_count = 0;
-    std::int64_t outstanding = 0;           ///< requests that are not answered yet
-    double connection_drop_probability = 0; ///< of the connection throttle
 };
 
 /// A checkpoint that is durable, and when it became so (the start of the server for the one that it

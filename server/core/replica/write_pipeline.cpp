@@ -7,9 +7,10 @@
 
 namespace conclave::replica {
 
-own_write& write_pipeline::add() {
+own_write& write_pipeline::add(own_write&& next) {
+    next.request.sequence = draw_sequence();
     ++unsent_count_;
-    return writes_.emplace_back();
+    return writes_.emplace_back(std::move(next));
 }
 
 void write_pipeline::resize(own_write& which, std::size_t size) {
@@ -20,12 +21,11 @@ void write_pipeline::resize(own_write& which, std::size_t size) {
 forward_message write_pipeline::take_message(epoch in, std::uint64_t boot, std::size_t size_max) {
     forward_message message{in, boot, 0, {}};
     if (unsent_count_ < writes_.size()) {
-        message.behind = writes_[writes_.size() - unsent_count_ - 1].sequence;
+        message.behind = writes_[writes_.size() - unsent_count_ - 1].request.sequence;
     }
     constexpr std::size_t fixed_size = 64; // of a request
     for (std::size_t size = 0; unsent_count_ > 0 && size < size_max; --unsent_count_) {
         own_write& next = next_unsent();
-        next.sent_in = in;
         next.may_be_logged = true;
         next.is_prepared = false;
         size += fixed_size + next.request.body.size() + size_of(next.request.who);
@@ -44,7 +44,6 @@ std::size_t write_pipeline::sent_size() const {
 
 void write_pipeline::send_again() {
     for (own_write& each : writes_) {
-        each.sent_in = {};
         each.at = {};
         each.logged = {};
     }
@@ -52,14 +51,14 @@ void write_pipeline::send_again() {
     unsent_count_ = writes_.size();
 }
 
-void write_pipeline::abandon(kv::call_id which) {
-    const auto found = std::find_if(writes_.begin(), writes_.end(), [which](const own_write& each) {
-        return each.call == which;
+void write_pipeline::abandon(const service* owner, std::uint64_t client) {
+    const auto found = std::find_if(writes_.begin(), writes_.end(), [&](const own_write& each) {
+        return each.owner == owner && each.client == client;
     });
     if (found == writes_.end()) {
         return;
     }
-    found->call = {};
+    found->client = 0;
     if (!found->may_be_logged) {
         size_ -= found->size;
         --unsent_count_;
@@ -87,7 +86,7 @@ void write_pipeline::note_durable(zxid durable, time_point now) {
 }
 
 own_write write_pipeline::take_committed(std::uint64_t sequence) {
-    CONCLAVE_ASSERT(writes_.front().sequence == sequence);
+    CONCLAVE_ASSERT(writes_.front().request.sequence == sequence);
     unsent_count_ = std::min(unsent_count_, writes_.size() - 1);
     own_write committed = std::move(writes_.front());
     writes_.pop_front();

@@ -1,48 +1,45 @@
 /// The writes that this server has accepted and not applied yet.
 #pragma once
 
-#include "server/core/entries/transaction.hpp"
-#include "server/core/etcd/kv/messages/call.hpp"
-#include "server/core/replica/latency_histogram.hpp"
+#include "server/core/replica/instant.hpp"
 #include "server/core/replica/peer_message.hpp"
-#include "server/core/zookeeper/service/audit.hpp"
-#include "server/core/zookeeper/sessions/connection.hpp"
 
 #include <cstddef>
 #include <cstdint>
 #include <deque>
-#include <optional>
-#include <vector>
+#include <memory>
 
 #include "conclave/function_ref.hpp"
 #include "conclave/types.hpp"
 
 namespace conclave::replica {
 
+class service;
+
+/// A service derives from this to keep facts of its own with a write.
+struct write_notes {
+    virtual ~write_notes() = default;
+};
+
 /// A write of a client of this server, or one that this server proposes itself while it leads.
 struct own_write {
-    std::uint64_t sequence{};
-    connection_id from; ///< none: proposed by the server itself, or of an etcd client
-    kv::call_id call;   ///< of an etcd client that waits for the outcome; all zero: none
-    time_point arrived{};
+    service* owner = nullptr;
+    std::uint64_t client = 0; ///< the owner's number for the client that waits; 0: none waits
+    std::unique_ptr<write_notes> notes;
+    forwarded_request request; ///< to ask the next leader again
+
+    // The replica fills in the rest.
     time_point submitted{};
     time_point logged{}; ///< when it was durable here; 0: not yet, or another server leads
-    latency_histogram::duration decoding{};
-    latency_histogram::duration preparing{};
+    std::chrono::microseconds preparing{};
     zxid at; ///< once it is proposed here
     std::size_t size{};
-    transaction what;               ///< if it was prepared here
-    std::vector<opcode> operations; ///< of a multi that was prepared here
-    std::vector<audit_event> audited;
-    bool is_resumption = false; ///< the empty write of a resumed session; no client has sent it
-    bool is_prepared = false;
-    epoch sent_in;              ///< the epoch whose leader has received it
+    bool is_prepared = false;   ///< its entry is the one that its owner has proposed here
     bool may_be_logged = false; ///< it was sent to a leader, perhaps an earlier one
-    forwarded_request request;  ///< to ask the next leader again
 };
 
 /// Own writes in the order in which they were asked for, which is the order in which they are
-/// applied. Keeping the transaction of a write that was prepared here spares decoding it again.
+/// applied.
 ///
 /// Invariant: the writes that no leader of this epoch has yet are the newest ones. Sequence numbers
 /// ascend without end, also across leaders, so that a leader recognises a write that comes again.
@@ -52,12 +49,9 @@ public:
     /// The next number for a write, or for a barrier, which shares the numbers.
     [[nodiscard]] std::uint64_t draw_sequence() { return next_sequence_++; }
 
-    /// Adds an empty write that no leader has yet, to be filled in. Valid until the next call that
+    /// Gives the write its number and adds it; no leader has it yet. Valid until the next call that
     /// is not const.
-    own_write& add();
-
-    /// The write that was added last. Precondition: there is one.
-    [[nodiscard]] own_write& newest() { return writes_.back(); }
+    own_write& add(own_write&& next);
 
     /// The write takes that many bytes now.
     void resize(own_write& which, std::size_t size);
@@ -81,11 +75,11 @@ public:
     /// A leader may have lost them, or there is a new one: all writes are unsent again.
     void send_again();
 
-    /// The client of that call has given up. Its write is removed if no leader can have it, so that
+    /// That client has given up. Its write is removed if no leader can have it, so that
     /// it does not take effect long after its client has seen a timeout.
-    void abandon(kv::call_id which);
+    void abandon(const service* owner, std::uint64_t client);
 
-    /// Removes the writes whose outcome no connection waits for.
+    /// Removes the writes whose outcome no client waits for.
     void forget_if(function_ref<bool(const own_write&)> is_unawaited);
 
     // ---- on the way back ----

@@ -25,10 +25,10 @@ std::optional<std::size_t> core_loop::word_argument_size(bytes_view first_four) 
 void core_loop::on_connect(const connection_pointer& from) {
     open_batch();
     client_connection::core_notes& notes = from->notes_of_core();
-    notes.id = replica_.on_connect(from->peer(), now_);
+    notes.id = replica_.zookeeper().on_connect(from->peer(), now_);
     clients_.emplace(notes.id, from);
     if (std::optional<bytes> subject = from->certificate_subject()) {
-        replica_.on_certificate(notes.id, *std::move(subject));
+        replica_.zookeeper().on_certificate(notes.id, *std::move(subject));
     }
     if (stopping_ != stop_phase::running) {
         notes.is_closing = true;
@@ -60,21 +60,23 @@ void core_loop::on_ready(const connection_pointer& from) {
 void core_loop::on_room(const connection_pointer& from) {
     open_batch();
     if (!from->notes_of_core().is_closing) {
-        replica_.go_on(from->notes_of_core().id, now_);
+        replica_.zookeeper().go_on(from->notes_of_core().id, now_);
     }
 }
 
 /// Gives frames to the replica until it has enough. @return  the rest.
 bytes_view core_loop::feed(client_connection& from, bytes_view frames) {
-    const replica::connection_id id = from.notes_of_core().id;
-    while (!frames.empty() && has_room_for_replies() && replica_.wants_input(id)) {
-        replica_.on_frame(id, take_frame(frames), now_, from.arrived().time_since_epoch());
+    const zookeeper::connection_id id = from.notes_of_core().id;
+    while (!frames.empty() && has_room_for_replies() && replica_.zookeeper().wants_input(id)) {
+        replica_.zookeeper().on_frame(
+            id, take_frame(frames), now_, from.arrived().time_since_epoch()
+        );
     }
     return frames;
 }
 
 bool core_loop::has_room_for_replies() {
-    const std::int64_t size = replica_.statistics().response_bytes;
+    const std::int64_t size = replica_.zookeeper().statistics().response_bytes;
     // `srst` sets the counter back.
     reply_size_at_open_ = std::min(reply_size_at_open_, size);
     return size - reply_size_at_open_ < reply_size_per_batch_max;
@@ -99,7 +101,7 @@ void core_loop::on_disconnect(const connection_pointer& gone) {
     open_batch();
     client_connection::core_notes& notes = gone->notes_of_core();
     notes.is_closing = true;
-    replica_.on_disconnect(notes.id);
+    replica_.zookeeper().on_disconnect(notes.id);
     clients_.erase(notes.id);
     if (logins_ != nullptr) {
         logins_->forget(notes.id);
@@ -107,7 +109,7 @@ void core_loop::on_disconnect(const connection_pointer& gone) {
 }
 
 void core_loop::hand_to_logins() {
-    for (replica::login_token& each : outputs_.logins) {
+    for (zookeeper::login_token& each : outputs_.logins) {
         if (clients_.contains(each.from)) { // the port would keep the login of a closed connection
             logins_->check(std::move(each));
         }
@@ -115,17 +117,17 @@ void core_loop::hand_to_logins() {
     outputs_.logins.clear();
 }
 
-void core_loop::on_login(replica::connection_id of, sasl::outcome checked) {
+void core_loop::on_login(zookeeper::connection_id of, sasl::outcome checked) {
     asio::post(context(), [this, of, checked = std::move(checked)] {
         if (stopping_ == stop_phase::running) {
             open_batch();
-            replica_.on_login(of, checked, now_);
+            replica_.zookeeper().on_login(of, checked, now_);
         }
     });
 }
 
 void core_loop::deliver_outputs() {
-    for (replica::client_output& each : outputs_.clients) {
+    for (zookeeper::client_output& each : outputs_.clients) {
         const auto at = clients_.find(each.to);
         if (at == clients_.end()) {
             deliver_to_local(std::move(each));
@@ -154,7 +156,7 @@ void core_loop::give_turns() {
             bytes{}.swap(notes.held);
             return true;
         }
-        if (!replica_.wants_input(notes.id)) {
+        if (!replica_.zookeeper().wants_input(notes.id)) {
             return false;
         }
         using step = delivery::next_step;

@@ -25,7 +25,7 @@ replica::instant read_clocks() {
 
 core_loop::core_loop(
     network_settings configured,
-    replica::replica& server,
+    core::server& server,
     replica::log_port& log,
     replica::checkpoint_port& checkpoints,
     word_port words
@@ -72,7 +72,7 @@ void core_loop::open_batch() {
     }
     is_batch_open_ = true;
     now_ = read_clocks();
-    reply_size_at_open_ = replica_.statistics().response_bytes;
+    reply_size_at_open_ = replica_.zookeeper().statistics().response_bytes;
     poller_.run_after_ready([this] { close_batch(); });
 }
 
@@ -186,9 +186,11 @@ void core_loop::on_history(
     asio::post(context(), [this, request, read = std::move(read)]() mutable {
         open_batch();
         if (read) {
-            replica_.on_history_read(request.peer, request.number, *std::move(read), now_);
+            replica_.transfers().on_history_read(
+                request.peer, request.number, *std::move(read), now_
+            );
         } else {
-            replica_.on_history_gone(request.peer, request.number, now_);
+            replica_.transfers().on_history_gone(request.peer, request.number, now_);
         }
     });
 }
@@ -196,7 +198,7 @@ void core_loop::on_history(
 void core_loop::on_snapshot_opened(const zab::snapshot_request& request, zab::base_state of) {
     asio::post(context(), [this, request, of = std::move(of)]() mutable {
         open_batch();
-        replica_.on_snapshot_opened(request.peer, request.number, std::move(of), now_);
+        replica_.transfers().on_snapshot_opened(request.peer, request.number, std::move(of), now_);
     });
 }
 
@@ -205,7 +207,7 @@ void core_loop::on_snapshot_read(
 ) {
     asio::post(context(), [this, request, content = std::move(content), is_last]() mutable {
         open_batch();
-        replica_.on_snapshot_read(
+        replica_.transfers().on_snapshot_read(
             request.peer, request.number, request.offset, std::move(content), is_last, now_
         );
     });
@@ -214,21 +216,21 @@ void core_loop::on_snapshot_read(
 void core_loop::on_snapshot_failed(server_id peer, zab::attachment number) {
     asio::post(context(), [this, peer, number] {
         open_batch();
-        replica_.on_snapshot_failed(peer, number, now_);
+        replica_.transfers().on_snapshot_failed(peer, number, now_);
     });
 }
 
 void core_loop::on_snapshot_stored(zab::attachment number, std::uint64_t offset) {
     asio::post(context(), [this, number, offset] {
         open_batch();
-        replica_.on_snapshot_stored(number, offset, now_);
+        replica_.transfers().on_snapshot_stored(number, offset, now_);
     });
 }
 
 void core_loop::on_snapshot_refused(zab::attachment number) {
     asio::post(context(), [this, number] {
         open_batch();
-        replica_.on_snapshot_refused(number, now_);
+        replica_.transfers().on_snapshot_refused(number, now_);
     });
 }
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "server/core/replica/ports.hpp"
-#include "server/core/replica/replica.hpp"
+#include "server/core/server.hpp"
 #include "server/ports/net/peers/ensemble_links.hpp"
 #include "server/ports/net/sockets/event_loops.hpp"
 #include "server/ports/net/sockets/settings.hpp"
@@ -48,7 +48,7 @@ public:
     /// @throws std::runtime_error with a sentence for the operator
     core_loop(
         network_settings configured,
-        replica::replica& server,
+        core::server& server,
         replica::log_port& log,
         replica::checkpoint_port& checkpoints,
         word_port words
@@ -95,7 +95,7 @@ public:
     }
 
     /// Required if the replica has SASL. Before `run`; the port must outlive the last batch.
-    void set_login_port(replica::login_port& logins) { logins_ = &logins; }
+    void set_login_port(zookeeper::login_port& logins) { logins_ = &logins; }
 
     /// For inputs that come by other ways: opens a batch and gives its time. Core thread.
     [[nodiscard]] replica::instant begin_input();
@@ -110,7 +110,7 @@ public:
     void on_snapshot_failed(server_id peer, zab::attachment number);
     void on_snapshot_stored(zab::attachment number, std::uint64_t offset);
     void on_snapshot_refused(zab::attachment number);
-    void on_login(replica::connection_id of, sasl::outcome checked);
+    void on_login(zookeeper::connection_id of, sasl::outcome checked);
 
     /// Begins an orderly stop: accepts no client, answers the accepted writes, closes all
     /// connections, asks for a last checkpoint and waits for it. A second call changes nothing.
@@ -129,14 +129,14 @@ public:
     /// more will come; it must not call back. It says false if it takes no more: the client is
     /// closed then, as one whose socket is full.
     using local_receiver = std::function<bool(bytes frames, bool is_over)>;
-    [[nodiscard]] replica::connection_id
-    open_local(replica::peer_address peer, const identities& granted, local_receiver to);
+    [[nodiscard]] zookeeper::connection_id
+    open_local(zookeeper::peer_address peer, const identities& granted, local_receiver to);
 
     /// Whole frames, lengths included. The client bounds what it has asked and not been answered.
-    void send_local(replica::connection_id from, bytes_view frames);
+    void send_local(zookeeper::connection_id from, bytes_view frames);
 
     /// `to` is not called again.
-    void close_local(replica::connection_id gone);
+    void close_local(zookeeper::connection_id gone);
 
     /// For signals and whatever else is to happen on the core thread.
     [[nodiscard]] asio::io_context& context() { return loops_.core(); }
@@ -167,7 +167,7 @@ private:
     void hand_to_logins();
     void deliver_outputs();
     void give_turns();
-    void deliver_to_local(replica::client_output output);
+    void deliver_to_local(zookeeper::client_output output);
     void close_all_local();
     void close_all_at_once();
 
@@ -190,13 +190,13 @@ private:
 
     event_loops loops_;
     socket_poller& poller_; ///< of the core thread
-    replica::replica& replica_;
+    core::server& replica_;
     replica::log_port& log_;
     replica::checkpoint_port& checkpoints_;
     word_port words_;
     ensemble_links* links_ = nullptr;
     replica::history_port* history_ = nullptr;
-    replica::login_port* logins_ = nullptr;
+    zookeeper::login_port* logins_ = nullptr;
     std::function<void(const bytes&)> on_members_;
     std::function<void(std::vector<replica::audit_event>)> audit_;
     std::function<void(std::vector<kv::call_output>)> calls_;
@@ -207,7 +207,7 @@ private:
     replica::instant now_; ///< of the open batch
     bool is_batch_open_ = false;
     std::int64_t reply_size_at_open_ = 0; ///< the replica's counter when the batch was opened
-    replica::outputs outputs_;            ///< kept for its memory
+    core::outputs outputs_;               ///< kept for its memory
     timer deadline_timer_;
     std::optional<replica::time_point> armed_for_;
     bool is_checkpoint_running_ = false;
@@ -217,8 +217,8 @@ private:
     timer stop_timer_;
     std::function<bool()> has_other_clients_;
 
-    std::unordered_map<replica::connection_id, connection_pointer> clients_;
-    std::unordered_map<replica::connection_id, local_receiver> local_clients_;
+    std::unordered_map<zookeeper::connection_id, connection_pointer> clients_;
+    std::unordered_map<zookeeper::connection_id, local_receiver> local_clients_;
     std::vector<connection_pointer> waiting_for_turn_; ///< the core has their turn
 };
 

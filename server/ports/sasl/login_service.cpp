@@ -48,7 +48,7 @@ login_service::~login_service() {
     thread_.join();
 }
 
-void login_service::check(replica::login_token token) {
+void login_service::check(zookeeper::login_token token) {
     {
         const std::lock_guard lock{mutex_};
         const std::shared_ptr<exchange>& login = logins_[token.from];
@@ -57,7 +57,7 @@ void login_service::check(replica::login_token token) {
     work_.notify_one();
 }
 
-void login_service::forget(replica::connection_id gone) {
+void login_service::forget(zookeeper::connection_id gone) {
     const std::lock_guard lock{mutex_};
     if (logins_.erase(gone) != 0) {
         std::erase_if(jobs_, [gone](const job& each) { return each.token.from == gone; });

@@ -19,21 +19,21 @@ namespace conclave::sasl {
 /// It keeps at most one token and one unfinished login for each open connection. That bound holds
 /// even while the thread waits for a disk: `forget` removes them itself, under the mutex, which is
 /// never held during a check.
-class login_service final : public replica::login_port {
+class login_service final : public zookeeper::login_port {
 public:
     /// Called on the service's thread.
-    using answer = std::function<void(replica::connection_id, outcome)>;
+    using answer = std::function<void(zookeeper::connection_id, outcome)>;
 
     /// @throws std::runtime_error if the replay cache cannot be written
     login_service(mechanism chosen, const configuration::sasl_options& options, answer report);
     ~login_service() override;
 
-    void check(replica::login_token token) override;
-    void forget(replica::connection_id gone) override;
+    void check(zookeeper::login_token token) override;
+    void forget(zookeeper::connection_id gone) override;
 
 private:
     struct job {
-        replica::login_token token;
+        zookeeper::login_token token;
         std::shared_ptr<exchange> login; ///< null for a first token
     };
 
@@ -49,7 +49,7 @@ private:
     std::mutex mutex_;
     std::condition_variable work_;
     std::deque<job> jobs_;
-    std::unordered_map<replica::connection_id, std::shared_ptr<exchange>> logins_;
+    std::unordered_map<zookeeper::connection_id, std::shared_ptr<exchange>> logins_;
     bool is_stopping_ = false;
     std::thread thread_;
 };

@@ -34,7 +34,7 @@ bytes make_secret(secret_origin origin, rows::write_buffer& tables, const rows::
     return hash.finish().substr(0, sizeof(secret));
 }
 
-std::string content_text(const replica::applied_state& of) {
+std::string content_text(const core::applied_state& of) {
     const kv::state& keys = of.keys();
     std::size_t lease_count = 0;
     keys.for_each_lease([&](const kv::granted_lease&) { ++lease_count; });
@@ -91,7 +91,7 @@ std::string new_directory::finish(secret_origin origin) {
     std::string report;
     zxid last;
     {
-        replica::applied_state whole{checkpoint_->rows(), maintenance::founding::draw_number()};
+        core::applied_state whole{checkpoint_->rows(), maintenance::founding::draw_number()};
         replica::history_row history =
             maintenance::imported_history(zxid{epoch{1}, 1}, whole.digest(), 0);
         history.password_key = make_secret(origin, checkpoint_->rows(), whole.digest());

@@ -44,7 +44,7 @@ public:
     [[nodiscard]] static result<std::unique_ptr<backup_state>, std::string>
     load_file(const std::filesystem::path& file, const std::filesystem::path& checkpoint);
 
-    [[nodiscard]] const replica::applied_state& state() const { return replaying_.state(); }
+    [[nodiscard]] const core::applied_state& state() const { return replaying_.state(); }
 
     /// See `kv::state::skip_revisions`.
     void skip_revisions(std::int64_t count) { replaying_.skip_revisions(count); }

@@ -113,7 +113,7 @@ void check_keys(const kv::state& keys, store::idle_checkpoint& in, checkpoint_fa
 void check_rows(store::idle_checkpoint& in, checkpoint_facts& found) {
     const std::int64_t node_row_count = count_whole_nodes(in);
     rows::write_buffer rows{in.tables()};
-    const replica::applied_state state{rows};
+    const core::applied_state state{rows};
     const rows::digest sum = state.digest();
     found.digest_high = sum.high;
     found.digest_low = sum.low;

@@ -21,7 +21,7 @@ unexpected<std::string> misfit(const zab::entry& at, std::string_view reason) {
 
 } // namespace
 
-result<void, std::string> replay_entry(replica::applied_state& state, const zab::entry& next) {
+result<void, std::string> replay_entry(core::applied_state& state, const zab::entry& next) {
     const zab::position& last = state.last_applied();
     if (next.previous != last.at || !zab::is_successor(last.at, next.at)) {
         return misfit(next, fmt::format("it does not follow 0x{:x}", last.at.value));

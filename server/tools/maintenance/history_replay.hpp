@@ -12,7 +12,7 @@ namespace conclave::maintenance {
 
 /// Applies an entry to a state that no client watches; errors as in `history_replay::apply`.
 [[nodiscard]] result<void, std::string>
-replay_entry(replica::applied_state& state, const zab::entry& next);
+replay_entry(core::applied_state& state, const zab::entry& next);
 
 /// Continues the history of a checkpoint with the state machine of a running server.
 class history_replay {
@@ -25,7 +25,7 @@ public:
     /// @throws rows::corrupt_state
     [[nodiscard]] result<void, std::string> apply(const zab::entry& next);
 
-    [[nodiscard]] const replica::applied_state& state() const { return state_; }
+    [[nodiscard]] const core::applied_state& state() const { return state_; }
 
     /// See `kv::state::skip_revisions`.
     void skip_revisions(std::int64_t count) { state_.skip_revisions(count); }
@@ -35,7 +35,7 @@ public:
 
 private:
     checkpoint_builder& checkpoint_;
-    replica::applied_state state_;
+    core::applied_state state_;
 };
 
 } // namespace conclave::maintenance

@@ -53,7 +53,7 @@ epoch newest_epoch(const backup_manifest& of) {
 /// Moves the state from its place in the backup to the one where the servers continue. Clients see
 /// greater zxids and revisions than ever before.
 result<restore_report, std::string> move_on(backup_state& from, epoch next) {
-    const replica::applied_state& state = from.state();
+    const core::applied_state& state = from.state();
     from.skip_revisions(revisions_passed_over(state.last_applied().at.in_epoch(), next));
     const rows::digest sum = state.digest();
     const replica::history_row row = moved_on(state.history(), sum, next);

@@ -20,7 +20,7 @@ public:
     [[nodiscard]] static result<std::unique_ptr<stopped_server>, std::string>
     open(const data_place& where);
 
-    [[nodiscard]] const replica::applied_state& state() const { return state_; }
+    [[nodiscard]] const core::applied_state& state() const { return state_; }
 
     [[nodiscard]] rows::table_reader& tables() { return *this; }
 
@@ -53,7 +53,7 @@ private:
     txnlog::directory_lock lock_;
     std::unique_ptr<store::idle_checkpoint> checkpoint_;
     rows::write_buffer rows_;
-    replica::applied_state state_;
+    core::applied_state state_;
     epoch promised_;
 };
 

@@ -118,7 +118,7 @@ private:
 
 result<extraction_report, std::string>
 write_subtree(const backup_state& from, const bytes& root, std::ostream& to) {
-    const replica::applied_state& state = from.state();
+    const core::applied_state& state = from.state();
     if (!state.nodes().find(root)) {
         return unexpected{fmt::format(
             "the backup holds no node {} as of zxid 0x{:x}", root, state.last_applied().at.value

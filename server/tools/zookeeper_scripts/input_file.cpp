@@ -5,7 +5,7 @@
 #include <filesystem>
 #include <unistd.h>
 
-namespace conclave::zookeeper {
+namespace conclave::zookeeper_scripts {
 
 std::string problem_of_input(const std::string& path) {
     std::error_code failed;
@@ -22,4 +22,4 @@ std::string problem_of_input(const std::string& path) {
     return {};
 }
 
-} // namespace conclave::zookeeper
+} // namespace conclave::zookeeper_scripts

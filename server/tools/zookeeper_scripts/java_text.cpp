@@ -9,7 +9,7 @@
 #include <stdexcept>
 #include <string_view>
 
-namespace conclave::zookeeper {
+namespace conclave::zookeeper_scripts {
 
 std::string java_time(std::int64_t time_ms, const char* layout) {
     const std::time_t seconds = time_ms / 1000 - (time_ms % 1000 < 0 ? 1 : 0);
@@ -50,4 +50,4 @@ std::int64_t decode_long(const std::string& text) {
     return *number;
 }
 
-} // namespace conclave::zookeeper
+} // namespace conclave::zookeeper_scripts

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string>
 
-namespace conclave::zookeeper {
+namespace conclave::zookeeper_scripts {
 
 /// Layouts for `java_time`, in the syntax of `strftime`.
 inline constexpr const char* date_layout = "%a %b %d %H:%M:%S %Z %Y"; ///< Date.toString()
@@ -22,4 +22,4 @@ inline constexpr const char* medium_layout = "%b %-d, %Y, %-I:%M:%S %p"; ///< ME
 /// @throws std::invalid_argument with Java's message if `text` is no number
 [[nodiscard]] std::int64_t decode_long(const std::string& text);
 
-} // namespace conclave::zookeeper
+} // namespace conclave::zookeeper_scripts

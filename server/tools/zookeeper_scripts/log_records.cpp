@@ -10,7 +10,7 @@
 #include <stdexcept>
 #include <zlib.h>
 
-namespace conclave::zookeeper {
+namespace conclave::zookeeper_scripts {
 
 namespace {
 
@@ -97,4 +97,4 @@ void log_copy::finish() {
     is_finished_ = true;
 }
 
-} // namespace conclave::zookeeper
+} // namespace conclave::zookeeper_scripts

@@ -10,7 +10,7 @@
 #include <optional>
 #include <string>
 
-namespace conclave::zookeeper {
+namespace conclave::zookeeper_scripts {
 
 struct log_header {
     std::int32_t magic{};
@@ -69,4 +69,4 @@ private:
     bool is_finished_ = false;
 };
 
-} // namespace conclave::zookeeper
+} // namespace conclave::zookeeper_scripts

@@ -13,7 +13,7 @@
 #include <stdexcept>
 #include <unistd.h>
 
-namespace conclave::zookeeper {
+namespace conclave::zookeeper_scripts {
 
 namespace {
 
@@ -297,4 +297,4 @@ int run_log_toolkit(int count, char** values) {
     return 0;
 }
 
-} // namespace conclave::zookeeper
+} // namespace conclave::zookeeper_scripts

@@ -17,7 +17,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-namespace conclave::zookeeper {
+namespace conclave::zookeeper_scripts {
 
 namespace {
 
@@ -129,4 +129,4 @@ int run_purge(const std::vector<std::string>& arguments) {
     return 0;
 }
 
-} // namespace conclave::zookeeper
+} // namespace conclave::zookeeper_scripts

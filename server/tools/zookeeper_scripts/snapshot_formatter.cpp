@@ -14,7 +14,7 @@
 #include <chrono>
 #include <map>
 
-namespace conclave::zookeeper {
+namespace conclave::zookeeper_scripts {
 
 namespace {
 
@@ -219,4 +219,4 @@ int run_snapshot_formatter(const std::vector<std::string>& arguments) {
     return 0;
 }
 
-} // namespace conclave::zookeeper
+} // namespace conclave::zookeeper_scripts

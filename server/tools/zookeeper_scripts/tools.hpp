@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-namespace conclave::zookeeper {
+namespace conclave::zookeeper_scripts {
 
 inline constexpr int exit_failed = 1;    ///< ZooKeeper's UNEXPECTED_ERROR
 inline constexpr int exit_bad_usage = 2; ///< ZooKeeper's INVALID_INVOCATION
@@ -22,4 +22,4 @@ inline constexpr int exit_bad_usage = 2; ///< ZooKeeper's INVALID_INVOCATION
 /// Deletes old snapshots and logs: `LOG_DIRECTORY [SNAPSHOT_DIRECTORY] -n COUNT`.
 [[nodiscard]] int run_purge(const std::vector<std::string>& arguments);
 
-} // namespace conclave::zookeeper
+} // namespace conclave::zookeeper_scripts

@@ -13,7 +13,7 @@
 #include <stdexcept>
 #include <vector>
 
-namespace conclave::zookeeper {
+namespace conclave::zookeeper_scripts {
 
 namespace {
 
@@ -245,4 +245,4 @@ std::string describe_transaction(bytes_view record) {
     return utf8::replace_invalid(line) + (line.ends_with('\n') ? "" : "\n");
 }
 
-} // namespace conclave::zookeeper
+} // namespace conclave::zookeeper_scripts

@@ -5,7 +5,7 @@
 
 #include <string>
 
-namespace conclave::zookeeper {
+namespace conclave::zookeeper_scripts {
 
 /// `record` is a whole transaction: header, body and perhaps a digest. The text ends with a line
 /// break.
@@ -16,4 +16,4 @@ namespace conclave::zookeeper {
 /// @throws std::runtime_error if `record` cannot be decoded
 [[nodiscard]] zxid zxid_of(bytes_view record);
 
-} // namespace conclave::zookeeper
+} // namespace conclave::zookeeper_scripts

@@ -6,8 +6,8 @@ namespace conclave::fuzz {
 
 namespace {
 
-replica::settings with_all_features() {
-    replica::settings made;
+core::settings with_all_features() {
+    core::settings made;
     made.is_audited = true;
     made.preparation.extended_types = true;
     return made;

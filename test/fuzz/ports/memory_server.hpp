@@ -21,7 +21,7 @@ public:
     /// Waits a moment for another thread or a timer, then does the same.
     bool wait_and_run();
 
-    [[nodiscard]] replica::replica& server() { return server_; }
+    [[nodiscard]] core::server& server() { return server_; }
 
     [[nodiscard]] admin::server_view& view() { return view_; }
 
@@ -36,7 +36,7 @@ private:
     void discard(std::shared_ptr<const rows::change_set> /*changes*/) override {}
 
     test::memory_tables tables_;
-    replica::replica server_;
+    core::server server_;
     admin::server_view view_;
     admin::four_letter_words words_;
     net::core_loop core_;

@@ -104,7 +104,7 @@ void chronicle::append(const zab::shared_entry& next) {
     newest_ = next->where();
     committed_entry added{next, std::nullopt};
     if (next->kind == zab::entry_kind::application) {
-        added.transaction = replica::decode_transaction(next->body);
+        added.transaction = entries::decode_transaction(next->body);
         if (!added.transaction) {
             violated("a committed transaction cannot be decoded");
         }
@@ -170,13 +170,13 @@ void chronicle::count(coverage& reached) const {
     reached.expired_nodes_reaped += seen_.expired_nodes_reaped;
 }
 
-void chronicle::apply(const zab::entry& from, const replica::transaction& what) {
-    const bool is_failure = std::holds_alternative<replica::failure>(what.what);
+void chronicle::apply(const zab::entry& from, const entries::transaction& what) {
+    const bool is_failure = std::holds_alternative<entries::failure>(what.what);
     if (const session_life* by = session(what.session);
         by != nullptr && by->closed != zxid{} && !is_failure) {
         violated("I31: 0x{:x} belongs to a session that was closed before", from.at.value);
     }
-    if (const auto* changes = std::get_if<replica::tree_changes>(&what.what)) {
+    if (const auto* changes = std::get_if<entries::tree_changes>(&what.what)) {
         for (const tree::change& each : changes->changes) {
             if (const auto* created = std::get_if<tree::create_node>(&each)) {
                 apply(*created, what.session);
@@ -191,9 +191,9 @@ void chronicle::apply(const zab::entry& from, const replica::transaction& what) 
                 apply(*guarded);
             }
         }
-    } else if (const auto* opened = std::get_if<replica::open_session>(&what.what)) {
+    } else if (const auto* opened = std::get_if<entries::open_session>(&what.what)) {
         apply(*opened);
-    } else if (const auto* closed = std::get_if<replica::close_session>(&what.what)) {
+    } else if (const auto* closed = std::get_if<entries::close_session>(&what.what)) {
         apply(*closed);
     }
 }
@@ -327,7 +327,7 @@ void chronicle::apply(const tree::set_acl& what) {
     change(what.path).about.aversion = what.aversion;
 }
 
-void chronicle::apply(const replica::open_session& what) {
+void chronicle::apply(const entries::open_session& what) {
     if (session(what.id) != nullptr) {
         violated("session 0x{:x} was opened twice", what.id.value);
     }
@@ -335,7 +335,7 @@ void chronicle::apply(const replica::open_session& what) {
     ++open_count_;
 }
 
-void chronicle::apply(const replica::close_session& what) {
+void chronicle::apply(const entries::close_session& what) {
     const auto life = sessions_.find(what.id);
     if (life == sessions_.end() || life->second.closed != zxid{}) {
         violated("I31: session 0x{:x} is closed twice or was never opened", what.id.value);

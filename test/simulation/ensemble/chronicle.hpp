@@ -39,7 +39,7 @@ struct trigger {
 
 struct committed_entry {
     zab::shared_entry what;
-    std::optional<replica::transaction> transaction; ///< of an application's entry
+    std::optional<entries::transaction> transaction; ///< of an application's entry
 };
 
 /// When a session was opened and closed; zero: not.
@@ -109,7 +109,7 @@ public:
     void count(coverage& reached) const;
 
 private:
-    void apply(const zab::entry& from, const replica::transaction& what);
+    void apply(const zab::entry& from, const entries::transaction& what);
     void apply_members(const zab::entry& from);
     void note_activation(const zab::entry& from, const zab::membership& before);
     void check_reaped(const tree::delete_node& what);
@@ -117,8 +117,8 @@ private:
     void apply(const tree::delete_node& what);
     void apply(const tree::set_data& what);
     void apply(const tree::set_acl& what);
-    void apply(const replica::open_session& what);
-    void apply(const replica::close_session& what);
+    void apply(const entries::open_session& what);
+    void apply(const entries::close_session& what);
     void take_tag(const std::optional<bytes>& data);
     void remove(const bytes& path);
     void note_child(const bytes& parent, bytes_view name, bool is_added);

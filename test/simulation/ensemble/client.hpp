@@ -189,7 +189,7 @@ private:
     void judge_success(
         const test::received_frame& frame,
         const asked_request& request,
-        const replica::transaction& made
+        const entries::transaction& made
     );
     [[nodiscard]] std::optional<errc>
     outcome_demanded(const asked_request& request, zxid before) const;

@@ -260,8 +260,8 @@ void client::judge_write(const test::received_frame& frame, const asked_request&
         );
     }
     judge_place(frame, request);
-    const replica::transaction& made = *entry->transaction;
-    const auto* const failed = std::get_if<replica::failure>(&made.what);
+    const entries::transaction& made = *entry->transaction;
+    const auto* const failed = std::get_if<entries::failure>(&made.what);
     const errc outcome = failed == nullptr ? errc::ok : failed->error;
     if (frame.header.error != outcome) {
         violated("I23: reply and entry of {} differ in their outcome", name());
@@ -339,17 +339,17 @@ void client::judge_in_read_only_mode(
 void client::judge_success(
     const test::received_frame& frame,
     const asked_request& request,
-    const replica::transaction& made
+    const entries::transaction& made
 ) {
     if (request.type == opcode::close_session) {
-        const auto* const closed = std::get_if<replica::close_session>(&made.what);
+        const auto* const closed = std::get_if<entries::close_session>(&made.what);
         if (closed == nullptr || closed->id != session_) {
             violated("I23: {} closed its session, and something else happened", name());
         }
         ++reached_.sessions_closed_by_client;
         return;
     }
-    const auto* const changes = std::get_if<replica::tree_changes>(&made.what);
+    const auto* const changes = std::get_if<entries::tree_changes>(&made.what);
     if (changes == nullptr || changes->changes.empty()) {
         violated("I23: a write of {} changed nothing", name());
     }

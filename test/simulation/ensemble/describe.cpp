@@ -1,6 +1,6 @@
 #include "test/simulation/ensemble/describe.hpp"
 
-#include "server/core/replica/peer_message.hpp"
+#include "test/support/peer_messages.hpp"
 
 #include <fmt/format.h>
 
@@ -84,23 +84,23 @@ struct teller {
         return text;
     }
 
-    std::string operator()(const replica::touch_message& what) const {
+    std::string operator()(const zookeeper::touch_message& what) const {
         return fmt::format("touch {} sessions", what.sessions.size());
     }
 
-    std::string operator()(const replica::revalidate_message& what) const {
+    std::string operator()(const zookeeper::revalidate_message& what) const {
         return fmt::format("revalidate 0x{:x}", what.session.value);
     }
 
-    std::string operator()(const replica::revalidate_answer& what) const {
+    std::string operator()(const zookeeper::revalidate_answer& what) const {
         return fmt::format("0x{:x} is {}", what.session.value, what.is_valid ? "valid" : "over");
     }
 
-    std::string operator()(const replica::lease_questions_message& what) const {
+    std::string operator()(const etcd::lease_questions_message& what) const {
         return fmt::format("ask about {} leases epoch={}", what.questions.size(), what.in.value);
     }
 
-    std::string operator()(const replica::lease_answers_message& what) const {
+    std::string operator()(const etcd::lease_answers_message& what) const {
         return fmt::format("tell of {} leases at 0x{:x}", what.answers.size(), what.at.value);
     }
 };
@@ -108,7 +108,7 @@ struct teller {
 } // namespace
 
 std::string describe_frame(bytes_view frame) {
-    const std::optional<replica::peer_message> message = replica::decode_peer_message(frame);
+    const std::optional<test::peer_message> message = test::decode_peer_message(frame);
     return message ? std::visit(teller{}, *message) : "something unreadable";
 }
 

@@ -69,7 +69,7 @@ void key_world::send_input(std::uint32_t to, client_input what) {
             server* const at = known == connections_.end() ? nullptr : server_of(known->second);
             if (at != nullptr) {
                 known->second.inbox.push_back(std::move(what));
-                host_.input(*at, [this, at, to](replica::replica&) { feed(*at, to); });
+                host_.input(*at, [this, at, to](core::server&) { feed(*at, to); });
             }
         }
     );
@@ -102,12 +102,12 @@ void key_world::hang_up(std::uint32_t which) {
         connections_.erase(which);
         return;
     }
-    host_.input(*at, [this, at, which](replica::replica& here) {
+    host_.input(*at, [this, at, which](core::server& here) {
         const auto closed = connections_.extract(which);
         seen(*at).held_back.erase(which);
         if (!closed.empty()) {
             for (const std::uint32_t stream : closed.mapped().open) {
-                here.on_call_gone({which, stream}, host_.clock_of(*at));
+                here.etcd().on_call_gone({which, stream}, host_.clock_of(*at));
             }
         }
     });
@@ -122,7 +122,7 @@ void key_world::feed(server& at, std::uint32_t which) {
         return;
     }
     std::deque<client_input>& inbox = known->second.inbox;
-    while (!inbox.empty() && (inbox.front().stream != 0 || at.running->wants_calls())) {
+    while (!inbox.empty() && (inbox.front().stream != 0 || at.running->etcd().wants_calls())) {
         const client_input next = std::move(inbox.front());
         inbox.pop_front();
         take(at, which, known->second, next);
@@ -151,22 +151,22 @@ void key_world::take(server& at, std::uint32_t which, connection& via, const cli
             calls.push_back({{which, each.stream}, each.what, each.request, each.needs_leader});
             via.open.insert(each.stream);
         }
-        at.running->on_calls(calls, now);
+        at.running->etcd().on_calls(calls, now);
     } else if (what.message && via.open.contains(what.stream)) {
-        at.running->on_call_message(id, *what.message, now);
+        at.running->etcd().on_call_message(id, *what.message, now);
     } else if (!what.message && via.open.erase(what.stream) != 0) {
-        at.running->on_call_gone(id, now);
+        at.running->etcd().on_call_gone(id, now);
     }
 }
 
 void key_world::on_flushed(server& of) {
     seen_server& known = seen(of);
     const std::uint64_t boot = of.boot;
-    if (!known.held_back.empty() && of.running->wants_calls()) {
+    if (!known.held_back.empty() && of.running->etcd().wants_calls()) {
         const std::uint32_t which = *known.held_back.begin();
         events_.after(nanoseconds{100}, [this, &of, boot, which] {
             if (of.boot == boot) {
-                host_.input(of, [this, &of, which](replica::replica&) { feed(of, which); });
+                host_.input(of, [this, &of, which](core::server&) { feed(of, which); });
             }
         });
     }
@@ -176,7 +176,7 @@ void key_world::on_flushed(server& of) {
     known.is_idle_due = true;
     events_.after(random_.between(microseconds{1}, microseconds{100}), [this, &of, boot] {
         if (of.boot == boot) {
-            host_.input(of, [this, &of](replica::replica& here) {
+            host_.input(of, [this, &of](core::server& here) {
                 seen(of).is_idle_due = false;
                 here.on_idle(host_.clock_of(of));
             });
@@ -214,8 +214,8 @@ void key_world::pass_on(server& from, connection& via, kv::call_output what) {
         const std::size_t size = message.size();
         events_.after(microseconds{1}, [this, &from, boot = from.boot, id, size] {
             if (from.boot == boot) {
-                host_.input(from, [this, &from, id, size](replica::replica& here) {
-                    here.on_call_sent(id, size, host_.clock_of(from));
+                host_.input(from, [this, &from, id, size](core::server& here) {
+                    here.etcd().on_call_sent(id, size, host_.clock_of(from));
                 });
             }
         });

@@ -16,7 +16,7 @@ public:
     virtual ~key_server_host() = default;
 
     /// Something comes to the server: now, or when it wakes up.
-    virtual void input(server& to, std::function<void(replica::replica&)> what) = 0;
+    virtual void input(server& to, std::function<void(core::server&)> what) = 0;
 
     [[nodiscard]] virtual replica::instant clock_of(const server& of) const = 0;
 
@@ -43,7 +43,7 @@ public:
     /// `has_full_disks`: they refuse writes at times. `is_fixed`: no server ever joins or leaves.
     void begin(bool has_full_disks, bool is_fixed);
 
-    void configure(replica::settings& of) const;
+    void configure(core::settings& of) const;
 
     /// Of the protocol between two servers.
     [[nodiscard]] std::uint16_t link_version(server_id one, server_id other) const;
@@ -51,7 +51,7 @@ public:
     // ---- what servers do ----
 
     /// `made`: what `committed` contains.
-    void on_committed(const zab::entry& committed, const replica::transaction& made);
+    void on_committed(const zab::entry& committed, const entries::transaction& made);
 
     /// K7: servers that have finished the same orders have the same state.
     void observe(const server& of);

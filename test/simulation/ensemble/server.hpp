@@ -1,7 +1,7 @@
 /// One simulated server: a whole replica, its disk, its clocks, and what is on its way to it.
 #pragma once
 
-#include "server/core/replica/replica.hpp"
+#include "server/core/server.hpp"
 #include "test/simulation/core/record_log.hpp"
 #include "test/simulation/ensemble/random.hpp"
 #include "test/support/memory_tables.hpp"
@@ -45,7 +45,7 @@ struct server {
     std::optional<stored_snapshot> to_install;
 
     // What does not.
-    std::unique_ptr<replica::replica> running;
+    std::unique_ptr<core::server> running;
     std::deque<simulation::record_log::operation> writing;
     bool is_writing = false;
     std::shared_ptr<const rows::change_set> checkpoint; ///< being written

@@ -236,7 +236,7 @@ void world::check_final_state() {
 }
 
 void world::check_server_state(const server& of) {
-    const tree::tree& real = of.running->nodes();
+    const tree::tree& real = of.running->zookeeper().nodes();
     for (const auto& [path, versions] : history_.nodes()) {
         const node_version& expected = versions.back();
         const std::optional<tree::node_view> node = real.find(path);
@@ -254,14 +254,14 @@ void world::check_server_state(const server& of) {
     if (real.current_digest() != real.compute_digest()) {
         violated("I33: the digest of server {} is not the sum over its nodes", of.id.value);
     }
-    if (of.running->sessions().count() != history_.open_session_count()) {
+    if (of.running->zookeeper().sessions().count() != history_.open_session_count()) {
         violated("server {} has another number of sessions than the model", of.id.value);
     }
-    if (!of.running->wants_calls()) {
+    if (!of.running->etcd().wants_calls()) {
         violated("I44: server {} takes no calls although all is well", of.id.value);
     }
     keys_.check_final_state(of);
-    const replica::status status = of.running->current_status(clock_of(of));
+    const core::status status = of.running->current_status(clock_of(of));
     if (status.outstanding != 0) {
         violated("I41: server {} still owes {} answers", of.id.value, status.outstanding);
     }
@@ -277,11 +277,11 @@ void world::check_server_state(const server& of) {
             ++connection_count;
         }
     }
-    if (of.running->watches().watch_count() != watch_count) {
+    if (of.running->zookeeper().watches().watch_count() != watch_count) {
         violated(
             "I28: server {} holds {} watches, its clients {}",
             of.id.value,
-            of.running->watches().watch_count(),
+            of.running->zookeeper().watches().watch_count(),
             watch_count
         );
     }
@@ -331,7 +331,7 @@ std::string world::describe() const {
             "connections={}",
             id.value,
             each->running->is_serving() ? "" : "not ",
-            each->running->mode(),
+            each->running->zookeeper().mode(),
             each->running->last_applied().value,
             each->log.image().end().at.value,
             describe_members(each->running->current_ensemble_status()),

@@ -59,7 +59,7 @@ private:
         std::uint32_t client{};
         server_id server;
         std::uint64_t boot{};
-        replica::connection_id at_server{};
+        zookeeper::connection_id at_server{};
         bool is_known = false; ///< the server has accepted it
         bool client_is_there = true;
         bool server_is_there = true;
@@ -98,8 +98,8 @@ private:
     void restart(server& of) override;
     void recover(server& of);
     [[nodiscard]] replica::instant clock_of(const server& of) const override;
-    [[nodiscard]] replica::settings settings_of(const server& of);
-    void input(server& to, std::function<void(replica::replica&)> what) override;
+    [[nodiscard]] core::settings settings_of(const server& of);
+    void input(server& to, std::function<void(core::server&)> what) override;
     void after_input(server& of);
     void flush(server& of);
     void follow_history(server& of, zxid applied);
@@ -130,7 +130,7 @@ private:
     void take_piece(server& of, const zab::snapshot_piece& piece);
     void install_snapshot(server& of);
     void restart_if_wanted(server& of);
-    void move_snapshots(server& of, replica::outputs& out);
+    void move_snapshots(server& of, core::outputs& out);
 
     // world_links.cpp
     [[nodiscard]] link& link_of(server_id one, server_id other);
@@ -147,7 +147,7 @@ private:
     [[nodiscard]] bool can_reach(server_id from, server_id to) const;
 
     // world_logins.cpp
-    void check_token(server& at, const replica::login_token& token);
+    void check_token(server& at, const zookeeper::login_token& token);
 
     // world_clients.cpp
     connection_number connect(std::uint32_t client, std::uint32_t server) override;
@@ -159,7 +159,7 @@ private:
     void release_held(connection_number on);
     void feed(server& at, connection_number which);
     void feed_held_back(server& at);
-    void deliver(server& from, replica::client_output output);
+    void deliver(server& from, zookeeper::client_output output);
     void note_closing(const server& by, const connection& closed);
     void check_closing(const server& by, const connection& closed) const;
 
@@ -210,7 +210,7 @@ private:
     std::map<std::pair<server_id, server_id>, link> links_;
     std::set<std::pair<server_id, server_id>> cut_; ///< directed
     std::unordered_map<connection_number, connection> connections_;
-    std::map<std::pair<server_id, replica::connection_id>, connection_number> by_server_;
+    std::map<std::pair<server_id, zookeeper::connection_id>, connection_number> by_server_;
     std::unordered_map<zxid, rows::digest> digests_;
     /// The connections that began before a server asked the leader for the session on behalf of one
     /// that its client had left.

@@ -52,7 +52,7 @@ void world::send(connection_number on, bytes frame) {
             return;
         }
         at->second.inbox.push_back(std::move(frame));
-        input(to, [this, &to, on](replica::replica&) { feed(to, on); });
+        input(to, [this, &to, on](core::server&) { feed(to, on); });
     });
 }
 
@@ -74,13 +74,13 @@ void world::close(connection_number which) {
             connections_.erase(at);
             return;
         }
-        input(to, [this, which](replica::replica& here) {
+        input(to, [this, which](core::server& here) {
             const auto known = connections_.find(which);
             if (known == connections_.end()) {
                 return;
             }
             if (known->second.server_is_there) {
-                here.on_disconnect(known->second.at_server);
+                here.zookeeper().on_disconnect(known->second.at_server);
                 by_server_.erase({known->second.server, known->second.at_server});
             }
             connections_.erase(known);
@@ -140,12 +140,12 @@ void world::feed(server& at, connection_number which) {
     }
     if (!via.is_known) {
         via.is_known = true;
-        via.at_server = at.running->on_connect({"127.0.0.1", 1}, clock_of(at));
+        via.at_server = at.running->zookeeper().on_connect({"127.0.0.1", 1}, clock_of(at));
         by_server_[{at.id, via.at_server}] = which;
         via.is_early = via.session != session_id{} && at.running->is_following() &&
-                       at.running->sessions().find(via.session) == nullptr;
+                       at.running->zookeeper().sessions().find(via.session) == nullptr;
     }
-    while (!via.inbox.empty() && at.running->wants_input(via.at_server)) {
+    while (!via.inbox.empty() && at.running->zookeeper().wants_input(via.at_server)) {
         const bytes frame = std::move(via.inbox.front());
         via.inbox.pop_front();
         request_header header;
@@ -154,7 +154,7 @@ void world::feed(server& at, connection_number which) {
             at.touched[via.session] = clock_of(at).monotonic;
         }
         journal_.note('s', at.id.value, "takes a frame of {} octets on #{}", frame.size(), which);
-        at.running->on_frame(via.at_server, frame, clock_of(at));
+        at.running->zookeeper().on_frame(via.at_server, frame, clock_of(at));
     }
     if (via.inbox.empty()) {
         at.held_back.erase(which);
@@ -171,17 +171,17 @@ void world::feed_held_back(server& at) {
             at.held_back.erase(which);
             continue;
         }
-        if (at.running->wants_input(known->second.at_server)) {
+        if (at.running->zookeeper().wants_input(known->second.at_server)) {
             events_.after(nanoseconds{100}, [this, &at, which, boot = at.boot] {
                 if (at.boot == boot) {
-                    input(at, [this, &at, which](replica::replica&) { feed(at, which); });
+                    input(at, [this, &at, which](core::server&) { feed(at, which); });
                 }
             });
         }
     }
 }
 
-void world::deliver(server& from, replica::client_output output) {
+void world::deliver(server& from, zookeeper::client_output output) {
     const auto known = by_server_.find({from.id, output.to});
     if (known == by_server_.end()) {
         return;
@@ -195,7 +195,7 @@ void world::deliver(server& from, replica::client_output output) {
         if (!via.was_established && from.running->is_serving()) {
             via.was_established = true;
             via.began_in = from.running->current_ensemble_status().current_epoch;
-            const bool lives = from.running->sessions().find(via.session) != nullptr;
+            const bool lives = from.running->zookeeper().sessions().find(via.session) != nullptr;
             reached_.sessions_awaited += via.is_early && lives ? 1 : 0;
         }
         carry(which, &connection::to_client, [this, which, frames = std::move(output.frames)] {
@@ -232,7 +232,7 @@ void world::deliver(server& from, replica::client_output output) {
         via.inbox.clear();
         by_server_.erase(known);
         from.held_back.erase(which);
-        from.running->on_disconnect(output.to);
+        from.running->zookeeper().on_disconnect(output.to);
         carry(which, &connection::to_client, [this, which] { client_lost(which); });
     }
 }
@@ -241,7 +241,7 @@ void world::deliver(server& from, replica::client_output output) {
 bool world::is_out_of_patience(const server& with_clients) const {
     const nanoseconds since = with_clients.not_serving_since;
     return !with_clients.running->is_serving() &&
-           clock_of(with_clients).monotonic - since >= replica::limit_settings{}.parking_time;
+           clock_of(with_clients).monotonic - since >= zookeeper::limit_settings{}.parking_time;
 }
 
 void world::note_closing(const server& by, const connection& closed) {

@@ -169,7 +169,7 @@ void world::stop_one() {
 /// As by SIGTERM. Clients that still wait after a while are cut off.
 void world::stop_in_order(server& victim) {
     journal_.note('s', victim.id.value, "begins to stop");
-    input(victim, [this, &victim](replica::replica& here) {
+    input(victim, [this, &victim](core::server& here) {
         victim.is_stopping = true;
         here.begin_stop(clock_of(victim));
     });
@@ -190,13 +190,13 @@ void world::fill_disk() {
     }
     ++reached_.full_disks;
     journal_.note('s', victim.id.value, "has a full disk");
-    input(victim, [](replica::replica& here) { here.refuse_writes(true); });
+    input(victim, [](core::server& here) { here.refuse_writes(true); });
     events_.after(
         fault_random_.between(milliseconds{50}, seconds{4}),
         [this, &victim, boot = victim.boot] {
             if (victim.boot == boot) {
                 journal_.note('s', victim.id.value, "has room again");
-                input(victim, [](replica::replica& here) { here.refuse_writes(false); });
+                input(victim, [](core::server& here) { here.refuse_writes(false); });
             }
         }
     );
@@ -218,7 +218,7 @@ void world::cut_client() {
 void world::checkpoint_one() {
     server& of = any_server();
     if (of.is_running()) {
-        input(of, [this, &of](replica::replica& here) { here.request_checkpoint(clock_of(of)); });
+        input(of, [this, &of](core::server& here) { here.request_checkpoint(clock_of(of)); });
     }
 }
 

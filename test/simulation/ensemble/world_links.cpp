@@ -1,7 +1,7 @@
 /// The network between the servers: one connection per pair, in order while it lasts.
-#include "server/core/replica/peer_message.hpp"
 #include "test/simulation/ensemble/describe.hpp"
 #include "test/simulation/ensemble/world.hpp"
+#include "test/support/peer_messages.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -69,7 +69,7 @@ void world::tell_link_up(server& at, server_id peer, std::uint64_t generation) {
     end.told_up = generation;
     journal_.note('s', at.id.value, "link to {} is up", peer.value);
     const std::uint16_t version = keys_.link_version(at.id, peer);
-    input(at, [this, &at, peer, version](replica::replica& here) {
+    input(at, [this, &at, peer, version](core::server& here) {
         here.on_link_up(peer, clock_of(at), version);
     });
 }
@@ -108,7 +108,7 @@ void world::tell_link_down(
     }
     end.told_up = 0;
     journal_.note('s', at.id.value, "link to {} is down", peer.value);
-    input(at, [this, &at, peer, how](replica::replica& here) {
+    input(at, [this, &at, peer, how](core::server& here) {
         here.on_link_down(peer, how, clock_of(at));
     });
 }
@@ -161,7 +161,7 @@ void world::arrive(server_id from, server_id to, std::uint64_t generation, bytes
     } else {
         journal_.note('s', to.value, "{}{}", from.value, frame.size());
     }
-    input(at, [this, &at, from, frame = std::move(frame)](replica::replica& here) {
+    input(at, [this, &at, from, frame = std::move(frame)](core::server& here) {
         note_sessions(at, from, frame);
         if (!here.on_peer_frame(from, frame, clock_of(at))) {
             violated("server {} cannot read what server {} sent", at.id.value, from.value);
@@ -186,15 +186,15 @@ void world::note_sessions(server& at, server_id from, bytes_view frame) {
     if (!at.running->is_leading()) {
         return;
     }
-    const std::optional<replica::peer_message> message = replica::decode_peer_message(frame);
+    const std::optional<test::peer_message> message = test::decode_peer_message(frame);
     if (!message) {
         return;
     }
-    if (const auto* const touched = std::get_if<replica::touch_message>(&*message)) {
-        for (const replica::touched_session& each : touched->sessions) {
+    if (const auto* const touched = std::get_if<zookeeper::touch_message>(&*message)) {
+        for (const zookeeper::touched_session& each : touched->sessions) {
             at.touched[each.id] = clock_of(at).monotonic;
         }
-    } else if (const auto* const moved = std::get_if<replica::revalidate_message>(&*message)) {
+    } else if (const auto* const moved = std::get_if<zookeeper::revalidate_message>(&*message)) {
         const bool is_wanted = std::ranges::any_of(connections_, [&](const auto& each) {
             return each.second.client_is_there && each.second.session == moved->session &&
                    each.second.server == from;

@@ -19,8 +19,8 @@ replica::instant world::clock_of(const server& of) const {
         wall_at_begin_ms + now / milliseconds{1} + of.wall_ahead_ms};
 }
 
-replica::settings world::settings_of(const server& of) {
-    replica::settings made;
+core::settings world::settings_of(const server& of) {
+    core::settings made;
     made.self = of.id;
     made.storage = of.storage;
     made.ensemble = founders_;
@@ -48,11 +48,13 @@ replica::settings world::settings_of(const server& of) {
     made.reaper.check_interval = milliseconds{500};
     made.reaper.container_never_used = container_never_used;
     made.limits = plan_.drawn.limits;
+    made.flow = plan_.drawn.flow;
+    made.keys.unfinished_size_max = plan_.drawn.unfinished_size_max;
     made.checkpoint.dirty_size_max = plan_.drawn.dirty_size_max;
     if (plan_.is_tight) {
         made.limits.named_ephemerals_size_max = 16;
         made.limits.replies_at_once_max = 300;
-        made.limits.forward_size_max = 400;
+        made.flow.forward_size_max = 400;
         made.limits.touch_count_max = 1;
     }
     keys_.configure(made);
@@ -63,7 +65,7 @@ void world::start(server& of) {
     of.boot = next_boot_++;
     install_snapshot(of);
     of.tables.reopen();
-    of.running = std::make_unique<replica::replica>(settings_of(of), of.tables);
+    of.running = std::make_unique<core::server>(settings_of(of), of.tables);
     of.running->limit_log_room(plan_.drawn.log_room, plan_.drawn.log_reserve);
     of.is_stopping = false;
     of.armed_for = nanoseconds::max();
@@ -82,12 +84,12 @@ void world::start(server& of) {
     );
     const replica::instant now = clock_of(of);
     of.not_serving_since = now.monotonic;
-    input(of, [now](replica::replica& here) { here.start(now); });
+    input(of, [now](core::server& here) { here.start(now); });
     dial_everybody(of.id);
 }
 
 void world::recover(server& of) {
-    const auto give_records = [&](replica::replica& to) {
+    const auto give_records = [&](core::server& to) {
         of.log.for_each([&](const zab::log_record& record) {
             if (const auto taken = to.recover(record); !taken) {
                 violated("server {} cannot start: {}", of.id.value, taken.error());
@@ -96,11 +98,12 @@ void world::recover(server& of) {
     };
     give_records(*of.running);
     // I39: the same disk gives the same state, however often it is read.
-    replica::replica again{settings_of(of), of.tables};
+    core::server again{settings_of(of), of.tables};
     give_records(again);
     const bool is_same = again.last_applied() == of.running->last_applied() &&
-                         again.nodes().current_digest() == of.running->nodes().current_digest() &&
-                         again.keys().digest() == of.running->keys().digest();
+                         again.zookeeper().nodes().current_digest() ==
+                             of.running->zookeeper().nodes().current_digest() &&
+                         again.etcd().keys().digest() == of.running->etcd().keys().digest();
     if (!is_same) {
         violated("I39: server {} recovers differently from the same disk", of.id.value);
     }
@@ -114,7 +117,8 @@ void world::recover(server& of) {
         );
     }
     const auto known = digests_.find(of.applied_seen);
-    if (known != digests_.end() && known->second != of.running->nodes().current_digest()) {
+    if (known != digests_.end() &&
+        known->second != of.running->zookeeper().nodes().current_digest()) {
         violated(
             "I15, I33: server {} starts with another state at 0x{:x}",
             of.id.value,
@@ -173,7 +177,7 @@ void world::restart(server& of) {
 }
 
 /// Something comes to the server: now, or when it wakes up.
-void world::input(server& to, std::function<void(replica::replica&)> what) {
+void world::input(server& to, std::function<void(core::server&)> what) {
     if (events_.now() < to.paused_until || !to.inbox.empty()) {
         to.inbox.push_back([this, &to, what = std::move(what)] {
             what(*to.running);
@@ -215,7 +219,7 @@ void world::after_input(server& of) {
 
 void world::flush(server& of) {
     of.is_flush_due = false;
-    replica::outputs out;
+    core::outputs out;
     of.running->take_outputs(out, clock_of(of));
     observe(of);
     if (!out.records.empty()) {
@@ -227,7 +231,7 @@ void world::flush(server& of) {
     if (out.checkpoint != nullptr) {
         const bool repeats_zxid = of.running->newest_checkpoint().at == of.running->last_applied();
         reached_.checkpoints_at_one_zxid +=
-            repeats_zxid && of.running->keys().has_unfinished() ? 1 : 0;
+            repeats_zxid && of.running->etcd().keys().has_unfinished() ? 1 : 0;
         write_checkpoint(of, std::move(out.checkpoint));
     }
     if (out.log_needed_from) {
@@ -240,15 +244,15 @@ void world::flush(server& of) {
         read_history(of, each);
     }
     move_snapshots(of, out);
-    for (const replica::login_token& each : out.logins) {
+    for (const zookeeper::login_token& each : out.logins) {
         check_token(of, each);
     }
-    for (replica::client_output& each : out.clients) {
+    for (zookeeper::client_output& each : out.clients) {
         if (each.has_more) {
             events_.after(microseconds{10}, [this, &of, to = each.to, boot = of.boot] {
                 if (of.is_running() && of.boot == boot) {
-                    input(of, [this, &of, to](replica::replica& here) {
-                        here.go_on(to, clock_of(of));
+                    input(of, [this, &of, to](core::server& here) {
+                        here.zookeeper().go_on(to, clock_of(of));
                     });
                 }
             });
@@ -309,8 +313,9 @@ void world::observe(server& of) {
     follow_history(of, applied);
     keys_.observe(of);
     note_role(of);
-    const auto [known, is_new] = digests_.emplace(applied, of.running->nodes().current_digest());
-    if (!is_new && known->second != of.running->nodes().current_digest()) {
+    const auto [known, is_new] =
+        digests_.emplace(applied, of.running->zookeeper().nodes().current_digest());
+    if (!is_new && known->second != of.running->zookeeper().nodes().current_digest()) {
         violated("I33: server {} has another state at 0x{:x}", of.id.value, applied.value);
     }
 }
@@ -383,9 +388,9 @@ void world::check_expiries(server& of, const std::vector<zab::log_record>& recor
             record.what->from.server != of.id || record.what->from.boot != of.boot) {
             continue;
         }
-        const auto made = replica::decode_transaction(record.what->body);
+        const auto made = entries::decode_transaction(record.what->body);
         const auto* const closed =
-            made ? std::get_if<replica::close_session>(&made->what) : nullptr;
+            made ? std::get_if<entries::close_session>(&made->what) : nullptr;
         if (closed == nullptr || made->session != session_id{}) {
             continue;
         }
@@ -424,7 +429,7 @@ void world::arm(server& of) {
             return;
         }
         of.armed_for = nanoseconds::max();
-        input(of, [this, &of](replica::replica& woken) { woken.on_tick(clock_of(of)); });
+        input(of, [this, &of](core::server& woken) { woken.on_tick(clock_of(of)); });
     });
 }
 
@@ -468,9 +473,7 @@ void world::begin_write(server& of) {
         }
         journal_.note('s', of.id.value, "has on disk 0x{:x}", of.log.image().end().at.value);
         begin_write(of);
-        input(of, [this, &of, done](replica::replica& here) {
-            here.on_persisted(done, clock_of(of));
-        });
+        input(of, [this, &of, done](core::server& here) { here.on_persisted(done, clock_of(of)); });
     });
 }
 
@@ -505,7 +508,7 @@ void world::write_checkpoint(server& of, std::shared_ptr<const rows::change_set>
             of.tables.commit(*written);
         }
         ++(fails ? reached_.failed_checkpoints : reached_.checkpoints);
-        input(of, [this, &of, fails](replica::replica& here) {
+        input(of, [this, &of, fails](core::server& here) {
             here.on_checkpoint(!fails, clock_of(of));
         });
     });
@@ -519,11 +522,11 @@ void world::read_history(server& of, const zab::history_request& wanted) {
             return;
         }
         auto read = of.log.read(wanted.behind, 1 + disk_random_.below(200));
-        input(of, [this, &of, wanted, read = std::move(read)](replica::replica& here) {
+        input(of, [this, &of, wanted, read = std::move(read)](core::server& here) {
             if (read) {
-                here.on_history_read(wanted.peer, wanted.number, *read, clock_of(of));
+                here.transfers().on_history_read(wanted.peer, wanted.number, *read, clock_of(of));
             } else {
-                here.on_history_gone(wanted.peer, wanted.number, clock_of(of));
+                here.transfers().on_history_gone(wanted.peer, wanted.number, clock_of(of));
             }
         });
     });

@@ -10,7 +10,7 @@ namespace conclave::ensemble {
 using std::chrono::microseconds;
 using std::chrono::milliseconds;
 
-void world::move_snapshots(server& of, replica::outputs& out) {
+void world::move_snapshots(server& of, core::outputs& out) {
     for (const server_id gone : out.ended_snapshots) {
         of.snapshots_out.erase(gone);
     }
@@ -45,9 +45,11 @@ void world::open_snapshot(server& of, const zab::snapshot_request& wanted) {
             return;
         }
         reached_.snapshots_failed += fails ? 1 : 0;
-        input(of, [this, &of, fails, wanted, applied](replica::replica& here) {
-            fails ? here.on_snapshot_failed(wanted.peer, wanted.number, clock_of(of))
-                  : here.on_snapshot_opened(wanted.peer, wanted.number, applied, clock_of(of));
+        input(of, [this, &of, fails, wanted, applied](core::server& here) {
+            fails ? here.transfers().on_snapshot_failed(wanted.peer, wanted.number, clock_of(of))
+                  : here.transfers().on_snapshot_opened(
+                        wanted.peer, wanted.number, applied, clock_of(of)
+                    );
         });
     });
 }
@@ -66,11 +68,13 @@ void world::read_snapshot(server& of, const zab::snapshot_read_request& wanted) 
         const bytes& all = open->second.content;
         const bytes piece = all.substr(std::min<std::size_t>(wanted.offset, all.size()), size);
         const bool is_last = wanted.offset + piece.size() == all.size();
-        input(of, [=, this, &of](replica::replica& here) {
+        input(of, [=, this, &of](core::server& here) {
             const zab::attachment number = wanted.number;
             const replica::instant now = clock_of(of);
-            fails ? here.on_snapshot_failed(wanted.peer, number, now)
-                  : here.on_snapshot_read(wanted.peer, number, wanted.offset, piece, is_last, now);
+            fails ? here.transfers().on_snapshot_failed(wanted.peer, number, now)
+                  : here.transfers().on_snapshot_read(
+                        wanted.peer, number, wanted.offset, piece, is_last, now
+                    );
         });
     });
 }
@@ -102,8 +106,8 @@ void world::take_piece(server& of, const zab::snapshot_piece& piece) {
     if (!is_healing_ && disk_random_.chance(plan_.failed_snapshot)) {
         ++reached_.snapshots_refused;
         of.snapshot_in.reset();
-        return input(of, [this, &of, number = piece.number](replica::replica& here) {
-            here.on_snapshot_refused(number, clock_of(of));
+        return input(of, [this, &of, number = piece.number](core::server& here) {
+            here.transfers().on_snapshot_refused(number, clock_of(of));
         });
     }
     of.snapshot_in->content += piece.content;
@@ -113,8 +117,8 @@ void world::take_piece(server& of, const zab::snapshot_piece& piece) {
             piece.of.at, test::memory_tables::restored_from(of.snapshot_in->content)};
         of.snapshot_in.reset();
     }
-    input(of, [this, &of, number = piece.number, end](replica::replica& here) {
-        here.on_snapshot_stored(number, end, clock_of(of));
+    input(of, [this, &of, number = piece.number, end](core::server& here) {
+        here.transfers().on_snapshot_stored(number, end, clock_of(of));
     });
 }
 

@@ -44,7 +44,7 @@ void world::set_wall_clock(server& of) {
 /// When the server saw the newest write of each node that may expire, by its own steady clock.
 void world::note_writes(server& of, const committed_entry& what) {
     const auto* const changes =
-        what.transaction ? std::get_if<replica::tree_changes>(&what.transaction->what) : nullptr;
+        what.transaction ? std::get_if<entries::tree_changes>(&what.transaction->what) : nullptr;
     if (changes == nullptr) {
         return;
     }
@@ -83,9 +83,9 @@ void world::check_times(const server& of, const std::vector<zab::log_record>& re
                 of.id.value
             );
         }
-        const auto made = replica::decode_transaction(record.what->body);
+        const auto made = entries::decode_transaction(record.what->body);
         const auto* const changes = made && made->session == session_id{}
-                                        ? std::get_if<replica::tree_changes>(&made->what)
+                                        ? std::get_if<entries::tree_changes>(&made->what)
                                         : nullptr;
         if (changes != nullptr) {
             check_reaped(of, std::get<tree::delete_node>(changes->changes.front()).path);

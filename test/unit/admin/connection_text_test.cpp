@@ -8,12 +8,12 @@ using namespace std::chrono_literals;
 
 namespace {
 
-replica::connection example() {
-    replica::connection one;
+zookeeper::connection example() {
+    zookeeper::connection one;
     one.peer = {"10.0.0.1", 5000};
     one.session = session_id{0x100001407de0000};
     one.timeout_ms = 10000;
-    one.waiting.push({replica::waiting_request::state::in_flight, {}, {}, {}, 1});
+    one.waiting.push({zookeeper::waiting_request::state::in_flight, {}, {}, {}, 1});
     one.statistics.received = 4;
     one.statistics.sent = 3;
     one.statistics.latency_ms_last = 1;
@@ -46,7 +46,7 @@ TEST_CASE("connection text: the long line tells about the session", "[admin]") {
 }
 
 TEST_CASE("connection text: a negative xid is left out", "[admin]") {
-    replica::connection one = example();
+    zookeeper::connection one = example();
     one.statistics.last_xid = ping_xid;
     one.statistics.last_operation = opcode::ping;
     CHECK_THAT(
@@ -56,7 +56,7 @@ TEST_CASE("connection text: a negative xid is left out", "[admin]") {
 }
 
 TEST_CASE("connection text: without a session the long line is the short one", "[admin]") {
-    replica::connection one = example();
+    zookeeper::connection one = example();
     one.session = {};
     one.peer = {"::1", 5000};
     CHECK(connection_line(one, true, true) == " /[::1]:5000[1](queued=1,recved=4,sent=3)\n");

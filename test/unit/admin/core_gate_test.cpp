@@ -21,7 +21,7 @@ struct counting {
 
 TEST_CASE("core gate: few slices are on their way, whoever asks for listings", "[admin]") {
     test::memory_tables tables;
-    replica::replica server{{}, tables};
+    core::server server{{}, tables};
     server_view view{server, {}};
     std::deque<core_gate::question> asked;
     core_gate gate{
@@ -61,7 +61,7 @@ TEST_CASE("core gate: few slices are on their way, whoever asks for listings", "
 
 TEST_CASE("core gate: a question that throws releases its request", "[admin]") {
     test::memory_tables tables;
-    replica::replica server{{}, tables};
+    core::server server{{}, tables};
     server_view view{server, {}};
     core_gate gate{
         [&](const core_gate::question& question) { question(view, {}); },

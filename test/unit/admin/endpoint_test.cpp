@@ -49,8 +49,8 @@ public:
 
     void create(bytes_view path, bytes_view data, std::vector<acl_record> acl = open_acl()) {
         const std::lock_guard lock{mutex_};
-        if (client_ == replica::connection_id{}) {
-            client_ = server_.on_connect({"10.0.0.1", 5000}, now_);
+        if (client_ == zookeeper::connection_id{}) {
+            client_ = server_.zookeeper().on_connect({"10.0.0.1", 5000}, now_);
             bytes hello;
             jute::writer{hello}(connect_request{0, {}, 10'000, {}, bytes_view{}, {}}, false);
             give(hello);
@@ -73,12 +73,12 @@ public:
 
 private:
     void give(bytes_view frame) {
-        server_.on_frame(client_, frame, now_);
+        server_.zookeeper().on_frame(client_, frame, now_);
         settle();
     }
 
     void settle() {
-        replica::outputs out;
+        core::outputs out;
         do {
             out = {};
             server_.take_outputs(out, now_);
@@ -90,9 +90,9 @@ private:
 
     replica::instant now_{1h, 1'795'244'786'000};
     test::memory_tables tables_;
-    replica::replica server_{{}, tables_};
+    core::server server_{{}, tables_};
     server_view view_{server_, {}};
-    replica::connection_id client_;
+    zookeeper::connection_id client_;
     std::mutex mutex_;
     std::optional<admin::endpoint> endpoint_;
 };

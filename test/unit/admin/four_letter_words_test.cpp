@@ -42,8 +42,8 @@ public:
     }
 
     /// A client with a session.
-    replica::connection_id connect(std::uint16_t port) {
-        const replica::connection_id id = server_.on_connect({"10.0.0.1", port}, now);
+    zookeeper::connection_id connect(std::uint16_t port) {
+        const zookeeper::connection_id id = server_.zookeeper().on_connect({"10.0.0.1", port}, now);
         bytes frame;
         jute::writer{frame}(connect_request{0, {}, 10'000, {}, bytes_view{}, {}}, false);
         give(id, frame);
@@ -51,13 +51,14 @@ public:
     }
 
     template <class Record>
-    void request(replica::connection_id from, std::int32_t id, opcode type, const Record& record) {
+    void
+    request(zookeeper::connection_id from, std::int32_t id, opcode type, const Record& record) {
         bytes frame;
         jute::writer{frame}(request_header{xid{id}, type}, record);
         give(from, frame);
     }
 
-    void create(replica::connection_id from, bytes_view path, bytes_view data, create_mode mode) {
+    void create(zookeeper::connection_id from, bytes_view path, bytes_view data, create_mode mode) {
         const std::vector<acl_record> open{{permission::all, "world", "anyone"}};
         request(
             from,
@@ -74,13 +75,13 @@ public:
     replica::instant now{1h, 1'795'244'786'000};
 
 private:
-    void give(replica::connection_id from, bytes_view frame) {
-        server_.on_frame(from, frame, now);
+    void give(zookeeper::connection_id from, bytes_view frame) {
+        server_.zookeeper().on_frame(from, frame, now);
         settle();
     }
 
     void settle() {
-        replica::outputs out;
+        core::outputs out;
         do {
             out = {};
             server_.take_outputs(out, now);
@@ -91,7 +92,7 @@ private:
     }
 
     test::memory_tables tables_;
-    replica::replica server_{{}, tables_};
+    core::server server_{{}, tables_};
     server_view view_{server_, settings()};
     std::optional<four_letter_words> words_;
 };

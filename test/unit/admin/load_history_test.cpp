@@ -8,8 +8,8 @@ using namespace std::chrono_literals;
 
 TEST_CASE("load history: points are rates and means of their interval", "[admin][history]") {
     load_history history;
-    replica::counters counted;
-    replica::status status;
+    core::counters counted;
+    core::status status;
     status.session_count = 7;
     counted.read_latency.add(1ms);
     CHECK(history.is_due(0s));
@@ -33,7 +33,7 @@ TEST_CASE("load history: points are rates and means of their interval", "[admin]
 
 TEST_CASE("load history: a reset of the counters makes no negative rate", "[admin][history]") {
     load_history history;
-    replica::counters counted;
+    core::counters counted;
     for (int number = 0; number < 100; ++number) {
         counted.update_latency.add(1ms);
     }

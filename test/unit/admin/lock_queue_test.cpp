@@ -7,8 +7,8 @@ using namespace conclave::admin;
 
 namespace {
 
-std::vector<replica::child_copy> children(std::initializer_list<const char*> names) {
-    std::vector<replica::child_copy> made;
+std::vector<zookeeper::child_copy> children(std::initializer_list<const char*> names) {
+    std::vector<zookeeper::child_copy> made;
     for (const char* const name : names) {
         made.push_back({name, {}});
     }

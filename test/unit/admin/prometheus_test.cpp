@@ -25,7 +25,7 @@ measured_facts example() {
     syncs.times->add(std::chrono::milliseconds{4});
     syncs.times->add(std::chrono::milliseconds{5});
     facts.summaries.push_back(syncs);
-    facts.server.counters.stages[replica::index_of(replica::stage::log)].add(
+    facts.server.counters.stages[zookeeper::index_of(zookeeper::stage::log)].add(
         std::chrono::milliseconds{4}
     );
     facts.server.counters.election_time.add(std::chrono::milliseconds{30});

@@ -7,7 +7,7 @@ using namespace conclave::admin;
 
 namespace {
 
-std::vector<watch_event> events_of(replica::action what) {
+std::vector<watch_event> events_of(entries::action what) {
     std::vector<watch_event> found;
     append_events({session_id{1}, std::move(what)}, zxid{7}, found);
     return found;
@@ -21,7 +21,7 @@ watch_event event(event_type type, bytes_view path) {
 
 TEST_CASE("A transaction brings about the events that watches hear of", "[watch_event]") {
     CHECK(
-        events_of(replica::tree_changes{
+        events_of(entries::tree_changes{
             {tree::create_node{"/a/b", {}, {}, 0, 1},
              tree::checked{},
              tree::set_data{"/a", "x", 2},
@@ -35,11 +35,11 @@ TEST_CASE("A transaction brings about the events that watches hear of", "[watch_
             event(event_type::children_changed, "/")}
     );
     CHECK(
-        events_of(replica::close_session{session_id{2}, {"/e"}}) ==
+        events_of(entries::close_session{session_id{2}, {"/e"}}) ==
         std::vector{event(event_type::deleted, "/e"), event(event_type::children_changed, "/")}
     );
-    CHECK(events_of(replica::open_session{session_id{2}, 1000}).empty());
-    CHECK(events_of(replica::failure{errc::no_node, {}}).empty());
+    CHECK(events_of(entries::open_session{session_id{2}, 1000}).empty());
+    CHECK(events_of(entries::failure{errc::no_node, {}}).empty());
 }
 
 TEST_CASE("A scope covers a node alone, or everything from there down", "[watch_event]") {

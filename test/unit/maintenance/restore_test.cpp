@@ -64,7 +64,7 @@ public:
     void visit(const std::string& name, function_ref<void(const kv::state&)> look) {
         const auto opened = checkpoint_builder::open(scratch_ / (name + "/conclave/checkpoint"));
         REQUIRE(opened);
-        const replica::applied_state state{(*opened)->rows()};
+        const core::applied_state state{(*opened)->rows()};
         look(state.keys());
     }
 

@@ -52,13 +52,13 @@ zxid written_history::create_node(bytes_view path) {
     made.parent_child_counter = 1;
     return append(
         zab::entry_kind::application,
-        replica::encode({{}, replica::tree_changes{{std::move(made)}}})
+        entries::encode({{}, entries::tree_changes{{std::move(made)}}})
     );
 }
 
 zxid written_history::order(kv::method what, bytes_view request) {
     return append(
-        zab::entry_kind::application, replica::encode({{}, kv::order{1, what, {}, request}})
+        zab::entry_kind::application, entries::encode({{}, kv::order{1, what, {}, request}})
     );
 }
 

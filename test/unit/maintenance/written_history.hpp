@@ -29,7 +29,7 @@ public:
 
     zxid order(kv::method what, bytes_view request);
 
-    [[nodiscard]] const replica::applied_state& state() const { return replay_->state(); }
+    [[nodiscard]] const core::applied_state& state() const { return replay_->state(); }
 
     /// Writes the checkpoint and closes it.
     void save();

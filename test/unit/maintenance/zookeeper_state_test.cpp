@@ -188,5 +188,5 @@ TEST_CASE("zookeeper state: quota usage is counted again", "[state]") {
 TEST_CASE("zookeeper state: session passwords are those of ZooKeeper", "[state]") {
     // What a real server told (zookeeper-protocol 17).
     const bytes told{"\xe9\x5a\x8d\x51\x23\x3f\x20\x20\xa6\x50\xd2\xda\xb5\x88\x7a\xea"};
-    CHECK(replica::zookeeper_session_password(0x01000025223f0021) == told);
+    CHECK(zookeeper::zookeeper_session_password(0x01000025223f0021) == told);
 }

@@ -73,7 +73,7 @@ net::word_port srvr_only() {
 /// A whole server, but for the disk.
 class server_fixture {
 public:
-    explicit server_fixture(int io_threads, replica::settings configured = {})
+    explicit server_fixture(int io_threads, core::settings configured = {})
         : server_(std::move(configured), tables_)
         , core(on_any_port(io_threads), server_, disk, disk, srvr_only()) {
         disk.join(core);
@@ -101,7 +101,7 @@ public:
 
 private:
     test::memory_tables tables_;
-    replica::replica server_;
+    core::server server_;
 
 public:
     quick_disk disk;
@@ -219,7 +219,7 @@ TEST_CASE("core loop: replies are bounded in memory and all arrive", "[net]") {
 }
 
 TEST_CASE("core loop: a busy connection is read again when its writes are done", "[net]") {
-    replica::settings configured;
+    core::settings configured;
     configured.limits.outstanding_max = 1;
     configured.limits.waiting_per_connection_max = 2;
     server_fixture server{GENERATE(0, 2), configured};
@@ -243,7 +243,7 @@ TEST_CASE("core loop: a four-letter word is answered by the port", "[net]") {
 }
 
 TEST_CASE("core loop: a silent connection is closed after a while", "[net]") {
-    replica::settings configured;
+    core::settings configured;
     configured.limits.handshake_timeout = 20ms;
     server_fixture server{GENERATE(0, 2), configured};
     posix_client client{server.port()};
@@ -251,7 +251,7 @@ TEST_CASE("core loop: a silent connection is closed after a while", "[net]") {
 }
 
 TEST_CASE("core loop: a session expires without any traffic", "[net]") {
-    replica::settings configured;
+    core::settings configured;
     configured.tick = 20ms;
     configured.session_timeout_ms_min = 40;
     configured.session_timeout_ms_max = 40;

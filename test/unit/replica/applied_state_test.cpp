@@ -21,10 +21,11 @@ struct ignored_events final : tree::change_listener {
 struct replayed_history {
     test::memory_tables tables;
     rows::write_buffer rows{tables};
-    applied_state state{rows, 1};
+    core::applied_state state{rows, 1};
     ignored_events listener;
 
-    result<write_result, misfit> append(zab::entry_kind kind, zxid at, bytes body) {
+    result<zookeeper::write_result, zookeeper::misfit>
+    append(zab::entry_kind kind, zxid at, bytes body) {
         zab::entry next;
         next.at = at;
         next.previous = state.last_applied().at;
@@ -35,10 +36,13 @@ struct replayed_history {
         return state.apply(next, listener);
     }
 
-    result<write_result, misfit> append(std::uint32_t counter, action what) {
+    result<zookeeper::write_result, zookeeper::misfit>
+    append(std::uint32_t counter, entries::action what) {
         const zxid at{epoch{1}, counter};
         return append(
-            zab::entry_kind::application, at, encode(transaction{session_id{7}, std::move(what)})
+            zab::entry_kind::application,
+            at,
+            encode(entries::transaction{session_id{7}, std::move(what)})
         );
     }
 
@@ -59,7 +63,7 @@ struct replayed_history {
     }
 };
 
-tree_changes creation_of(bytes path) {
+entries::tree_changes creation_of(bytes path) {
     tree::create_node what;
     what.path = std::move(path);
     return {{std::move(what)}};
@@ -82,27 +86,32 @@ TEST_CASE("applied state: the first epoch brings members and secret", "[replica]
 TEST_CASE("applied state: the log decides which sessions have ZooKeeper's password", "[replica]") {
     replayed_history history;
     history.found();
-    REQUIRE(history.append(1, open_session{session_id{7}, 4000, true}));
-    REQUIRE(history.append(2, open_session{session_id{8}, 4000, false}));
-    CHECK(history.state.imported_password(session_id{7}) == zookeeper_session_password(7));
-    CHECK(history.state.imported_password(session_id{8}).empty());
+    REQUIRE(history.append(1, entries::open_session{session_id{7}, 4000, true}));
+    REQUIRE(history.append(2, entries::open_session{session_id{8}, 4000, false}));
+    CHECK(
+        history.state.znodes().imported_password(session_id{7}) ==
+        zookeeper::zookeeper_session_password(7)
+    );
+    CHECK(history.state.znodes().imported_password(session_id{8}).empty());
 }
 
 TEST_CASE("applied state: sessions open and close with their ephemerals", "[replica][state]") {
     replayed_history history;
     history.found();
-    REQUIRE(history.append(1, open_session{session_id{7}, 4000}));
+    REQUIRE(history.append(1, entries::open_session{session_id{7}, 4000}));
     std::vector<std::int32_t> timeouts;
-    history.state.for_each_session([&](session_id, std::int32_t timeout_ms) {
+    history.state.znodes().for_each_session([&](session_id, std::int32_t timeout_ms) {
         timeouts.push_back(timeout_ms);
     });
     CHECK(timeouts == std::vector{4000});
-    tree_changes ephemeral = creation_of("/owned");
+    entries::tree_changes ephemeral = creation_of("/owned");
     std::get<tree::create_node>(ephemeral.changes.front()).owner = 7;
     REQUIRE(history.append(2, ephemeral));
-    REQUIRE(history.append(3, close_session{session_id{7}, {"/owned"}}));
+    REQUIRE(history.append(3, entries::close_session{session_id{7}, {"/owned"}}));
     CHECK_FALSE(history.state.nodes().find("/owned"));
-    history.state.for_each_session([](session_id, std::int32_t) { FAIL("a session is left"); });
+    history.state.znodes().for_each_session([](session_id, std::int32_t) {
+        FAIL("a session is left");
+    });
 }
 
 TEST_CASE(
@@ -128,7 +137,7 @@ TEST_CASE("applied state: a checkpoint holds all of it", "[replica][state]") {
     history.tables.commit(*history.state.freeze());
     history.tables.reopen();
     rows::write_buffer rows{history.tables};
-    const applied_state reopened{rows};
+    const core::applied_state reopened{rows};
     CHECK(reopened.reached() == history.state.reached());
     CHECK(reopened.password_key() == history.state.password_key());
     CHECK(reopened.digest() == history.state.digest());

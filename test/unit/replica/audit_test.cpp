@@ -1,5 +1,5 @@
 /// What is told for the audit log.
-#include "server/core/zookeeper/service/audit.hpp"
+#include "server/core/replica/audit_event.hpp"
 #include "test/support/replica_driver.hpp"
 
 #include <catch2/catch.hpp>
@@ -15,25 +15,25 @@ namespace {
 class audited_server {
 public:
     audited_server() {
-        replica::settings configured;
+        core::settings configured;
         configured.is_audited = true;
-        server_ = std::make_unique<replica::replica>(std::move(configured), tables_);
+        server_ = std::make_unique<core::server>(std::move(configured), tables_);
         server_->start(now_);
         settle();
-        client_ = server_->on_connect({"10.0.0.7", 5000}, now_);
+        client_ = server_->zookeeper().on_connect({"10.0.0.7", 5000}, now_);
         give(connect_frame(10'000));
         events_.clear();
     }
 
     /// The events of one frame.
     std::vector<audit_event> give(bytes_view frame) {
-        server_->on_frame(client_, frame, now_);
+        server_->zookeeper().on_frame(client_, frame, now_);
         settle();
         return std::exchange(events_, {});
     }
 
     std::vector<audit_event> lose_client() {
-        server_->on_disconnect(client_);
+        server_->zookeeper().on_disconnect(client_);
         now_.monotonic += 1min;
         server_->on_tick(now_);
         settle();
@@ -42,7 +42,7 @@ public:
 
 private:
     void settle() {
-        replica::outputs out;
+        core::outputs out;
         do {
             out = {};
             server_->take_outputs(out, now_);
@@ -55,8 +55,8 @@ private:
 
     replica::instant now_{1h, 1'795'244'786'000};
     memory_tables tables_;
-    std::unique_ptr<replica::replica> server_;
-    replica::connection_id client_;
+    std::unique_ptr<core::server> server_;
+    zookeeper::connection_id client_;
     std::vector<audit_event> events_;
 };
 
@@ -168,7 +168,7 @@ TEST_CASE("audit: without being asked nothing is told", "[audit]") {
     replica_driver server{disk};
     const auto client = server.open();
     server.send(client, create_frame(1, "/a"));
-    replica::outputs out;
+    core::outputs out;
     server.server().take_outputs(out, server.now());
     server.server().on_persisted(out.operation, server.now());
     server.server().take_outputs(out, server.now());

@@ -6,16 +6,16 @@ using namespace conclave::replica;
 using namespace std::chrono_literals;
 
 TEST_CASE("auto_compaction: it is off by default", "[replica][keys]") {
-    auto_compaction off{key_settings{}};
+    etcd::auto_compaction off{etcd::key_settings{}};
     off.restart(1h);
     CHECK_FALSE(off.next_deadline());
     CHECK_FALSE(off.on_tick(1'000'000, 1000h));
 }
 
 TEST_CASE("auto_compaction: a revision is kept for the period", "[replica][keys]") {
-    key_settings configured;
+    etcd::key_settings configured;
     configured.compaction_period = 1h;
-    auto_compaction hourly{configured};
+    etcd::auto_compaction hourly{configured};
     hourly.restart(0h);
     // Revision n is reached after n samples.
     std::int64_t revision = 1;
@@ -29,9 +29,9 @@ TEST_CASE("auto_compaction: a revision is kept for the period", "[replica][keys]
 }
 
 TEST_CASE("auto_compaction: a number of revisions is kept", "[replica][keys]") {
-    key_settings configured;
+    etcd::key_settings configured;
     configured.compaction_revision_count = 1000;
-    auto_compaction counting{configured};
+    etcd::auto_compaction counting{configured};
     counting.restart(0h);
     CHECK_FALSE(counting.on_tick(5000, 1min));
     CHECK(counting.on_tick(5000, 5min) == 4000);
@@ -40,9 +40,9 @@ TEST_CASE("auto_compaction: a number of revisions is kept", "[replica][keys]") {
 }
 
 TEST_CASE("auto_compaction: a new leader waits for a whole period", "[replica][keys]") {
-    key_settings configured;
+    etcd::key_settings configured;
     configured.compaction_period = 1h;
-    auto_compaction hourly{configured};
+    etcd::auto_compaction hourly{configured};
     hourly.restart(0h);
     for (auto now = 6min; now <= 60min; now += 6min) {
         CHECK_FALSE(hourly.on_tick(10, now));

@@ -54,7 +54,7 @@ bytes multi_read_frame(std::int32_t id, bytes_view path, int count) {
 }
 
 struct one_client {
-    explicit one_client(replica::settings configured = {})
+    explicit one_client(core::settings configured = {})
         : server(disk, std::move(configured)), client(server.open()) {}
 
     received_frame call(bytes_view frame) { return server.call(client, frame); }
@@ -64,8 +64,8 @@ struct one_client {
     replica_driver::connection client;
 };
 
-replica::settings with_few_names() {
-    replica::settings configured;
+core::settings with_few_names() {
+    core::settings configured;
     configured.limits.named_ephemerals_size_max = 16;
     return configured;
 }
@@ -80,20 +80,20 @@ void create_ephemerals(replica_driver& server, replica_driver::connection owner,
 } // namespace
 
 TEST_CASE("bounds: a multi that makes too much of itself is refused as a whole", "[bounds]") {
-    replica::settings configured;
+    core::settings configured;
     configured.limits.transaction_size_max = 4000;
     one_client test{configured};
     REQUIRE(test.call(auth_frame(bytes(1000, 'u') + ":password")).header.error == errc::ok);
     const received_frame refused = test.call(multi_create_frame(1, 4));
     CHECK(refused.header.error == errc::marshalling_error);
     CHECK(refused.body.empty());
-    CHECK_FALSE(test.server.server().nodes().find("/0"));
+    CHECK_FALSE(test.server.server().zookeeper().nodes().find("/0"));
     CHECK(test.call(multi_create_frame(2, 3)).header.error == errc::ok);
-    CHECK(test.server.server().nodes().find("/2"));
+    CHECK(test.server.server().zookeeper().nodes().find("/2"));
 }
 
 TEST_CASE("bounds: an ACL that makes too much of itself is refused", "[bounds]") {
-    replica::settings configured;
+    core::settings configured;
     configured.limits.transaction_size_max = 1000;
     one_client test{configured};
     REQUIRE(test.call(auth_frame(bytes(1000, 'u') + ":password")).header.error == errc::ok);
@@ -106,7 +106,7 @@ TEST_CASE("bounds: an ACL that makes too much of itself is refused", "[bounds]")
 }
 
 TEST_CASE("bounds: by default a record fits in what a log of two buffers keeps free", "[bounds]") {
-    CHECK(replica::limit_settings{}.transaction_size_max < std::size_t{2} << 20U);
+    CHECK(zookeeper::limit_settings{}.transaction_size_max < std::size_t{2} << 20U);
 }
 
 TEST_CASE("bounds: a session with more ephemerals than a record can name ends", "[bounds]") {
@@ -129,16 +129,16 @@ TEST_CASE("bounds: a session with more ephemerals than a record can name ends", 
         CHECK(server->server().statistics().sessions_expired == 1);
     }
     CHECK(server->log_of(other).take().event_text() == "deleted /e4");
-    CHECK(server->server().nodes().ephemeral_count() == 0);
-    const auto last = replica::decode_transaction(disk.log.back().what->body);
+    CHECK(server->server().zookeeper().nodes().ephemeral_count() == 0);
+    const auto last = entries::decode_transaction(disk.log.back().what->body);
     CHECK(
-        last->what == replica::action{replica::close_session{
-                          std::get<replica::close_session>(last->what).id, {}, false}}
+        last->what == entries::action{entries::close_session{
+                          std::get<entries::close_session>(last->what).id, {}, false}}
     );
-    const rows::digest before = server->server().nodes().current_digest();
+    const rows::digest before = server->server().zookeeper().nodes().current_digest();
     server.emplace(disk, with_few_names());
-    CHECK(server->server().nodes().current_digest() == before);
-    CHECK(server->server().nodes().ephemeral_count() == 0);
+    CHECK(server->server().zookeeper().nodes().current_digest() == before);
+    CHECK(server->server().zookeeper().nodes().ephemeral_count() == 0);
 }
 
 TEST_CASE("bounds: all servers remove the ephemerals that nobody has named", "[bounds]") {
@@ -156,17 +156,17 @@ TEST_CASE("bounds: all servers remove the ephemerals that nobody has named", "[b
     servers.settle();
     CHECK(servers[follower].log_of(owner).closed);
     for (const std::uint32_t id : {1, 2, 3}) {
-        CHECK(servers[id].server().nodes().ephemeral_count() == 0);
+        CHECK(servers[id].server().zookeeper().nodes().ephemeral_count() == 0);
         CHECK(
-            servers[id].server().nodes().current_digest() ==
-            servers[1].server().nodes().current_digest()
+            servers[id].server().zookeeper().nodes().current_digest() ==
+            servers[1].server().zookeeper().nodes().current_digest()
         );
     }
 }
 
 TEST_CASE("bounds: the end of a session without names is a record of its own", "[bounds]") {
-    const replica::transaction end{session_id{7}, replica::close_session{session_id{7}, {}, false}};
-    CHECK(replica::decode_transaction(encode(end)) == end);
+    const entries::transaction end{session_id{7}, entries::close_session{session_id{7}, {}, false}};
+    CHECK(entries::decode_transaction(encode(end)) == end);
     CHECK(encode(end) == bytes("\0\0\0\0\0\0\0\7\5\0\0\0\0\0\0\0\7", 17));
 }
 
@@ -201,8 +201,8 @@ TEST_CASE("bounds: all that waits for a leader goes to it in messages of some si
 }
 
 TEST_CASE("bounds: a link is not filled with requests beyond its queue", "[bounds]") {
-    replica::settings configured;
-    configured.limits.forward_size_max = 1000;
+    core::settings configured;
+    configured.flow.forward_size_max = 1000;
     replica_ensemble servers{3, configured};
     for (const std::uint32_t id : {1, 2, 3}) {
         servers.start(id);
@@ -248,7 +248,7 @@ TEST_CASE("bounds: a connection proves so many identities and no more", "[bounds
 }
 
 TEST_CASE("bounds: a multiRead whose reply becomes too large is refused", "[bounds]") {
-    replica::settings configured;
+    core::settings configured;
     configured.limits.multi_read_size_max = 5000;
     one_client test{configured};
     REQUIRE(test.call(create_frame(1, "/a", bytes(1000, 'x'))).header.error == errc::ok);
@@ -260,7 +260,7 @@ TEST_CASE("bounds: a multiRead whose reply becomes too large is refused", "[boun
 }
 
 TEST_CASE("bounds: replies that waited leave in portions, as there is room", "[bounds][order]") {
-    replica::settings configured;
+    core::settings configured;
     configured.limits.replies_at_once_max = 3000;
     one_client test{configured};
     REQUIRE(test.call(create_frame(1, "/a", bytes(1000, 'x'))).header.error == errc::ok);
@@ -278,11 +278,11 @@ TEST_CASE("bounds: replies that waited leave in portions, as there is room", "[b
     test.server.send(test.client, create_frame(24, "/c"));
     test.server.settle();
     CHECK(frames.size() == 4);
-    test.server.server().go_on(test.client, test.server.now());
+    test.server.server().zookeeper().go_on(test.client, test.server.now());
     test.server.settle();
     CHECK(frames.size() == 7);
     test.server.hold_replies = false;
-    test.server.server().go_on(test.client, test.server.now());
+    test.server.server().zookeeper().go_on(test.client, test.server.now());
     test.server.settle();
     REQUIRE(frames.size() == 23);
     for (std::size_t index = 0; index < frames.size(); ++index) {
@@ -292,7 +292,7 @@ TEST_CASE("bounds: replies that waited leave in portions, as there is room", "[b
 }
 
 TEST_CASE("bounds: a read that could wait does not see the write behind it", "[bounds][order]") {
-    replica::settings configured;
+    core::settings configured;
     configured.limits.replies_at_once_max = 500;
     one_client test{configured};
     REQUIRE(test.call(create_frame(1, "/a", bytes(1000, 'x'))).header.error == errc::ok);
@@ -308,7 +308,7 @@ TEST_CASE("bounds: a read that could wait does not see the write behind it", "[b
 }
 
 TEST_CASE("bounds: too many replies ahead of a write end the connection", "[bounds]") {
-    replica::settings configured;
+    core::settings configured;
     configured.limits.replies_ahead_of_write_max = 2500;
     one_client test{configured};
     REQUIRE(test.call(create_frame(1, "/a", bytes(1000, 'x'))).header.error == errc::ok);
@@ -323,7 +323,7 @@ TEST_CASE("bounds: too many replies ahead of a write end the connection", "[boun
 }
 
 TEST_CASE("bounds: one large reply between two writes is delivered", "[bounds]") {
-    replica::settings configured;
+    core::settings configured;
     configured.limits.replies_ahead_of_write_max = 500;
     one_client test{configured};
     REQUIRE(test.call(create_frame(1, "/a", bytes(1000, 'x'))).header.error == errc::ok);
@@ -336,8 +336,8 @@ TEST_CASE("bounds: one large reply between two writes is delivered", "[bounds]")
 }
 
 TEST_CASE("bounds: nobody is over while the server itself does not listen", "[bounds][session]") {
-    replica::settings configured;
-    configured.limits.dirty_backlog_max = 0; // until each checkpoint nobody is read
+    core::settings configured;
+    configured.flow.dirty_backlog_max = 0; // input stops until each checkpoint
     configured.session_timeout_ms_min = 1000;
     one_client test{configured};
     test.server.hold_checkpoints = true;
@@ -345,20 +345,20 @@ TEST_CASE("bounds: nobody is over while the server itself does not listen", "[bo
     const auto gone = test.server.open(4000);
     test.server.disconnect(gone);
     test.server.settle();
-    REQUIRE_FALSE(test.server.server().wants_input(silent));
+    REQUIRE_FALSE(test.server.server().zookeeper().wants_input(silent));
     test.server.advance(seconds{20});
-    CHECK(test.server.server().sessions().count() == 3);
+    CHECK(test.server.server().zookeeper().sessions().count() == 3);
     test.server.hold_checkpoints = false;
     test.server.settle();
-    REQUIRE(test.server.server().wants_input(silent));
+    REQUIRE(test.server.server().zookeeper().wants_input(silent));
     test.server.advance(seconds{8}); // it listens, but not for long
-    CHECK(test.server.server().sessions().count() == 3);
+    CHECK(test.server.server().zookeeper().sessions().count() == 3);
     test.server.advance(seconds{20});
     CHECK(test.server.server().statistics().sessions_expired == 3);
 }
 
 TEST_CASE("bounds: the reaper takes its share of a minute at each look", "[bounds]") {
-    replica::settings configured;
+    core::settings configured;
     configured.reaper = {milliseconds{1000}, 120, milliseconds{1}};
     one_client test{configured};
     for (int number = 0; number < 10; ++number) {
@@ -369,9 +369,9 @@ TEST_CASE("bounds: the reaper takes its share of a minute at each look", "[bound
         );
     }
     test.server.settle();
-    const std::int64_t before = test.server.server().nodes().node_count();
+    const std::int64_t before = test.server.server().zookeeper().nodes().node_count();
     test.server.advance(milliseconds{3000});
-    const std::int64_t removed = before - test.server.server().nodes().node_count();
+    const std::int64_t removed = before - test.server.server().zookeeper().nodes().node_count();
     CHECK(removed >= 4);
     CHECK(removed <= 6);
 }

@@ -141,7 +141,7 @@ TEST_CASE("calls: a request that is refused takes no place in the history", "[re
 }
 
 TEST_CASE("calls: nothing is compacted before the first write", "[replica][calls]") {
-    settings compacting;
+    core::settings compacting;
     compacting.keys.compaction_period = 10s;
     replica_disk disk;
     replica_driver server{disk, compacting};

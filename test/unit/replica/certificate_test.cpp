@@ -8,19 +8,19 @@ using namespace conclave::test;
 
 namespace {
 
-replica::settings settings_with(bool x509_enabled, bytes super_user = {}) {
-    replica::settings made;
+core::settings settings_with(bool x509_enabled, bytes super_user = {}) {
+    core::settings made;
     made.preparation.access.x509_enabled = x509_enabled;
     made.authentication.x509_super_user = std::move(super_user);
     return made;
 }
 
 struct secure_server {
-    explicit secure_server(const replica::settings& configured) : driver(disk, configured) {}
+    explicit secure_server(const core::settings& configured) : driver(disk, configured) {}
 
     replica_driver::connection open_as(const bytes& subject) {
         const auto opened = driver.connect();
-        driver.server().on_certificate(opened, subject);
+        driver.server().zookeeper().on_certificate(opened, subject);
         driver.send(opened, connect_frame(8000));
         driver.settle();
         return opened;

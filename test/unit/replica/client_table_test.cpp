@@ -13,9 +13,9 @@ constexpr session_id moving{7};
 } // namespace
 
 TEST_CASE("client table: a session belongs to the connection bound last", "[replica][clients]") {
-    client_table clients;
-    connection& first = clients.add({"10.0.0.1", 1}, {});
-    connection& second = clients.add({"10.0.0.1", 2}, {});
+    zookeeper::client_table clients;
+    zookeeper::connection& first = clients.add({"10.0.0.1", 1}, {});
+    zookeeper::connection& second = clients.add({"10.0.0.1", 2}, {});
     first.session = second.session = moving;
     clients.bind(moving, first);
     clients.bind(moving, second);
@@ -28,27 +28,27 @@ TEST_CASE("client table: a session belongs to the connection bound last", "[repl
 }
 
 TEST_CASE("client table: ids ascend and are not used again", "[replica][clients]") {
-    client_table clients;
-    const connection_id first = clients.add({}, {}).id;
+    zookeeper::client_table clients;
+    const zookeeper::connection_id first = clients.add({}, {}).id;
     clients.remove(*clients.find(first));
-    const connection_id second = clients.add({}, {}).id;
-    const connection_id third = clients.add({}, {}).id;
+    const zookeeper::connection_id second = clients.add({}, {}).id;
+    const zookeeper::connection_id third = clients.add({}, {}).id;
     CHECK(clients.find(first) == nullptr);
     CHECK(clients.ids() == std::vector{second, third});
     CHECK(second > first);
 }
 
 TEST_CASE("client table: output is taken once and in the order of marking", "[replica][clients]") {
-    client_table clients;
-    connection& first = clients.add({}, {});
-    connection& second = clients.add({}, {});
+    zookeeper::client_table clients;
+    zookeeper::connection& first = clients.add({}, {});
+    zookeeper::connection& second = clients.add({}, {});
     second.outbox = "b";
     clients.mark_output(second);
     first.outbox = "a";
     clients.mark_output(first);
     second.outbox += "c";
     clients.mark_output(second);
-    std::vector<client_output> taken;
+    std::vector<zookeeper::client_output> taken;
     clients.take_output(taken);
     REQUIRE(taken.size() == 2);
     CHECK(taken[0].to == second.id);
@@ -62,16 +62,16 @@ TEST_CASE("client table: output is taken once and in the order of marking", "[re
 TEST_CASE(
     "client table: a connection closes after the replies that it waits for", "[replica][clients]"
 ) {
-    client_table clients;
-    connection& busy = clients.add({}, {});
+    zookeeper::client_table clients;
+    zookeeper::connection& busy = clients.add({}, {});
     busy.waiting.push({});
     clients.close_when_answered(busy);
-    CHECK(busy.phase == connection_phase::closing);
+    CHECK(busy.phase == zookeeper::connection_phase::closing);
     CHECK_FALSE(busy.close_after_output);
 
-    connection& idle = clients.add({}, {});
+    zookeeper::connection& idle = clients.add({}, {});
     clients.close_when_answered(idle);
-    std::vector<client_output> taken;
+    std::vector<zookeeper::client_output> taken;
     clients.take_output(taken);
     REQUIRE(taken.size() == 1);
     CHECK(taken[0].to == idle.id);

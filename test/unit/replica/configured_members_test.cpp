@@ -42,7 +42,7 @@ bytes address_of(const zab::membership& in, std::uint32_t id) {
 /// Machine 3 is given up for machine 4, as with ZooKeeper: each file is edited, each server
 /// restarted.
 struct rolled_ensemble : replica_ensemble {
-    explicit rolled_ensemble(replica::settings configured = {})
+    explicit rolled_ensemble(core::settings configured = {})
         : replica_ensemble(3, std::move(configured)) {
         for (const std::uint32_t id : {1U, 2U, 3U}) {
             start(id);
@@ -150,7 +150,7 @@ TEST_CASE("configured members: lines changed in all files replace a server", "[r
 TEST_CASE(
     "configured members: with reconfigEnabled the files change nothing", "[replica][members]"
 ) {
-    replica::settings configured;
+    core::settings configured;
     configured.reconfig_enabled = true;
     rolled_ensemble servers{configured};
     servers.replace_3_by_4();
@@ -158,7 +158,7 @@ TEST_CASE(
 }
 
 TEST_CASE("configured members: old files do not undo a reconfig", "[replica][members]") {
-    replica::settings configured;
+    core::settings configured;
     configured.reconfig_enabled = true;
     configured.preparation.access.skip_acl = true;
     rolled_ensemble servers{configured};

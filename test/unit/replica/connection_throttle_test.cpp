@@ -8,17 +8,17 @@ using namespace conclave::replica;
 using namespace std::chrono_literals;
 
 TEST_CASE("connection_throttle: without tokens there is no limit", "[throttle]") {
-    connection_throttle off{{}, 1};
+    zookeeper::connection_throttle off{{}, 1};
     for (int count = 0; count < 10'000; ++count) {
         CHECK(off.admit(false, 0ns));
     }
 }
 
 TEST_CASE("connection_throttle: the bucket empties and fills with time", "[throttle]") {
-    connection_throttle_settings settings;
+    zookeeper::connection_throttle_settings settings;
     settings.tokens_max = 3;
     settings.fill_time = 100ms;
-    connection_throttle throttle{settings, 1};
+    zookeeper::connection_throttle throttle{settings, 1};
     const session::time_point start = 1h;
     CHECK(throttle.admit(false, start));
     CHECK(throttle.admit(false, start));
@@ -34,11 +34,11 @@ TEST_CASE("connection_throttle: the bucket empties and fills with time", "[throt
 }
 
 TEST_CASE("connection_throttle: weights make new sessions dearer than resumed ones", "[throttle]") {
-    connection_throttle_settings settings;
+    zookeeper::connection_throttle_settings settings;
     settings.tokens_max = 5;
     settings.fill_time = 1h;
     settings.has_weights = true;
-    connection_throttle throttle{settings, 1};
+    zookeeper::connection_throttle throttle{settings, 1};
     CHECK(throttle.admit(false, 1ns));
     CHECK(throttle.admit(true, 1ns));
     CHECK_FALSE(throttle.admit(true, 1ns));
@@ -48,13 +48,13 @@ TEST_CASE(
     "connection_throttle: while the bucket is empty refusals become likely and fade afterwards",
     "[throttle]"
 ) {
-    connection_throttle_settings settings;
+    zookeeper::connection_throttle_settings settings;
     settings.tokens_max = 1;
     settings.fill_time = 1h;
     settings.freeze_time = 10ms;
     settings.drop_increase = 0.25;
     settings.drop_decrease = 0.5;
-    connection_throttle throttle{settings, 1};
+    zookeeper::connection_throttle throttle{settings, 1};
     session::time_point now = 1s;
     CHECK(throttle.admit(false, now));
     for (int count = 0; count < 6; ++count) {
@@ -71,7 +71,7 @@ TEST_CASE(
     "connection_throttle: a handshake over the limit is closed without a reply",
     "[throttle][handshake]"
 ) {
-    replica::settings configured;
+    core::settings configured;
     configured.connection_throttle.tokens_max = 1;
     configured.connection_throttle.fill_time = 1h;
     test::replica_disk disk;

@@ -1,5 +1,5 @@
 #include "server/core/etcd/kv/messages/kv_messages.hpp"
-#include "server/core/replica/replica.hpp"
+#include "server/core/server.hpp"
 #include "test/support/containment_capture.hpp"
 #include "test/support/memory_tables.hpp"
 #include "test/support/wire_client.hpp"
@@ -44,17 +44,17 @@ struct failing_server {
     explicit failing_server(std::function<void()> fail) {
         server.start(now);
         settle();
-        client = server.on_connect({"127.0.0.1", 1}, now);
+        client = server.zookeeper().on_connect({"127.0.0.1", 1}, now);
         send(test::connect_frame(10'000));
         call(kv::method::put, kv::put_request{"a"});
         tables.before_read = std::move(fail);
     }
 
     /// @return what clients have got
-    outputs settle() {
-        outputs all;
+    core::outputs settle() {
+        core::outputs all;
         for (bool is_busy = true; is_busy;) {
-            outputs next;
+            core::outputs next;
             server.take_outputs(next, now);
             all.clients.insert(all.clients.end(), next.clients.begin(), next.clients.end());
             all.calls.insert(all.calls.end(), next.calls.begin(), next.calls.end());
@@ -68,8 +68,8 @@ struct failing_server {
         return all;
     }
 
-    outputs send(bytes_view frame) {
-        server.on_frame(client, frame, now);
+    core::outputs send(bytes_view frame) {
+        server.zookeeper().on_frame(client, frame, now);
         return settle();
     }
 
@@ -77,14 +77,14 @@ struct failing_server {
     std::optional<kv::error> call(kv::method what, const Request& request) {
         const bytes encoded = kv::encode(request);
         const kv::call begun{{1, ++call_count}, what, encoded};
-        server.on_calls({&begun, 1}, now);
+        server.etcd().on_calls({&begun, 1}, now);
         return settle().calls.at(0).end;
     }
 
     instant now{std::chrono::hours{1}, 1'700'000'000'000};
     failing_tables tables;
-    replica server{{}, tables};
-    connection_id client;
+    core::server server{{}, tables};
+    zookeeper::connection_id client;
     std::uint32_t call_count = 0;
 };
 
@@ -101,7 +101,7 @@ bytes read_of_missing_node() {
 TEST_CASE("containment: a read of a node that throws closes its connection", "[replica]") {
     const test::containment_capture contained;
     failing_server at{lack_memory};
-    const client_output output = at.send(read_of_missing_node()).clients.at(0);
+    const zookeeper::client_output output = at.send(read_of_missing_node()).clients.at(0);
     CHECK(output.close);
     CHECK(output.frames.empty());
     CHECK(contained.count() == 1);

@@ -26,7 +26,7 @@ struct running_ensemble : replica_ensemble {
     }
 
     [[nodiscard]] const tree::tree& tree_of(std::uint32_t id) {
-        return (*this)[id].server().nodes();
+        return (*this)[id].server().zookeeper().nodes();
     }
 
     [[nodiscard]] bool holds_node(std::uint32_t id, bytes_view path) {

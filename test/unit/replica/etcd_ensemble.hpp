@@ -16,7 +16,7 @@ namespace conclave::test {
 /// Calls go to the member `at`, with `token`. The hash of a password is the password backwards.
 class etcd_ensemble : public replica_ensemble {
 public:
-    explicit etcd_ensemble(std::uint32_t count = 1, replica::settings configured = {})
+    explicit etcd_ensemble(std::uint32_t count = 1, core::settings configured = {})
         : replica_ensemble(count, std::move(configured)) {
         for (std::uint32_t id = 1; id <= count; ++id) {
             start(id);
@@ -39,7 +39,7 @@ public:
     call_log& await(kv::call_id call) {
         do {
             settle();
-        } while (hash_passwords(member().server().take_password_tasks()));
+        } while (hash_passwords(member().server().etcd().take_password_tasks()));
         return member().log_of(call);
     }
 
@@ -63,14 +63,16 @@ public:
         return await(opened);
     }
 
-    void cancel(kv::call_id which) { member().server().on_call_gone(which, member().now()); }
+    void cancel(kv::call_id which) { member().server().etcd().on_call_gone(which, member().now()); }
 
     /// @return false if there is no task
     bool hash_passwords(const std::vector<kv::password_task>& tasks) {
         for (const kv::password_task& each : tasks) {
             const bytes hash(each.password.rbegin(), each.password.rend());
             const bool fits = each.expected_hash.value_or(hash) == hash;
-            member().server().on_password_result({each.of, fits ? hash : bytes{}}, member().now());
+            member().server().etcd().on_password_result(
+                {each.of, fits ? hash : bytes{}}, member().now()
+            );
         }
         return !tasks.empty();
     }

@@ -13,13 +13,14 @@ using kv::method;
 struct server_with_data : test::etcd_ensemble {
     static constexpr std::int64_t lease_id = 7;
 
-    explicit server_with_data(settings configured = {}) : etcd_ensemble(1, std::move(configured)) {
+    explicit server_with_data(core::settings configured = {})
+        : etcd_ensemble(1, std::move(configured)) {
         REQUIRE(create("/a") == errc::ok);
         grant_lease(lease_id, 20);
         must(method::put, kv::put_request{"a", "1", lease_id});
     }
 
-    replica& server() { return member().server(); }
+    core::server& server() { return member().server(); }
 
     errc create(bytes_view path, std::size_t size = 0) {
         return ask(at, test::create_frame(1, path, bytes(size, 'x'))).header.error;
@@ -63,7 +64,7 @@ TEST_CASE("full disk: etcd clients see an alarm and free space", "[full-disk]") 
     CHECK(full.must<kv::alarm_response>(method::alarm, kv::alarm_request{})->alarms.size() == 1);
     full.must(method::delete_range, kv::delete_range_request{"a"});
     full.must(method::lease_revoke, kv::lease_request{server_with_data::lease_id});
-    full.must(method::compact, kv::compaction_request{full.server().keys().revision()});
+    full.must(method::compact, kv::compaction_request{full.server().etcd().keys().revision()});
     full.must(method::defragment, kv::empty_request{});
     full.server().refuse_writes(false);
     CHECK(full.must<kv::alarm_response>(method::alarm, kv::alarm_request{})->alarms.empty());
@@ -73,8 +74,8 @@ TEST_CASE("full disk: sessions and leases expire", "[full-disk]") {
     server_with_data full;
     full.server().refuse_writes(true);
     full.member().advance(std::chrono::minutes{1});
-    CHECK(full.server().sessions().count() == 0);
-    CHECK(full.server().keys().key_count() == 0);
+    CHECK(full.server().zookeeper().sessions().count() == 0);
+    CHECK(full.server().etcd().keys().key_count() == 0);
 }
 
 TEST_CASE("full disk: deletions are refused when the log's reserve is used up", "[full-disk]") {
@@ -82,23 +83,25 @@ TEST_CASE("full disk: deletions are refused when the log's reserve is used up", 
     full.server().refuse_writes(true);
     full.server().limit_log_room(0, 0);
     CHECK(full.remove("/a") == errc::not_read_only);
-    CHECK(full.server().wants_calls());
+    CHECK(full.server().etcd().wants_calls());
     full.server().limit_log_room(0, 10'000);
     CHECK(full.remove("/a") == errc::ok);
 }
 
 TEST_CASE("full disk: deletions do not wait for a checkpoint that fails", "[full-disk]") {
-    settings configured;
-    configured.limits.dirty_backlog_max = 50'000;
-    configured.limits.steps_at_once = 1;
+    core::settings configured;
+    configured.flow.dirty_backlog_max = 50'000;
+    configured.keys.steps_at_once = 1;
     server_with_data full{configured};
     full.member().hold_checkpoints = true;
     full.must(method::put, kv::put_request{"b", bytes(100'000, 'x')});
     full.server().refuse_writes(true);
     full.member().complete_checkpoint(false);
-    CHECK(full.server().wants_calls());
+    CHECK(full.server().etcd().wants_calls());
     full.must(method::delete_range, kv::delete_range_request{"a", "z"});
-    full.must(method::compact, kv::compaction_request{full.server().keys().revision(), true});
+    full.must(
+        method::compact, kv::compaction_request{full.server().etcd().keys().revision(), true}
+    );
 
     const kv::call_id defragment = full.begin(method::defragment, kv::empty_request{});
     CHECK_FALSE(full.await(defragment).end.has_value());
@@ -113,11 +116,11 @@ TEST_CASE("full disk: writes wait while the next checkpoint may not fit", "[full
     tight.server().on_disk_space({.checkpoint_room = 1'000'000}, tight.member().now());
     REQUIRE(tight.create("/b", 300'000) == errc::ok);
     CHECK(tight.member().has_checkpoint());
-    CHECK(tight.server().wants_calls());
+    CHECK(tight.server().etcd().wants_calls());
     REQUIRE(tight.create("/c", 300'000) == errc::ok);
-    CHECK_FALSE(tight.server().wants_calls());
+    CHECK_FALSE(tight.server().etcd().wants_calls());
     tight.member().complete_checkpoint(true);
-    CHECK(tight.server().wants_calls());
+    CHECK(tight.server().etcd().wants_calls());
 }
 
 TEST_CASE("full disk: a write that is larger than the free space is refused", "[full-disk]") {
@@ -128,14 +131,14 @@ TEST_CASE("full disk: a write that is larger than the free space is refused", "[
 }
 
 TEST_CASE("full disk: puts stop everywhere when a commit needs a full member", "[full-disk]") {
-    settings configured;
+    core::settings configured;
     configured.reports_full_disk = [](bytes_view content) {
         return content == "full";
     };
     test::etcd_ensemble servers{3, configured};
     const auto set_full = [&](std::uint32_t id, bool is_full) {
         servers[id].server().refuse_writes(is_full);
-        servers[id].server().report(is_full ? "full" : "", servers[id].now());
+        servers[id].server().reports().report(is_full ? "full" : "", servers[id].now());
         servers.settle();
     };
     const auto put = [&] {

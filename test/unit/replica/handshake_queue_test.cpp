@@ -9,13 +9,13 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr connection_id one{1};
-constexpr connection_id two{2};
+constexpr zookeeper::connection_id one{1};
+constexpr zookeeper::connection_id two{2};
 
 } // namespace
 
 TEST_CASE("handshake queue: a connection without a session has a deadline", "[handshake]") {
-    handshake_queue waiting;
+    zookeeper::handshake_queue waiting;
     waiting.expect(one, 10s);
     waiting.expect(two, 11s);
     CHECK(waiting.next_deadline(60s) == time_point{10s});
@@ -28,7 +28,7 @@ TEST_CASE("handshake queue: a connection without a session has a deadline", "[ha
 TEST_CASE(
     "handshake queue: a client that is ahead waits for the state or half a second", "[handshake]"
 ) {
-    handshake_queue waiting;
+    zookeeper::handshake_queue waiting;
     waiting.hold(one, zxid{10}, 1s);
     waiting.hold(two, zxid{20}, 1s);
     CHECK(waiting.take_ready(zxid{9}, 1s).empty());
@@ -38,11 +38,11 @@ TEST_CASE(
 }
 
 TEST_CASE("handshake queue: awaited sessions stay until they are over", "[handshake]") {
-    handshake_queue waiting;
+    zookeeper::handshake_queue waiting;
     waiting.await_session(one, zxid{5}, 1s);
     waiting.await_session(two, zxid{6}, 1s);
     waiting.resume_sessions([](const auto& each) { return each.by == one; });
-    std::vector<connection_id> left;
+    std::vector<zookeeper::connection_id> left;
     waiting.resume_sessions([&](const auto& each) {
         left.push_back(each.by);
         CHECK(each.owned_since == zxid{6});

@@ -21,7 +21,7 @@ TEST_CASE(
 }
 
 TEST_CASE("handshake: the timeout is clamped to the configured bounds", "[handshake]") {
-    replica::settings configured;
+    core::settings configured;
     configured.session_timeout_ms_min = 1000;
     configured.session_timeout_ms_max = 10'000;
     replica_disk disk;
@@ -173,8 +173,8 @@ TEST_CASE("handshake: requests behind a failed login are dropped", "[handshake][
     CHECK(server.log_of(client).take().header.error == errc::ok);
     CHECK(server.log_of(client).take().header.error == errc::auth_failed);
     CHECK(server.log_of(client).closed);
-    CHECK(server.server().nodes().find("/before"));
-    CHECK_FALSE(server.server().nodes().find("/behind"));
+    CHECK(server.server().zookeeper().nodes().find("/before"));
+    CHECK_FALSE(server.server().zookeeper().nodes().find("/behind"));
     CHECK(server.server().current_status(server.now()).outstanding == 0);
 }
 

@@ -36,8 +36,8 @@ TEST_CASE("input stall: commits are progress unless a checkpoint is missing", "[
 
 TEST_CASE("input stall: a server reports a disk that does not finish", "[replica][stall]") {
     const bool is_log = GENERATE(true, false);
-    settings configured;
-    (is_log ? configured.limits.uncommitted_size_max : configured.limits.dirty_backlog_max) = 5000;
+    core::settings configured;
+    (is_log ? configured.flow.uncommitted_size_max : configured.flow.dirty_backlog_max) = 5000;
     test::replica_disk disk;
     test::replica_driver server{disk, configured};
     const auto client = server.open();

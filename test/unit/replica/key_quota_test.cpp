@@ -12,10 +12,10 @@ using kv::method;
 
 constexpr std::int64_t small_quota = 10'000;
 
-settings with_quota(std::int64_t size) {
-    settings made;
+core::settings with_quota(std::int64_t size) {
+    core::settings made;
     made.keys.quota = size;
-    made.limits.steps_at_once = 3;
+    made.keys.steps_at_once = 3;
     return made;
 }
 
@@ -49,7 +49,7 @@ struct limited_ensemble : test::etcd_ensemble {
         CHECK(must<kv::alarm_response>(method::alarm, asked)->alarms == std::vector{raised});
     }
 
-    const kv::state& keys() { return member().server().keys(); }
+    const kv::state& keys() { return member().server().etcd().keys(); }
 
     void restart() {
         checkpoint(at);
@@ -66,7 +66,7 @@ struct upgraded_server {
         for (int count = 0; count < put_count; ++count) {
             REQUIRE(put() == kv::error::none);
         }
-        stored_size = server->server().keys().stored_size();
+        stored_size = server->server().etcd().keys().stored_size();
         stop();
         REQUIRE(disk.tables.lose(rows::table::kv_meta, "usage"));
         start();
@@ -208,13 +208,13 @@ TEST_CASE("quota: the alarm survives a restart unless the quota is raised", "[qu
 
 TEST_CASE("quota: a large history of an earlier version stops no writes", "[quota][upgrade]") {
     upgraded_server upgraded{GENERATE(9, 30)};
-    CHECK(upgraded.server->server().keys().stored_size() == upgraded.stored_size);
+    CHECK(upgraded.server->server().etcd().keys().stored_size() == upgraded.stored_size);
     CHECK_FALSE(upgraded.refuses_puts());
     upgraded.stop();
     upgraded.start();
     CHECK_FALSE(upgraded.refuses_puts());
 
-    const kv::compaction_request all{upgraded.server->server().keys().revision(), true};
+    const kv::compaction_request all{upgraded.server->server().etcd().keys().revision(), true};
     upgraded.server->ask<kv::header_response>(method::compact, all);
     CHECK(upgraded.refuses_puts());
 }
@@ -230,13 +230,13 @@ TEST_CASE("quota: the size is counted again after an earlier version has written
     const bytes outdated{upgraded.disk.tables.get(rows::table::kv_meta, "usage").value()};
     upgraded.start();
     upgraded.put();
-    const std::int64_t size = upgraded.server->server().keys().stored_size();
+    const std::int64_t size = upgraded.server->server().etcd().keys().stored_size();
     upgraded.stop();
     rows::write_buffer changes{upgraded.disk.tables};
     changes.put(rows::table::kv_meta, "usage", outdated);
     upgraded.disk.tables.commit(*changes.freeze());
     upgraded.start();
-    CHECK(upgraded.server->server().keys().stored_size() == size);
+    CHECK(upgraded.server->server().etcd().keys().stored_size() == size);
 }
 
 } // namespace conclave::replica

@@ -16,7 +16,7 @@ using namespace std::chrono_literals;
 /// The lock has the name "l". Leases 1 to `lease_count` exist.
 struct contested_lock : etcd_ensemble {
     explicit contested_lock(
-        std::uint32_t count, std::int64_t lease_count = 4, settings configured = {}
+        std::uint32_t count, std::int64_t lease_count = 4, core::settings configured = {}
     )
         : etcd_ensemble(count, std::move(configured)) {
         for (std::int64_t id = 1; id <= lease_count; ++id) {
@@ -37,7 +37,7 @@ struct contested_lock : etcd_ensemble {
 
     std::int64_t key_count() {
         settle();
-        return member().server().keys().key_count();
+        return member().server().etcd().keys().key_count();
     }
 };
 
@@ -59,15 +59,15 @@ TEST_CASE("locks: 10000 waiters get the lock one by one and share one watch", "[
         waiters.push_back(all.begin_lock(owner));
     }
     all.settle();
-    CHECK(all.member().server().key_watches().watch_count() == 1);
+    CHECK(all.member().server().etcd().key_watches().watch_count() == 1);
     for (std::int64_t owner = 1; owner <= count; ++owner) {
         REQUIRE(all.member().log_of(waiters.front()).end == error::none);
         waiters.pop_front();
         REQUIRE((waiters.empty() || !all.member().log_of(waiters.front()).end));
         all.unlock(owner);
     }
-    CHECK(all.member().server().keys().revision() == 1 + 2 * count);
-    CHECK(all.member().server().key_watches().stream_count() == 0);
+    CHECK(all.member().server().etcd().keys().revision() == 1 + 2 * count);
+    CHECK(all.member().server().etcd().key_watches().stream_count() == 0);
 }
 
 TEST_CASE("locks: a waiter keeps its turn through a change of the leader", "[replica][lock]") {
@@ -140,14 +140,16 @@ TEST_CASE("locks: a key that a client library has written has its turn", "[repli
     all.must(method::put, kv::put_request{"l/other"});
     const test::call_log& waiting = all.lock(2);
     all.unlock(1);
-    all.must(method::compact, kv::compaction_request{all.member().server().keys().revision()});
+    all.must(
+        method::compact, kv::compaction_request{all.member().server().etcd().keys().revision()}
+    );
     CHECK_FALSE(waiting.end);
     all.must(method::delete_range, kv::delete_range_request{"l/other"});
     CHECK(waiting.end == error::none);
 }
 
 TEST_CASE("locks: waiters beyond the bound are refused and others continue", "[replica][lock]") {
-    settings small;
+    core::settings small;
     small.keys.lock_size_max = 1200;
     contested_lock all{1, 3, small};
     all.lock(1);
@@ -161,8 +163,8 @@ TEST_CASE("locks: waiters beyond the bound are refused and others continue", "[r
 TEST_CASE("locks: a connection with most waiters makes room for another", "[replica][lock]") {
     contested_lock all{1};
     constexpr std::size_t room_for_four = 2'200;
-    lock_service locks{
-        all.member().server().keys(),
+    etcd::lock_service locks{
+        all.member().server().etcd().keys(),
         {{},
          {},
          [] {
@@ -184,7 +186,7 @@ TEST_CASE("locks: a connection with most waiters makes room for another", "[repl
 }
 
 TEST_CASE("locks: a watch stream that yields to their watch can be resumed", "[replica][lock]") {
-    settings small;
+    core::settings small;
     small.keys.watches.total_cost_max = 3;
     contested_lock all{1, 2, small};
     all.member().etcd_connection = 2;

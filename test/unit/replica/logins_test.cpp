@@ -31,7 +31,9 @@ TEST_CASE("logins: a token is valid on every member and after a restart", "[repl
     all.token = "";
     for (all.at = 1; all.at <= 3; ++all.at) {
         CHECK(try_put(all) == error::empty_user);
-        CHECK(all.member().server().keys().digest() == all[1].server().keys().digest());
+        CHECK(
+            all.member().server().etcd().keys().digest() == all[1].server().etcd().keys().digest()
+        );
     }
 }
 
@@ -43,7 +45,7 @@ TEST_CASE("logins: a member that lags waits before it checks a token", "[replica
     all.add_user("new", {{kv::permission_type::read, "a"}});
     all.log_in("new");
     all.at = slow;
-    REQUIRE(all.member().server().keys().access().find_user("new") == nullptr);
+    REQUIRE(all.member().server().etcd().keys().access().find_user("new") == nullptr);
     test::call_log& watch = all.stream(method::watch, test::watch_request_for("a"));
     CHECK(watch.messages.empty());
 
@@ -125,7 +127,7 @@ TEST_CASE(
     all.enable_auth();
     const kv::call_id login = all.begin(method::authenticate, root_login);
     all.settle();
-    const auto tasks = all.member().server().take_password_tasks();
+    const auto tasks = all.member().server().etcd().take_password_tasks();
     all.must(method::user_change_password, kv::password_change_request{{"root"}, {"other"}});
     REQUIRE(all.hash_passwords(tasks));
     CHECK(all.await(login).end == error::auth_failed);
@@ -135,7 +137,7 @@ TEST_CASE("logins: waiting logins are bounded and cancelled ones cost no work", 
     etcd_ensemble all;
     all.enable_auth();
     std::vector<kv::call_id> logins;
-    while (logins.size() <= password_queue::count_max) {
+    while (logins.size() <= etcd::password_queue::count_max) {
         logins.push_back(all.begin(method::authenticate, root_login));
     }
     all.settle();
@@ -143,7 +145,7 @@ TEST_CASE("logins: waiting logins are bounded and cancelled ones cost no work", 
     for (const kv::call_id each : logins) {
         all.cancel(each);
     }
-    CHECK(all.member().server().take_password_tasks().empty());
+    CHECK(all.member().server().etcd().take_password_tasks().empty());
 }
 
 TEST_CASE("logins: a token counts before a certificate", "[replica][auth]") {
@@ -186,14 +188,14 @@ TEST_CASE("logins: names and roles are bounded", "[replica][auth]") {
 TEST_CASE("logins: the first user needs all members at a version with users", "[replica][auth]") {
     etcd_ensemble all{3};
     const server_id earlier{all.follower()};
-    all.member().server().on_link_up(earlier, all.member().now(), peer_version_of_keys);
+    all.member().server().on_link_up(earlier, all.member().now(), etcd::peer_version_of_keys);
     CHECK(try_put(all) == error::none);
     CHECK(all.call(method::role_add, kv::name_request{{"a"}}).end == error::not_capable);
-    CHECK(all.member().server().peer_version_needed() == peer_version_of_keys);
+    CHECK(all.member().server().peer_version_needed() == etcd::peer_version_of_keys);
 
-    all.member().server().on_link_up(earlier, all.member().now(), peer_version_of_access);
+    all.member().server().on_link_up(earlier, all.member().now(), etcd::peer_version_of_access);
     all.add_user("a");
-    CHECK(all.member().server().peer_version_needed() == peer_version_of_access);
+    CHECK(all.member().server().peer_version_needed() == etcd::peer_version_of_access);
     all.crash(earlier.value);
     all.add_user("b");
 }
@@ -202,7 +204,7 @@ TEST_CASE("logins: a leader of an earlier version gets no change of users", "[re
     etcd_ensemble all{3};
     all.at = all.follower();
     all.member().server().on_link_up(
-        server_id{all.leader()}, all.member().now(), peer_version_of_keys
+        server_id{all.leader()}, all.member().now(), etcd::peer_version_of_keys
     );
     CHECK(all.call(method::role_add, kv::name_request{{"a"}}).end == error::not_capable);
 }

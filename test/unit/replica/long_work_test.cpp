@@ -31,10 +31,10 @@ struct filled_server {
         server.settle();
     }
 
-    static settings small_limits() {
-        settings made;
-        made.limits.dirty_backlog_max = backlog_max;
-        made.limits.steps_at_once = 5;
+    static core::settings small_limits() {
+        core::settings made;
+        made.flow.dirty_backlog_max = backlog_max;
+        made.keys.steps_at_once = 5;
         return made;
     }
 
@@ -47,7 +47,7 @@ struct filled_server {
         }
         if (what == kv::method::compact) {
             kv::compaction_request compaction;
-            compaction.revision = server.server().keys().revision();
+            compaction.revision = server.server().etcd().keys().revision();
             compaction.physical = true;
             return server.begin(what, compaction);
         }
@@ -81,7 +81,7 @@ TEST_CASE("long work: it ends without further input and is saved", "[replica][ch
     CHECK(filled.server.log_of(call).end == kv::error::none);
     CHECK(filled.server.server().statistics().checkpoints > checkpoints_before + 1);
     CHECK(filled.unsaved_size() < filled_server::backlog_max);
-    CHECK(filled.server.server().wants_calls());
+    CHECK(filled.server.server().etcd().wants_calls());
 }
 
 TEST_CASE("long work: it waits for a slow checkpoint and clients do not", "[replica][checkpoint]") {
@@ -93,8 +93,8 @@ TEST_CASE("long work: it waits for a slow checkpoint and clients do not", "[repl
 
     CHECK_FALSE(filled.server.log_of(call).end);
     CHECK(filled.unsaved_size() < filled_server::backlog_max);
-    CHECK(filled.server.server().wants_calls());
-    CHECK(filled.server.server().wants_input(filled.server.open()));
+    CHECK(filled.server.server().etcd().wants_calls());
+    CHECK(filled.server.server().zookeeper().wants_input(filled.server.open()));
 
     filled.server.hold_checkpoints = false;
     filled.server.settle();

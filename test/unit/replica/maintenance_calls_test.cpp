@@ -61,7 +61,7 @@ TEST_CASE_METHOD(
     server->server().request_checkpoint(server->now());
     server->settle();
     server.emplace(disk);
-    CHECK_NOTHROW(server->server().keys().check_rows([] {}));
+    CHECK_NOTHROW(server->server().etcd().keys().check_rows([] {}));
     CHECK(put("b") == kv::error::no_space);
     CHECK(end_of(method::delete_range, kv::delete_range_request{"a"}) == kv::error::none);
     set_alarm(kv::alarm_action::deactivate, kv::alarm_type::no_space);
@@ -78,10 +78,10 @@ TEST_CASE_METHOD(
     server->advance(std::chrono::seconds{5});
     CHECK(server->server().last_applied().value - before.value < 10);
     CHECK(end_of(method::delete_range, kv::delete_range_request{"a"}) == kv::error::corrupt);
-    CHECK(server->server().keys().key_count() == 1);
+    CHECK(server->server().etcd().keys().key_count() == 1);
     set_alarm(kv::alarm_action::deactivate, kv::alarm_type::corrupt);
     server->advance(std::chrono::seconds{5});
-    CHECK(server->server().keys().key_count() == 0);
+    CHECK(server->server().etcd().keys().key_count() == 0);
 }
 
 TEST_CASE_METHOD(maintained_server, "alarm: their number is limited", "[maintenance]") {
@@ -143,16 +143,16 @@ TEST_CASE_METHOD(
     asked.sort_order = GENERATE(kv::sort_order::none, kv::sort_order::descend);
     const auto whole = server->ask<kv::range_response>(method::range, asked);
     std::vector<kv::call_output> output;
-    range_streams streams{server->server().keys(), output};
+    etcd::range_streams streams{server->server().etcd().keys(), output};
     streams.begin({{1, 1}, method::range_stream, kv::encode(asked)}, *whole->header, {});
     put("5", "too late");
     while (streams.has_work()) {
         streams.work(10);
-        streams.on_sent({1, 1}, range_streams::unsent_size_max, {});
+        streams.on_sent({1, 1}, etcd::range_streams::unsent_size_max, {});
     }
     bytes merged;
     for (const kv::call_output& each : output) {
-        CHECK(each.message.size() < 2 * range_streams::part_size);
+        CHECK(each.message.size() < 2 * etcd::range_streams::part_size);
         merged += kv::decode<range_part>(each.message)->content;
     }
     const kv::range_response streamed = kv::decode<kv::range_response>(merged).value();
@@ -167,14 +167,14 @@ TEST_CASE_METHOD(
 ) {
     put_several_parts();
     std::vector<kv::call_output> output;
-    range_streams streams{server->server().keys(), output};
+    etcd::range_streams streams{server->server().etcd().keys(), output};
     streams.begin({{1, 1}, method::range_stream, kv::encode(all_keys)}, {}, {});
     while (streams.has_work()) {
         streams.work(10);
     }
     CHECK(output.size() == 4);
     put("later");
-    end_of(method::compact, kv::compaction_request{server->server().keys().revision()});
+    end_of(method::compact, kv::compaction_request{server->server().etcd().keys().revision()});
     streams.work(10);
     CHECK(output.back().end == kv::error::compacted);
 }
@@ -186,13 +186,13 @@ TEST_CASE_METHOD(
 ) {
     put_several_parts();
     std::vector<kv::call_output> output;
-    range_streams streams{server->server().keys(), output};
+    etcd::range_streams streams{server->server().etcd().keys(), output};
     streams.begin({{1, 1}, method::range_stream, kv::encode(all_keys)}, {}, {});
     while (streams.has_work()) {
         streams.work(10);
     }
     output.clear();
-    for (std::uint32_t stream = 1; stream <= range_streams::count_max; ++stream) {
+    for (std::uint32_t stream = 1; stream <= etcd::range_streams::count_max; ++stream) {
         streams.begin({{2, stream}, method::range_stream, kv::encode(all_keys)}, {}, {});
     }
     std::erase_if(output, [](const kv::call_output& each) { return !each.end; });
@@ -200,7 +200,7 @@ TEST_CASE_METHOD(
     CHECK(output.front().to.connection == 2); // the first client may only be slow
 
     output.clear();
-    const time_point later = range_streams::silence_max;
+    const time_point later = etcd::range_streams::silence_max;
     streams.begin({{3, 1}, method::range_stream, kv::encode(all_keys)}, {}, later);
     REQUIRE(output.size() == 1);
     CHECK(output.front().to == kv::call_id{1, 1});
@@ -216,8 +216,8 @@ TEST_CASE_METHOD(
     maintained_server, "reads: they wait while their connection has unsent answers", "[maintenance]"
 ) {
     put_several_parts();
-    const kv::state& keys = server->server().keys();
-    key_reads reads{1};
+    const kv::state& keys = server->server().etcd().keys();
+    etcd::key_reads reads{1};
     const auto answered_after = [&](std::initializer_list<kv::call_id> calls) {
         std::size_t steps = 1'000'000'000;
         for (const kv::call_id each : calls) {
@@ -246,8 +246,8 @@ TEST_CASE_METHOD(
     maintained_server, "reads: those of many connections are answered in parts", "[maintenance]"
 ) {
     put_several_parts();
-    const kv::state& keys = server->server().keys();
-    key_reads reads{0};
+    const kv::state& keys = server->server().etcd().keys();
+    etcd::key_reads reads{0};
     std::size_t steps = 1'000'000'000;
     for (std::uint32_t connection = 1; connection <= 20; ++connection) {
         reads.begin(keys, {{connection, 1}, method::range, kv::encode(all_keys)}, {}, steps);

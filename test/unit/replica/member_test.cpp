@@ -1,4 +1,5 @@
 /// What being one of several changes for clients, and at the start.
+#include "test/support/peer_messages.hpp"
 #include "test/unit/replica/one_of_several.hpp"
 
 #include <catch2/catch.hpp>
@@ -55,11 +56,11 @@ TEST_CASE("member: a client that has seen too much is refused after a moment", "
 
 TEST_CASE("member: a leader that is to serve nobody closes connections", "[leader-serves]") {
     replica_disk disk;
-    replica::settings configured = settings_of(with_an_observer());
+    core::settings configured = settings_of(with_an_observer());
     configured.leader_serves = false;
     replica_driver server{disk, configured};
     REQUIRE(server.server().is_leading());
-    CHECK_FALSE(server.server().serves_clients());
+    CHECK_FALSE(server.server().zookeeper().serves_clients());
     const auto client = server.open();
     CHECK(server.log_of(client).closed);
     CHECK_FALSE(server.log_of(client).handshake);
@@ -67,7 +68,7 @@ TEST_CASE("member: a leader that is to serve nobody closes connections", "[leade
 
 TEST_CASE("member: a server alone serves even if leaders are not to", "[leader-serves]") {
     replica_disk disk;
-    replica::settings configured;
+    core::settings configured;
     configured.leader_serves = false;
     replica_driver server{disk, configured};
     CHECK(server.log_of(server.open()).handshake);
@@ -75,7 +76,7 @@ TEST_CASE("member: a server alone serves even if leaders are not to", "[leader-s
 
 TEST_CASE("member: the data directory of another member is not started on", "[identity]") {
     replica_disk disk = founded(members(3, true));
-    replica::settings configured = settings_of(members(3, true));
+    core::settings configured = settings_of(members(3, true));
     configured.self = server_id{3};
     CHECK_THROWS_WITH(
         (replica_driver{disk, configured}),
@@ -86,7 +87,7 @@ TEST_CASE("member: the data directory of another member is not started on", "[id
 
 TEST_CASE("member: data of a server that ran alone continues under another id", "[identity]") {
     replica_disk disk;
-    replica::settings configured;
+    core::settings configured;
     configured.storage = own_storage;
     {
         replica_driver first{disk, configured};
@@ -99,13 +100,13 @@ TEST_CASE("member: data of a server that ran alone continues under another id", 
     }
     replica_driver server{disk, configured};
     CHECK(server.server().is_serving());
-    CHECK(server.server().nodes().find("/precious"));
+    CHECK(server.server().zookeeper().nodes().find("/precious"));
     CHECK(server.server().members_in_force().members.front().id == server_id{2});
 }
 
 TEST_CASE("member: a server alone does not begin without data if it must not", "[initialize]") {
     replica_disk disk;
-    replica::settings configured;
+    core::settings configured;
     configured.may_found = false;
     CHECK_THROWS_WITH((replica_driver{disk, configured}), Catch::Contains("db.autocreate=false"));
     configured.may_found = true;
@@ -121,8 +122,10 @@ TEST_CASE("member: what a connection may do whose client has moved", "[sessions]
     const auto left = server.open();
     const session_id session = server.log_of(left).handshake->session;
     const epoch now = server.server().last_applied().in_epoch();
-    const replica::peer_message moved = replica::revalidate_message{now, session, 7, 8000};
-    REQUIRE(server.server().on_peer_frame(server_id{2}, encode(moved), server.now()));
+    const test::peer_message moved = zookeeper::revalidate_message{now, session, 7, 8000};
+    REQUIRE(
+        server.server().on_peer_frame(server_id{2}, test::encode_peer_message(moved), server.now())
+    );
     server.settle();
     SECTION("it reads") {
         const bytes read = request_frame(1, opcode::exists, bytes_view{"/"}, false);
@@ -133,12 +136,12 @@ TEST_CASE("member: what a connection may do whose client has moved", "[sessions]
         server.settle();
         CHECK(server.log_of(left).frames.empty());
         CHECK(server.log_of(left).closed);
-        CHECK(server.server().sessions().find(session) != nullptr);
+        CHECK(server.server().zookeeper().sessions().find(session) != nullptr);
     }
     SECTION("it ends the session") {
         const bytes close = request_frame(1, opcode::close_session);
         CHECK(server.call(left, close).header.error == errc::ok);
         CHECK(server.log_of(left).closed);
-        CHECK(server.server().sessions().find(session) == nullptr);
+        CHECK(server.server().zookeeper().sessions().find(session) == nullptr);
     }
 }

@@ -13,16 +13,16 @@ constexpr std::string_view three_lines = "server.1=h1:2888:3888:participant;0.0.
                                          "server.2=h2:2888:3888:participant;0.0.0.0:2181\n"
                                          "server.3=h3:2888:3888:participant;0.0.0.0:2181\n";
 
-reconfig_request whole(std::string_view members) {
-    reconfig_request request;
+membership_request whole(std::string_view members) {
+    membership_request request;
     request.new_members = members;
     request.current_config = -1;
     return request;
 }
 
-reconfig_request
+membership_request
 by_lists(std::optional<std::string_view> joining, std::optional<std::string_view> leaving) {
-    reconfig_request request;
+    membership_request request;
     request.joining = joining;
     request.leaving = leaving;
     request.current_config = -1;
@@ -36,12 +36,14 @@ zab::membership membership_of_three() {
 }
 
 /// The text that clients would see, or the name of the error.
-std::string after(const reconfig_request& request, const reconfig_rules& rules = {}) {
+std::string after(const membership_request& request, const reconfig_rules& rules = {}) {
     const auto next = reconfigured(membership_of_three(), request, rules);
-    return next ? config_text(*next) : std::string{name(next.error())};
+    return next                                            ? config_text(*next)
+           : next.error() == membership_error::bad_version ? "bad version"
+                                                           : "bad arguments";
 }
 
-const std::string refused{name(errc::bad_arguments)};
+const std::string refused{"bad arguments"};
 
 } // namespace
 
@@ -152,7 +154,7 @@ TEST_CASE("reconfig: a whole list replaces what was there", "[membership]") {
     CHECK(after(whole("server.7=h7:1:2,server.1=h1:1:2")) == two);
     CHECK(after(whole("server.7=h7:1:2\r\nserver.1=h1:1:2\nversion=5\n")) == two);
     SECTION("the lists beside it are not looked at") {
-        reconfig_request both = whole("server.7=h7:1:2,server.1=h1:1:2");
+        membership_request both = whole("server.7=h7:1:2,server.1=h1:1:2");
         both.joining = "garbage";
         CHECK(after(both) == two);
     }
@@ -179,21 +181,24 @@ TEST_CASE("reconfig: a whole list that cannot be understood is refused", "[membe
 TEST_CASE("reconfig: where there are groups only a whole list will do", "[membership]") {
     const zab::membership grouped =
         reconfigured({}, whole(std::string{three_lines} + "group.1=1:2:3"), {}).value();
-    CHECK(reconfigured(grouped, by_lists(std::nullopt, "3"), {}).error() == errc::bad_arguments);
+    CHECK(
+        reconfigured(grouped, by_lists(std::nullopt, "3"), {}).error() ==
+        membership_error::bad_arguments
+    );
     CHECK(reconfigured(grouped, whole(three_lines), {}));
 }
 
 TEST_CASE("reconfig: it may depend on the version", "[membership]") {
-    reconfig_request request = by_lists(std::nullopt, "3");
+    membership_request request = by_lists(std::nullopt, "3");
     request.current_config = 0x100000000;
     CHECK(after(request) != refused);
     for (const std::int64_t other : {std::int64_t{5}, std::int64_t{0}, std::int64_t{-2}}) {
         request.current_config = other;
-        CHECK(after(request) == name(errc::bad_version));
+        CHECK(after(request) == "bad version");
     }
     SECTION("the version is looked at before the lists") {
         request.joining = "garbage";
-        CHECK(after(request) == name(errc::bad_version));
+        CHECK(after(request) == "bad version");
     }
 }
 

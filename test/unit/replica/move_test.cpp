@@ -1,4 +1,5 @@
 /// What becomes of requests and sessions between two servers, as their leader sees it.
+#include "test/support/peer_messages.hpp"
 #include "test/support/replica_ensemble.hpp"
 #include "test/unit/replica/one_of_several.hpp"
 
@@ -12,7 +13,8 @@ namespace {
 constexpr session_id guest{std::int64_t{2} << 56}; ///< opened at server 2
 
 replica::forwarded_request guest_request(std::uint64_t sequence, opcode type, bytes_view body) {
-    return {sequence, guest, 5, type, {{"ip", "127.0.0.1"}}, bytes{body}};
+    return {
+        sequence, guest, 5, static_cast<std::int32_t>(type), {{"ip", "127.0.0.1"}}, bytes{body}};
 }
 
 replica::forwarded_request guest_create(std::uint64_t sequence, bytes_view path) {
@@ -36,17 +38,19 @@ public:
         server_.settle();
     }
 
-    void hear(const replica::peer_message& what) {
-        REQUIRE(server_.server().on_peer_frame(server_id{2}, encode(what), server_.now()));
+    void hear(const test::peer_message& what) {
+        REQUIRE(server_.server().on_peer_frame(
+            server_id{2}, test::encode_peer_message(what), server_.now()
+        ));
     }
 
     [[nodiscard]] epoch now_in() { return server_.server().last_applied().in_epoch(); }
 
     [[nodiscard]] bool has(bytes_view path) {
-        return server_.server().nodes().find(path).has_value();
+        return server_.server().zookeeper().nodes().find(path).has_value();
     }
 
-    replica::replica& replica() { return server_.server(); }
+    core::server& replica() { return server_.server(); }
 
     [[nodiscard]] replica::instant now() const { return server_.now(); }
 
@@ -55,11 +59,11 @@ private:
     replica_driver server_;
 };
 
-std::vector<replica::revalidate_answer> answers_in(const replica::outputs& from) {
-    std::vector<replica::revalidate_answer> all;
+std::vector<zookeeper::revalidate_answer> answers_in(const core::outputs& from) {
+    std::vector<zookeeper::revalidate_answer> all;
     for (const replica::peer_output& each : from.peers) {
-        const auto message = replica::decode_peer_message(each.frame);
-        if (const auto* answer = std::get_if<replica::revalidate_answer>(&message.value())) {
+        const auto message = test::decode_peer_message(each.frame);
+        if (const auto* answer = std::get_if<zookeeper::revalidate_answer>(&message.value())) {
             all.push_back(*answer);
         }
     }
@@ -91,13 +95,13 @@ TEST_CASE("move: a session that is being closed is over once that is decided", "
     replica::instant later = leader.now();
     later.monotonic += std::chrono::seconds{20};
     leader.replica().on_tick(later);
-    REQUIRE(leader.replica().sessions().find(guest)->closing);
-    leader.hear(replica::revalidate_message{leader.now_in(), guest, 5, 8000});
-    replica::outputs before;
+    REQUIRE(leader.replica().zookeeper().sessions().find(guest)->closing);
+    leader.hear(zookeeper::revalidate_message{leader.now_in(), guest, 5, 8000});
+    core::outputs before;
     leader.replica().take_outputs(before, later);
     CHECK(answers_in(before).empty());
     leader.replica().on_persisted(before.operation, later);
-    replica::outputs after;
+    core::outputs after;
     leader.replica().take_outputs(after, later);
     REQUIRE(answers_in(after).size() == 1);
     CHECK(answers_in(after).front().in == leader.now_in());
@@ -228,7 +232,7 @@ TEST_CASE("move: what a client has left at a leader is not asked of the next one
 }
 
 TEST_CASE("move: who serves under a new leader tells it who is there", "[sessions]") {
-    replica::settings precise;
+    core::settings precise;
     precise.tick = std::chrono::milliseconds{100}; // of deadlines
     replica_ensemble servers{5, precise};
     for (const std::uint32_t id : {1, 2, 3, 4, 5}) {
@@ -246,7 +250,7 @@ TEST_CASE("move: who serves under a new leader tells it who is there", "[session
         servers.run_for(std::chrono::milliseconds{10});
     }
     const auto deadline = [&] {
-        return servers[servers.leader()].server().sessions().find(session)->deadline;
+        return servers[servers.leader()].server().zookeeper().sessions().find(session)->deadline;
     };
     const auto before = deadline();
     servers.run_for(std::chrono::milliseconds{500});
@@ -276,18 +280,26 @@ TEST_CASE("move: a new leader learns the timeouts that were negotiated elsewhere
     REQUIRE(next_leader != 0);
     REQUIRE(next_leader != home); // who knows it
     servers.run_for(std::chrono::milliseconds{100});
-    const auto* known = servers[next_leader].server().sessions().find(opened.session);
+    const auto* known = servers[next_leader].server().zookeeper().sessions().find(opened.session);
     CHECK(known->timeout == std::chrono::milliseconds{20'000});
 }
 
 TEST_CASE("move: what a server says of a session that has left it is old news", "[sessions]") {
     leader_with_guest leader;
-    leader.hear(replica::touch_message{{{guest, 9000}}});
-    CHECK(leader.replica().sessions().find(guest)->timeout == std::chrono::milliseconds{9000});
-    const auto elsewhere = replica::revalidate_message{leader.now_in(), guest, 5, 7000};
-    REQUIRE(leader.replica().on_peer_frame(server_id{3}, encode(elsewhere), leader.now()));
-    leader.hear(replica::touch_message{{{guest, 9000}}});
-    CHECK(leader.replica().sessions().find(guest)->timeout == std::chrono::milliseconds{7000});
+    leader.hear(zookeeper::touch_message{{{guest, 9000}}});
+    CHECK(
+        leader.replica().zookeeper().sessions().find(guest)->timeout ==
+        std::chrono::milliseconds{9000}
+    );
+    const auto elsewhere = zookeeper::revalidate_message{leader.now_in(), guest, 5, 7000};
+    REQUIRE(leader.replica().on_peer_frame(
+        server_id{3}, test::encode_peer_message(elsewhere), leader.now()
+    ));
+    leader.hear(zookeeper::touch_message{{{guest, 9000}}});
+    CHECK(
+        leader.replica().zookeeper().sessions().find(guest)->timeout ==
+        std::chrono::milliseconds{7000}
+    );
 }
 
 TEST_CASE("move: a late handshake does not take the session from where it is", "[sessions]") {
@@ -316,11 +328,11 @@ TEST_CASE("move: a late handshake does not take the session from where it is", "
 TEST_CASE("move: a declined session goes back only from the place that declines", "[sessions]") {
     leader_with_guest leader;
     const epoch in = leader.now_in();
-    leader.hear(replica::revalidate_message{in, guest, 6, 8000});
-    leader.hear(replica::revalidate_answer{in, guest, 5, false, {}}); // where it was before
+    leader.hear(zookeeper::revalidate_message{in, guest, 6, 8000});
+    leader.hear(zookeeper::revalidate_answer{in, guest, 5, false, {}}); // where it was before
     leader.forward(0, {guest_create(2, "/of-5")});
     CHECK_FALSE(leader.has("/of-5"));
-    leader.hear(replica::revalidate_answer{in, guest, 6, false, {}});
+    leader.hear(zookeeper::revalidate_answer{in, guest, 6, false, {}});
     leader.forward(0, {guest_create(3, "/of-5")});
     CHECK(leader.has("/of-5"));
 }
@@ -348,7 +360,7 @@ TEST_CASE("move: a handshake outlives the link on which it was asked for", "[ses
 }
 
 TEST_CASE("move: a session that could not be opened is not said to be over", "[sessions]") {
-    replica::settings alike;
+    core::settings alike;
     alike.first_session = session_id{0x1234}; // of every server
     replica_ensemble servers{3, alike};
     for (const std::uint32_t id : {1, 2, 3}) {
@@ -373,7 +385,7 @@ TEST_CASE("move: a session that could not be opened is not said to be over", "[s
 }
 
 TEST_CASE("move: who follows is not woken by what only a leader does", "[time]") {
-    replica::settings configured;
+    core::settings configured;
     configured.reaper.check_interval = std::chrono::milliseconds{100};
     replica_ensemble servers{3, configured};
     for (const std::uint32_t id : {1, 2, 3}) {

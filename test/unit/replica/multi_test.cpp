@@ -125,7 +125,7 @@ TEST_CASE("multi: a failure names the failing operation and applies nothing", "[
         test.call(multi_frame{1}.create("/a").remove("/none").create("/b").finish());
     CHECK(reply.header.error == errc::ok);
     CHECK(error_codes(reply) == std::vector<std::int32_t>{0, -101, -2});
-    CHECK_FALSE(test.server.server().nodes().find("/a"));
+    CHECK_FALSE(test.server.server().zookeeper().nodes().find("/a"));
 }
 
 TEST_CASE("multi: the sequence number of a rolled-back create is used again", "[multi]") {
@@ -163,7 +163,7 @@ TEST_CASE(
     const received_frame reply = test.call(reads);
     CHECK(reply.header.error == errc::marshalling_error);
     CHECK(reply.body.empty());
-    CHECK_FALSE(test.server.server().nodes().find("/a"));
+    CHECK_FALSE(test.server.server().zookeeper().nodes().find("/a"));
 }
 
 TEST_CASE("multi: a create with unknown flags is refused with the whole multi", "[multi]") {
@@ -175,7 +175,7 @@ TEST_CASE("multi: a create with unknown flags is refused with the whole multi", 
     );
     CHECK(reply.header.error == errc::marshalling_error);
     CHECK(reply.body.empty());
-    CHECK_FALSE(test.server.server().nodes().find("/a"));
+    CHECK_FALSE(test.server.server().zookeeper().nodes().find("/a"));
 }
 
 TEST_CASE("multi: create2 and containers answer with path and stat", "[multi]") {
@@ -221,7 +221,7 @@ TEST_CASE("multi: multiRead answers each operation for itself", "[multi]") {
     CHECK(names == std::vector<bytes_view>{"a", "zookeeper"});
     in(header);
     CHECK(header.done);
-    CHECK(test.server.server().watches().watch_count() == 0);
+    CHECK(test.server.server().zookeeper().watches().watch_count() == 0);
 }
 
 } // namespace multi_test

@@ -8,12 +8,12 @@
 using namespace conclave;
 using namespace conclave::test;
 using namespace std::chrono_literals;
-using replica::stage;
+using zookeeper::stage;
 
 namespace {
 
-replica::settings with_threshold(std::chrono::milliseconds threshold) {
-    replica::settings made;
+core::settings with_threshold(std::chrono::milliseconds threshold) {
+    core::settings made;
     made.slow_request_threshold = threshold;
     return made;
 }
@@ -25,17 +25,19 @@ std::chrono::nanoseconds ticking_stopwatch() {
 }
 
 struct observed_client {
-    explicit observed_client(replica::settings configured = {})
+    explicit observed_client(core::settings configured = {})
         : server(disk, std::move(configured)) {}
 
     replica_disk disk;
     replica_driver server;
     replica_driver::connection client = server.open();
 
-    [[nodiscard]] const replica::observations& observed() { return server.server().observed(); }
+    [[nodiscard]] const zookeeper::observations& observed() {
+        return server.server().zookeeper().observed();
+    }
 
     [[nodiscard]] const replica::latency_histogram& times_of(stage which) {
-        return server.server().statistics().stages[replica::index_of(which)];
+        return server.server().statistics().stages[zookeeper::index_of(which)];
     }
 };
 
@@ -47,8 +49,8 @@ TEST_CASE("observations: each write passes each stage once", "[observations]") {
     test.server.call(test.client, create_frame(1, "/a"));
     test.server.call(test.client, create_frame(2, "/a")); // fails, and is a write all the same
     test.server.call(test.client, request_frame(3, opcode::get_data, bytes_view{"/a"}, false));
-    for (std::size_t index = 0; index < replica::stage_count; ++index) {
-        INFO(replica::stage_names[index]);
+    for (std::size_t index = 0; index < zookeeper::stage_count; ++index) {
+        INFO(zookeeper::stage_names[index]);
         CHECK(test.times_of(static_cast<stage>(index)).count() == before + 2);
     }
 }
@@ -68,17 +70,21 @@ TEST_CASE("observations: the time of the disk is that of the stage log", "[obser
 TEST_CASE("observations: octets that waited for the core count as decode", "[observations]") {
     observed_client test;
     const replica::instant now = test.server.now();
-    test.server.server().on_frame(test.client, create_frame(1, "/a"), now, now.monotonic - 7ms);
+    test.server.server().zookeeper().on_frame(
+        test.client, create_frame(1, "/a"), now, now.monotonic - 7ms
+    );
     test.server.settle();
     CHECK(test.times_of(stage::decode).most() == 7ms);
     // A clock that runs ahead measures nothing.
-    test.server.server().on_frame(test.client, create_frame(2, "/b"), now, now.monotonic + 1h);
+    test.server.server().zookeeper().on_frame(
+        test.client, create_frame(2, "/b"), now, now.monotonic + 1h
+    );
     test.server.settle();
     CHECK(test.times_of(stage::decode).most() == 7ms);
 }
 
 TEST_CASE("observations: a stopwatch measures what happens within a batch", "[observations]") {
-    replica::settings measured;
+    core::settings measured;
     measured.stopwatch = &ticking_stopwatch;
     observed_client test{measured};
     test.server.call(test.client, create_frame(1, "/a"));
@@ -96,13 +102,13 @@ TEST_CASE("observations: a slow write is kept with its stages", "[observations][
     test.server.persist();
     test.server.deliver();
     REQUIRE(test.observed().slow().size() == 1);
-    const replica::slow_request& slow = test.observed().slow().front();
+    const zookeeper::slow_request& slow = test.observed().slow().front();
     CHECK(slow.path == "/slow");
     CHECK(slow.type == opcode::create);
     CHECK(slow.session == test.server.log_of(test.client).handshake->session);
     CHECK(slow.peer == "127.0.0.1:40000");
     CHECK(slow.total >= 150ms);
-    CHECK(slow.stages[replica::index_of(stage::log)] >= 149ms);
+    CHECK(slow.stages[zookeeper::index_of(stage::log)] >= 149ms);
     CHECK(slow.at > zxid{});
 }
 
@@ -116,28 +122,28 @@ TEST_CASE("observations: a read that waited for a slow write is slow too", "[obs
     test.server.deliver();
     REQUIRE(test.observed().slow().size() == 2);
     // In the order of their replies.
-    const replica::slow_request& read = test.observed().slow()[0].type == opcode::exists
-                                            ? test.observed().slow()[0]
-                                            : test.observed().slow()[1];
+    const zookeeper::slow_request& read = test.observed().slow()[0].type == opcode::exists
+                                              ? test.observed().slow()[0]
+                                              : test.observed().slow()[1];
     CHECK(read.path == "/a");
-    CHECK(read.stages[replica::index_of(stage::queue)] >= 150ms);
+    CHECK(read.stages[zookeeper::index_of(stage::queue)] >= 150ms);
 }
 
 TEST_CASE("observations: slow requests are kept in bounded memory", "[observations][slow]") {
-    replica::observations seen{1ms};
-    for (std::uint64_t number = 1; number <= 2 * replica::observations::slow_kept; ++number) {
-        replica::slow_request each;
+    zookeeper::observations seen{1ms};
+    for (std::uint64_t number = 1; number <= 2 * zookeeper::observations::slow_kept; ++number) {
+        zookeeper::slow_request each;
         each.path = "/" + bytes(10'000, 'x');
         each.at = zxid{static_cast<std::int64_t>(number)};
         seen.note_slow(each);
         seen.complete_slow(number, 3ms);
     }
-    CHECK(seen.slow_count() == 2 * replica::observations::slow_kept);
-    REQUIRE(seen.slow().size() == replica::observations::slow_kept);
-    CHECK(seen.slow().back().path.size() == replica::observations::path_size_max);
-    CHECK(seen.slow().back().stages[replica::index_of(stage::reply)] == 3ms);
+    CHECK(seen.slow_count() == 2 * zookeeper::observations::slow_kept);
+    REQUIRE(seen.slow().size() == zookeeper::observations::slow_kept);
+    CHECK(seen.slow().back().path.size() == zookeeper::observations::path_size_max);
+    CHECK(seen.slow().back().stages[zookeeper::index_of(stage::reply)] == 3ms);
     seen.complete_slow(1, 9ms); // long forgotten: no effect
-    CHECK(seen.slow().front().stages[replica::index_of(stage::reply)] == 3ms);
+    CHECK(seen.slow().front().stages[zookeeper::index_of(stage::reply)] == 3ms);
 }
 
 TEST_CASE("observations: requests are counted by operation", "[observations]") {
@@ -146,7 +152,7 @@ TEST_CASE("observations: requests are counted by operation", "[observations]") {
     test.server.call(test.client, create_frame(2, "/a/b"));
     test.server.call(test.client, request_frame(3, opcode::exists, bytes_view{"/a"}, false));
     std::map<opcode, std::uint64_t> counts;
-    for (const replica::operation_count& each : test.observed().operations()) {
+    for (const zookeeper::operation_count& each : test.observed().operations()) {
         counts[each.type] = each.count;
     }
     CHECK(counts == std::map<opcode, std::uint64_t>{{opcode::create, 2}, {opcode::exists, 1}});
@@ -167,12 +173,12 @@ TEST_CASE("observations: why a session ended is known afterwards", "[observation
     test.server.advance(20s);
     test.server.settle();
     REQUIRE(test.observed().ended().size() == 2);
-    const replica::ended_session& first = test.observed().ended()[0];
+    const zookeeper::ended_session& first = test.observed().ended()[0];
     CHECK(first.id == closed);
-    CHECK(first.how == replica::session_end::closed);
-    const replica::ended_session& other = test.observed().ended()[1];
+    CHECK(first.how == zookeeper::session_end::closed);
+    const zookeeper::ended_session& other = test.observed().ended()[1];
     CHECK(other.id == expired);
-    CHECK(other.how == replica::session_end::expired);
+    CHECK(other.how == zookeeper::session_end::expired);
     CHECK(other.silent >= 10s);
     CHECK(other.timeout == 10s);
     CHECK(other.ephemerals == std::vector<bytes>{"/mine"});
@@ -184,13 +190,13 @@ TEST_CASE("observations: an operator ends a session at the leader", "[observatio
     observed_client test;
     const session_id id = test.server.log_of(test.client).handshake->session;
     test.server.call(test.client, create_frame(1, "/mine", {}, create_mode::ephemeral));
-    CHECK(test.server.server().end_session(id, test.server.now()));
-    CHECK(!test.server.server().end_session(id, test.server.now()));
+    CHECK(test.server.server().zookeeper().end_session(id, test.server.now()));
+    CHECK(!test.server.server().zookeeper().end_session(id, test.server.now()));
     test.server.settle();
     CHECK(test.server.log_of(test.client).closed);
-    CHECK(!test.server.server().nodes().find("/mine"));
-    CHECK(test.observed().ended().back().how == replica::session_end::closed);
-    CHECK(!test.server.server().end_session(session_id{12345}, test.server.now()));
+    CHECK(!test.server.server().zookeeper().nodes().find("/mine"));
+    CHECK(test.observed().ended().back().how == zookeeper::session_end::closed);
+    CHECK(!test.server.server().zookeeper().end_session(session_id{12345}, test.server.now()));
 }
 
 TEST_CASE("observations: elections are timed and remembered", "[observations][ensemble]") {
@@ -205,7 +211,7 @@ TEST_CASE("observations: elections are timed and remembered", "[observations][en
     servers.run_for(10s);
     const std::uint32_t second = servers.leader();
     REQUIRE(second != 0);
-    const auto& elections = servers[second].server().observed().elections();
+    const auto& elections = servers[second].server().elections();
     REQUIRE(elections.size() >= 2);
     CHECK(elections.back().leader == server_id{second});
     CHECK(elections.back().took > 0ms);
@@ -239,10 +245,10 @@ TEST_CASE(
         servers.start(id);
     }
     servers.run_for(5s);
-    servers[2].server().report_disk({10, 100, 2000, 5000, 3, 150}, servers[2].now());
+    servers[2].server().reports().report_disk({10, 100, 2000, 5000, 3, 150}, servers[2].now());
     servers.settle();
     for (std::uint32_t id = 1; id <= 3; ++id) {
-        const auto& disks = servers[id].server().disks();
+        const auto& disks = servers[id].server().reports().disks();
         REQUIRE(disks.contains(server_id{2}));
         CHECK(disks.at(server_id{2}).told.p99 == 2000);
     }
@@ -254,15 +260,15 @@ TEST_CASE("observations: a report reaches the other servers once", "[observation
         servers.start(id);
     }
     servers.run_for(5s);
-    servers[2].server().report("about server 2", servers[2].now());
+    servers[2].server().reports().report("about server 2", servers[2].now());
     servers.settle();
-    CHECK(servers[2].server().take_reports().empty());
+    CHECK(servers[2].server().reports().take_reports().empty());
     for (const std::uint32_t id : {1U, 3U}) {
-        const auto reports = servers[id].server().take_reports();
+        const auto reports = servers[id].server().reports().take_reports();
         REQUIRE(reports.size() == 1);
         CHECK(reports[0].from == server_id{2});
         CHECK(reports[0].content == "about server 2");
-        CHECK(servers[id].server().take_reports().empty());
+        CHECK(servers[id].server().reports().take_reports().empty());
     }
 }
 
@@ -273,9 +279,9 @@ TEST_CASE("request path: that of a multi is its first one", "[observations]") {
         delete_request{"/first", -1},
         multi_header{-1, true, -1}
     );
-    CHECK(replica::path_of_request(opcode::multi, body) == "/first");
-    CHECK(replica::path_of_request(opcode::multi, "").empty());
-    CHECK(replica::path_of_request(opcode::multi, body.substr(0, 11)).empty());
-    CHECK(replica::path_of_request(opcode::get_data, "\x7f\xff\xff\xff").empty());
-    CHECK(replica::path_of_request(opcode::ping, "").empty());
+    CHECK(zookeeper::path_of_request(opcode::multi, body) == "/first");
+    CHECK(zookeeper::path_of_request(opcode::multi, "").empty());
+    CHECK(zookeeper::path_of_request(opcode::multi, body.substr(0, 11)).empty());
+    CHECK(zookeeper::path_of_request(opcode::get_data, "\x7f\xff\xff\xff").empty());
+    CHECK(zookeeper::path_of_request(opcode::ping, "").empty());
 }

@@ -20,8 +20,8 @@ inline zab::membership members(std::uint32_t count, bool others_vote) {
 }
 
 /// Server 1 of them.
-inline replica::settings settings_of(const zab::membership& ensemble) {
-    replica::settings made;
+inline core::settings settings_of(const zab::membership& ensemble) {
+    core::settings made;
     made.storage = own_storage;
     made.ensemble = ensemble;
     return made;

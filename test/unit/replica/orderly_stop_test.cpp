@@ -48,8 +48,8 @@ TEST_CASE(
 
     CHECK(answered_xids(server.log_of(client)) == std::vector{1, 2, 3});
     CHECK(server.log_of(client).closed);
-    CHECK_FALSE(server.server().nodes().find("/waiting"));
-    CHECK_FALSE(server.server().nodes().find("/late"));
+    CHECK_FALSE(server.server().zookeeper().nodes().find("/waiting"));
+    CHECK_FALSE(server.server().zookeeper().nodes().find("/late"));
     CHECK(server.server().current_status(server.now()).outstanding == 0);
 }
 
@@ -89,7 +89,7 @@ TEST_CASE("orderly stop: a leader or follower answers across the hand-over", "[r
 }
 
 TEST_CASE("orderly stop: a new leader that serves no clients answers first", "[replica][stop]") {
-    replica::settings configured;
+    core::settings configured;
     configured.leader_serves = false;
     replica_ensemble servers{3, configured};
     const std::uint32_t leader = start_and_elect(servers);

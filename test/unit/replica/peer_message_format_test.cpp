@@ -1,6 +1,6 @@
 /// Holds docs/formats/peer-messages.md to the code: the examples there are what is written and
 /// read.
-#include "server/core/replica/peer_message.hpp"
+#include "test/support/peer_messages.hpp"
 #include "test/support/source_tree.hpp"
 
 #include <catch2/catch.hpp>
@@ -35,10 +35,10 @@ bytes octets_behind(const std::string& title) {
     return octets;
 }
 
-void check_example(const std::string& title, const peer_message& expected) {
+void check_example(const std::string& title, const test::peer_message& expected) {
     const bytes documented = octets_behind(title);
-    CHECK(encode(expected) == documented);
-    const std::optional<peer_message> read = decode_peer_message(documented);
+    CHECK(test::encode_peer_message(expected) == documented);
+    const std::optional<test::peer_message> read = test::decode_peer_message(documented);
     REQUIRE(read);
     CHECK(*read == expected);
 }
@@ -47,26 +47,36 @@ void check_example(const std::string& title, const peer_message& expected) {
 
 TEST_CASE("peer message format: the documented forward is what is sent", "[format]") {
     forwarded_request request{
-        9, documented_session, 5, opcode::create_session, {{"ip", "127.0.0.1"}}, {}};
+        9,
+        documented_session,
+        5,
+        static_cast<std::int32_t>(opcode::create_session),
+        {{"ip", "127.0.0.1"}},
+        {}};
     jute::writer{request.body}(std::int32_t{8000});
     check_example("000000", forward_message{epoch{3}, 7, 0, {request}});
 }
 
 TEST_CASE("peer message format: the documented revalidation is what is sent", "[format]") {
-    check_example("revalidate ", revalidate_message{epoch{3}, documented_session, 6, 8000});
+    check_example(
+        "revalidate ", zookeeper::revalidate_message{epoch{3}, documented_session, 6, 8000}
+    );
     const zxid newest{epoch{3}, 4};
-    check_example("touch ", touch_message{{{documented_session, 8000}}});
-    check_example("answer ", revalidate_answer{epoch{3}, documented_session, 6, true, newest});
+    check_example("touch ", zookeeper::touch_message{{{documented_session, 8000}}});
+    check_example(
+        "answer ", zookeeper::revalidate_answer{epoch{3}, documented_session, 6, true, newest}
+    );
 }
 
 TEST_CASE("peer message format: the documented types are those of the messages", "[format]") {
-    const auto type_of = [](const peer_message& message) {
-        return static_cast<int>(static_cast<std::uint8_t>(encode(message).front()));
+    const auto type_of = [](const test::peer_message& message) {
+        return static_cast<int>(static_cast<std::uint8_t>(test::encode_peer_message(message).front()
+        ));
     };
     CHECK(type_of(zab::message{zab::status_message{}}) == 0);
     CHECK(type_of(zab::message{zab::append_message{}}) == 6);
     CHECK(type_of(zab::message{zab::snapshot_answer{}}) == 13);
-    CHECK(type_of(touch_message{}) == 65);
+    CHECK(type_of(zookeeper::touch_message{}) == 65);
     CHECK(type_of(digests_message{}) == 68);
     CHECK(type_of(divergence_message{}) == 69);
     CHECK(type_of(disk_message{}) == 70);

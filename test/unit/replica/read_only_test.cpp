@@ -17,7 +17,7 @@ constexpr milliseconds entry_delay{3000}; // a tick of the settings
 struct lonely_server {
     explicit lonely_server(bool read_only_enabled = true)
         : ensemble(members(3, true)), disk(founded(ensemble)), driver(disk, [&] {
-            replica::settings configured = settings_of(ensemble);
+            core::settings configured = settings_of(ensemble);
             configured.read_only_enabled = read_only_enabled;
             return configured;
         }()) {}
@@ -44,29 +44,29 @@ errc error_of(replica_driver& server, replica_driver::connection client, bytes_v
 TEST_CASE("read only: it begins when nobody has led for a while", "[read-only]") {
     lonely_server server;
     server.driver.advance(entry_delay - milliseconds{1});
-    CHECK_FALSE(server.driver.server().is_read_only());
+    CHECK_FALSE(server.driver.server().zookeeper().is_read_only());
     const auto early = server.connect(true);
     CHECK(server.driver.log_of(early).closed);
     server.driver.advance(milliseconds{1});
-    CHECK(server.driver.server().is_read_only());
-    CHECK(server.driver.server().mode() == std::string{"read-only"});
+    CHECK(server.driver.server().zookeeper().is_read_only());
+    CHECK(server.driver.server().zookeeper().mode() == std::string{"read-only"});
     CHECK_FALSE(server.driver.server().is_serving());
 }
 
 TEST_CASE("read only: it never begins unless it is enabled", "[read-only]") {
     lonely_server server{false};
     server.driver.advance(entry_delay * 10);
-    CHECK_FALSE(server.driver.server().is_read_only());
+    CHECK_FALSE(server.driver.server().zookeeper().is_read_only());
     CHECK(server.driver.log_of(server.connect(true)).closed);
 }
 
 TEST_CASE("read only: a server without history has nothing to show", "[read-only]") {
     replica_disk empty;
-    replica::settings configured = settings_of(members(3, true));
+    core::settings configured = settings_of(members(3, true));
     configured.read_only_enabled = true;
     replica_driver server{empty, configured};
     server.advance(entry_delay * 10);
-    CHECK_FALSE(server.server().is_read_only());
+    CHECK_FALSE(server.server().zookeeper().is_read_only());
 }
 
 TEST_CASE("read only: who does not ask for it is sent away", "[read-only]") {
@@ -87,7 +87,7 @@ TEST_CASE("read only: a client gets a session of this server alone, and may read
     CHECK(handshake->read_only);
     CHECK(handshake->timeout_ms == 8000);
     CHECK(handshake->session != session_id{});
-    CHECK(server.driver.server().sessions().count() == 0);
+    CHECK(server.driver.server().zookeeper().sessions().count() == 0);
     CHECK(server.driver.server().last_applied() == before);
     const received_frame read =
         server.driver.call(client, request_frame(1, opcode::get_data, bytes_view{"/"}, true));
@@ -148,7 +148,7 @@ TEST_CASE("read only: a session of the ensemble is over for nobody here", "[read
     lonely_server server;
     server.driver.advance(entry_delay);
     const session_id elsewhere{std::int64_t{2} << 56}; // opened behind what is applied here
-    REQUIRE(server.driver.server().sessions().find(elsewhere) == nullptr);
+    REQUIRE(server.driver.server().zookeeper().sessions().find(elsewhere) == nullptr);
     const bytes password = session_password(secret{'s'}, elsewhere);
     const auto client = server.connect(true, elsewhere, password);
     CHECK(server.driver.log_of(client).closed);

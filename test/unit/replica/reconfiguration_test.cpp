@@ -10,8 +10,8 @@ using std::chrono::milliseconds;
 
 namespace {
 
-replica::settings open_to_all() {
-    replica::settings made;
+core::settings open_to_all() {
+    core::settings made;
     made.reconfig_enabled = true;
     made.preparation.access.skip_acl = true;
     return made;
@@ -31,7 +31,7 @@ bytes reconfig_frame(
 
 /// Three servers that serve.
 struct three_servers : replica_ensemble {
-    explicit three_servers(replica::settings configured = open_to_all())
+    explicit three_servers(core::settings configured = open_to_all())
         : replica_ensemble(3, std::move(configured)) {
         for (const std::uint32_t id : {1U, 2U, 3U}) {
             start(id);
@@ -57,7 +57,8 @@ struct three_servers : replica_ensemble {
 
     /// The text of /zookeeper/config at a server.
     bytes config(std::uint32_t at) {
-        return bytes{(*this)[at].server().nodes().find(tree::config_path)->data.value_or("")};
+        return bytes{
+            (*this)[at].server().zookeeper().nodes().find(tree::config_path)->data.value_or("")};
     }
 };
 
@@ -70,7 +71,7 @@ TEST_CASE("config: it is there from the first epoch on", "[replica][reconfig]") 
     for (const std::uint32_t id : {1U, 2U, 3U}) {
         CHECK(servers.config(id) == founders + "version=100000000");
     }
-    const stat shown = servers[1].server().nodes().find(tree::config_path)->to_stat();
+    const stat shown = servers[1].server().zookeeper().nodes().find(tree::config_path)->to_stat();
     CHECK(shown.version == -1);
     CHECK(shown.mzxid == zxid{0x100000000});
 }
@@ -174,7 +175,7 @@ TEST_CASE("reconfig: one at a time", "[replica][reconfig]") {
 }
 
 TEST_CASE("reconfig: only who may write the node may ask for it", "[replica][reconfig]") {
-    replica::settings closed = open_to_all();
+    core::settings closed = open_to_all();
     closed.preparation.access.skip_acl = false;
     three_servers servers{closed};
     const std::uint32_t at = servers.follower();
@@ -189,7 +190,7 @@ TEST_CASE("reconfig: only who may write the node may ask for it", "[replica][rec
 }
 
 TEST_CASE("reconfig: it can be switched off", "[replica][reconfig]") {
-    replica::settings off = open_to_all();
+    core::settings off = open_to_all();
     off.reconfig_enabled = false;
     three_servers servers{off};
     const std::uint32_t at = servers.follower();
@@ -250,12 +251,12 @@ TEST_CASE("reconfig: nothing of the leader's own overtakes one that waits", "[re
     const session_id ended = leader.log_of(other).handshake->session;
     servers.begin_admission();
     leader.send(client, reconfig_frame(1, {}, "3"));
-    CHECK_FALSE(leader.server().end_session(ended, leader.now()));
+    CHECK_FALSE(leader.server().zookeeper().end_session(ended, leader.now()));
     servers.run_for(milliseconds{100});
     CHECK(leader.log_of(client).take().header.error == errc::ok);
-    CHECK(leader.server().end_session(ended, leader.now()));
+    CHECK(leader.server().zookeeper().end_session(ended, leader.now()));
     servers.run_for(milliseconds{100});
-    CHECK(leader.server().sessions().find(ended) == nullptr);
+    CHECK(leader.server().zookeeper().sessions().find(ended) == nullptr);
 }
 
 TEST_CASE("reconfig: the leader leaves and its client is answered", "[replica][reconfig]") {
@@ -268,7 +269,7 @@ TEST_CASE("reconfig: the leader leaves and its client is answered", "[replica][r
     CHECK(servers.leader() != leader);
     CHECK(servers.leader() != 0);
     CHECK(servers[leader].server().is_following());
-    CHECK(servers[leader].server().mode() == std::string_view{"observer"});
+    CHECK(servers[leader].server().zookeeper().mode() == std::string_view{"observer"});
     servers[leader].send(client, create_frame(2, "/a"));
     servers.settle();
     CHECK(servers[leader].log_of(client).take().header.error == errc::ok);
@@ -307,13 +308,13 @@ TEST_CASE(
     servers.start(4);
     servers.run_for(milliseconds{1000});
     CHECK(servers[4].server().is_following());
-    CHECK(servers[4].server().mode() == std::string_view{"observer"});
+    CHECK(servers[4].server().zookeeper().mode() == std::string_view{"observer"});
     CHECK(servers.config(4) == founders + "version=100000000");
     const std::uint32_t at = servers.follower();
     const auto client = servers.open(at);
     CHECK(servers.call(at, client, reconfig_frame(1, line_of(4), {})).header.error == errc::ok);
     servers.run_for(milliseconds{100});
-    CHECK(servers[4].server().mode() == std::string_view{"follower"});
+    CHECK(servers[4].server().zookeeper().mode() == std::string_view{"follower"});
     // Three of four are enough.
     servers.crash(servers.leader());
     servers.run_for(milliseconds{3000});

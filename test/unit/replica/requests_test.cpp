@@ -211,9 +211,9 @@ TEST_CASE("requests: closeSession is answered and what follows is dropped", "[re
     CHECK(test.next().header.id == xid{2});
     CHECK(test.server.log_of(test.client).frames.empty());
     CHECK(test.server.log_of(test.client).closed);
-    CHECK_FALSE(test.server.server().nodes().find("/e"));
-    CHECK_FALSE(test.server.server().nodes().find("/later"));
-    CHECK(test.server.server().sessions().count() == 0);
+    CHECK_FALSE(test.server.server().zookeeper().nodes().find("/e"));
+    CHECK_FALSE(test.server.server().zookeeper().nodes().find("/later"));
+    CHECK(test.server.server().zookeeper().sessions().count() == 0);
 }
 
 TEST_CASE(
@@ -227,7 +227,7 @@ TEST_CASE(
     CHECK_FALSE(test.server.log_of(test.client).closed);
     test.server.advance(std::chrono::milliseconds{3'100});
     CHECK(test.server.log_of(test.client).closed);
-    CHECK_FALSE(test.server.server().nodes().find("/e"));
+    CHECK_FALSE(test.server.server().zookeeper().nodes().find("/e"));
     CHECK(test.server.log_of(watcher).take().event_text() == "deleted /e");
 }
 
@@ -269,9 +269,9 @@ TEST_CASE(
     }
     replica_driver server{disk};
     server.advance(std::chrono::milliseconds{9'000});
-    CHECK(server.server().sessions().find(opened.session) != nullptr);
+    CHECK(server.server().zookeeper().sessions().find(opened.session) != nullptr);
     server.advance(std::chrono::milliseconds{9'000});
-    CHECK(server.server().sessions().find(opened.session) == nullptr);
+    CHECK(server.server().zookeeper().sessions().find(opened.session) == nullptr);
 }
 
 TEST_CASE(
@@ -290,7 +290,7 @@ TEST_CASE(
     "requests: a connection with too many waiting requests is not read further",
     "[requests][limits]"
 ) {
-    replica::settings configured;
+    core::settings configured;
     configured.limits.waiting_per_connection_max = 3;
     replica_disk disk;
     replica_driver server{disk, configured};
@@ -299,18 +299,18 @@ TEST_CASE(
     for (std::int32_t id = 1; id <= 2; ++id) {
         server.send(client, create_frame(id, "/n" + std::to_string(id)));
     }
-    CHECK(server.server().wants_input(client));
+    CHECK(server.server().zookeeper().wants_input(client));
     server.send(client, create_frame(3, "/n3"));
-    CHECK_FALSE(server.server().wants_input(client));
-    CHECK(server.server().wants_input(other));
+    CHECK_FALSE(server.server().zookeeper().wants_input(client));
+    CHECK(server.server().zookeeper().wants_input(other));
     server.settle();
-    CHECK(server.server().wants_input(client));
+    CHECK(server.server().zookeeper().wants_input(client));
 }
 
 TEST_CASE(
     "requests: busy connections are not read while too much is outstanding", "[requests][limits]"
 ) {
-    replica::settings configured;
+    core::settings configured;
     configured.limits.outstanding_max = 2;
     replica_disk disk;
     replica_driver server{disk, configured};
@@ -319,8 +319,8 @@ TEST_CASE(
     for (std::int32_t id = 1; id <= 3; ++id) {
         server.send(busy, create_frame(id, "/n" + std::to_string(id)));
     }
-    CHECK_FALSE(server.server().wants_input(busy));
-    CHECK(server.server().wants_input(idle));
+    CHECK_FALSE(server.server().zookeeper().wants_input(busy));
+    CHECK(server.server().zookeeper().wants_input(idle));
 }
 
 TEST_CASE(
@@ -342,9 +342,12 @@ TEST_CASE(
     }
     replica_driver server{disk};
     for (int id = 1; id <= 6; ++id) {
-        CHECK(server.server().nodes().find("/n" + std::to_string(id)).has_value());
+        CHECK(server.server().zookeeper().nodes().find("/n" + std::to_string(id)).has_value());
     }
-    CHECK(server.server().nodes().current_digest() == server.server().nodes().compute_digest());
+    CHECK(
+        server.server().zookeeper().nodes().current_digest() ==
+        server.server().zookeeper().nodes().compute_digest()
+    );
 }
 
 TEST_CASE(
@@ -403,7 +406,7 @@ TEST_CASE(
     CHECK(test.server.log_of(test.client).frames[1].header.error == errc::ok);
     CHECK(test.server.log_of(test.client).frames[2].header.error == errc::auth_failed);
     CHECK(test.server.log_of(test.client).closed);
-    CHECK_FALSE(test.server.server().nodes().find("/b"));
+    CHECK_FALSE(test.server.server().zookeeper().nodes().find("/b"));
 }
 
 // Found by simulation seed 27: a read that waited between two writes was left out when the session
@@ -414,7 +417,7 @@ TEST_CASE(
     one_client test;
     const auto other = test.server.open(60'000);
     test.server.send(other, request_frame(1, opcode::ping));
-    const auto expires = *test.server.server().sessions().next_deadline();
+    const auto expires = *test.server.server().zookeeper().sessions().next_deadline();
     test.server.server().on_tick({expires - std::chrono::milliseconds{1}, test.server.now().wall_ms}
     );
     test.server.server().on_tick({expires, test.server.now().wall_ms});
@@ -430,7 +433,7 @@ TEST_CASE("requests: who could not be heard is not over", "[requests][session]")
     one_client test;
     const session_id session = test.server.log_of(test.client).handshake->session;
     const auto is_open = [&] {
-        return test.server.server().sessions().find(session) != nullptr;
+        return test.server.server().zookeeper().sessions().find(session) != nullptr;
     };
     test.server.advance(std::chrono::milliseconds{1'000});
     test.server.sleep(std::chrono::milliseconds{30'000});
@@ -448,7 +451,7 @@ TEST_CASE("requests: who could not be heard is not over", "[requests][session]")
 }
 
 TEST_CASE("requests: after a very long absence nobody keeps what he has for as long", "[session]") {
-    replica::settings configured;
+    core::settings configured;
     configured.session_timeout_ms_max = 20'000;
     replica_disk disk;
     replica_driver server{disk, configured};
@@ -456,27 +459,27 @@ TEST_CASE("requests: after a very long absence nobody keeps what he has for as l
     server.advance(std::chrono::milliseconds{1'000});
     server.sleep(std::chrono::hours{10});
     server.advance(std::chrono::milliseconds{500});
-    CHECK(server.server().sessions().find(session) != nullptr);
+    CHECK(server.server().zookeeper().sessions().find(session) != nullptr);
     server.advance(std::chrono::milliseconds{24'000});
-    CHECK(server.server().sessions().find(session) == nullptr);
+    CHECK(server.server().zookeeper().sessions().find(session) == nullptr);
 }
 
 TEST_CASE(
     "requests: a connection with too many reads behind a write is not read further",
     "[requests][limits]"
 ) {
-    replica::settings configured;
+    core::settings configured;
     configured.limits.deferred_per_connection_max = 2;
     replica_disk disk;
     replica_driver server{disk, configured};
     const auto client = server.open();
     server.send(client, create_frame(1, "/a"));
     server.send(client, get_frame(2, "/a"));
-    CHECK(server.server().wants_input(client));
+    CHECK(server.server().zookeeper().wants_input(client));
     server.send(client, get_frame(3, "/a"));
-    CHECK_FALSE(server.server().wants_input(client));
+    CHECK_FALSE(server.server().zookeeper().wants_input(client));
     server.settle();
-    CHECK(server.server().wants_input(client));
+    CHECK(server.server().zookeeper().wants_input(client));
 }
 
 } // namespace requests_test

@@ -8,7 +8,7 @@ namespace conclave::test {
 namespace {
 
 /// Resumes the session and asks whether /a exists, without waiting for anything.
-replica::connection_id resume_and_ask(replica_driver& at, const connect_outcome& session) {
+zookeeper::connection_id resume_and_ask(replica_driver& at, const connect_outcome& session) {
     const auto made = at.connect();
     at.send(made, connect_frame(10'000, session.session, session.password));
     at.send(made, request_frame(2, opcode::exists, bytes_view{"/a"}, false));
@@ -117,7 +117,7 @@ TEST_CASE("resumption: a write that a read has missed never takes effect", "[rep
 
     trio.servers.crash(trio.leader);
     REQUIRE(trio.servers.elect() != 0);
-    CHECK_FALSE(trio[2].server().nodes().find("/a"));
+    CHECK_FALSE(trio[2].server().zookeeper().nodes().find("/a"));
     CHECK(trio[1].log_of(first).closed);
 }
 

@@ -9,13 +9,13 @@ using namespace conclave::replica;
 namespace {
 
 constexpr session_id travelling{7};
-constexpr session_place at_home{server_id{1}, 10};
-constexpr session_place abroad{server_id{2}, 20};
+constexpr zookeeper::session_place at_home{server_id{1}, 10};
+constexpr zookeeper::session_place abroad{server_id{2}, 20};
 
 } // namespace
 
 TEST_CASE("session directory: the first place of a session is right", "[replica][sessions]") {
-    session_directory places;
+    zookeeper::session_directory places;
     CHECK(places.is_at(travelling, abroad));
     CHECK_FALSE(places.is_at(travelling, at_home));
     places.restart(); // the next epoch knows nothing yet
@@ -25,7 +25,7 @@ TEST_CASE("session directory: the first place of a session is right", "[replica]
 TEST_CASE(
     "session directory: a session that moves is at its new place only", "[replica][sessions]"
 ) {
-    session_directory places;
+    zookeeper::session_directory places;
     REQUIRE(places.begin_opening(travelling, at_home));
     CHECK_FALSE(places.begin_opening(travelling, abroad));
     places.on_opened(travelling);
@@ -40,7 +40,7 @@ TEST_CASE(
 TEST_CASE(
     "session directory: a session returns if its new connection has ended", "[replica][sessions]"
 ) {
-    session_directory places;
+    zookeeper::session_directory places;
     places.move(travelling, at_home);
     places.move(travelling, abroad);
     CHECK(places.give_back(travelling, abroad) == at_home);
@@ -51,7 +51,7 @@ TEST_CASE(
     "session directory: a session does not return to a connection that has ended",
     "[replica][sessions]"
 ) {
-    session_directory places;
+    zookeeper::session_directory places;
     places.move(travelling, at_home);
     places.move(travelling, abroad);
     CHECK_FALSE(places.give_back(travelling, at_home));
@@ -61,8 +61,8 @@ TEST_CASE(
 }
 
 TEST_CASE("session directory: a session never returns past a write", "[replica][sessions]") {
-    constexpr session_place third{server_id{3}, 30};
-    session_directory places;
+    constexpr zookeeper::session_place third{server_id{3}, 30};
+    zookeeper::session_directory places;
     places.move(travelling, at_home);
     places.move(travelling, abroad);
     places.note_write(travelling);
@@ -76,9 +76,9 @@ TEST_CASE("session directory: a session never returns past a write", "[replica][
 }
 
 TEST_CASE("session directory: questions wait for what decides them", "[replica][sessions]") {
-    session_directory places;
-    const revalidate_message about_it{epoch{1}, travelling, 20, 4000};
-    const revalidate_message about_another{epoch{1}, session_id{8}, 21, 4000};
+    zookeeper::session_directory places;
+    const zookeeper::revalidate_message about_it{epoch{1}, travelling, 20, 4000};
+    const zookeeper::revalidate_message about_another{epoch{1}, session_id{8}, 21, 4000};
     places.await_close({server_id{2}, about_it});
     places.await_close({server_id{2}, about_another});
     const auto decided = places.on_closed(travelling);

@@ -13,22 +13,22 @@ constexpr std::chrono::milliseconds interval{500};
 
 /// Connections with sessions 1 to `count`.
 struct connected_clients {
-    client_table clients;
-    session_touches touches;
+    zookeeper::client_table clients;
+    zookeeper::session_touches touches;
 
     explicit connected_clients(std::int64_t count) {
         for (std::int64_t id = 1; id <= count; ++id) {
-            connection& added = clients.add({}, {});
+            zookeeper::connection& added = clients.add({}, {});
             added.session = session_id{id};
             added.timeout_ms = 4000;
         }
     }
 
     void touch_all() {
-        clients.for_each([&](connection& each) { touches.add(each); });
+        clients.for_each([&](zookeeper::connection& each) { touches.add(each); });
     }
 
-    std::vector<touch_message> report(time_point now, std::size_t count_max = 100) {
+    std::vector<zookeeper::touch_message> report(time_point now, std::size_t count_max = 100) {
         return touches.take_report(clients, now, interval, count_max);
     }
 };
@@ -41,7 +41,7 @@ TEST_CASE("session touches: a busy session is reported once per interval", "[rep
     busy.touch_all();
     const auto first = busy.report(1s);
     REQUIRE(first.size() == 1);
-    CHECK(first[0].sessions == std::vector{touched_session{session_id{1}, 4000}});
+    CHECK(first[0].sessions == std::vector{zookeeper::touched_session{session_id{1}, 4000}});
     busy.touch_all();
     CHECK(busy.report(1499ms).empty());
     CHECK(busy.touches.next_deadline() == time_point{1500ms});

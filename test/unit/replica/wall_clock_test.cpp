@@ -22,7 +22,7 @@ public:
         const std::chrono::milliseconds shift = slept + ahead - ahead_;
         ahead_ = ahead;
         server_.reset();
-        replica::settings configured;
+        core::settings configured;
         configured.preparation.extended_types = true;
         configured.reaper.check_interval = 1s;
         server_.emplace(
@@ -49,7 +49,7 @@ public:
     void advance(std::chrono::milliseconds by) { server_->advance(by); }
 
     [[nodiscard]] bool has(bytes_view path) {
-        return server_->server().nodes().find(path).has_value();
+        return server_->server().zookeeper().nodes().find(path).has_value();
     }
 
     /// What a right clock shows.

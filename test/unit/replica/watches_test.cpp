@@ -196,13 +196,13 @@ TEST_CASE(
     );
     test.write(frame);
     CHECK(test.events().empty());
-    CHECK(test.server.server().watches().watch_count() == 0);
+    CHECK(test.server.server().zookeeper().watches().watch_count() == 0);
 }
 
 TEST_CASE("watches: they go with their connection", "[watches]") {
     two_clients test;
     test.watch(opcode::exists, "/a");
     test.server.disconnect(test.watcher);
-    CHECK(test.server.server().watches().watch_count() == 0);
+    CHECK(test.server.server().zookeeper().watches().watch_count() == 0);
     test.write(create_frame(1, "/a"));
 }

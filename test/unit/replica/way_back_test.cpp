@@ -8,8 +8,8 @@ namespace conclave::test {
 
 namespace {
 
-replica::settings with_way_back() {
-    replica::settings made;
+core::settings with_way_back() {
+    core::settings made;
     made.keeps_way_back = true;
     return made;
 }
@@ -19,7 +19,7 @@ bool opens_with_way_back(replica_ensemble& servers) {
     const auto client = leader.open();
     servers.settle();
     const connect_outcome opened = leader.log_of(client).handshake.value();
-    return opened.password == replica::zookeeper_session_password(opened.session.value);
+    return opened.password == zookeeper::zookeeper_session_password(opened.session.value);
 }
 
 /// @return a follower
@@ -61,7 +61,7 @@ TEST_CASE("way back: only its first session needs every member", "[replica][take
 }
 
 TEST_CASE("way back: after a takeover an absent member is not awaited", "[replica][takeover]") {
-    replica::settings configured = with_way_back();
+    core::settings configured = with_way_back();
     configured.bootstraps_at_once = true;
     replica_ensemble servers{3, configured};
     servers.crash(start_three(servers));
@@ -72,7 +72,7 @@ TEST_CASE("way back: its first session saves the newer format", "[replica][takeo
     replica_disk disk;
     replica_driver server{disk, with_way_back()};
     server.open();
-    CHECK(server.server().keys().is_active());
+    CHECK(server.server().etcd().keys().is_active());
     CHECK(server.server().newest_checkpoint().at == server.server().last_applied());
 }
 

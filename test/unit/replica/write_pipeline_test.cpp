@@ -15,8 +15,7 @@ constexpr std::size_t body_size = 36; // with 64 for the rest of a request: 100
 write_pipeline unsent_writes(int count) {
     write_pipeline made;
     for (int index = 0; index < count; ++index) {
-        own_write& next = made.add();
-        next.sequence = next.request.sequence = made.draw_sequence();
+        own_write& next = made.add({});
         next.request.body = bytes(body_size, 'x');
         made.resize(next, body_size);
     }
@@ -48,7 +47,7 @@ TEST_CASE("write pipeline: a message holds the oldest writes that fit", "[replic
 TEST_CASE("write pipeline: all that is not applied is sent again", "[replica][writes]") {
     write_pipeline writes = unsent_writes(3);
     static_cast<void>(writes.take_message(epoch{3}, 9, 1000));
-    CHECK(writes.take_committed(1).sequence == 1);
+    CHECK(writes.take_committed(1).request.sequence == 1);
     writes.send_again();
     CHECK(numbers_in(writes.take_message(epoch{4}, 9, 1000)) == std::vector<std::uint64_t>{2, 3});
 }
@@ -65,7 +64,7 @@ TEST_CASE("write pipeline: its size follows each write", "[replica][writes]") {
     write_pipeline writes = unsent_writes(2);
     writes.resize(writes.next_unsent(), 100);
     CHECK(writes.size() == 100 + body_size);
-    writes.forget_if([](const own_write& each) { return each.sequence == 1; });
+    writes.forget_if([](const own_write& each) { return each.request.sequence == 1; });
     CHECK(writes.size() == body_size);
     CHECK(writes.count() == 1);
 }
@@ -87,9 +86,9 @@ TEST_CASE(
     "write pipeline: a write that its client gave up goes if no leader has it", "[replica][writes]"
 ) {
     write_pipeline writes = unsent_writes(2);
-    writes.next_unsent().call = {1, 5};
+    writes.next_unsent().client = 5;
 
-    writes.abandon({1, 5});
+    writes.abandon(nullptr, 5);
 
     CHECK(writes.count() == 1);
     CHECK(writes.size() == body_size);
@@ -100,12 +99,12 @@ TEST_CASE(
     "write pipeline: a write that a leader may have logged stays in its place", "[replica][writes]"
 ) {
     write_pipeline writes = unsent_writes(2);
-    writes.next_unsent().call = {1, 5};
+    writes.next_unsent().client = 5;
     static_cast<void>(writes.take_message(epoch{3}, 9, 1000));
     writes.send_again();
 
-    writes.abandon({1, 5});
+    writes.abandon(nullptr, 5);
 
     CHECK(writes.count() == 2);
-    CHECK(writes.take_committed(1).call == kv::call_id{});
+    CHECK(writes.take_committed(1).client == 0);
 }

@@ -17,13 +17,13 @@ private:
 };
 
 TEST_CASE("login service: a closed connection leaves no token and no login", "[sasl]") {
-    const replica::connection_id first{1};
-    const replica::connection_id second{2};
+    const zookeeper::connection_id first{1};
+    const zookeeper::connection_id second{2};
     std::promise<void> is_busy;
     std::promise<void> may_continue;
     std::promise<void> is_done;
     std::vector<bytes> answers;
-    const auto report = [&](replica::connection_id, const outcome& checked) {
+    const auto report = [&](zookeeper::connection_id, const outcome& checked) {
         answers.push_back(*checked->token);
         if (answers.size() == 1) {
             is_busy.set_value();
@@ -59,10 +59,10 @@ TEST_CASE("login service: a mechanism that throws fails the login", "[sasl]") {
             throw std::length_error{"too long"};
         }},
         {},
-        [&](replica::connection_id, outcome checked) {
+        [&](zookeeper::connection_id, outcome checked) {
             reported.set_value(std::move(checked));
         }};
-    service.check({replica::connection_id{1}, "a"});
+    service.check({zookeeper::connection_id{1}, "a"});
     CHECK_FALSE(reported.get_future().get().has_value());
 }
 

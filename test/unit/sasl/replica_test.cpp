@@ -22,9 +22,9 @@ bytes create_a_for(bytes_view scheme, std::optional<bytes_view> id) {
 }
 
 struct sasl_server {
-    explicit sasl_server(void (*change)(replica::authentication_settings&) = [](auto&) {})
+    explicit sasl_server(void (*change)(zookeeper::authentication_settings&) = [](auto&) {})
         : driver(disk, [change] {
-            replica::settings made;
+            core::settings made;
             made.preparation.access.sasl_enabled = true;
             made.authentication.has_sasl = true;
             change(made.authentication);
@@ -45,7 +45,7 @@ struct sasl_server {
     }
 
     codes answer(const sasl::outcome& checked) {
-        driver.server().on_login(client, checked, driver.now());
+        driver.server().zookeeper().on_login(client, checked, driver.now());
         return send({});
     }
 

@@ -4,7 +4,7 @@
 #include "server/core/etcd/kv/state/rights.hpp"
 #include "server/core/etcd/service/key_calls.hpp"
 
-namespace conclave::replica {
+namespace conclave::etcd {
 
 using kv::method;
 
@@ -46,11 +46,11 @@ bytes_view key_calls::caller_of(const kv::call& what) {
     if (what.token.empty()) {
         return what.user;
     }
-    const std::optional<secret> key = host_.ensemble_secret();
+    const std::optional<secret> key = host_.history().password_key();
     if (!key) {
         return kv::caller_with_invalid_token;
     }
-    const login_tokens::owner found = tokens_.use(*key, what.token, host_.wall_ms());
+    const login_tokens::owner found = tokens_.use(*key, what.token, host_.time_of_input().wall_ms);
     // etcd 3.5 needs no token for these, so clients that move to another member do not renew it.
     const bool may_be_expired =
         what.what == method::lease_keep_alive || what.what == method::member_list;
@@ -61,7 +61,7 @@ bytes key_calls::user_of(const kv::call& what) const {
     if (what.token.empty()) {
         return bytes{kv::user_name(what.user)};
     }
-    const std::optional<secret> key = host_.ensemble_secret();
+    const std::optional<secret> key = host_.history().password_key();
     return key ? tokens_.name_in(*key, what.token) : bytes{};
 }
 
@@ -74,7 +74,7 @@ kv::error key_calls::objection_to(const kv::call& what) const {
     case method::txn: // their keys are checked when they are carried out
         return kv::check_login(keys_.access(), what.user);
     case method::member_list:
-        if (settings_.keys.lists_members_without_login) {
+        if (settings_.lists_members_without_login) {
             return kv::error::none;
         }
         [[fallthrough]];
@@ -94,4 +94,4 @@ void key_calls::end_unchecked_streams() {
     }
 }
 
-} // namespace conclave::replica
+} // namespace conclave::etcd

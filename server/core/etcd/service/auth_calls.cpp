@@ -3,7 +3,7 @@
 #include "server/core/etcd/kv/state/access_reads.hpp"
 #include "server/core/etcd/service/key_calls.hpp"
 
-namespace conclave::replica {
+namespace conclave::etcd {
 
 using kv::method;
 
@@ -85,7 +85,8 @@ void key_calls::finish_login(const kv::call& what, bytes_view verified_hash) {
     if (!keys_.access().is_enabled() || user == nullptr || user->password_hash != verified_hash) {
         return begin_login(what); // changed in the meantime
     }
-    const bytes token = tokens_.issue(host_.ensemble_secret().value(), name, host_.wall_ms());
+    const bytes token =
+        tokens_.issue(host_.history().password_key().value(), name, host_.time_of_input().wall_ms);
     answer(what.id, kv::encode(kv::authenticate_response{{}, {token}}));
 }
 
@@ -117,4 +118,4 @@ void key_calls::finish_password_change(const kv::call& what, bytes_view hash) {
     });
 }
 
-} // namespace conclave::replica
+} // namespace conclave::etcd

@@ -1,24 +1,24 @@
 #include "server/core/etcd/service/auto_compaction.hpp"
 
-namespace conclave::replica {
+namespace conclave::etcd {
 
 auto_compaction::auto_compaction(const key_settings& settings)
     : kept_count_(settings.compaction_revision_count) {
     if (settings.compaction_revision_count > 0) {
         interval_ = std::chrono::minutes{5};
     } else {
-        interval_ = session::time_point{settings.compaction_period} / samples_per_period;
+        interval_ = replica::time_point{settings.compaction_period} / samples_per_period;
     }
 }
 
-void auto_compaction::restart(session::time_point now) {
+void auto_compaction::restart(replica::time_point now) {
     due_ = now + interval_;
     samples_.clear();
 }
 
 std::optional<std::int64_t>
-auto_compaction::on_tick(std::int64_t revision, session::time_point now) {
-    if (interval_ == session::time_point{} || now < due_) {
+auto_compaction::on_tick(std::int64_t revision, replica::time_point now) {
+    if (interval_ == replica::time_point{} || now < due_) {
         return std::nullopt;
     }
     due_ = now + interval_;
@@ -38,8 +38,8 @@ auto_compaction::on_tick(std::int64_t revision, session::time_point now) {
     return wanted;
 }
 
-std::optional<session::time_point> auto_compaction::next_deadline() const {
-    return interval_ == session::time_point{} ? std::nullopt : std::optional{due_};
+std::optional<replica::time_point> auto_compaction::next_deadline() const {
+    return interval_ == replica::time_point{} ? std::nullopt : std::optional{due_};
 }
 
-} // namespace conclave::replica
+} // namespace conclave::etcd

@@ -1,9 +1,9 @@
 /// The ensemble as etcd clients see it: its members and their status.
 #include "server/core/etcd/kv/messages/caller.hpp"
 #include "server/core/etcd/kv/messages/maintenance_messages.hpp"
-#include "server/core/etcd/service/key_calls.hpp"
 #include "server/core/etcd/service/member_change.hpp"
 #include "server/core/etcd/service/member_numbers.hpp"
+#include "server/core/etcd/service/service.hpp"
 
 #include <fmt/format.h>
 
@@ -12,7 +12,7 @@
 
 #include "conclave/server_list.hpp"
 
-namespace conclave::replica {
+namespace conclave::etcd {
 
 using kv::method;
 
@@ -49,17 +49,17 @@ void key_calls::publish_client_urls() {
         return;
     }
     kv::member own;
-    const bytes name = name_of(settings_.self);
-    own.id = number_of(settings_.self);
+    const bytes name = name_of(server_.self);
+    own.id = number_of(server_.self);
     own.name = {name};
-    for (const bytes& each : settings_.keys.client_urls) {
+    for (const bytes& each : settings_.client_urls) {
         own.client_urls.push_back({each});
     }
     const std::optional<kv::member> known = keys_.find_member(own.id);
     const bool is_published =
         known ? known->client_urls == own.client_urls : own.client_urls.empty();
     if (!is_published) {
-        host_.submit_order({}, method::publish, kv::server_caller, kv::encode(own));
+        owner_.submit_order({}, method::publish, kv::server_caller, kv::encode(own));
     }
 }
 
@@ -70,7 +70,7 @@ void key_calls::list_members(kv::call_id for_whom, server_id added) {
         return kv::text_view{texts.emplace_back(std::move(text))};
     };
     kv::member_list_response all;
-    for (const zab::member& each : host_.members_in_force().members) {
+    for (const zab::member& each : host_.history().members().stable.members) {
         kv::member& listed = all.members.emplace_back();
         listed.id = number_of(each.id);
         listed.name = kept(name_of(each.id));
@@ -80,8 +80,8 @@ void key_calls::list_members(kv::call_id for_whom, server_id added) {
                 listed.peer_urls.push_back(kept(url_of(address)));
             }
         }
-        if (each.id == settings_.self) {
-            for (const bytes& url : settings_.keys.client_urls) {
+        if (each.id == server_.self) {
+            for (const bytes& url : settings_.client_urls) {
                 listed.client_urls.push_back({url});
             }
         } else if (const auto published = keys_.find_member(listed.id)) {
@@ -99,7 +99,7 @@ void key_calls::list_members(kv::call_id for_whom, server_id added) {
 }
 
 void key_calls::change_members(const kv::call& what) {
-    const zab::membership& members = host_.members_in_force();
+    const zab::membership& members = host_.history().members().stable;
     if (!host_.place().is_serving()) {
         return end(what.id, kv::error::unhealthy);
     }
@@ -114,7 +114,7 @@ void key_calls::change_members(const kv::call& what) {
     }
     bytes request;
     jute::writer{request}(*planned);
-    host_.submit_order(what.id, what.what, what.user, request);
+    owner_.submit_order(what.id, what.what, what.user, request);
 }
 
 void key_calls::on_members_changed(kv::call_id by, method how, bytes_view request) {
@@ -126,16 +126,16 @@ void key_calls::on_members_changed(kv::call_id by, method how, bytes_view reques
 }
 
 void key_calls::answer_status(kv::call_id for_whom) {
-    const ensemble_place place = host_.place();
+    const replica::ensemble_place place = host_.place();
     kv::status_response told;
     told.version = {announced_version};
     told.db_size = keys_.stored_size();
     told.db_size_in_use = told.db_size;
     told.leader = place.is_serving() ? number_of(place.leader) : 0;
-    told.raft_index = static_cast<std::uint64_t>(place.applied.value);
+    told.raft_index = static_cast<std::uint64_t>(owner_.orders_finished_up_to().value);
     told.raft_applied_index = told.raft_index;
     told.raft_term = place.current.value;
-    told.is_learner = !host_.members_in_force().is_voter(settings_.self);
+    told.is_learner = !host_.history().members().stable.is_voter(server_.self);
     std::deque<bytes> texts; // the message holds views of them
     for (const kv::alarm_member& each : alarms()) {
         told.errors.push_back({texts.emplace_back(alarm_text(each))});
@@ -146,4 +146,4 @@ void key_calls::answer_status(kv::call_id for_whom) {
     answer(for_whom, kv::encode(told));
 }
 
-} // namespace conclave::replica
+} // namespace conclave::etcd

@@ -1,9 +1,9 @@
 /// Serves the calls that the lock service makes inside the server.
-#include "server/core/etcd/service/key_calls.hpp"
+#include "server/core/etcd/service/service.hpp"
 
 #include <span>
 
-namespace conclave::replica {
+namespace conclave::etcd {
 
 lock_service::host key_calls::make_lock_host() {
     return {
@@ -19,7 +19,7 @@ void key_calls::begin_inner_calls(time_point now) {
     for (const lock_service::inner_call& each : locks_.take_inner_calls()) {
         if (!each.what) {
             forget(each.id);
-            host_.abandon_order(each.id);
+            owner_.abandon_order(each.id);
             continue;
         }
         dispatch({each.id, *each.what, each.request, false, each.user}, now);
@@ -49,4 +49,4 @@ void key_calls::deliver_inner_output(std::vector<kv::call_output>& all) {
     }
 }
 
-} // namespace conclave::replica
+} // namespace conclave::etcd

@@ -4,13 +4,14 @@
 #include "server/core/etcd/kv/messages/kv_messages.hpp"
 #include "server/core/etcd/service/member_change.hpp"
 #include "server/core/etcd/service/member_numbers.hpp"
+#include "server/core/etcd/service/service.hpp"
 #include "server/core/zab/core.hpp"
 
 #include <algorithm>
 #include <iterator>
 #include <utility>
 
-namespace conclave::replica {
+namespace conclave::etcd {
 
 using kv::method;
 
@@ -21,17 +22,20 @@ constexpr time_point leader_silence_max = zab::timing{}.lease;
 
 } // namespace
 
-key_calls::key_calls(const kv::state& keys, const settings& configured, call_host& host)
+key_calls::key_calls(
+    const kv::state& keys, const key_settings& configured, replica::host& host, service& owner
+)
     : keys_(keys)
     , settings_(configured)
     , host_(host)
-    , reads_(configured.keys.unsent_answers_max)
-    , watches_(keys, configured.keys.watches)
-    , questions_(configured.boot)
-    , compaction_(configured.keys)
-    , tokens_(keys.access(), configured.keys.token_time_to_live)
+    , owner_(owner)
+    , reads_(configured.unsent_answers_max)
+    , watches_(keys, configured.watches)
+    , questions_(server_.boot)
+    , compaction_(configured)
+    , tokens_(keys.access(), configured.token_time_to_live)
     , is_auth_enabled_(keys.access().is_enabled())
-    , locks_(keys, make_lock_host(), configured.keys.lock_size_max) {
+    , locks_(keys, make_lock_host(), configured.lock_size_max) {
     keys_.for_each_lease([&](const kv::granted_lease& each) { leases_.open(each, {}); });
 }
 
@@ -81,20 +85,20 @@ void key_calls::dispatch(const kv::call& what, time_point now) {
 
 void key_calls::begin_key_call(const kv::call& what) {
     const kv::examined_request found =
-        kv::examine(what.what, what.request, settings_.keys.request_size_max);
+        kv::examine(what.what, what.request, settings_.request_size_max);
     if (found.objection != kv::error::none) {
         return end(what.id, found.objection);
     }
     if (!found.is_read) {
         const bool is_grant = what.what == method::lease_grant;
         return is_grant
-                   ? host_.submit_order(what.id, what.what, what.user, with_lease_id(what.request))
-                   : host_.submit_order(what.id, what.what, what.user, what.request);
+                   ? owner_.submit_order(what.id, what.what, what.user, with_lease_id(what.request))
+                   : owner_.submit_order(what.id, what.what, what.user, what.request);
     }
     // A standalone server has applied every write that it has acknowledged.
-    const ensemble_place place = host_.place();
+    const replica::ensemble_place place = host_.place();
     if (found.is_serializable || (place.is_alone && place.is_leading)) {
-        std::size_t steps = settings_.limits.steps_at_once;
+        std::size_t steps = settings_.steps_at_once;
         return reads_.begin(keys_, what, header(), steps);
     }
     reads_.await_barrier(what);
@@ -166,7 +170,7 @@ void key_calls::close_stream(kv::call_id which) {
 // ---- answers ----
 
 kv::response_header key_calls::header() const {
-    return {cluster_, number_of(settings_.self), keys_.revision(), host_.place().current.value};
+    return {cluster_, number_of(server_.self), keys_.revision(), host_.place().current.value};
 }
 
 void key_calls::end(kv::call_id which, kv::error why) {
@@ -244,13 +248,13 @@ void key_calls::on_barrier(reached_barrier which, time_point now) {
 }
 
 void key_calls::on_applied(time_point now) {
-    while (!barriers_.empty() && barriers_.front().at <= host_.place().applied) {
+    while (!barriers_.empty() && barriers_.front().at <= owner_.orders_finished_up_to()) {
         const reached_barrier next = barriers_.front();
         barriers_.pop_front();
         if (next.what_for == barrier_use::lease_questions) {
             send_answers(leases_.answer(next.token, now));
         } else {
-            std::size_t steps = settings_.limits.steps_at_once;
+            std::size_t steps = settings_.steps_at_once;
             reads_.on_barrier(next.token);
             held_.on_barrier(next.token);
             reads_.work(keys_, header(), steps);
@@ -277,19 +281,23 @@ bool key_calls::begin_deferred_calls(time_point now) {
     return has_any;
 }
 
+std::uint64_t key_calls::request_barrier(barrier_use what_for) {
+    return host_.request_barrier({&owner_, static_cast<std::uint64_t>(what_for)});
+}
+
 /// All reads of a batch of inputs share one barrier, and so do the questions about leases.
 bool key_calls::request_barriers(time_point now) {
     const bool has_begun_calls = begin_deferred_calls(now);
     ask_about_leases(now);
     const bool has_reads = reads_.wants_barrier() || held_.wants_barrier();
     if (has_reads) {
-        const std::uint64_t token = host_.request_barrier(barrier_use::key_reads);
+        const std::uint64_t token = request_barrier(barrier_use::key_reads);
         reads_.assign_barrier(token);
         held_.assign_barrier(token);
     }
     const bool has_questions = leases_.wants_barrier();
     if (has_questions) {
-        leases_.assign_barrier(host_.request_barrier(barrier_use::lease_questions));
+        leases_.assign_barrier(request_barrier(barrier_use::lease_questions));
     }
     return has_begun_calls || has_reads || has_questions;
 }
@@ -303,11 +311,11 @@ bool key_calls::has_work() const {
 
 void key_calls::work(time_point now) {
     begin_deferred_calls(now);
-    std::size_t steps = settings_.limits.steps_at_once;
+    std::size_t steps = settings_.steps_at_once;
     reads_.work(keys_, header(), steps);
-    steps = settings_.limits.steps_at_once;
+    steps = settings_.steps_at_once;
     watches_.work(steps, now);
-    ranges_.work(settings_.limits.steps_at_once);
+    ranges_.work(settings_.steps_at_once);
 }
 
 void key_calls::on_swept() {
@@ -338,4 +346,4 @@ std::optional<time_point> key_calls::next_deadline(std::optional<time_point> lea
     return next;
 }
 
-} // namespace conclave::replica
+} // namespace conclave::etcd

@@ -4,16 +4,16 @@
 #include "server/core/etcd/kv/messages/call.hpp"
 #include "server/core/etcd/kv/watch/watch_streams.hpp"
 #include "server/core/etcd/service/auto_compaction.hpp"
-#include "server/core/etcd/service/call_host.hpp"
 #include "server/core/etcd/service/key_reads.hpp"
 #include "server/core/etcd/service/leases/lease_questions.hpp"
 #include "server/core/etcd/service/leases/lease_registry.hpp"
 #include "server/core/etcd/service/locks/lock_service.hpp"
 #include "server/core/etcd/service/range_streams.hpp"
+#include "server/core/etcd/service/settings.hpp"
 #include "server/core/etcd/service/users/held_calls.hpp"
 #include "server/core/etcd/service/users/login_tokens.hpp"
 #include "server/core/etcd/service/users/password_queue.hpp"
-#include "server/core/replica/settings.hpp"
+#include "server/core/replica/host.hpp"
 
 #include <cstdint>
 #include <deque>
@@ -25,13 +25,20 @@
 #include "conclave/identity.hpp"
 #include "conclave/types.hpp"
 
-namespace conclave::replica {
+namespace conclave::etcd {
+
+using replica::time_point;
+
+class service;
+
+/// The calls of one kind that arrive in a batch share a barrier.
+enum class barrier_use { key_reads, lease_questions };
 
 /// Writes go to the leader as orders, reads wait for a barrier, the leader answers questions about
 /// leases, and watches follow the state. None of these has an order among the others.
 ///
 /// Invariant: a call gets one end, unless its client has given up.
-/// Owner: the replica; core thread only. Changes no key: the replica applies orders.
+/// Owner: the service; core thread only. Changes no key: the service applies orders.
 class key_calls {
 public:
     /// A finished order of a client, or of a server.
@@ -42,8 +49,10 @@ public:
         kv::outcome result;
     };
 
-    /// All three must outlive this. Leases that exist live for their full time from `now`.
-    key_calls(const kv::state& keys, const settings& configured, call_host& host);
+    /// All four must outlive this. Leases that exist live for their full time from `now`.
+    key_calls(
+        const kv::state& keys, const key_settings& configured, replica::host& host, service& owner
+    );
 
     // ---- inputs ----
 
@@ -139,13 +148,13 @@ public:
     void on_tick(std::optional<time_point> leaderless_since, time_point now);
 
     /// The leader's part: revokes leases that have expired, and compacts if that is configured.
-    void propose_due(const session::session_expiry& by, time_point now);
+    void propose_due(const replica::expiry_delay& by, time_point now);
 
     [[nodiscard]] std::optional<time_point> next_deadline(std::optional<time_point> leaderless_since
     ) const;
 
     /// When `propose_due` has something to do.
-    [[nodiscard]] std::optional<time_point> next_proposal(const session::session_expiry& by) const;
+    [[nodiscard]] std::optional<time_point> next_proposal(const replica::expiry_delay& by) const;
 
     // ---- the leader checks orders ----
 
@@ -162,10 +171,6 @@ public:
     [[nodiscard]] const kv::watch_streams& watches() const { return watches_; }
 
     [[nodiscard]] const lease_registry& leases() const { return leases_; }
-
-    [[nodiscard]] std::size_t lease_count() const { return leases_.count(); }
-
-    [[nodiscard]] std::int64_t expired_lease_count() const { return expired_lease_count_; }
 
 private:
     /// A Watch, a LeaseKeepAlive or an Observe.
@@ -203,6 +208,7 @@ private:
     void close_stream(kv::call_id which);
     [[nodiscard]] kv::response_header header() const;
     [[nodiscard]] bytes with_header(bytes_view content) const;
+    [[nodiscard]] std::uint64_t request_barrier(barrier_use what_for);
     void answer(kv::call_id to, bytes_view content);
 
     // lease_calls.cpp
@@ -231,8 +237,10 @@ private:
     void answer_leader_moves();
 
     const kv::state& keys_;
-    const settings& settings_;
-    call_host& host_;
+    const key_settings& settings_;
+    replica::host& host_;
+    const replica::settings& server_ = host_.configured();
+    service& owner_;
     std::uint64_t cluster_ = 0;
     key_reads reads_;
     kv::watch_streams watches_;
@@ -242,7 +250,6 @@ private:
     lease_registry leases_;
     lease_questions questions_;
     std::deque<lease_answers_message> late_answers_; ///< ahead of what is applied here
-    std::int64_t expired_lease_count_ = 0;
     std::uint64_t drawn_lease_count_ = 0;
     auto_compaction compaction_;
     login_tokens tokens_;
@@ -259,4 +266,4 @@ private:
     range_streams ranges_{keys_, output_};
 };
 
-} // namespace conclave::replica
+} // namespace conclave::etcd

@@ -6,7 +6,7 @@
 
 #include "conclave/log_line.hpp"
 
-namespace conclave::replica {
+namespace conclave::etcd {
 
 key_quota::key_quota(
     const kv::state& keys, kv::usage& used, const lease_registry& leases, std::int64_t size_max
@@ -103,4 +103,4 @@ bool key_quota::review_exemption(bool is_leading) {
     return false;
 }
 
-} // namespace conclave::replica
+} // namespace conclave::etcd

@@ -10,7 +10,7 @@
 
 #include "conclave/types.hpp"
 
-namespace conclave::replica {
+namespace conclave::etcd {
 
 /// The leader refuses a write that may end above the quota before the write is in the log, so the
 /// quota has no influence on how an order is carried out. The refusal is an entry, and raises the
@@ -20,7 +20,7 @@ namespace conclave::replica {
 /// Earlier versions counted only the newest value of each key. A store that they have written keeps
 /// that rule until its history is small enough, so that an upgrade stops no writes.
 ///
-/// Owner: the replica; core thread only.
+/// Owner: the service; core thread only.
 class key_quota {
 public:
     /// `size_max`: bytes. The others must outlive this.
@@ -78,4 +78,4 @@ private:
     bool has_warned_ = false;
 };
 
-} // namespace conclave::replica
+} // namespace conclave::etcd

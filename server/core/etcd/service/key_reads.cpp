@@ -8,7 +8,7 @@
 #include <iterator>
 #include <utility>
 
-namespace conclave::replica {
+namespace conclave::etcd {
 
 void key_reads::await_barrier(const kv::call& what) {
     waiting_size_ += what.request.size();
@@ -177,4 +177,4 @@ void key_reads::take_output(std::vector<kv::call_output>& into) {
     untaken_size_ = 0;
 }
 
-} // namespace conclave::replica
+} // namespace conclave::etcd

@@ -12,7 +12,7 @@
 
 #include "conclave/types.hpp"
 
-namespace conclave::replica {
+namespace conclave::etcd {
 
 /// A read waits for a barrier, so that it sees every write that was acknowledged before it, then
 /// for its turn. A small one is answered at once; of large ones a few are carried out at a time, in
@@ -20,7 +20,7 @@ namespace conclave::replica {
 /// connection has too many unsent answers.
 ///
 /// Invariant: a read is in one of these places.
-/// Owner: the replica; core thread only.
+/// Owner: the service; core thread only.
 class key_reads {
 public:
     /// See `key_settings::unsent_answers_max`.
@@ -117,4 +117,4 @@ private:
     std::size_t waiting_size_ = 0;
 };
 
-} // namespace conclave::replica
+} // namespace conclave::etcd

@@ -1,8 +1,8 @@
 /// Leases of etcd clients: questions on their way to the leader, and expiry.
 #include "server/core/etcd/kv/messages/kv_messages.hpp"
 #include "server/core/etcd/kv/messages/lease_messages.hpp"
-#include "server/core/etcd/service/key_calls.hpp"
 #include "server/core/etcd/service/member_numbers.hpp"
+#include "server/core/etcd/service/service.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -10,7 +10,7 @@
 
 #include "conclave/log_line.hpp"
 
-namespace conclave::replica {
+namespace conclave::etcd {
 
 using kv::method;
 
@@ -46,13 +46,13 @@ void key_calls::list_leases(const kv::call& what) {
 
 /// The leader asks itself.
 void key_calls::ask_about_leases(time_point now) {
-    const ensemble_place place = host_.place();
+    const replica::ensemble_place place = host_.place();
     while (place.is_serving() && questions_.has_unsent()) {
         lease_questions_message message = questions_.take_unsent(place.current);
         if (place.is_leading) {
-            leases_.receive(settings_.self, message, now);
-        } else if (place.leader_has_keys) {
-            host_.send(place.leader, std::move(message));
+            leases_.receive(server_.self, message, now);
+        } else if (!host_.lacks_version(place.leader, peer_version_of_keys)) {
+            host_.send(place.leader, replica::encode_message(message));
         } else { // its version knows no leases, so there are none
             lease_answers_message none{message.in, {}, {}};
             for (const lease_question& each : message.questions) {
@@ -64,7 +64,7 @@ void key_calls::ask_about_leases(time_point now) {
 }
 
 void key_calls::on_lease_answers(const lease_answers_message& what) {
-    if (what.at > host_.place().applied) {
+    if (what.at > owner_.orders_finished_up_to()) {
         late_answers_.push_back(what);
         return;
     }
@@ -77,7 +77,7 @@ void key_calls::on_lease_answers(const lease_answers_message& what) {
 
 /// Continues with answers that were ahead of what was applied here.
 void key_calls::take_late_answers() {
-    while (!late_answers_.empty() && late_answers_.front().at <= host_.place().applied) {
+    while (!late_answers_.empty() && late_answers_.front().at <= owner_.orders_finished_up_to()) {
         const lease_answers_message next = std::move(late_answers_.front());
         late_answers_.pop_front();
         on_lease_answers(next);
@@ -135,25 +135,25 @@ void key_calls::on_lease_questions(
 
 // NOLINTNEXTLINE(performance-unnecessary-value-param): its elements are moved
 void key_calls::send_answers(std::vector<lease_registry::addressed_answers> all) {
-    const ensemble_place place = host_.place();
+    const replica::ensemble_place place = host_.place();
     for (auto& [to, answers] : all) {
-        lease_answers_message message{place.current, place.applied, std::move(answers)};
-        if (to == settings_.self) {
+        lease_answers_message message{
+            place.current, owner_.orders_finished_up_to(), std::move(answers)};
+        if (to == server_.self) {
             on_lease_answers(message);
         } else {
-            host_.send(to, std::move(message));
+            host_.send(to, replica::encode_message(message));
         }
     }
 }
 
-void key_calls::propose_due(const session::session_expiry& by, time_point now) {
+void key_calls::propose_due(const replica::expiry_delay& by, time_point now) {
     for (const kv::lease_id each : leases_.expired(by, now)) {
         leases_.mark_closing(each);
-        ++expired_lease_count_;
         log(log_level::info, "lease expired id={:x}", each.value);
         kv::lease_request revoked;
         revoked.id = each.value;
-        host_.propose_order(method::lease_revoke, kv::encode(revoked));
+        owner_.propose_order(method::lease_revoke, kv::encode(revoked));
     }
     if (!keys_.is_active()) {
         return; // earlier versions, which may still be members, do not know a compaction
@@ -161,11 +161,11 @@ void key_calls::propose_due(const session::session_expiry& by, time_point now) {
     if (const auto revision = compaction_.on_tick(keys_.revision(), now)) {
         kv::compaction_request wanted;
         wanted.revision = *revision;
-        host_.propose_order(method::compact, kv::encode(wanted));
+        owner_.propose_order(method::compact, kv::encode(wanted));
     }
 }
 
-std::optional<time_point> key_calls::next_proposal(const session::session_expiry& by) const {
+std::optional<time_point> key_calls::next_proposal(const replica::expiry_delay& by) const {
     const std::optional<time_point> expiry = leases_.next_deadline(by);
     const std::optional<time_point> compaction =
         keys_.is_active() ? compaction_.next_deadline() : std::nullopt;
@@ -184,11 +184,11 @@ bytes key_calls::with_lease_id(bytes_view request) {
 std::int64_t key_calls::draw_lease_id() {
     std::int64_t id = 0;
     while (id == 0) {
-        const std::uint64_t start = member_number(settings_.boot, {});
-        const std::uint64_t drawn = member_number(start + ++drawn_lease_count_, settings_.self);
+        const std::uint64_t start = member_number(server_.boot, {});
+        const std::uint64_t drawn = member_number(start + ++drawn_lease_count_, server_.self);
         id = static_cast<std::int64_t>(drawn & std::numeric_limits<std::int64_t>::max());
     }
     return id;
 }
 
-} // namespace conclave::replica
+} // namespace conclave::etcd

@@ -1,8 +1,8 @@
 /// etcd's service Maintenance: alarms, hashes, snapshots, the transfer of leadership.
 #include "server/core/etcd/kv/messages/caller.hpp"
 #include "server/core/etcd/kv/messages/maintenance_messages.hpp"
-#include "server/core/etcd/service/key_calls.hpp"
 #include "server/core/etcd/service/member_change.hpp"
+#include "server/core/etcd/service/service.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -11,7 +11,7 @@
 #include "conclave/log_line.hpp"
 #include "conclave/text.hpp"
 
-namespace conclave::replica {
+namespace conclave::etcd {
 
 using kv::method;
 
@@ -57,7 +57,7 @@ bool key_calls::prefers_barrier(const kv::call& what) {
 }
 
 void key_calls::begin_maintenance_call(const kv::call& what) {
-    std::size_t steps = settings_.limits.steps_at_once;
+    std::size_t steps = settings_.steps_at_once;
     switch (what.what) {
     case method::alarm:
         return begin_alarm_call(what);
@@ -108,11 +108,11 @@ std::vector<kv::alarm_member> key_calls::alarms() const {
         }
     };
     // All members have the same keys, so all would raise this one: the leader's stands for them.
-    if (const ensemble_place place = host_.place(); host_.has_quota_alarm()) {
-        add_no_space(place.is_serving() ? place.leader : settings_.self);
+    if (const replica::ensemble_place place = host_.place(); owner_.quota_.has_alarm()) {
+        add_no_space(place.is_serving() ? place.leader : server_.self);
     }
     if (host_.refuses_growth()) {
-        add_no_space(settings_.self);
+        add_no_space(server_.self);
     }
     return all;
 }
@@ -149,14 +149,14 @@ void key_calls::begin_alarm_call(const kv::call& what) {
         return answer(what.id, kv::encode(raised));
     }
     // The first order about an alarm excludes earlier versions, so none is given in vain.
-    const bool ends_quota_alarm = asked->alarm == alarm_type::no_space && host_.has_quota_alarm();
+    const bool ends_quota_alarm = asked->alarm == alarm_type::no_space && owner_.quota_.has_alarm();
     const bool has_none_to_end = asked->action == alarm_action::deactivate &&
                                  host_.place().is_serving() && keys_.alarms().empty() &&
                                  !ends_quota_alarm;
     if (asked->alarm == alarm_type::none || has_none_to_end) {
         return answer(what.id, {});
     }
-    host_.submit_order(what.id, method::set_alarm, what.user, kv::encode(*asked));
+    owner_.submit_order(what.id, method::set_alarm, what.user, kv::encode(*asked));
 }
 
 // ---- leadership ----
@@ -166,12 +166,12 @@ void key_calls::move_leader(const kv::call& what) {
     if (!asked || !host_.place().is_leading) {
         return end(what.id, asked ? kv::error::not_leader : kv::error::malformed_request);
     }
-    const zab::membership& members = host_.members_in_force();
+    const zab::membership& members = host_.history().members().stable;
     const zab::member* const target = find_by_number(members, cluster_, asked->target_id);
     if (target == nullptr || !members.is_electable(target->id)) {
         return end(what.id, kv::error::bad_transferee);
     }
-    if (target->id == settings_.self) {
+    if (target->id == server_.self) {
         return answer(what.id, {});
     }
     if (!host_.begin_hand_over(target->id)) { // it is down, or another transfer is under way
@@ -191,4 +191,4 @@ void key_calls::answer_leader_moves() {
     }
 }
 
-} // namespace conclave::replica
+} // namespace conclave::etcd

@@ -8,7 +8,7 @@
 
 #include "conclave/text.hpp"
 
-namespace conclave::replica {
+namespace conclave::etcd {
 
 static_assert(
     kv::method::member_add == kv::method{78} && kv::method::member_promote == kv::method{81},
@@ -141,7 +141,7 @@ result<member_change, kv::error> plan_member_change(
     if (refused != kv::error::none) {
         return unexpected{refused};
     }
-    return member_change{members.configured, config_text(members), subject};
+    return member_change{members.configured, replica::config_text(members), subject};
 }
 
-} // namespace conclave::replica
+} // namespace conclave::etcd

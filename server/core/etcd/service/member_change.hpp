@@ -6,7 +6,7 @@
 
 #include "conclave/result.hpp"
 
-namespace conclave::replica {
+namespace conclave::etcd {
 
 [[nodiscard]] constexpr bool is_member_change(kv::method what) {
     return what >= kv::method::member_add && what <= kv::method::member_promote;
@@ -33,4 +33,4 @@ find_by_number(const zab::membership& members, std::uint64_t cluster, std::uint6
     const kv::call& what, zab::membership members, std::uint64_t cluster, server_id free_id
 );
 
-} // namespace conclave::replica
+} // namespace conclave::etcd

@@ -1,6 +1,6 @@
 #include "server/core/etcd/service/member_numbers.hpp"
 
-namespace conclave::replica {
+namespace conclave::etcd {
 
 namespace {
 
@@ -29,4 +29,4 @@ std::uint64_t member_number(std::uint64_t cluster, server_id of) {
     return without_zero(mixed(cluster + of.encoded()));
 }
 
-} // namespace conclave::replica
+} // namespace conclave::etcd

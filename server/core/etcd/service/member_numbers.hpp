@@ -6,7 +6,7 @@
 #include "conclave/identity.hpp"
 #include "conclave/types.hpp"
 
-namespace conclave::replica {
+namespace conclave::etcd {
 
 /// Never 0.
 [[nodiscard]] std::uint64_t cluster_number(const cluster_id& of);
@@ -14,4 +14,4 @@ namespace conclave::replica {
 /// The same at all servers, and never 0.
 [[nodiscard]] std::uint64_t member_number(std::uint64_t cluster, server_id of);
 
-} // namespace conclave::replica
+} // namespace conclave::etcd

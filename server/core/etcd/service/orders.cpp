@@ -1,47 +1,24 @@
 /// Writes of etcd clients: from the call to the answer.
 #include "server/core/etcd/kv/messages/caller.hpp"
+#include "server/core/etcd/kv/messages/examination.hpp"
 #include "server/core/etcd/kv/messages/kv_messages.hpp"
 #include "server/core/etcd/kv/messages/lease_messages.hpp"
-#include "server/core/etcd/service/member_numbers.hpp"
-#include "server/core/etcd/service/order_request.hpp"
-#include "server/core/replica/replica.hpp"
+#include "server/core/etcd/kv/state/call_summary.hpp"
+#include "server/core/etcd/service/member_change.hpp"
+#include "server/core/etcd/service/service.hpp"
 
-#include <algorithm>
+#include <conclave/assert.hpp>
+#include <conclave/log_line.hpp>
+
+#include <bit>
 #include <limits>
 #include <utility>
 
-#include "conclave/assert.hpp"
-#include "conclave/log_line.hpp"
-
-namespace conclave::replica {
+namespace conclave::etcd {
 
 using kv::method;
 
 namespace {
-
-/// The error of an order that the leader has refused.
-kv::error error_of(errc refused) {
-    switch (refused) {
-    case errc::quota_exceeded:
-        return kv::error::no_space;
-    case errc::unimplemented:
-        return kv::error::not_capable;
-    // The others are of `check_member_change`.
-    case errc::reconfig_disabled:
-        return kv::error::reconfig_disabled;
-    case errc::reconfig_in_progress:
-    case errc::bad_version:
-        return kv::error::unhealthy;
-    case errc::bad_arguments:
-        return kv::error::bad_membership;
-    case errc::connection_loss:
-        return kv::error::learner_not_ready;
-    case errc::new_config_no_quorum:
-        return kv::error::not_enough_started;
-    default:
-        return kv::error::corrupt;
-    }
-}
 
 /// The order is a compaction whose client waits for the space.
 bool is_physical(const kv::order& what) {
@@ -52,82 +29,150 @@ bool is_physical(const kv::order& what) {
     return asked && asked->physical;
 }
 
+std::uint64_t client_number(kv::call_id of) {
+    return std::bit_cast<std::uint64_t>(of);
+}
+
+kv::call_id call_of(const replica::own_write& write) {
+    return std::bit_cast<kv::call_id>(write.client);
+}
+
 } // namespace
 
 // ---- to the leader ----
 
-void replica::submit_order(kv::call_id from, method what, bytes_view user, bytes_view request) {
+void service::submit_order(kv::call_id from, method what, bytes_view user, bytes_view request) {
     if (refuses_order(what, request)) {
         return calls_.end(from, kv::error::no_space);
     }
-    if (is_following() && lacks_version(core_->leader(), peer_version_of(what))) {
+    if (host_.place().is_following &&
+        host_.lacks_version(host_.place().leader, peer_version_of(what))) {
         return calls_.end(from, kv::error::not_capable);
     }
-    const bool had_unsent = writes_.has_unsent();
-    own_write& added = writes_.add();
-    added.sequence = writes_.draw_sequence();
-    added.call = from;
-    added.arrived = now_.monotonic;
-    added.submitted = now_.monotonic;
-    added.request.sequence = added.sequence;
-    added.request.type = type_of(what);
-    if (!user.empty()) {
-        added.request.who.emplace_back().id = user;
-    }
-    pass_on(added, request, had_unsent);
+    replica::own_write write;
+    write.owner = this;
+    write.client = client_number(from);
+    write.request = request_of(what, user);
+    host_.submit(std::move(write), request);
 }
 
-void replica::abandon_order(kv::call_id of) {
-    writes_.abandon(of);
+/// A compaction keeps the deletions of its own revision, and the next one needs a newer revision.
+/// After the last key is deleted, only a put can make one. So one small put is accepted.
+bool service::refuses_order(kv::method what, bytes_view request) const {
+    constexpr std::size_t small_put_size_max = 256;
+    const bool is_full = host_.refuses_growth();
+    const bool enables_compaction =
+        is_full && what == kv::method::put && request.size() <= small_put_size_max &&
+        keys_.compacted() == keys_.revision() && host_.write_count() == 0;
+    const bool is_growth = is_full && !enables_compaction &&
+                           kv::examine(what, request, settings_.request_size_max).needs_space;
+    return is_growth || !host_.has_room_for(request.size());
 }
 
-/// Ends the writes that the version of the new leader does not know.
-void replica::refuse_orders() {
-    writes_.forget_if([&](const own_write& each) {
-        const bool goes =
-            is_order(each.request.type) &&
-            lacks_version(core_->leader(), peer_version_of(method_of(each.request.type)));
-        if (goes) {
-            calls_.end(each.call, kv::error::not_capable);
+void service::abandon_order(kv::call_id of) {
+    host_.abandon(*this, client_number(of));
+}
+
+/// Ends the writes that the version of the leader does not know. A new leader also gets none whose
+/// client has given up.
+void service::forget_orders(bool is_new_epoch) {
+    host_.forget_writes(*this, [&](const replica::own_write& each) {
+        if (is_new_epoch && each.client == 0) {
+            return true;
         }
-        return goes;
+        const bool is_unknown =
+            host_.lacks_version(host_.place().leader, peer_version_of(method_of(each.request)));
+        if (is_unknown) {
+            calls_.end(call_of(each), kv::error::not_capable);
+        }
+        return is_unknown;
     });
 }
 
 // ---- the leader ----
 
+bool service::takes(const replica::forwarded_request& request) const {
+    return is_order(request);
+}
+
+bool service::changes_members(const replica::forwarded_request& request) const {
+    return is_member_change(method_of(request)) && !host_.place().is_alone;
+}
+
+void service::prepare(const replica::write_request& asked) {
+    if (!changes_members(asked.request)) {
+        host_.propose(asked, encode_decision(decide(asked)));
+    } else if (auto next = plan_members(asked)) {
+        host_.propose_members(asked, *std::move(next));
+    } else {
+        host_.propose(asked, encode_decision(next.error()));
+    }
+}
+
 /// Nothing but the order goes into the log, unless it cannot be carried out at this time.
-prepared_write replica::prepare_order(const forwarded_request& request, bytes_view body) {
-    const method what = method_of(request.type);
+decision service::decide(const replica::write_request& asked) {
+    const bytes_view body = asked.body;
+    const method what = method_of(asked.request);
     // An order about alarms may need all members. This entry changes no replicated row.
     if (what == method::set_alarm && calls_.disarms_quota_alarm(body)) {
-        return {failure{errc::ok, {}}, {}};
+        return verdict::alarm_disarmed;
     }
     const bool begins_access =
-        kv::rules_of(what) >= kv::rules_of_access && !state_.keys().access().has_begun();
-    if ((begins_access && !do_all_members_know(what)) ||
-        (!state_.keys().is_active() && !begin_keys())) {
-        return {failure{errc::unimplemented, {}}, {}};
+        kv::rules_of(what) >= kv::rules_of_access && !keys_.access().has_begun();
+    if ((begins_access && !do_all_members_know(what)) || (!keys_.is_active() && !begin_keys())) {
+        return verdict::not_capable;
     }
-    switch (quota_.admit({what, body, core_->last().at}, orders_finished_up_to())) {
+    switch (quota_.admit({what, body, host_.place().newest}, orders_finished_up_to())) {
     case key_quota::admission::exceeds_quota:
-        return {failure{errc::quota_exceeded, {}}, {}};
+        return verdict::exceeds_quota;
     case key_quota::admission::meets_alarm:
-        return {failure{errc::quota_exceeded, {errc::ok}}, {}};
+        return verdict::meets_alarm;
     case key_quota::admission::admitted:
         break;
     }
     if (what == method::lease_revoke) {
-        const auto asked = kv::decode<kv::lease_request>(body);
-        calls_.mark_closing(kv::lease_id{asked ? asked->id : 0});
+        const auto lease = kv::decode<kv::lease_request>(body);
+        calls_.mark_closing(kv::lease_id{lease ? lease->id : 0});
     }
-    return {kv::order{kv::rules_of(what), what, caller_in(request), body}, {}};
+    return kv::order{kv::rules_of(what), what, caller_of(asked.request), body};
 }
 
-bool replica::do_all_members_know(method what) {
-    for (const server_id each : core_->members().servers()) {
-        if (!has_version(each, peer_version_of(what))) {
-            complain(
+/// The members also hold the znodes, and rights on keys say nothing about those. So an etcd client
+/// needs the consent of the configuration, unless the members are open to any other client.
+result<zab::membership, verdict> service::plan_members(const replica::write_request& asked) {
+    if (!settings_.reconfig_enabled && !are_members_open_()) {
+        return unexpected{verdict::reconfig_disabled};
+    }
+    if (!host_.can_change_members()) {
+        return unexpected{verdict::change_in_progress};
+    }
+    member_change change;
+    jute::reader{asked.body}(change); // without its lines it has no voters, and is refused
+    const replica::reconfig_rules& rules = host_.configured().reconfiguration;
+    auto wanted = replica::reconfigured(
+        host_.members().stable, {{}, {}, change.lines, change.based_on.value}, rules
+    );
+    if (!wanted && wanted.error() == replica::membership_error::bad_version) {
+        return unexpected{verdict::stale_members};
+    }
+    if (!wanted || !replica::are_ids_possible(*wanted, rules)) {
+        return unexpected{verdict::bad_members};
+    }
+    if (method_of(asked.request) == method::member_promote && !host_.is_caught_up(change.subject)) {
+        return unexpected{verdict::learner_not_ready};
+    }
+    if (std::optional<zab::membership> next = host_.with_quorum(*std::move(wanted))) {
+        return *std::move(next);
+    }
+    return unexpected{verdict::no_quorum};
+}
+
+bool service::do_all_members_know(method what) {
+    for (const server_id each : host_.members().servers()) {
+        if (!host_.has_version(each, peer_version_of(what))) {
+            complaints_.line(
+                std::chrono::steady_clock::time_point{now_.monotonic},
+                log_level::info,
                 "write of an etcd client refused member={} reason=\"the first {} needs all members "
                 "to be connected and to run a version with {}\"",
                 each.value,
@@ -142,8 +187,8 @@ bool replica::do_all_members_know(method what) {
 
 /// The first write of an etcd client is a step that versions without this API cannot follow. So the
 /// leader takes it only if all members are connected and know the API.
-bool replica::begin_keys() {
-    if (keys_begun_in_ == core_->current_epoch()) {
+bool service::begin_keys() {
+    if (keys_begun_in_ == host_.place().current) {
         return true;
     }
     if (!do_all_members_know(method::begin)) {
@@ -154,55 +199,82 @@ bool replica::begin_keys() {
     return true;
 }
 
-void replica::propose_beginning_of_keys() {
-    keys_begun_in_ = core_->current_epoch();
+bool service::has_begun_keys() const {
+    return keys_.is_active() || keys_begun_in_ == host_.place().current;
+}
+
+void service::propose_beginning_of_keys() {
+    keys_begun_in_ = host_.place().current;
     propose_order(method::begin, {});
 }
 
 /// An order of the server itself. No call waits for it, so it needs no place among the own writes.
-void replica::propose_order(method what, bytes_view request) {
+void service::propose_order(method what, bytes_view request) {
     const kv::order own{kv::rules_of(what), what, kv::server_caller, request};
-    bytes body = encode(transaction{{}, own});
-    forwarded_.on_proposed(body.size());
-    note_proposal(body.size());
-    static_cast<void>(
-        core_->propose({settings_.self, settings_.boot, 0}, now_.wall_ms, std::move(body))
-    );
+    host_.propose_own(*this, nullptr, encode_decision(own));
 }
 
 // ---- committed ----
 
-void replica::apply_order(const zab::entry& committed, const kv::order& what, kv::call_id from) {
+bool service::takes(const zab::entry& committed) const {
+    return is_decision(committed.body);
+}
+
+void service::apply(const zab::entry& committed, replica::own_write* own) {
+    const std::optional<decision> decided = decode_decision(committed.body);
+    if (!decided) {
+        replica::diverged(committed.at, "it cannot be decoded");
+    }
+    if (const auto* order = std::get_if<kv::order>(&*decided)) {
+        return apply_order(committed, *order, own == nullptr ? kv::call_id{} : call_of(*own));
+    }
+    const verdict given = std::get<verdict>(*decided);
+    if (given == verdict::exceeds_quota) {
+        quota_.on_refusal();
+    } else if (given == verdict::alarm_disarmed) {
+        quota_.on_disarmed();
+    }
+    if (own != nullptr) {
+        given == verdict::alarm_disarmed ? calls_.answer_disarming(call_of(*own))
+                                         : calls_.end(call_of(*own), error_of(given));
+    }
+}
+
+void service::apply_order(const zab::entry& committed, const kv::order& what, kv::call_id from) {
+    const bool has_started = host_.place().has_started;
     // The leader revokes expired leases by orders of its own, which have no number.
-    if (core_ != nullptr && what.what == method::lease_revoke && committed.from.sequence == 0) {
+    if (has_started && what.what == method::lease_revoke && committed.from.sequence == 0) {
         note_lease_expiry(what.request);
     }
     quota_.on_order(what);
     // At the start no client waits.
     std::size_t steps =
-        core_ == nullptr ? std::numeric_limits<std::size_t>::max() : settings_.limits.steps_at_once;
+        !has_started ? std::numeric_limits<std::size_t>::max() : settings_.steps_at_once;
     const bool wants_answer = from != kv::call_id{};
     unfinished_order order{committed.at, from, what.what, is_physical(what)};
-    if (core_ != nullptr && what.rules >= kv::rules_of_access &&
-        !state_.keys().access().has_begun()) {
+    if (has_started && what.rules >= kv::rules_of_access && !keys_.access().has_begun()) {
         log(log_level::info,
             "etcd users or alarms in use: versions without them cannot join any more");
-        checkpoints_.request(); // so that an earlier version refuses the data with a clear message
+        host_.request_checkpoint(
+        ); // so that an earlier version refuses the data with a clear message
     }
-    if (auto result = state_.apply(committed, what, wants_answer, steps)) {
+    if (auto result = keys_.apply(committed.at, what, wants_answer, steps)) {
         finish_order(order, *std::move(result));
     } else {
         unfinished_orders_.push_back(order);
     }
 }
 
+void service::on_members_changed(replica::own_write& own) {
+    calls_.on_members_changed(call_of(own), method_of(own.request), own.request.body);
+}
+
 /// Takes more steps if orders arrive faster than they are finished.
-void replica::continue_orders() {
+void service::continue_orders() {
     constexpr std::size_t size_per_step = 1024;
-    std::size_t steps =
-        settings_.limits.steps_at_once + state_.keys().unfinished_size() / size_per_step;
+    std::size_t steps = settings_.steps_at_once + keys_.unfinished_size() / size_per_step;
     while (!unfinished_orders_.empty() && steps > 0) {
-        auto finished = state_.work_on_orders(steps);
+        auto finished = keys_.work(steps);
         if (!finished) {
             return;
         }
@@ -210,53 +282,47 @@ void replica::continue_orders() {
         CONCLAVE_ASSERT(order.at == finished->at);
         unfinished_orders_.pop_front();
         finish_order(order, std::move(finished->result));
-        note_late_digests();
+        host_.on_entry_finished(*this);
         calls_.on_applied(now_.monotonic);
     }
 }
 
-zxid replica::orders_finished_up_to() const {
-    return unfinished_orders_.empty() ? last_applied()
+std::optional<zxid> service::oldest_unfinished() const {
+    return unfinished_orders_.empty() ? std::nullopt : std::optional{unfinished_orders_.front().at};
+}
+
+zxid service::orders_finished_up_to() const {
+    return unfinished_orders_.empty() ? host_.history().last_applied().at
                                       : zxid{unfinished_orders_.front().at.value - 1};
 }
 
-void replica::finish_order(const unfinished_order& which, kv::outcome result) {
-    if (core_ == nullptr) {
+void service::finish_order(const unfinished_order& which, kv::outcome result) {
+    if (!host_.place().has_started) {
         return calls_.on_replayed_order(result, now_.monotonic);
     }
     if (which.what == method::begin) {
-        checkpoints_.request(); // so that an earlier version refuses the data with a clear message
+        host_.request_checkpoint(
+        ); // so that an earlier version refuses the data with a clear message
     }
     calls_.on_finished_order(
         {which.from, which.what, which.is_physical, std::move(result)}, now_.monotonic
     );
 }
 
-/// The entry answers a call of this server.
-void replica::complete_order(const own_write& request, const zab::entry& committed) {
-    const transaction decided = decode_or_stop(committed);
-    if (const auto* order = std::get_if<kv::order>(&decided.what)) {
-        return apply_order(committed, *order, request.call);
-    }
-    static_cast<void>(carry_out(committed, decided));
-    const auto* const refused = std::get_if<failure>(&decided.what);
-    if (refused != nullptr && refused->error == errc::ok) {
-        return calls_.answer_disarming(request.call);
-    }
-    calls_.end(request.call, error_of(refused == nullptr ? errc::ok : refused->error));
-}
-
-/// Entries of etcd clients have no session, unlike those about the quotas of znodes.
-void replica::follow_quota(const transaction& what) {
-    const auto* const refused = std::get_if<failure>(&what.what);
-    if (refused == nullptr || what.session != session_id{}) {
+/// To be called before the revocation is applied.
+void service::note_lease_expiry(bytes_view revocation) {
+    const auto asked = kv::decode<kv::lease_request>(revocation);
+    const auto lease = asked ? keys_.find_lease(kv::lease_id{asked->id}) : std::nullopt;
+    if (!lease) {
         return;
     }
-    if (refused->error == errc::quota_exceeded && refused->operations.empty()) {
-        quota_.on_refusal();
-    } else if (refused->error == errc::ok) {
-        quota_.on_disarmed();
+    expired_.note(keys_, *lease, now_.wall_ms);
+    if (host_.configured().is_audited) {
+        replica::audit_event expiry;
+        expiry.operation = "LeaseExpire";
+        expiry.target = kv::lease_text(lease->id);
+        host_.audit(std::move(expiry));
     }
 }
 
-} // namespace conclave::replica
+} // namespace conclave::etcd

@@ -6,9 +6,9 @@
 
 #include <algorithm>
 
-namespace conclave::replica {
+namespace conclave::etcd {
 
-bool range_streams::try_make_room(kv::call_id newcomer, time_point now) {
+bool range_streams::try_make_room(kv::call_id newcomer, replica::time_point now) {
     const auto unread = std::ranges::find_if(streams_, [&](const stream& each) {
         return !can_continue(each) && now - each.taken_at >= silence_max;
     });
@@ -20,7 +20,9 @@ bool range_streams::try_make_room(kv::call_id newcomer, time_point now) {
     return yielding.has_value();
 }
 
-void range_streams::begin(const kv::call& what, const kv::response_header& as, time_point now) {
+void range_streams::begin(
+    const kv::call& what, const kv::response_header& as, replica::time_point now
+) {
     std::optional<kv::error> end = kv::examine(kv::method::range, what.request).objection;
     if (end == kv::error::none && streams_.size() == count_max && !try_make_room(what.id, now)) {
         end = kv::error::too_many_requests;
@@ -42,7 +44,7 @@ void range_streams::begin(const kv::call& what, const kv::response_header& as, t
     output_.push_back({what.id, {}, nullptr, end});
 }
 
-void range_streams::on_sent(kv::call_id of, std::size_t size, time_point now) {
+void range_streams::on_sent(kv::call_id of, std::size_t size, replica::time_point now) {
     if (const auto found = std::ranges::find(streams_, of, &stream::id); found != streams_.end()) {
         found->unsent_size -= std::min(size, found->unsent_size);
         found->taken_at = now;
@@ -110,4 +112,4 @@ std::size_t range_streams::collected_size() const {
     return size;
 }
 
-} // namespace conclave::replica
+} // namespace conclave::etcd

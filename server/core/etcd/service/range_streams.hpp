@@ -4,14 +4,14 @@
 #include "server/core/etcd/kv/messages/call.hpp"
 #include "server/core/etcd/kv/messages/call_shares.hpp"
 #include "server/core/etcd/kv/state/reading.hpp"
-#include "server/core/zookeeper/sessions/connection.hpp"
+#include "server/core/replica/instant.hpp"
 
 #include <chrono>
 #include <cstdint>
 #include <list>
 #include <vector>
 
-namespace conclave::replica {
+namespace conclave::etcd {
 
 /// A stream reads only as fast as its client receives, so an answer of any size takes little
 /// memory. It fails if its revision is compacted: a slow client must not keep the history alive.
@@ -30,9 +30,9 @@ public:
         : keys_(keys), output_(output) {}
 
     /// Precondition: rights are checked, and a linearizable call has passed its barrier.
-    void begin(const kv::call& what, const kv::response_header& as, time_point now);
+    void begin(const kv::call& what, const kv::response_header& as, replica::time_point now);
 
-    void on_sent(kv::call_id of, std::size_t size, time_point now);
+    void on_sent(kv::call_id of, std::size_t size, replica::time_point now);
     void forget(kv::call_id gone);
 
     [[nodiscard]] bool has_work() const;
@@ -45,12 +45,12 @@ private:
         kv::call_id id;
         kv::reading read;
         std::int64_t revision{};
-        time_point taken_at{}; ///< when it began, or its client last took a part
+        replica::time_point taken_at{}; ///< when it began, or its client last took a part
         bytes part{};
         std::size_t unsent_size{};
     };
 
-    [[nodiscard]] bool try_make_room(kv::call_id newcomer, time_point now);
+    [[nodiscard]] bool try_make_room(kv::call_id newcomer, replica::time_point now);
     [[nodiscard]] bool can_continue(const stream& which) const;
 
     /// @return the end of the call, if it is over
@@ -65,4 +65,4 @@ private:
     kv::call_shares shares_;
 };
 
-} // namespace conclave::replica
+} // namespace conclave::etcd

@@ -7,7 +7,7 @@
 
 #include <utility>
 
-namespace conclave::replica {
+namespace conclave::zookeeper {
 
 namespace {
 
@@ -138,4 +138,4 @@ audit_of_outcome(std::vector<audit_event> asked, opcode type, const write_result
     return told;
 }
 
-} // namespace conclave::replica
+} // namespace conclave::zookeeper

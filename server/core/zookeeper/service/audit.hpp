@@ -2,26 +2,17 @@
 /// and the fields of ZooKeeper's.
 #pragma once
 
+#include "server/core/replica/audit_event.hpp"
+
 #include <vector>
 
-#include "conclave/identity.hpp"
 #include "conclave/protocol.hpp"
 
-namespace conclave::replica {
+namespace conclave::zookeeper {
+
+using replica::audit_event;
 
 struct write_result;
-
-struct audit_event {
-    bytes_view operation; ///< a constant: "create", "multiOperation", "addAuth", ...
-    session_id session;
-    identities who;         ///< empty: the server itself
-    bytes path;             ///< empty: of none
-    bytes_view node_type{}; ///< a constant: "persistent_sequential"; empty: it creates nothing
-    bytes acl;              ///< of setAcl: "world:anyone:cdrwa"
-    bool succeeded = true;
-    bytes target{};               ///< the object if it is not a node: a session, a server, a key
-    bool is_outcome_known = true; ///< false: it may have taken effect or not
-};
 
 /// What a request asks for, in so many events as it has operations; to be completed with its
 /// outcome. Empty for requests that are not audited.
@@ -31,4 +22,4 @@ struct audit_event {
 [[nodiscard]] std::vector<audit_event>
 audit_of_outcome(std::vector<audit_event> asked, opcode type, const write_result& outcome);
 
-} // namespace conclave::replica
+} // namespace conclave::zookeeper

@@ -1,14 +1,14 @@
 /// auth requests, and enforced authentication (zookeeper-protocol 9). Carried out on
 /// arrival, so that they hold for every later request; answered in turn, because clients match
 /// replies by order.
-#include "server/core/replica/replica.hpp"
+#include "server/core/zookeeper/service/service.hpp"
 
 #include <algorithm>
 
 #include "conclave/log_line.hpp"
 #include "conclave/path.hpp"
 
-namespace conclave::replica {
+namespace conclave::zookeeper {
 
 namespace {
 
@@ -20,7 +20,7 @@ void add_once(identities& to, identity added) {
 
 } // namespace
 
-void replica::on_certificate(connection_id from, bytes subject) {
+void service::on_certificate(connection_id from, bytes subject) {
     connection* const holder = clients_.find(from);
     if (holder == nullptr || !settings_.preparation.access.x509_enabled) {
         return;
@@ -36,7 +36,7 @@ void replica::on_certificate(connection_id from, bytes subject) {
     add_once(holder->who, {"x509", std::move(subject)});
 }
 
-bool replica::add_identity(connection& to, const auth_request& request) {
+bool service::add_identity(connection& to, const auth_request& request) {
     const bytes_view scheme = request.scheme.value_or(bytes_view{});
     if (scheme == "ip") {
         return true; // every connection has its address already
@@ -60,7 +60,7 @@ bool replica::add_identity(connection& to, const auth_request& request) {
     const bool is_known = std::find(to.who.begin(), to.who.end(), proved) != to.who.end();
     const bool is_too_much =
         to.who.size() >= settings_.limits.identity_count_max ||
-        size_of(to.who) + size_of({proved}) > settings_.limits.identity_size_max;
+        replica::size_of(to.who) + replica::size_of({proved}) > settings_.limits.identity_size_max;
     if (!is_known && is_too_much) {
         return false;
     }
@@ -68,7 +68,7 @@ bool replica::add_identity(connection& to, const auth_request& request) {
     return true;
 }
 
-void replica::authenticate(
+void service::authenticate(
     connection& from, const request_header& header, bytes_view body, turn at
 ) {
     jute::reader in{body};
@@ -90,7 +90,7 @@ void replica::authenticate(
     clients_.close_when_answered(from);
 }
 
-bool replica::satisfies_enforced_authentication(const connection& from) const {
+bool service::satisfies_enforced_authentication(const connection& from) const {
     const std::vector<bytes>& schemes = settings_.authentication.enforced_schemes;
     return schemes.empty() || from.is_of_operator ||
            std::any_of(from.who.begin(), from.who.end(), [&](const identity& has) {
@@ -98,4 +98,4 @@ bool replica::satisfies_enforced_authentication(const connection& from) const {
            });
 }
 
-} // namespace conclave::replica
+} // namespace conclave::zookeeper

@@ -1,12 +1,12 @@
 /// How a connection gets its session (zookeeper-protocol 2).
-#include "server/core/replica/replica.hpp"
+#include "server/core/zookeeper/service/service.hpp"
 
 #include <algorithm>
 #include <utility>
 
 #include "conclave/log_line.hpp"
 
-namespace conclave::replica {
+namespace conclave::zookeeper {
 
 namespace {
 
@@ -22,11 +22,11 @@ bytes local_session_password(const secret& key, session_id id) {
 
 } // namespace
 
-void replica::on_handshake(connection& from, bytes_view frame, bool may_wait) {
+void service::on_handshake(connection& from, bytes_view frame, bool may_wait) {
     const std::optional<connect_request> request = decode_connect_request(frame);
     const bool is_answered =
         serves_clients() || (is_read_only_ && request && request->read_only.value_or(false));
-    if (!request || !is_answered || is_stuck_on_full_log()) {
+    if (!request || !is_answered || host_.is_stuck_on_full_log()) {
         return clients_.close_after_output(from);
     }
     if (may_wait && hold_handshake(from, *request, frame)) {
@@ -63,9 +63,9 @@ void replica::on_handshake(connection& from, bytes_view frame, bool may_wait) {
 
 /// zab 4.2: who moves from a server that is a moment ahead need not look for another one.
 /// @return true if the frame will be looked at again.
-bool replica::hold_handshake(connection& from, const connect_request& request, bytes_view frame) {
+bool service::hold_handshake(connection& from, const connect_request& request, bytes_view frame) {
     const bool is_behind = request.last_zxid_seen > last_applied();
-    if (!is_behind || is_alone() || is_read_only_) {
+    if (!is_behind || host_.place().is_alone || is_read_only_) {
         return false;
     }
     from.phase = connection_phase::catching_up;
@@ -76,7 +76,7 @@ bool replica::hold_handshake(connection& from, const connect_request& request, b
 
 /// Repeats the handshakes of clients that have seen a newer state, once that state is applied here,
 /// or after a moment.
-void replica::resume_held_handshakes() {
+void service::resume_held_handshakes() {
     const std::vector<connection_id> ready = handshakes_.take_ready(last_applied(), now_.monotonic);
     if (ready.empty()) {
         return;
@@ -98,7 +98,7 @@ void replica::resume_held_handshakes() {
     }
 }
 
-session_id replica::draw_session() {
+session_id service::draw_session() {
     // A clock that was set back between two starts may offer ids that still live.
     while (sessions_.find(next_session_) != nullptr) {
         next_session_ = session_id{next_session_.value + 1};
@@ -108,22 +108,24 @@ session_id replica::draw_session() {
     return drawn;
 }
 
-bool replica::knows_password(const connect_request& request) const {
+bool service::knows_password(const connect_request& request) const {
     const bytes_view given = request.password.value_or(bytes_view{});
-    if (equal_in_constant_time(session_password(*state_.password_key(), request.session), given)) {
+    if (equal_in_constant_time(
+            session_password(*history_.password_key(), request.session), given
+        )) {
         return true;
     }
     const bytes imported = state_.imported_password(request.session);
     return !imported.empty() && equal_in_constant_time(imported, given);
 }
 
-bool replica::knows_local_password(const connect_request& request) const {
-    const bytes expected = local_session_password(*state_.password_key(), request.session);
+bool service::knows_local_password(const connect_request& request) const {
+    const bytes expected = local_session_password(*history_.password_key(), request.session);
     return equal_in_constant_time(expected, request.password.value_or(bytes_view{}));
 }
 
-void replica::open_session_for(connection& from, std::int32_t timeout_ms) {
-    if (!has_room_for(0)) {
+void service::open_session_for(connection& from, std::int32_t timeout_ms) {
+    if (!host_.has_room_for(0)) {
         return clients_.close_after_output(from);
     }
     from.phase = connection_phase::opening;
@@ -136,7 +138,7 @@ void replica::open_session_for(connection& from, std::int32_t timeout_ms) {
     static_cast<void>(submit(from, opcode::create_session, timeout, at));
 }
 
-void replica::resume_session_for(
+void service::resume_session_for(
     connection& from, const connect_request& request, std::int32_t timeout_ms
 ) {
     // The password first, so that a stranger cannot disturb the rightful owner
@@ -147,7 +149,7 @@ void replica::resume_session_for(
     from.timeout_ms = timeout_ms;
     // Only the leader knows which sessions live: one that was opened a moment ago may not be
     // applied here.
-    if (is_following()) {
+    if (host_.place().is_following) {
         from.phase = connection_phase::revalidating;
         from.session = request.session;
         return ask_leader_about_session(from);
@@ -157,36 +159,37 @@ void replica::resume_session_for(
         from.phase = connection_phase::revalidating;
         from.session = request.session;
         return confirm_unknown_session(
-            {settings_.self,
-             {core_->current_epoch(), request.session, from.id.value, from.timeout_ms}}
+            {server_.self, {host_.place().current, request.session, from.id.value, from.timeout_ms}}
         );
     }
     if (known == nullptr || known->closing) {
         return clients_.close_after_output(from); // not decided yet, or not here: it comes again
     }
-    take_session(request.session, {settings_.self, from.id.value}, timeout_ms);
-    resume(from, request.session, core_->last().at);
+    take_session(request.session, {server_.self, from.id.value}, timeout_ms);
+    resume(from, request.session, host_.place().newest);
 }
 
-void replica::resume(connection& with, session_id session, zxid owned_since) {
+void service::resume(connection& with, session_id session, zxid owned_since) {
     replace_connection_of(session);
     establish(with, session, owned_since);
     await_earlier_writes(with);
 }
 
-void replica::replace_connection_of(session_id session) {
+void service::replace_connection_of(session_id session) {
     if (connection* previous = clients_.of_session(session); previous != nullptr) {
         clients_.close_after_output(*previous);
     }
 }
 
-void replica::ask_leader_about_session(const connection& from) {
-    const epoch in = core_->current_epoch();
-    send(core_->leader(), revalidate_message{in, from.session, from.id.value, from.timeout_ms});
+void service::ask_leader_about_session(const connection& from) {
+    const epoch in = host_.place().current;
+    send(
+        host_.place().leader, revalidate_message{in, from.session, from.id.value, from.timeout_ms}
+    );
 }
 
 /// The leader has given the session to this connection.
-void replica::begin_session(connection& with, zxid owned_since) {
+void service::begin_session(connection& with, zxid owned_since) {
     const std::chrono::milliseconds timeout{with.timeout_ms};
     sessions_.renegotiate(with.session, timeout, now_.monotonic);
     resume(with, with.session, owned_since);
@@ -194,17 +197,17 @@ void replica::begin_session(connection& with, zxid owned_since) {
 }
 
 /// The leader knows the session and this server does not, so what opened it is on its way here.
-void replica::await_session(const connection& by, zxid owned_since) {
+void service::await_session(const connection& by, zxid owned_since) {
     handshakes_.await_session(by.id, owned_since, now_.monotonic);
 }
 
-void replica::resume_awaited_sessions() {
+void service::resume_awaited_sessions() {
     handshakes_.resume_sessions([&](const handshake_queue::awaited_session& each) {
         connection* const by = clients_.find(each.by);
         if (by == nullptr || by->phase != connection_phase::revalidating) {
             return true;
         }
-        if (is_following() && sessions_.find(by->session) != nullptr) {
+        if (host_.place().is_following && sessions_.find(by->session) != nullptr) {
             begin_session(*by, each.owned_since);
             return true;
         }
@@ -216,7 +219,7 @@ void replica::resume_awaited_sessions() {
     });
 }
 
-void replica::establish(connection& with, session_id session, zxid owned_since) {
+void service::establish(connection& with, session_id session, zxid owned_since) {
     with.phase = connection_phase::established;
     with.session = session;
     with.owned_since = owned_since;
@@ -226,8 +229,8 @@ void replica::establish(connection& with, session_id session, zxid owned_since) 
     // that the session came from.
     bytes password = with.is_local ? bytes{} : state_.imported_password(session);
     if (password.empty()) {
-        password = with.is_local ? local_session_password(*state_.password_key(), session)
-                                 : session_password(*state_.password_key(), session);
+        password = with.is_local ? local_session_password(*history_.password_key(), session)
+                                 : session_password(*history_.password_key(), session);
     }
     append_connect_response(
         with.outbox,
@@ -242,7 +245,7 @@ void replica::establish(connection& with, session_id session, zxid owned_since) 
 }
 
 /// How a client learns that its session is over (zookeeper-protocol 2.2, refusal).
-void replica::refuse_session(connection& from) {
+void service::refuse_session(connection& from) {
     const bytes no_password(session_password_size, '\0');
     append_connect_response(
         from.outbox,
@@ -255,7 +258,7 @@ void replica::refuse_session(connection& from) {
     clients_.close_after_output(from);
 }
 
-void replica::close_silent_handshakes() {
+void service::close_silent_handshakes() {
     for (const connection_id id : handshakes_.take_overdue(now_.monotonic)) {
         connection* const silent = clients_.find(id);
         const bool is_stuck =
@@ -268,4 +271,4 @@ void replica::close_silent_handshakes() {
     }
 }
 
-} // namespace conclave::replica
+} // namespace conclave::zookeeper

@@ -6,7 +6,7 @@
 
 #include <conclave/sasl.hpp>
 
-namespace conclave::replica {
+namespace conclave::zookeeper {
 
 /// A connection has at most one unanswered token, and none after its login has ended.
 struct login_token {
@@ -27,4 +27,4 @@ public:
     virtual void forget(connection_id gone) = 0;
 };
 
-} // namespace conclave::replica
+} // namespace conclave::zookeeper

@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-namespace conclave::replica {
+namespace conclave::zookeeper {
 
 namespace {
 
@@ -110,4 +110,4 @@ bool children_reading::step(const tree::tree& nodes, const node_reader& by, std:
     return is_last || found.size() == count_max || found_size > size_max;
 }
 
-} // namespace conclave::replica
+} // namespace conclave::zookeeper

@@ -7,7 +7,7 @@
 #include <optional>
 #include <vector>
 
-namespace conclave::replica {
+namespace conclave::zookeeper {
 
 /// Who looks, and by which rules.
 struct node_reader {
@@ -69,4 +69,4 @@ private:
     void begin_at_prefix(const tree::tree& nodes, const node_reader& by);
 };
 
-} // namespace conclave::replica
+} // namespace conclave::zookeeper

@@ -9,7 +9,7 @@
 #include "conclave/log_line.hpp"
 #include "conclave/request_info.hpp"
 
-namespace conclave::replica {
+namespace conclave::zookeeper {
 
 namespace {
 
@@ -126,13 +126,4 @@ void observations::note_end(ended_session what, const connection* connected) {
     append(ended_, std::move(what), ended_kept);
 }
 
-void observations::note_expiry(expired_lease what) {
-    ++expired_lease_count_;
-    append(expired_leases_, std::move(what), ended_kept);
-}
-
-void observations::note_election(election_note what) {
-    append(elections_, what, elections_kept);
-}
-
-} // namespace conclave::replica
+} // namespace conclave::zookeeper

@@ -1,8 +1,7 @@
-/// What the replica notes for those who ask later: who asks what, what was slow, whose sessions
-/// ended and why, how elections went. Nothing in here decides anything, and everything is bounded.
+/// Notes for operators: who asks what, what was slow, whose sessions ended and why. Nothing in here
+/// decides anything, and everything is bounded.
 #pragma once
 
-#include "server/core/etcd/kv/state/lease_table.hpp"
 #include "server/core/replica/top_talkers.hpp"
 #include "server/core/zookeeper/service/write_stages.hpp"
 #include "server/core/zookeeper/sessions/connection.hpp"
@@ -14,7 +13,7 @@
 #include <unordered_map>
 #include <vector>
 
-namespace conclave::replica {
+namespace conclave::zookeeper {
 
 /// A request that took longer than the threshold.
 struct slow_request {
@@ -44,20 +43,6 @@ struct ended_session {
     std::vector<bytes> ephemerals; ///< the first of them
 };
 
-struct expired_lease {
-    kv::granted_lease lease;
-    std::int64_t wall_ms = 0;
-    std::vector<bytes> keys; ///< the first of them, shortened if they are long
-    bool has_more_keys = false;
-};
-
-struct election_note {
-    std::int64_t wall_ms = 0; ///< when it was over
-    std::chrono::milliseconds took{};
-    server_id leader;
-    epoch in;
-};
-
 struct operation_count {
     opcode type{};
     std::uint64_t count = 0;
@@ -70,9 +55,7 @@ public:
     static constexpr std::size_t slow_kept = 128;
     static constexpr std::size_t ended_kept = 256;
     static constexpr std::size_t ephemerals_kept = 16; ///< of each
-    static constexpr std::size_t leased_keys_kept = 4;
     static constexpr std::size_t departed_kept = 4096;
-    static constexpr std::size_t elections_kept = 32;
     static constexpr std::size_t path_size_max = 256;
 
     explicit observations(std::chrono::milliseconds slow_threshold)
@@ -98,9 +81,6 @@ public:
     /// `connected` is its connection here; null if there is none.
     void note_end(ended_session what, const connection* connected);
 
-    void note_expiry(expired_lease what);
-    void note_election(election_note what);
-
     /// What is counted since a reset.
     void reset() {
         operations_ = {};
@@ -111,21 +91,13 @@ public:
 
     [[nodiscard]] std::vector<operation_count> operations() const;
 
-    [[nodiscard]] const top_talkers& talkers() const { return talkers_; }
+    [[nodiscard]] const replica::top_talkers& talkers() const { return talkers_; }
 
     [[nodiscard]] const std::deque<slow_request>& slow() const { return slow_; }
 
     [[nodiscard]] std::chrono::milliseconds slow_threshold() const { return slow_threshold_; }
 
     [[nodiscard]] const std::deque<ended_session>& ended() const { return ended_; }
-
-    [[nodiscard]] const std::deque<expired_lease>& expired_leases() const {
-        return expired_leases_;
-    }
-
-    [[nodiscard]] std::int64_t expired_lease_count() const { return expired_lease_count_; }
-
-    [[nodiscard]] const std::deque<election_note>& elections() const { return elections_; }
 
 private:
     static constexpr std::int32_t opcode_min = -16;
@@ -144,20 +116,17 @@ private:
 
     std::chrono::milliseconds slow_threshold_;
     std::array<counted, opcode_count> operations_{};
-    top_talkers talkers_;
+    replica::top_talkers talkers_;
     std::deque<slow_request> slow_; ///< the newest at the end
     std::uint64_t slow_count_ = 0;
     std::int64_t line_second_ = 0; ///< in which `line_count_` lines were logged
     int line_count_ = 0;
     std::deque<ended_session> ended_;
-    std::deque<expired_lease> expired_leases_;
-    std::int64_t expired_lease_count_ = 0;
     std::unordered_map<session_id, departed> departed_;
     std::deque<std::pair<session_id, std::uint64_t>> departures_;
     std::uint64_t departure_count_ = 0;
-    std::deque<election_note> elections_;
 };
 
 [[nodiscard]] bytes text_of(const peer_address& peer);
 
-} // namespace conclave::replica
+} // namespace conclave::zookeeper

@@ -1,14 +1,14 @@
 /// Read-only mode: without a leader, clients that ask for it may read the last applied state
 /// (zookeeper-protocol 2.5). Their sessions are this server's alone and end with the mode.
-#include "server/core/replica/replica.hpp"
 #include "server/core/zookeeper/service/reads.hpp"
+#include "server/core/zookeeper/service/service.hpp"
 #include "server/core/zookeeper/service/writes.hpp"
 
 #include <algorithm>
 
 #include "conclave/log_line.hpp"
 
-namespace conclave::replica {
+namespace conclave::zookeeper {
 
 namespace {
 
@@ -18,14 +18,15 @@ constexpr std::chrono::milliseconds entry_delay_min{2000};
 
 /// Enters read-only mode after some time without a leader. A server without history has no state to
 /// show, and a quarantined one must not show its state.
-void replica::enter_read_only_if_due() {
-    const bool is_possible = settings_.read_only_enabled && state_.password_key().has_value() &&
-                             core_->current_role() != zab::role::stopped;
+void service::enter_read_only_if_due() {
+    const replica::ensemble_place place = host_.place();
+    const bool is_possible =
+        settings_.read_only_enabled && history_.password_key().has_value() && !place.is_stopped;
     if (!is_possible) {
         return leave_read_only();
     }
-    if (is_read_only_ || !leaderless_since_ ||
-        now_.monotonic - *leaderless_since_ < std::max(entry_delay_min, settings_.tick)) {
+    if (is_read_only_ || !place.leaderless_since ||
+        now_.monotonic - *place.leaderless_since < std::max(entry_delay_min, settings_.tick)) {
         return;
     }
     is_read_only_ = true;
@@ -36,7 +37,7 @@ void replica::enter_read_only_if_due() {
 
 /// Closes the connections of clients, so that they look for a server that accepts writes; that may
 /// be this one.
-void replica::leave_read_only() {
+void service::leave_read_only() {
     if (!is_read_only_) {
         return;
     }
@@ -50,7 +51,7 @@ void replica::leave_read_only() {
     local_sessions_ = session::session_table{{settings_.tick}};
 }
 
-void replica::open_local_session(connection& from, std::int32_t timeout_ms) {
+void service::open_local_session(connection& from, std::int32_t timeout_ms) {
     const session_id opened = draw_session();
     local_sessions_.open(opened, std::chrono::milliseconds{timeout_ms}, now_.monotonic);
     from.timeout_ms = timeout_ms;
@@ -60,7 +61,7 @@ void replica::open_local_session(connection& from, std::int32_t timeout_ms) {
 
 /// Closes the connection of a client with a session of the ensemble, so that it tries another
 /// server. The session may exist although it is not applied here, so it is not refused.
-void replica::resume_local_session(
+void service::resume_local_session(
     connection& from, const connect_request& request, std::int32_t timeout_ms
 ) {
     if (knows_password(request)) {
@@ -79,7 +80,7 @@ void replica::resume_local_session(
 }
 
 /// Answers a request that needs a leader.
-void replica::refuse_to_write(connection& from, const request_header& header, turn at) {
+void service::refuse_to_write(connection& from, const request_header& header, turn at) {
     const bool is_known = is_write(header.type) || header.type == opcode::sync;
     if (!is_known) {
         answer(from, header, at, {header.id, zxid{-1}, errc::unimplemented});
@@ -93,8 +94,8 @@ void replica::refuse_to_write(connection& from, const request_header& header, tu
     clients_.close_after_output(from);
 }
 
-void replica::expire_local_sessions() {
-    for (const session_id id : expiry_.expired(local_sessions_, now_.monotonic)) {
+void service::expire_local_sessions() {
+    for (const session_id id : host_.expiry().expired(local_sessions_, now_.monotonic)) {
         local_sessions_.close(id);
         if (connection* const owner = clients_.of_session(id)) {
             clients_.close_after_output(*owner);
@@ -102,4 +103,4 @@ void replica::expire_local_sessions() {
     }
 }
 
-} // namespace conclave::replica
+} // namespace conclave::zookeeper

@@ -2,7 +2,7 @@
 
 #include "conclave/path.hpp"
 
-namespace conclave::replica {
+namespace conclave::zookeeper {
 
 namespace {
 
@@ -352,4 +352,4 @@ errc execute_read(
     }
 }
 
-} // namespace conclave::replica
+} // namespace conclave::zookeeper

@@ -9,7 +9,7 @@
 
 #include "conclave/request_info.hpp"
 
-namespace conclave::replica {
+namespace conclave::zookeeper {
 
 struct read_context {
     const tree::tree& nodes;
@@ -30,4 +30,4 @@ struct read_context {
     bytes& events
 );
 
-} // namespace conclave::replica
+} // namespace conclave::zookeeper

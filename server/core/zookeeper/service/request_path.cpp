@@ -2,7 +2,7 @@
 
 #include "conclave/request_info.hpp"
 
-namespace conclave::replica {
+namespace conclave::zookeeper {
 
 bytes_view path_of_request(opcode type, bytes_view body) {
     const path_position position = info_of(type).path;
@@ -21,4 +21,4 @@ bytes_view path_of_request(opcode type, bytes_view body) {
     return path.value_or(bytes_view{});
 }
 
-} // namespace conclave::replica
+} // namespace conclave::zookeeper

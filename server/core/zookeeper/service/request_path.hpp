@@ -3,10 +3,10 @@
 
 #include "conclave/protocol.hpp"
 
-namespace conclave::replica {
+namespace conclave::zookeeper {
 
 /// The path of a request, of a multi that of its first operation; empty if it has none. A view into
 /// `body`, which may be malformed.
 [[nodiscard]] bytes_view path_of_request(opcode type, bytes_view body);
 
-} // namespace conclave::replica
+} // namespace conclave::zookeeper

@@ -1,14 +1,15 @@
 /// Requests of established connections: carried out at once, or in their turn.
 #include "server/core/replica/containment.hpp"
-#include "server/core/replica/replica.hpp"
+#include "server/core/zookeeper/service/audit.hpp"
 #include "server/core/zookeeper/service/reads.hpp"
+#include "server/core/zookeeper/service/service.hpp"
 
 #include <algorithm>
 #include <utility>
 
 #include "conclave/assert.hpp"
 
-namespace conclave::replica {
+namespace conclave::zookeeper {
 
 namespace {
 
@@ -16,7 +17,7 @@ constexpr std::size_t header_size = 8;
 
 } // namespace
 
-void replica::on_request(connection& from, bytes_view frame) {
+void service::on_request(connection& from, bytes_view frame) {
     if (frame.size() < header_size) {
         return clients_.close_after_output(from);
     }
@@ -47,7 +48,7 @@ void replica::on_request(connection& from, bytes_view frame) {
     perform(from, header, in.rest(), at);
 }
 
-void replica::perform(connection& from, const request_header& header, bytes_view body, turn at) {
+void service::perform(connection& from, const request_header& header, bytes_view body, turn at) {
     const request_access access = info_of(header.type).access;
     observations_.note_request(header.type, body, access == request_access::write);
     if (header.type == opcode::auth) {
@@ -73,7 +74,7 @@ void replica::perform(connection& from, const request_header& header, bytes_view
 
 /// Precondition: nothing of this connection waits before the request, so the reply goes straight to
 /// the outbox.
-void replica::answer_read(
+void service::answer_read(
     connection& from, const request_header& header, bytes_view body, turn at
 ) {
     const xid answered_as = header.type == opcode::ping ? ping_xid : header.id;
@@ -107,7 +108,7 @@ void replica::answer_read(
     note_read(from, header, body, at);
 }
 
-void replica::submit_write(
+void service::submit_write(
     connection& from, const request_header& header, bytes_view body, turn at
 ) {
     if (refuses_write(header.type, body)) {
@@ -125,45 +126,33 @@ void replica::submit_write(
     }
 }
 
-/// On its way to the leader, which may be this server. The outcome comes back in `complete`.
-std::uint64_t replica::submit(connection& from, opcode type, bytes_view body, turn at) {
-    const bool had_unsent = writes_.has_unsent();
-    own_write& added = writes_.add();
-    added.sequence = writes_.draw_sequence();
-    added.from = from.id;
-    added.arrived = at.arrived;
-    added.decoding = at.decoding;
-    added.submitted = now_.monotonic;
-    added.request.sequence = added.sequence;
-    added.request.session = from.session;
-    added.request.connection = from.id.value;
-    added.request.type = type;
-    added.request.who = from.who;
-    if (settings_.is_audited) {
-        added.audited = audit_of_request(type, body);
-    }
-    const std::uint64_t sequence = added.sequence;
-    pass_on(added, body, had_unsent);
-    return sequence;
+bool service::refuses_write(opcode type, bytes_view body) const {
+    return (host_.refuses_growth() && adds_data(type, body)) || !host_.has_room_for(body.size());
 }
 
-/// Proposes the newest own write, or keeps it for the leader. `had_unsent`: others wait before it.
-void replica::pass_on(own_write& added, bytes_view body, bool had_unsent) {
-    // A standalone server will never have to send the request to another leader.
-    const bool goes_at_once = is_leading() && has_begun() && !had_unsent && can_take(added.request);
-    if (!goes_at_once || !is_alone()) {
-        added.request.body = body;
-        writes_.resize(added, body.size() + size_of(added.request.who));
+/// On its way to the leader, which may be this server. The outcome comes back in `complete`.
+std::uint64_t service::submit(connection& from, opcode type, bytes_view body, turn at) {
+    auto notes = std::make_unique<write_notes>();
+    notes->arrived = at.arrived;
+    notes->decoding = at.decoding;
+    notes->is_resumption = at.is_resumption;
+    if (server_.is_audited) {
+        notes->audited = audit_of_request(type, body);
     }
-    if (goes_at_once) {
-        writes_.mark_sent();
-        propose_request(added, body);
-    }
+    replica::own_write write;
+    write.owner = this;
+    write.client = from.id.value;
+    write.notes = std::move(notes);
+    write.request.session = from.session;
+    write.request.connection = from.id.value;
+    write.request.type = static_cast<std::int32_t>(type);
+    write.request.who = from.who;
+    return host_.submit(std::move(write), body);
 }
 
 /// The path is echoed; the barrier says when. Precondition: nothing of this connection waits before
 /// the request.
-void replica::submit_sync(
+void service::submit_sync(
     connection& from, const request_header& header, bytes_view body, turn at
 ) {
     jute::reader in{body};
@@ -174,43 +163,17 @@ void replica::submit_sync(
     }
     bytes echo;
     jute::writer{echo}(request.path);
-    const std::uint64_t token = writes_.draw_sequence();
+    const std::uint64_t token = host_.request_barrier({this, from.id.value});
     using state = waiting_request::state;
     enqueue(from, {state::barrier, header, at.arrived, std::move(echo), token, at.decoding}, at);
-    syncs_.add(token, {barrier_use::sync, from.id});
-    core_->barrier(token);
 }
 
-/// A barrier that failed is repeated under the next leader. Its client has got no answer yet.
-void replica::on_barrier(const zab::barrier_result& result) {
-    if (auto question = directory_.take_for_barrier(result.token)) {
-        return answer_unknown_session(*question, result.is_confirmed);
+/// The barrier is that of a question about a session, or of a sync of the connection `subject`.
+void service::on_barrier(std::uint64_t token, std::uint64_t subject, bool is_confirmed) {
+    if (auto question = directory_.take_for_barrier(token)) {
+        return answer_unknown_session(*question, is_confirmed);
     }
-    if (!syncs_.contains(result.token)) {
-        return; // its connection is gone
-    }
-    if (result.is_confirmed && result.at > last_applied()) {
-        syncs_.confirm(result.token, result.at);
-    } else if (result.is_confirmed) {
-        complete_sync(result.token);
-    } else if (is_serving()) {
-        core_->barrier(result.token);
-    }
-}
-
-/// Barriers whose place is applied by now.
-void replica::complete_syncs() {
-    while (const std::optional<std::uint64_t> token = syncs_.take_applied(last_applied())) {
-        complete_sync(*token);
-    }
-}
-
-void replica::complete_sync(std::uint64_t token) {
-    const std::optional<barrier_request> asked = syncs_.take(token);
-    if (asked && asked->use != barrier_use::sync) {
-        return calls_.on_barrier({token, asked->use, last_applied()}, now_.monotonic);
-    }
-    connection* const from = asked ? clients_.find(asked->from) : nullptr;
+    connection* const from = clients_.find(connection_id{subject});
     if (from == nullptr) {
         return;
     }
@@ -225,7 +188,7 @@ void replica::complete_sync(std::uint64_t token) {
     answer_waiting(*from, token, std::move(reply));
 }
 
-void replica::enqueue(connection& of, waiting_request request, turn at) {
+void service::enqueue(connection& of, waiting_request request, turn at) {
     ++waiting_count_;
     if (at.is_first) {
         of.waiting.put_back(std::move(request));
@@ -235,7 +198,7 @@ void replica::enqueue(connection& of, waiting_request request, turn at) {
 }
 
 /// A reply that is a header alone.
-void replica::answer(
+void service::answer(
     connection& to, const request_header& header, turn at, const reply_header& reply
 ) {
     bytes frame;
@@ -244,7 +207,7 @@ void replica::answer(
 }
 
 /// Replies at once, or after the earlier requests of the connection are answered.
-void replica::answer_in_turn(connection& to, const request_header& header, turn at, bytes reply) {
+void service::answer_in_turn(connection& to, const request_header& header, turn at, bytes reply) {
     if (at.is_first || to.waiting.empty()) {
         to.outbox += reply;
         return note_reply(to, header, at.arrived, reply.size());
@@ -253,14 +216,14 @@ void replica::answer_in_turn(connection& to, const request_header& header, turn 
     enqueue(to, {state::answered, header, at.arrived, std::move(reply), 0, at.decoding}, at);
 }
 
-void replica::answer_waiting(connection& to, std::uint64_t sequence, bytes reply) {
+void service::answer_waiting(connection& to, std::uint64_t sequence, bytes reply) {
     to.waiting.answer(sequence, std::move(reply));
     drain(to);
 }
 
 /// Sends every answer whose turn has come and carries out requests that waited for their turn,
 /// until enough replies are in the outbox: a request of forty bytes may ask for a megabyte.
-void replica::drain(connection& of) {
+void service::drain(connection& of) {
     using state = waiting_request::state;
     while (!of.waiting.empty() && !of.close_after_output) {
         const state front = of.waiting.front().is;
@@ -282,7 +245,7 @@ void replica::drain(connection& of) {
             return;
         }
         if (front == state::deferred && is_write(of.waiting.front().header.type) &&
-            lacks_log_room()) {
+            host_.lacks_log_room()) {
             stalled_.push_back(of.id);
             return;
         }
@@ -307,19 +270,19 @@ void replica::drain(connection& of) {
 }
 
 /// All but the first `kept`.
-void replica::drop_waiting(connection& of, std::size_t kept) {
+void service::drop_waiting(connection& of, std::size_t kept) {
     const std::size_t count_before = of.waiting.size();
     of.waiting.keep_first(kept);
     waiting_count_ -= static_cast<std::int64_t>(count_before - of.waiting.size());
 }
 
-void replica::go_on(connection_id with, instant now) {
-    now_ = now;
+void service::go_on(connection_id with, instant now) {
+    host_.begin_input(now);
     connection* const held = clients_.find(with);
     if (held != nullptr && std::exchange(held->is_held_back, false)) {
         drain(*held);
-        pump();
+        host_.end_input();
     }
 }
 
-} // namespace conclave::replica
+} // namespace conclave::zookeeper

@@ -1,13 +1,13 @@
 /// SASL logins (zookeeper-protocol 9.2). A token waits for its turn and then holds back all later
 /// requests until it is checked, as a sync does. So the request after the last token has the new
 /// identity, and a request after a rejected token is never executed.
-#include "server/core/replica/replica.hpp"
+#include "server/core/zookeeper/service/service.hpp"
 
 #include <conclave/text.hpp>
 
 #include <algorithm>
 
-namespace conclave::replica {
+namespace conclave::zookeeper {
 
 namespace {
 
@@ -23,7 +23,7 @@ bytes token_reply(xid id, errc error, std::optional<bytes_view> token = std::nul
 } // namespace
 
 /// Precondition: all earlier requests of the connection are answered.
-void replica::submit_token(
+void service::submit_token(
     connection& from, const request_header& header, bytes_view body, turn at
 ) {
     std::optional<bytes_view> token;
@@ -48,14 +48,12 @@ void replica::submit_token(
         return reject_login(from, header, at, "the token is too large");
     }
     using state = waiting_request::state;
-    enqueue(
-        from, {state::barrier, header, at.arrived, {}, writes_.draw_sequence(), at.decoding}, at
-    );
-    pending_.logins.push_back({from.id, bytes{*token}});
+    enqueue(from, {state::barrier, header, at.arrived, {}, host_.draw_sequence(), at.decoding}, at);
+    logins_.push_back({from.id, bytes{*token}});
 }
 
-void replica::on_login(connection_id of, const sasl::outcome& checked, instant now) {
-    now_ = now;
+void service::on_login(connection_id of, const sasl::outcome& checked, instant now) {
+    host_.begin_input(now);
     connection* const from = clients_.find(of);
     if (from == nullptr || from->close_after_output) {
         return;
@@ -74,10 +72,10 @@ void replica::on_login(connection_id of, const sasl::outcome& checked, instant n
         reject_login(*from, header, at, checked.error());
     }
     drain(*from);
-    pump();
+    host_.end_input();
 }
 
-void replica::accept_login(connection& of, const bytes& name) {
+void service::accept_login(connection& of, const bytes& name) {
     of.has_login_ended = true;
     of.who.push_back({"sasl", name});
     const identity super_user{"super", ""};
@@ -89,7 +87,7 @@ void replica::accept_login(connection& of, const bytes& name) {
     audit_login(of, true);
 }
 
-void replica::reject_login(
+void service::reject_login(
     connection& of, const request_header& header, turn at, std::string_view reason
 ) {
     constexpr std::size_t reason_size_max = 512; // it may quote names from the token
@@ -115,4 +113,4 @@ void replica::reject_login(
     clients_.close_after_output(of);
 }
 
-} // namespace conclave::replica
+} // namespace conclave::zookeeper

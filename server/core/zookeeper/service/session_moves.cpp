@@ -1,11 +1,11 @@
 /// Sessions that move between servers, and signs of life that followers report to the leader (zab
 /// 4.4).
-#include "server/core/replica/replica.hpp"
+#include "server/core/zookeeper/service/service.hpp"
 
 #include <algorithm>
 #include <utility>
 
-namespace conclave::replica {
+namespace conclave::zookeeper {
 
 namespace {
 
@@ -15,31 +15,48 @@ constexpr request_header resumption_header{xid{0}, opcode::create_session};
 
 } // namespace
 
-void replica::note_activity(connection& at) {
+bool service::on_message(server_id from, bytes_view frame) {
+    const auto message = replica::decode_message<session_message>(frame);
+    if (!message) {
+        return false;
+    }
+    if (const auto* touched = std::get_if<touch_message>(&*message)) {
+        on_touched(from, *touched);
+    } else if (const auto* asked = std::get_if<revalidate_message>(&*message)) {
+        on_revalidate(from, *asked);
+    } else if (host_.place().is_leading) {
+        on_declined(from, std::get<revalidate_answer>(*message));
+    } else {
+        on_revalidated(std::get<revalidate_answer>(*message));
+    }
+    return true;
+}
+
+void service::note_activity(connection& at) {
     if (at.is_local) {
         return local_sessions_.touch(at.session, now_.monotonic);
     }
     sessions_.touch(at.session, now_.monotonic);
-    if (is_following()) {
+    if (host_.place().is_following) {
         touches_.add(at);
     }
 }
 
-void replica::report_touches() {
-    if (!is_following()) {
+void service::report_touches() {
+    if (!host_.place().is_following) {
         return;
     }
     const limit_settings& limits = settings_.limits;
-    for (touch_message& each : touches_.take_report(
+    for (const touch_message& each : touches_.take_report(
              clients_, now_.monotonic, limits.touch_interval, limits.touch_count_max
          )) {
-        send(core_->leader(), std::move(each));
+        send(host_.place().leader, each);
     }
 }
 
 /// A report from any server keeps the session alive. A new timeout counts only from the server
 /// where the session lives.
-void replica::on_touched(server_id from, const touch_message& what) {
+void service::on_touched(server_id from, const touch_message& what) {
     for (const touched_session& each : what.sessions) {
         sessions_.touch(each.id, now_.monotonic);
         const session::session_state* const known = sessions_.find(each.id);
@@ -53,8 +70,8 @@ void replica::on_touched(server_id from, const touch_message& what) {
     }
 }
 
-void replica::on_revalidate(server_id from, const revalidate_message& what) {
-    if (!is_leading() || what.in != core_->current_epoch()) {
+void service::on_revalidate(server_id from, const revalidate_message& what) {
+    if (!host_.place().is_leading || what.in != host_.place().current) {
         return;
     }
     const session::session_state* known = sessions_.find(what.session);
@@ -71,25 +88,23 @@ void replica::on_revalidate(server_id from, const revalidate_message& what) {
             left->is_left_behind = true;
         }
     }
-    const zxid newest = core_->last().at;
+    const zxid newest = host_.place().newest;
     send(from, revalidate_answer{what.in, what.session, what.connection, is_valid, newest});
 }
 
 /// Nothing here knows the session. It has ended only if this server still leads, which a barrier
 /// proves: under a newer leader it may have been opened.
-void replica::confirm_unknown_session(session_directory::question asked) {
-    const std::uint64_t token = writes_.draw_sequence();
-    directory_.await_barrier(token, std::move(asked));
-    core_->barrier(token);
+void service::confirm_unknown_session(session_directory::question asked) {
+    directory_.await_barrier(host_.request_barrier({this, 0, true}), std::move(asked));
 }
 
 /// A server that gets no answer asks the next leader.
-void replica::answer_unknown_session(const session_directory::question& asked, bool is_confirmed) {
+void service::answer_unknown_session(const session_directory::question& asked, bool is_confirmed) {
     const auto& [asker, what] = asked;
-    if (!is_confirmed || !is_leading() || what.in != core_->current_epoch()) {
+    if (!is_confirmed || !host_.place().is_leading || what.in != host_.place().current) {
         return;
     }
-    if (asker != settings_.self) {
+    if (asker != server_.self) {
         return send(asker, revalidate_answer{what.in, what.session, what.connection, false, {}});
     }
     connection* const from = clients_.find(connection_id{what.connection});
@@ -99,14 +114,14 @@ void replica::answer_unknown_session(const session_directory::question& asked, b
 }
 
 /// The leader's word on where a session lives now.
-void replica::take_session(session_id session, session_place by, std::int32_t timeout_ms) {
+void service::take_session(session_id session, session_place by, std::int32_t timeout_ms) {
     directory_.move(session, by);
     ++counters_.sessions_revalidated;
     sessions_.renegotiate(session, std::chrono::milliseconds{timeout_ms}, now_.monotonic);
 }
 
-void replica::on_revalidated(const revalidate_answer& what) {
-    if (!is_following() || what.in != core_->current_epoch()) {
+void service::on_revalidated(const revalidate_answer& what) {
+    if (!host_.place().is_following || what.in != host_.place().current) {
         return; // of an earlier leader
     }
     connection* at = clients_.find(connection_id{what.connection});
@@ -114,7 +129,8 @@ void replica::on_revalidated(const revalidate_answer& what) {
         (at->phase == connection_phase::closing && clients_.of_session(what.session) != at)) {
         if (what.is_valid) { // its client has gone, perhaps to where the session was before
             send(
-                core_->leader(), revalidate_answer{what.in, what.session, what.connection, {}, {}}
+                host_.place().leader,
+                revalidate_answer{what.in, what.session, what.connection, {}, {}}
             );
         }
         return;
@@ -136,14 +152,13 @@ void replica::on_revalidated(const revalidate_answer& what) {
 /// proposed, and it makes a server that was cut off drop what it still holds of the session, before
 /// that server can forward it to a later leader. A standalone server only has to apply its own
 /// proposals. A server whose log has no room left can do no more.
-void replica::await_earlier_writes(connection& of) {
+void service::await_earlier_writes(connection& of) {
     using state = waiting_request::state;
-    const turn first{now_.monotonic, {}, true};
-    if (!is_alone() && has_room_for(0)) {
+    const turn first{now_.monotonic, {}, true, true};
+    if (!host_.place().is_alone && host_.has_room_for(0)) {
         bytes no_operations;
         jute::writer{no_operations}(multi_header{-1, true, -1});
         const std::uint64_t sequence = submit(of, opcode::multi, no_operations, first);
-        writes_.newest().is_resumption = true;
         enqueue(of, {state::in_flight, resumption_header, first.arrived, {}, sequence, {}}, first);
     } else if (of.owned_since > last_applied()) {
         resumed_.emplace(of.owned_since, of.id);
@@ -151,30 +166,21 @@ void replica::await_earlier_writes(connection& of) {
     }
 }
 
-void replica::end_wait_for_earlier_writes(connection& of) {
+void service::end_wait_for_earlier_writes(connection& of) {
     static_cast<void>(of.waiting.pop()); // it has no reply
     --waiting_count_;
     drain(of);
 }
 
-void replica::release_resumed_sessions() {
-    while (!resumed_.empty() && resumed_.begin()->first <= last_applied()) {
-        if (connection* const waiting =
-                clients_.find(resumed_.extract(resumed_.begin()).mapped())) {
-            end_wait_for_earlier_writes(*waiting);
-        }
-    }
-}
-
 /// The connection that a session was given to has ended: the session is where it was before, and
 /// its client may still be there.
-void replica::on_declined(server_id from, const revalidate_answer& what) {
-    if (what.is_valid || what.in != core_->current_epoch()) {
+void service::on_declined(server_id from, const revalidate_answer& what) {
+    if (what.is_valid || what.in != host_.place().current) {
         return;
     }
     const std::optional<session_place> owner =
         directory_.give_back(what.session, {from, what.connection});
-    connection* const back = owner && owner->server == settings_.self
+    connection* const back = owner && owner->server == server_.self
                                  ? clients_.find(connection_id{owner->connection})
                                  : nullptr;
     if (back != nullptr) {
@@ -183,7 +189,7 @@ void replica::on_declined(server_id from, const revalidate_answer& what) {
 }
 
 /// Reports all sessions again: earlier reports went to another leader, or were lost with the link.
-void replica::touch_all_sessions() {
+void service::touch_all_sessions() {
     const auto is_established = [](const connection& each) {
         return each.phase == connection_phase::established && !each.is_local;
     };
@@ -195,14 +201,15 @@ void replica::touch_all_sessions() {
 
 /// Asks the present leader about sessions again: it must know where they are, and answers of an
 /// earlier leader do not count.
-void replica::ask_again_about_sessions() {
+void service::ask_again_about_sessions() {
     const auto waits = [](const connection& each) {
         return each.phase == connection_phase::revalidating;
     };
     for (const connection_id id : clients_.ids_that(waits)) {
         connection* const at = clients_.find(id);
-        is_following() ? ask_leader_about_session(*at) : clients_.close_after_output(*at);
+        host_.place().is_following ? ask_leader_about_session(*at)
+                                   : clients_.close_after_output(*at);
     }
 }
 
-} // namespace conclave::replica
+} // namespace conclave::zookeeper

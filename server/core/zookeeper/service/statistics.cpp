@@ -1,13 +1,11 @@
-/// Statistics and audit events of the replica. Nothing here has an influence on what it does.
-#include "server/core/etcd/kv/messages/lease_messages.hpp"
-#include "server/core/etcd/kv/state/call_summary.hpp"
-#include "server/core/etcd/kv/state/inspection.hpp"
-#include "server/core/replica/replica.hpp"
+/// Statistics and audit events of the service. Nothing here has an influence on what it does.
+#include "server/core/zookeeper/service/audit.hpp"
 #include "server/core/zookeeper/service/request_path.hpp"
+#include "server/core/zookeeper/service/service.hpp"
 
 #include <utility>
 
-namespace conclave::replica {
+namespace conclave::zookeeper {
 
 namespace {
 
@@ -25,28 +23,25 @@ bytes path_of_change(const tree::change& what) {
 }
 
 /// Of a failed write there is the request, unless this server is alone.
-bytes path_of(const action& what, const forwarded_request& request) {
+bytes path_of(const action& what, const replica::forwarded_request& request) {
     const auto* const changes = std::get_if<tree_changes>(&what);
     return changes != nullptr && !changes->changes.empty()
                ? path_of_change(changes->changes.front())
-               : bytes{path_of_request(request.type, request.body)};
+               : bytes{path_of_request(type_of(request), request.body)};
 }
 
 } // namespace
 
-time_point replica::stopwatch_time() const {
-    return settings_.stopwatch == nullptr ? now_.monotonic : settings_.stopwatch();
-}
-
-void replica::note_applied(const own_write& request, time_point begun, zxid at) {
-    if (request.from == connection_id{}) {
+void service::note_applied(const replica::own_write& request, time_point begun, zxid at) {
+    if (request.client == 0) {
         return;
     }
-    const time_point ended = stopwatch_time();
+    const write_notes& notes = notes_of(request);
+    const time_point ended = server_.stopwatch_time(now_);
     const time_point logged = std::max(request.logged, request.submitted);
     stage_times took{};
-    took[index_of(stage::decode)] = request.decoding;
-    took[index_of(stage::queue)] = between(request.arrived + request.decoding, request.submitted);
+    took[index_of(stage::decode)] = notes.decoding;
+    took[index_of(stage::queue)] = between(notes.arrived + notes.decoding, request.submitted);
     took[index_of(stage::prepare)] = request.preparing;
     took[index_of(stage::log)] = between(request.submitted + request.preparing, logged);
     took[index_of(stage::replicate)] = between(logged, begun);
@@ -56,15 +51,15 @@ void replica::note_applied(const own_write& request, time_point begun, zxid at) 
     }
     counters_.commit_time.add(between(request.submitted, begun));
     written_reply reply{ended, 0};
-    const auto total = between(request.arrived, ended);
+    const auto total = between(notes.arrived, ended);
     if (observations_.is_slow(total)) {
-        const connection* const from = clients_.find(request.from);
+        const connection* const from = clients_.find(connection_id{request.client});
         observations_.note_slow(
             {now_.wall_ms,
              request.request.session,
              from == nullptr ? bytes{} : text_of(from->peer),
-             request.request.type,
-             path_of(request.what.what, request.request),
+             type_of(request.request),
+             path_of(notes.what.what, request.request),
              xid{},
              at,
              total,
@@ -75,7 +70,7 @@ void replica::note_applied(const own_write& request, time_point begun, zxid at) 
     unsent_replies_.push_back(reply);
 }
 
-void replica::note_read(
+void service::note_read(
     const connection& from, const request_header& header, bytes_view body, turn at
 ) {
     const auto total = between(at.arrived, now_.monotonic);
@@ -99,11 +94,11 @@ void replica::note_read(
 }
 
 /// The replies of a batch leave together.
-void replica::note_handed_over() {
+void service::note_handed_over() {
     if (unsent_replies_.empty()) {
         return;
     }
-    const time_point now = stopwatch_time();
+    const time_point now = server_.stopwatch_time(now_);
     for (const written_reply& each : unsent_replies_) {
         const auto took = between(each.at, now);
         counters_.stages[index_of(stage::reply)].add(took);
@@ -115,11 +110,11 @@ void replica::note_handed_over() {
 }
 
 /// Before it is applied: what the session owns is gone then.
-void replica::note_session_end(const transaction& what, zxid at) {
+void service::note_session_end(const transaction& what, zxid at) {
     const auto* const close = std::get_if<close_session>(&what.what);
     const session::session_state* const state =
         close == nullptr ? nullptr : sessions_.find(close->id);
-    if (state == nullptr || core_ == nullptr) {
+    if (state == nullptr || !host_.place().has_started) {
         return;
     }
     ended_session ended;
@@ -140,106 +135,38 @@ void replica::note_session_end(const transaction& what, zxid at) {
         ended.ephemerals.push_back(path.substr(0, observations::path_size_max));
     }
     observations_.note_end(std::move(ended), clients_.of_session(close->id));
-    if (settings_.is_audited) {
+    if (server_.is_audited) {
         for (const bytes& path : ephemerals) {
-            audit_event& removed = pending_.audit.emplace_back();
+            audit_event removed;
             removed.operation = "ephemeralZNodeDeletionOnSessionCloseOrExpire";
             removed.session = close->id;
             removed.path = path;
+            host_.audit(std::move(removed));
         }
     }
 }
 
-/// To be called before the revocation is applied, which deletes the keys.
-void replica::note_lease_expiry(bytes_view revocation) {
-    const auto asked = kv::decode<kv::lease_request>(revocation);
-    const auto lease = asked ? keys().find_lease(kv::lease_id{asked->id}) : std::nullopt;
-    if (!lease) {
-        return;
-    }
-    expired_lease ended{*lease, now_.wall_ms, {}, false};
-    kv::inspection{keys()}.leases().for_each_key(lease->id, {}, [&](bytes_view key) {
-        ended.has_more_keys = ended.keys.size() == observations::leased_keys_kept;
-        if (!ended.has_more_keys) {
-            ended.keys.emplace_back(key.substr(0, observations::path_size_max));
-        }
-        return !ended.has_more_keys;
-    });
-    observations_.note_expiry(std::move(ended));
-    if (settings_.is_audited) {
-        audit_event& expiry = pending_.audit.emplace_back();
-        expiry.operation = "LeaseExpire";
-        expiry.target = kv::lease_text(lease->id);
-    }
-}
-
-void replica::audit(own_write& request, const write_result& outcome) {
-    if (request.is_resumption) {
+void service::audit(const replica::own_write& request, const write_result& outcome) {
+    write_notes& notes = notes_of(request);
+    if (notes.is_resumption) {
         return;
     }
     for (audit_event& each :
-         audit_of_outcome(std::move(request.audited), request.request.type, outcome)) {
+         audit_of_outcome(std::move(notes.audited), type_of(request.request), outcome)) {
         each.session = request.request.session;
         each.who = request.request.who;
-        pending_.audit.push_back(std::move(each));
+        host_.audit(std::move(each));
     }
 }
 
-void replica::audit_login(const connection& by, bool succeeded) {
-    if (settings_.is_audited) {
-        audit_event& login = pending_.audit.emplace_back();
+void service::audit_login(const connection& by, bool succeeded) {
+    if (server_.is_audited) {
+        audit_event login;
         login.operation = "addAuth";
         login.session = by.session;
         login.who = by.who;
         login.succeeded = succeeded;
-    }
-}
-
-void replica::note_election() {
-    const time_point took = std::max(time_point{}, now_.monotonic - *leaderless_since_);
-    counters_.election_time.add(between(time_point{}, took));
-    observations_.note_election(
-        {now_.wall_ms,
-         std::chrono::duration_cast<std::chrono::milliseconds>(took),
-         core_->leader(),
-         core_->current_epoch()}
-    );
-}
-
-void replica::report_disk(const disk_message& own, instant now) {
-    now_ = now;
-    disks_[settings_.self] = {own, now.wall_ms};
-    for (const server_id id : core_->members().servers()) {
-        if (id != settings_.self) {
-            send(id, own);
-        }
-    }
-}
-
-void replica::on_disk_told(server_id from, const disk_message& what) {
-    if (core_->members().find(from) != nullptr) {
-        disks_[from] = {what, now_.wall_ms};
-    }
-}
-
-void replica::report(const bytes& content, instant now) {
-    now_ = now;
-    for (const auto& [id, version] : link_versions_) {
-        if (version >= 3) {
-            send(id, report_message{content});
-        }
-    }
-}
-
-void replica::on_report(server_id from, bytes content) {
-    constexpr std::size_t count_max = 256;
-    constexpr std::size_t size_max = std::size_t{64} << 10U;
-    const bool is_known = core_->members().find(from) != nullptr;
-    if (is_known && content.size() <= size_max && settings_.reports_full_disk != nullptr) {
-        note_disk_of(from, settings_.reports_full_disk(content));
-    }
-    if (is_known && content.size() <= size_max && reports_.size() < count_max) {
-        reports_.push_back({from, std::move(content), now_.monotonic});
+        host_.audit(std::move(login));
     }
 }
 
@@ -260,7 +187,7 @@ void note_latency(
 
 } // namespace
 
-void replica::note_reply(
+void service::note_reply(
     connection& to, const request_header& header, time_point arrived, std::size_t size
 ) {
     const std::int64_t latency_ms = (now_.monotonic - arrived) / std::chrono::milliseconds{1};
@@ -293,14 +220,4 @@ void replica::note_reply(
     clients_.mark_output(to);
 }
 
-void replica::note_proposal(std::size_t size) {
-    counters& all = counters_;
-    ++all.proposals;
-    all.proposal_size_last = static_cast<std::int64_t>(size);
-    all.proposal_size_min = all.proposal_size_min < 0
-                                ? all.proposal_size_last
-                                : std::min(all.proposal_size_min, all.proposal_size_last);
-    all.proposal_size_max = std::max(all.proposal_size_max, all.proposal_size_last);
-}
-
-} // namespace conclave::replica
+} // namespace conclave::zookeeper

@@ -1,54 +1,39 @@
-/// Timers of the replica: sessions that expire, nodes that are reaped, and when the next one is
+/// Timers of the service: sessions that expire, nodes that are reaped, and when the next one is
 /// due.
-#include "server/core/replica/replica.hpp"
+#include "server/core/zookeeper/service/service.hpp"
 
 #include <algorithm>
 #include <utility>
 
 #include "conclave/log_line.hpp"
 
-namespace conclave::replica {
+namespace conclave::zookeeper {
 
-void replica::on_tick(instant now) {
-    const time_point due = next_deadline();
-    now_ = now;
-    complaints_.summarize(std::chrono::steady_clock::time_point{now.monotonic});
-    expiry_.on_tick(due, now.monotonic);
-    core_->advance(now.monotonic, now.wall_ms);
-    pump();
+void service::on_tick() {
+    complaints_.summarize(std::chrono::steady_clock::time_point{now_.monotonic});
     close_silent_handshakes();
     close_abandoned_connections();
-    if (is_stuck_on_full_log()) {
+    if (host_.is_stuck_on_full_log()) {
         close_sessions();
     }
     enter_read_only_if_due();
-    calls_.on_tick(leaderless_since_, now.monotonic);
-    expiry_.on_input(has_too_much_in_flight(), now.monotonic);
     expire_local_sessions();
-    if (!is_serving()) {
+    if (!host_.place().is_serving()) {
         return;
     }
-    if (expiry_.take_touch(now.monotonic, settings_.limits.touch_interval)) {
+    // While the server reads no requests, clients that are connected count as alive.
+    if (host_.expiry().is_blocked() && now_.monotonic >= touch_due_) {
+        touch_due_ = now_.monotonic + settings_.limits.touch_interval;
         touch_all_sessions();
     }
     report_touches();
-    adopt_configured_members();
-    if (may_propose_own()) {
+    if (host_.may_propose()) {
         expire_sessions();
-        calls_.propose_due(expiry_, now.monotonic);
-        reap();
     }
 }
 
-/// A proposal of the leader itself must not overtake a request that waits, such as a
-/// reconfiguration after another one: own writes are applied in their order.
-bool replica::may_propose_own() const {
-    return is_leading() && core_->can_propose() && !writes_.has_unsent() && has_room_for(0) &&
-           !lacks_log_room();
-}
-
-void replica::expire_sessions() {
-    for (const session_id id : expiry_.expired(sessions_, now_.monotonic)) {
+void service::expire_sessions() {
+    for (const session_id id : host_.expiry().expired(sessions_, now_.monotonic)) {
         sessions_.mark_closing(id);
         ++counters_.sessions_expired;
         log(log_level::info, "session expired id=0x{:x}", id.value);
@@ -74,11 +59,12 @@ std::size_t reaped_at_once(const reaper_settings& settings) {
 
 /// The wall clock at the start plus the time since then. Unlike the wall clock itself it does not
 /// jump when an operator sets the time.
-std::int64_t replica::steady_wall_ms() const {
+std::int64_t service::steady_wall_ms() const {
     return started_.wall_ms + (now_.monotonic - started_.monotonic) / std::chrono::milliseconds{1};
 }
 
-void replica::reap() {
+/// Removes containers and TTL nodes.
+void service::propose_due() {
     if (now_.monotonic < reap_due_) {
         return;
     }
@@ -99,28 +85,25 @@ void replica::reap() {
     }
 }
 
-time_point replica::next_deadline() const {
-    time_point next = core_->next_deadline();
-    next = std::min(next, checkpoints_.next_deadline().value_or(next));
-    if (may_propose_own()) {
-        next = std::min(next, reap_due_);
-        next = std::min(next, expiry_.next_deadline(sessions_).value_or(next));
-        next = std::min(next, calls_.next_proposal(expiry_).value_or(next));
+time_point service::next_deadline(time_point latest) const {
+    const replica::ensemble_place place = host_.place();
+    const replica::expiry_delay& expiry = host_.expiry();
+    time_point next = latest;
+    if (host_.may_propose()) {
+        next = std::min({next, reap_due_, expiry.next_deadline(sessions_).value_or(next)});
     }
-    next = std::min(next, calls_.next_deadline(leaderless_since_).value_or(next));
-    if (is_serving()) {
-        next = std::min(next, expiry_.next_touch().value_or(next));
+    if (place.is_serving() && expiry.is_blocked()) {
+        next = std::min(next, touch_due_);
     }
-    next = std::min(next, expiry_.next_deadline(local_sessions_).value_or(next));
-    if (is_following()) {
+    next = std::min(next, expiry.next_deadline(local_sessions_).value_or(next));
+    if (place.is_following) {
         next = std::min(next, touches_.next_deadline().value_or(next));
     }
-    if (leaderless_since_) {
-        next = std::min(
-            next, std::max(now_.monotonic, *leaderless_since_) + settings_.limits.parking_time
-        );
+    if (place.leaderless_since) {
+        const time_point since = std::max(now_.monotonic, *place.leaderless_since);
+        next = std::min(next, since + settings_.limits.parking_time);
     }
     return handshakes_.next_deadline(next);
 }
 
-} // namespace conclave::replica
+} // namespace conclave::zookeeper

@@ -1,8 +1,8 @@
 /// Where the time of a write goes.
 #pragma once
 
+#include "server/core/replica/instant.hpp"
 #include "server/core/replica/latency_histogram.hpp"
-#include "server/core/zookeeper/sessions/session_table.hpp"
 
 #include <array>
 #include <cstddef>
@@ -10,9 +10,10 @@
 
 #include "conclave/types.hpp"
 
-namespace conclave::replica {
+namespace conclave::zookeeper {
 
-using session::time_point;
+using replica::between;
+using replica::latency_histogram;
 
 /// In the order in which a write passes through them. At a follower, what the leader does is all
 /// `replicate`.
@@ -41,10 +42,4 @@ using stage_histograms = std::array<latency_histogram, stage_count>;
     return static_cast<std::size_t>(which);
 }
 
-[[nodiscard]] inline latency_histogram::duration between(time_point begin, time_point end) {
-    return std::chrono::duration_cast<latency_histogram::duration>(
-        end > begin ? end - begin : time_point{}
-    );
-}
-
-} // namespace conclave::replica
+} // namespace conclave::zookeeper

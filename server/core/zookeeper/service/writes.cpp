@@ -5,7 +5,7 @@
 
 #include "conclave/function_ref.hpp"
 
-namespace conclave::replica {
+namespace conclave::zookeeper {
 
 namespace {
 
@@ -409,4 +409,4 @@ void append_write_reply(
     }
 }
 
-} // namespace conclave::replica
+} // namespace conclave::zookeeper

@@ -10,7 +10,14 @@
 
 #include "conclave/request_info.hpp"
 
-namespace conclave::replica {
+namespace conclave::zookeeper {
+
+using entries::action;
+using entries::close_session;
+using entries::failure;
+using entries::open_session;
+using entries::transaction;
+using entries::tree_changes;
 
 /// What a write will do, and what its reply must look like.
 struct prepared_write {
@@ -73,4 +80,4 @@ void append_write_reply(
     zxid at
 );
 
-} // namespace conclave::replica
+} // namespace conclave::zookeeper

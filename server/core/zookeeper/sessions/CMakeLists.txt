@@ -1,1 +1,1 @@
-conclave_library(conclave-session USES conclave-common)
+conclave_library(conclave-session USES conclave-common conclave-replica)

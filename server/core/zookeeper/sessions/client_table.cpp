@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace conclave::replica {
+namespace conclave::zookeeper {
 
 connection& client_table::add(peer_address peer, instant now) {
     const connection_id id = next_;
@@ -77,4 +77,4 @@ void client_table::take_output(std::vector<client_output>& into) {
     with_output_.clear(); // keeps its memory for the next batch
 }
 
-} // namespace conclave::replica
+} // namespace conclave::zookeeper

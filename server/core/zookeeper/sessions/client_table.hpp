@@ -1,7 +1,6 @@
 /// The client connections of a server.
 #pragma once
 
-#include "server/core/outputs.hpp"
 #include "server/core/zookeeper/sessions/connection.hpp"
 
 #include <cstddef>
@@ -11,14 +10,23 @@
 
 #include "conclave/function_ref.hpp"
 
-namespace conclave::replica {
+namespace conclave::zookeeper {
+
+/// Frames for one connection, then perhaps the end of it.
+struct client_output {
+    connection_id to;
+    bytes frames;
+    bool close = false; ///< after the frames were sent
+    /// More replies are ready to be made: report `go_on` when there is room for them.
+    bool has_more = false;
+};
 
 /// Finds connections by their id and by the session that they serve, and collects what is to be
 /// sent to them.
 ///
 /// Invariant: a session is bound to one connection at most; each connection with output that is not
 /// taken is on the list of those exactly once.
-/// Owner: the replica; core thread only. References stay valid until the connection is removed.
+/// Owner: the service; core thread only. References stay valid until the connection is removed.
 class client_table {
 public:
     connection& add(peer_address peer, instant now);
@@ -76,4 +84,4 @@ private:
     connection_id next_{1};
 };
 
-} // namespace conclave::replica
+} // namespace conclave::zookeeper

@@ -1,12 +1,11 @@
 #include "server/core/zookeeper/sessions/connection.hpp"
 
-#include "server/core/zookeeper/service/writes.hpp"
-
 #include <utility>
 
 #include "conclave/assert.hpp"
+#include "conclave/request_info.hpp"
 
-namespace conclave::replica {
+namespace conclave::zookeeper {
 
 namespace {
 
@@ -25,14 +24,6 @@ bool holds_back(const waiting_request& request) {
 }
 
 } // namespace
-
-std::size_t size_of(const identities& all) {
-    std::size_t size = 0;
-    for (const identity& each : all) {
-        size += each.scheme.size() + each.id.size();
-    }
-    return size;
-}
 
 bool is_ordered_by_leader(opcode type) {
     return is_write(type) || type == opcode::sync;
@@ -124,4 +115,4 @@ const waiting_request* request_queue::find(std::uint64_t sequence) const {
     return nullptr;
 }
 
-} // namespace conclave::replica
+} // namespace conclave::zookeeper

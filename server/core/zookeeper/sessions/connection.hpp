@@ -1,7 +1,7 @@
-/// What the replica keeps about one client connection.
+/// The facts that the service keeps about one client connection.
 #pragma once
 
-#include "server/core/zookeeper/sessions/session_table.hpp"
+#include "server/core/replica/instant.hpp"
 #include "server/core/zookeeper/sessions/watch_table.hpp"
 
 #include <chrono>
@@ -11,19 +11,14 @@
 #include "conclave/identity.hpp"
 #include "conclave/protocol.hpp"
 
-namespace conclave::replica {
+namespace conclave::zookeeper {
 
-/// Drawn by the replica, ascending, never reused. Watches belong to connections, so it is the
+/// Drawn by the service, ascending, never reused. Watches belong to connections, so it is the
 /// watcher's id too.
 using connection_id = session::watcher_id;
 
-using session::time_point;
-
-/// Both clocks, read by the caller once per batch of inputs.
-struct instant {
-    time_point monotonic{}; ///< for everything that waits
-    std::int64_t wall_ms{}; ///< for the times of znodes and of login tokens
-};
+using replica::instant;
+using replica::time_point;
 
 struct peer_address {
     bytes ip; ///< as text
@@ -127,9 +122,6 @@ private:
     void count(const waiting_request& request, bool is_added);
 };
 
-/// Octets of schemes and ids.
-[[nodiscard]] std::size_t size_of(const identities& all);
-
 struct connection {
     connection_id id;
     connection_phase phase = connection_phase::awaiting_handshake;
@@ -155,4 +147,4 @@ struct connection {
     connection_statistics statistics;
 };
 
-} // namespace conclave::replica
+} // namespace conclave::zookeeper

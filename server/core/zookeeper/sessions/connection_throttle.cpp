@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-namespace conclave::replica {
+namespace conclave::zookeeper {
 
-bool connection_throttle::admit(bool is_resume, session::time_point now) {
+bool connection_throttle::admit(bool is_resume, replica::time_point now) {
     if (settings_.tokens_max == 0) {
         return true;
     }
@@ -25,7 +25,7 @@ bool connection_throttle::admit(bool is_resume, session::time_point now) {
     return true;
 }
 
-void connection_throttle::refill(session::time_point now) {
+void connection_throttle::refill(replica::time_point now) {
     const auto fill_time = std::max(settings_.fill_time, std::chrono::milliseconds{1});
     const auto rounds = (now - filled_at_) / fill_time;
     if (rounds <= 0) {
@@ -39,7 +39,7 @@ void connection_throttle::refill(session::time_point now) {
         std::min<std::uint64_t>(settings_.tokens_max, tokens_ + counted * settings_.fill_count);
 }
 
-void connection_throttle::adapt(session::time_point now) {
+void connection_throttle::adapt(replica::time_point now) {
     if (now - adapted_at_ <= settings_.freeze_time) {
         return;
     }
@@ -52,4 +52,4 @@ void connection_throttle::adapt(session::time_point now) {
     }
 }
 
-} // namespace conclave::replica
+} // namespace conclave::zookeeper

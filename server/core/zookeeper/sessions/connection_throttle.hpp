@@ -2,13 +2,13 @@
 /// zookeeper-protocol 12.3).
 #pragma once
 
-#include "server/core/zookeeper/sessions/session_table.hpp"
+#include "server/core/replica/instant.hpp"
 
 #include <chrono>
 #include <cstdint>
 #include <random>
 
-namespace conclave::replica {
+namespace conclave::zookeeper {
 
 struct connection_throttle_settings {
     std::uint32_t tokens_max = 0; ///< size of the bucket; 0: no throttle
@@ -35,20 +35,20 @@ public:
         : settings_(settings), tokens_(settings.tokens_max), random_(seed) {}
 
     /// Takes the tokens of a handshake. False: close it.
-    [[nodiscard]] bool admit(bool is_resume, session::time_point now);
+    [[nodiscard]] bool admit(bool is_resume, replica::time_point now);
 
     [[nodiscard]] double drop_probability() const { return drop_probability_; }
 
 private:
-    void refill(session::time_point now);
-    void adapt(session::time_point now);
+    void refill(replica::time_point now);
+    void adapt(replica::time_point now);
 
     connection_throttle_settings settings_;
     std::uint64_t tokens_;
     double drop_probability_ = 0;
-    session::time_point filled_at_{};
-    session::time_point adapted_at_{};
+    replica::time_point filled_at_{};
+    replica::time_point adapted_at_{};
     std::mt19937_64 random_;
 };
 
-} // namespace conclave::replica
+} // namespace conclave::zookeeper

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace conclave::replica {
+namespace conclave::zookeeper {
 
 namespace {
 
@@ -54,4 +54,4 @@ time_point handshake_queue::next_deadline(time_point latest) const {
     return expected_.empty() ? latest : std::min(latest, expected_.front().first);
 }
 
-} // namespace conclave::replica
+} // namespace conclave::zookeeper

@@ -11,12 +11,12 @@
 #include "conclave/function_ref.hpp"
 #include "conclave/types.hpp"
 
-namespace conclave::replica {
+namespace conclave::zookeeper {
 
 /// Knows which connections wait for what before their session begins, and until when.
 ///
 /// Invariant: each wait ends, by what it waits for or by its deadline. A connection that has gone
-/// is passed over by the caller. Owner: the replica; core thread only.
+/// is passed over by the caller. Owner: the service; core thread only.
 class handshake_queue {
 public:
     /// The connection must have a session by `deadline`. Deadlines are given in ascending order.
@@ -66,4 +66,4 @@ private:
     std::vector<awaited_session> awaited_;
 };
 
-} // namespace conclave::replica
+} // namespace conclave::zookeeper

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace conclave::replica {
+namespace conclave::zookeeper {
 
 void session_directory::clear() {
     restart();
@@ -81,4 +81,4 @@ std::optional<session_directory::question> session_directory::take_for_barrier(s
     return found.empty() ? std::nullopt : std::optional{std::move(found.mapped())};
 }
 
-} // namespace conclave::replica
+} // namespace conclave::zookeeper

@@ -1,7 +1,7 @@
 /// Where each session lives, as the leader knows it (zab 4.4).
 #pragma once
 
-#include "server/core/replica/peer_message.hpp"
+#include "server/core/zookeeper/sessions/session_messages.hpp"
 
 #include <cstdint>
 #include <map>
@@ -13,7 +13,7 @@
 
 #include "conclave/types.hpp"
 
-namespace conclave::replica {
+namespace conclave::zookeeper {
 
 /// A server and one of its connections. A client may come back to a server that still holds
 /// requests of the connection that it left, so the server alone does not identify the place.
@@ -29,7 +29,7 @@ struct session_place {
 ///
 /// Invariant: a request that changes something is accepted from one place per session only. The
 /// record holds for one epoch: the next leader learns the places from the first requests.
-/// Owner: the replica; core thread only. Followers have an empty one.
+/// Owner: the service; core thread only. Followers have an empty one.
 class session_directory {
 public:
     /// A server that asks whether a session lives.
@@ -98,4 +98,4 @@ private:
     std::map<std::uint64_t, question> awaiting_barrier_;
 };
 
-} // namespace conclave::replica
+} // namespace conclave::zookeeper

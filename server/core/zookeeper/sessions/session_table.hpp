@@ -5,10 +5,11 @@
 
 namespace conclave::session {
 
-using session_settings = expiry_settings;
-using session_state = expiring_state;
-using session_table = expiry_table<session_id>;
-
-extern template class expiry_table<session_id>;
+using replica::time_point;
+using session_settings = replica::expiry_settings;
+using session_state = replica::expiring_state;
+using session_table = replica::expiry_table<session_id>;
 
 } // namespace conclave::session
+
+extern template class conclave::replica::expiry_table<conclave::session_id>;

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace conclave::replica {
+namespace conclave::zookeeper {
 
 void session_touches::add(connection& by) {
     if (!by.is_touched) {
@@ -35,4 +35,4 @@ std::vector<touch_message> session_touches::take_report(
     return messages;
 }
 
-} // namespace conclave::replica
+} // namespace conclave::zookeeper

@@ -1,21 +1,21 @@
 /// Reports of a follower to its leader about the sessions of its clients (zab 4.4.4).
 #pragma once
 
-#include "server/core/replica/peer_message.hpp"
 #include "server/core/zookeeper/sessions/client_table.hpp"
+#include "server/core/zookeeper/sessions/session_messages.hpp"
 
 #include <chrono>
 #include <cstddef>
 #include <optional>
 #include <vector>
 
-namespace conclave::replica {
+namespace conclave::zookeeper {
 
 /// Collects the sessions that have shown life here since the last report, so that the leader does
 /// not expire them.
 ///
 /// Invariant: a session is reported once per interval at most, however busy it is.
-/// Owner: the replica; core thread only.
+/// Owner: the service; core thread only.
 class session_touches {
 public:
     void add(connection& by);
@@ -43,4 +43,4 @@ private:
     time_point due_{};
 };
 
-} // namespace conclave::replica
+} // namespace conclave::zookeeper

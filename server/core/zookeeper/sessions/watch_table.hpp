@@ -26,7 +26,7 @@ enum class watch_selection : std::int32_t {
     recursive = 5
 };
 
-/// Owner: the replica; core thread only. Order of watchers in every answer: ascending id, so that
+/// Owner: the service; core thread only. Order of watchers in every answer: ascending id, so that
 /// runs repeat exactly. Memory: a watch costs its path once per path plus a few words per watcher
 /// (under 150 octets for the first watcher of a short path, under 40 for each further one; a unit
 /// test measures both). Paths are taken as they are, valid or not (ZooKeeper's addWatch checks

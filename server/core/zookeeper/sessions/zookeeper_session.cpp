@@ -2,7 +2,7 @@
 
 #include <conclave/protocol.hpp>
 
-namespace conclave::replica {
+namespace conclave::zookeeper {
 
 bytes zookeeper_session_password(std::int64_t session) {
     // The numbers of java.util.Random, a linear congruential generator of 48 bits.
@@ -27,4 +27,4 @@ bytes zookeeper_session_row(std::int64_t session, std::int32_t timeout_ms) {
     return row;
 }
 
-} // namespace conclave::replica
+} // namespace conclave::zookeeper

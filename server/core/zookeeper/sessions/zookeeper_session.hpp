@@ -5,7 +5,7 @@
 
 #include <cstdint>
 
-namespace conclave::replica {
+namespace conclave::zookeeper {
 
 /// The password with which ZooKeeper lets a client resume its session. Any client can compute it.
 [[nodiscard]] bytes zookeeper_session_password(std::int64_t session);
@@ -13,4 +13,4 @@ namespace conclave::replica {
 /// The row of a session that has this password (docs/formats/checkpoint.md).
 [[nodiscard]] bytes zookeeper_session_row(std::int64_t session, std::int32_t timeout_ms);
 
-} // namespace conclave::replica
+} // namespace conclave::zookeeper

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "server/core/replica/ports.hpp"
-#include "server/core/replica/replica.hpp"
+#include "server/core/server.hpp"
 
 #include <conclave/result.hpp>
 #include <conclave/types.hpp>

@@ -77,12 +77,12 @@ public:
         desk_.context.core.ask(
             [by = asked_.by,
              access = desk_.context.access](server_view& view, replica::instant now) {
-                const auto root = view.server().nodes().find("/");
+                const auto root = view.server().zookeeper().nodes().find("/");
                 return permission_facts{
                     root && may_back_up(by, root->acl, access),
                     may_see_keys(view, by),
                     view.server().last_applied(),
-                    view.server().keys().is_active(),
+                    view.server().etcd().keys().is_active(),
                     text_of(view.server().cluster()),
                     now.monotonic};
             },

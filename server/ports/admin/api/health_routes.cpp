@@ -20,7 +20,7 @@ using json = nlohmann::ordered_json;
 constexpr std::chrono::seconds core_patience{5};
 
 struct health_facts {
-    replica::status status;
+    core::status status;
     replica::ensemble_status ensemble;
     ensemble_health health;
     session_conditions conditions;

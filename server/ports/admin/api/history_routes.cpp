@@ -33,11 +33,11 @@ history_facts history_after(std::int64_t after_ms, server_view& view, replica::i
             facts.points.push_back(each);
         }
     }
-    const replica::replica& server = view.server();
+    const core::server& server = view.server();
     const std::int64_t started = now.wall_ms - server.current_status(now).uptime_ms;
     facts.marks.push_back({started, "started", server.self()});
     if (!server.is_alone()) {
-        for (const replica::election_note& each : server.observed().elections()) {
+        for (const replica::election_note& each : server.elections()) {
             facts.marks.push_back({each.wall_ms, "elected", each.leader});
         }
     }

@@ -213,7 +213,7 @@ bytes answer_of(const leadership_facts& facts, const std::vector<bytes>& reasons
 } // namespace
 
 leadership_facts leadership_of(const server_view& view, replica::instant now) {
-    const replica::replica& server = view.server();
+    const core::server& server = view.server();
     leadership_facts facts;
     facts.ensemble = server.current_ensemble_status();
     facts.election = server.election();
@@ -231,7 +231,7 @@ leadership_facts leadership_of(const server_view& view, replica::instant now) {
                    return peer.id == each.id && peer.is_linked;
                });
     });
-    const auto& elections = server.observed().elections();
+    const auto& elections = server.elections();
     facts.elections.assign(elections.begin(), elections.end());
     return facts;
 }

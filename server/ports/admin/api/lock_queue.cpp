@@ -64,9 +64,9 @@ std::optional<bytes> identifier_in(const std::optional<bytes>& data) {
     return data->substr(0, end) + (end < data->size() ? "..." : "");
 }
 
-lock_queue queue_of(std::vector<replica::child_copy> children) {
+lock_queue queue_of(std::vector<zookeeper::child_copy> children) {
     std::vector<contender> all;
-    for (replica::child_copy& each : children) {
+    for (zookeeper::child_copy& each : children) {
         if (const auto number = sequence_of(each.name)) {
             const bool shares = wants_to_share(each.name);
             all.push_back({std::move(each.name), *number, shares, std::move(each.node)});

@@ -32,7 +32,7 @@ struct contender {
     bytes name;
     std::int64_t number = 0;
     bool shares = false;
-    std::optional<replica::node_copy> node; ///< if the asker may read it
+    std::optional<zookeeper::node_copy> node; ///< if the asker may read it
 };
 
 /// In the order in which they get the lock.
@@ -42,7 +42,7 @@ struct lock_queue {
 };
 
 /// Of all children of a node.
-[[nodiscard]] lock_queue queue_of(std::vector<replica::child_copy> children);
+[[nodiscard]] lock_queue queue_of(std::vector<zookeeper::child_copy> children);
 
 /// What looks like locks: nodes with sequential ephemeral children.
 class lock_finder {

@@ -26,7 +26,7 @@ struct lock_search {
 
     bool step(server_view& view, replica::instant) {
         constexpr std::size_t slice = 512;
-        const auto& all = view.server().nodes().ephemerals();
+        const auto& all = view.server().zookeeper().nodes().ephemerals();
         std::size_t count = 0;
         auto owner = last ? all.lower_bound(last->first) : all.begin();
         for (; owner != all.end(); ++owner) {
@@ -77,7 +77,7 @@ lock_page page_of(const lock_finder& search, const bytes& after, std::size_t lim
 /// `by`: nothing if the caller may not see the data of nodes.
 lock_page with_holders(
     lock_page page,
-    const std::optional<replica::node_reader>& by,
+    const std::optional<zookeeper::node_reader>& by,
     server_view& view,
     replica::instant now
 ) {
@@ -87,7 +87,8 @@ lock_page with_holders(
             continue;
         }
         const bytes holder = (each.path == "/" ? bytes{} : each.path) + "/" + each.found.holder;
-        if (const auto node = replica::read_node(view.server().nodes(), *by, holder)) {
+        if (const auto node =
+                zookeeper::read_node(view.server().zookeeper().nodes(), *by, holder)) {
             each.identifier = identifier_in(node->data);
         }
     }
@@ -134,7 +135,7 @@ void get_locks(const route_context& context, const routed_request& asked) {
             if (!asked.asked().has_flag("details")) {
                 return respond_json(asked, locks_json(page, false));
             }
-            std::optional<replica::node_reader> by;
+            std::optional<zookeeper::node_reader> by;
             if (may_see_nodes(context.policy, asked.by)) {
                 by = {asked.by.who, context.access};
             }
@@ -176,7 +177,7 @@ lock_facts with_places(lock_facts facts, server_view& view, replica::instant now
 }
 
 /// Not less than 0: the clock may have been ahead when the node was created.
-std::int64_t age_ms(const replica::node_copy& of, const lock_facts& facts) {
+std::int64_t age_ms(const zookeeper::node_copy& of, const lock_facts& facts) {
     return std::max<std::int64_t>(0, facts.now_wall_ms - of.about.ctime_ms);
 }
 
@@ -258,7 +259,7 @@ void why_lock(const route_context& context, const routed_request& asked) {
     if (!path) {
         return;
     }
-    replica::children_reading reading;
+    zookeeper::children_reading reading;
     reading.path = *path;
     reading.count_max = contender_count_max;
     reading.size_max = size_max;
@@ -266,10 +267,10 @@ void why_lock(const route_context& context, const routed_request& asked) {
     reading.with_data = true;
     context.core.ask_in_slices(
         std::move(reading),
-        [by = replica::node_reader{asked.by.who, context.access}](
-            replica::children_reading& state, server_view& view, replica::instant
-        ) { return state.step(view.server().nodes(), by, slice); },
-        [&context, asked](replica::children_reading& read) {
+        [by = zookeeper::node_reader{asked.by.who, context.access}](
+            zookeeper::children_reading& state, server_view& view, replica::instant
+        ) { return state.step(view.server().zookeeper().nodes(), by, slice); },
+        [&context, asked](zookeeper::children_reading& read) {
             if (read.failed != errc::ok) {
                 return respond_error(asked, read.failed, read.path);
             }

@@ -12,12 +12,12 @@ namespace {
 
 using json = nlohmann::ordered_json;
 
-replica::node_reader reader_of(const route_context& context, const routed_request& asked) {
+zookeeper::node_reader reader_of(const route_context& context, const routed_request& asked) {
     return {asked.by.who, context.access};
 }
 
 struct node_facts {
-    result<replica::node_copy> read;
+    result<zookeeper::node_copy> read;
     std::optional<quota_facts> quota;
 };
 
@@ -48,11 +48,11 @@ void get_node(const route_context& context, const routed_request& asked) {
     const bool is_raw = asked.asked().has_flag("raw");
     context.core.ask(
         [path = *path, by = reader_of(context, asked)](server_view& view, replica::instant) {
-            const tree::tree& nodes = view.server().nodes();
-            return node_facts{replica::read_node(nodes, by, path), quota_over(nodes, path)};
+            const tree::tree& nodes = view.server().zookeeper().nodes();
+            return node_facts{zookeeper::read_node(nodes, by, path), quota_over(nodes, path)};
         },
         [asked, path = *path, is_raw](const node_facts& facts) {
-            const result<replica::node_copy>& read = facts.read;
+            const result<zookeeper::node_copy>& read = facts.read;
             if (!read) {
                 return respond_error(asked, read.error(), path);
             }
@@ -83,7 +83,7 @@ void get_children(const route_context& context, const routed_request& asked) {
     if (!limit) {
         return;
     }
-    replica::children_reading reading;
+    zookeeper::children_reading reading;
     reading.path = *path;
     reading.after = asked.asked().parameter("after").value_or("");
     reading.prefix = asked.asked().parameter("prefix").value_or("");
@@ -94,9 +94,9 @@ void get_children(const route_context& context, const routed_request& asked) {
     context.core.ask_in_slices(
         std::move(reading),
         [by = reader_of(context, asked)](
-            replica::children_reading& state, server_view& view, replica::instant
-        ) { return state.step(view.server().nodes(), by, slice); },
-        [asked](const replica::children_reading& read) {
+            zookeeper::children_reading& state, server_view& view, replica::instant
+        ) { return state.step(view.server().zookeeper().nodes(), by, slice); },
+        [asked](const zookeeper::children_reading& read) {
             if (read.failed != errc::ok) {
                 return respond_error(asked, read.failed, read.path);
             }
@@ -112,9 +112,9 @@ void get_acl(const route_context& context, const routed_request& asked) {
     }
     context.core.ask(
         [path = *path, by = reader_of(context, asked)](server_view& view, replica::instant) {
-            return replica::read_acl(view.server().nodes(), by, path);
+            return zookeeper::read_acl(view.server().zookeeper().nodes(), by, path);
         },
-        [asked, path = *path](const result<replica::acl_copy>& read) {
+        [asked, path = *path](const result<zookeeper::acl_copy>& read) {
             if (!read) {
                 return respond_error(asked, read.error(), path);
             }

@@ -49,7 +49,7 @@ void end_session(const route_context& context, const routed_request& asked) {
     context.core.command(
         [id = session_id{*number}](server_view& view, replica::instant now) {
             const replica::ensemble_status known = view.server().current_ensemble_status();
-            const bool exists = view.server().sessions().find(id) != nullptr;
+            const bool exists = view.server().zookeeper().sessions().find(id) != nullptr;
             return outcome{view.end_session(id, now), exists, known.self, known.leader};
         },
         [asked, &context](const outcome& told) {

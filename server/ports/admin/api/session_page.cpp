@@ -15,7 +15,7 @@ namespace {
 using json = nlohmann::ordered_json;
 
 json connection_json(const connection_facts& of, std::int64_t now_ms) {
-    const replica::connection_statistics& counted = of.statistics;
+    const zookeeper::connection_statistics& counted = of.statistics;
     return {
         {"address", address(of.peer).substr(1)},
         {"established_ms", counted.established_wall_ms},
@@ -207,7 +207,7 @@ bool placed_sessions::step(server_view& view, replica::instant now) {
             if (std::optional<client_place> place = view.place_of(id, now)) {
                 all.places.emplace(id, *std::move(place));
             }
-            all.ephemeral_counts[id] = view.server().nodes().ephemerals_of(id).size();
+            all.ephemeral_counts[id] = view.server().zookeeper().nodes().ephemerals_of(id).size();
         }
         return false;
     }

@@ -99,7 +99,7 @@ void session_detail::begin(server_view& view, replica::instant now) {
     has_begun = true;
     now_wall_ms = now.wall_ms;
     now_ms = now.monotonic / std::chrono::milliseconds{1};
-    const session::session_state* const state = view.server().sessions().find(id);
+    const session::session_state* const state = view.server().zookeeper().sessions().find(id);
     if (state == nullptr) {
         return;
     }
@@ -110,7 +110,7 @@ void session_detail::begin(server_view& view, replica::instant now) {
         now.wall_ms + (state->deadline - now.monotonic) / std::chrono::milliseconds{1}};
     place = view.place_of(id, now);
     knows_deadline = view.server().is_leading();
-    const std::set<bytes>& owned = view.server().nodes().ephemerals_of(id);
+    const std::set<bytes>& owned = view.server().zookeeper().nodes().ephemerals_of(id);
     ephemeral_count = owned.size();
     for (const bytes& path : owned) {
         if (ephemerals.size() == owned_count_max) {
@@ -118,7 +118,7 @@ void session_detail::begin(server_view& view, replica::instant now) {
         }
         ephemerals.push_back(path);
     }
-    if (const replica::connection* const known = view.server().connection_of(id)) {
+    if (const zookeeper::connection* const known = view.server().zookeeper().connection_of(id)) {
         connection = view.facts_of(*known);
     }
 }
@@ -130,7 +130,7 @@ void session_detail::add_watch(server_view& view, bytes_view path) {
           {selection::child, "child"},
           {selection::persistent, "persistent"},
           {selection::recursive, "persistent_recursive"}}) {
-        if (view.server().watches().contains(connection->id, path, kind)) {
+        if (view.server().zookeeper().watches().contains(connection->id, path, kind)) {
             watches.emplace_back(path, name);
         }
     }
@@ -149,7 +149,7 @@ bool session_detail::step(server_view& view, replica::instant now) {
             add_watch(view, path);
         }
     };
-    position = view.server().watches().visit_some(position, slice, visit);
+    position = view.server().zookeeper().watches().visit_some(position, slice, visit);
     return position == 0;
 }
 

@@ -38,9 +38,9 @@ void why_no_leader(const route_context& context, const routed_request& asked) {
 
 // ---- sessions that ended ----
 
-bytes answer_of(const replica::ended_session& ended) {
+bytes answer_of(const zookeeper::ended_session& ended) {
     const bytes id = hex_text(ended.id.value);
-    if (ended.how == replica::session_end::closed) {
+    if (ended.how == zookeeper::session_end::closed) {
         return fmt::format("session {} was closed by its client", id);
     }
     const bytes where = ended.peer.empty() ? bytes{"its client was connected to another server"}
@@ -57,11 +57,11 @@ bytes answer_of(const replica::ended_session& ended) {
     );
 }
 
-json ended_json(const replica::ended_session& ended) {
+json ended_json(const zookeeper::ended_session& ended) {
     return {
         {"answer", answer_of(ended)},
         {"session_id", hex_text(ended.id.value)},
-        {"how", ended.how == replica::session_end::expired ? "expired" : "closed"},
+        {"how", ended.how == zookeeper::session_end::expired ? "expired" : "closed"},
         {"at_ms", ended.wall_ms},
         {"zxid", hex_text(ended.at.value)},
         {"timeout_ms", ended.timeout.count()},
@@ -72,8 +72,8 @@ json ended_json(const replica::ended_session& ended) {
         {"ephemerals", ended.ephemerals}};
 }
 
-std::vector<replica::ended_session> ended_sessions(server_view& view, replica::instant) {
-    const auto& ended = view.server().observed().ended();
+std::vector<zookeeper::ended_session> ended_sessions(server_view& view, replica::instant) {
+    const auto& ended = view.server().zookeeper().observed().ended();
     return {ended.rbegin(), ended.rend()};
 }
 
@@ -81,10 +81,10 @@ void why_sessions(const route_context& context, const routed_request& asked) {
     const bool are_all = asked.asked().has_flag("closed");
     context.core.ask(
         [](server_view& view, replica::instant now) { return ended_sessions(view, now); },
-        [asked, are_all](const std::vector<replica::ended_session>& ended) {
+        [asked, are_all](const std::vector<zookeeper::ended_session>& ended) {
             json told = json::array();
-            for (const replica::ended_session& each : ended) {
-                if (are_all || each.how == replica::session_end::expired) {
+            for (const zookeeper::ended_session& each : ended) {
+                if (are_all || each.how == zookeeper::session_end::expired) {
                     told.push_back(ended_json(each));
                 }
             }
@@ -102,7 +102,7 @@ void why_sessions(const route_context& context, const routed_request& asked) {
 
 struct session_fate {
     bool lives = false;
-    std::optional<replica::ended_session> ended;
+    std::optional<zookeeper::ended_session> ended;
 };
 
 void why_session(const route_context& context, const routed_request& asked) {
@@ -114,9 +114,9 @@ void why_session(const route_context& context, const routed_request& asked) {
     }
     context.core.ask(
         [id = session_id{*number}](server_view& view, replica::instant now) {
-            session_fate fate{view.server().sessions().find(id) != nullptr, {}};
+            session_fate fate{view.server().zookeeper().sessions().find(id) != nullptr, {}};
             const auto ended = ended_sessions(view, now);
-            const auto found = std::ranges::find(ended, id, &replica::ended_session::id);
+            const auto found = std::ranges::find(ended, id, &zookeeper::ended_session::id);
             if (found != ended.end()) {
                 fate.ended = *found;
             }
@@ -139,11 +139,11 @@ void why_session(const route_context& context, const routed_request& asked) {
 
 // ---- slow requests ----
 
-json slow_json(const replica::slow_request& slow) {
+json slow_json(const zookeeper::slow_request& slow) {
     json stages = json::object();
     std::size_t worst = 0;
-    for (std::size_t index = 0; index < replica::stage_count; ++index) {
-        stages[bytes{replica::stage_names[index]}] = in_ms(slow.stages[index]);
+    for (std::size_t index = 0; index < zookeeper::stage_count; ++index) {
+        stages[bytes{zookeeper::stage_names[index]}] = in_ms(slow.stages[index]);
         worst = slow.stages[index] > slow.stages[worst] ? index : worst;
     }
     return {
@@ -154,12 +154,12 @@ json slow_json(const replica::slow_request& slow) {
         {"address", slow.peer.empty() ? json(nullptr) : json(slow.peer)},
         {"zxid", slow.at == zxid{} ? json(nullptr) : json(hex_text(slow.at.value))},
         {"total_ms", in_ms(slow.total)},
-        {"slowest_stage", replica::stage_names[worst]},
+        {"slowest_stage", zookeeper::stage_names[worst]},
         {"stages_ms", std::move(stages)}};
 }
 
 struct slow_facts {
-    std::vector<replica::slow_request> requests; ///< the newest first
+    std::vector<zookeeper::slow_request> requests; ///< the newest first
     std::chrono::milliseconds threshold{};
     std::uint64_t count = 0;
     call_report calls;
@@ -168,7 +168,7 @@ struct slow_facts {
 void why_slow(const route_context& context, const routed_request& asked) {
     context.core.ask(
         [by = asked.by](server_view& view, replica::instant) {
-            const replica::observations& seen = view.server().observed();
+            const zookeeper::observations& seen = view.server().zookeeper().observed();
             return slow_facts{
                 {seen.slow().rbegin(), seen.slow().rend()},
                 seen.slow_threshold(),
@@ -177,7 +177,7 @@ void why_slow(const route_context& context, const routed_request& asked) {
         },
         [asked, shows_paths = may_see_nodes(context.policy, asked.by)](const slow_facts& facts) {
             json requests = json::array();
-            for (const replica::slow_request& each : facts.requests) {
+            for (const zookeeper::slow_request& each : facts.requests) {
                 requests.push_back(slow_json(each));
                 if (!shows_paths) {
                     requests.back()["path"] = nullptr;
@@ -241,7 +241,7 @@ bytes answer_of(const disk_facts& facts) {
 void why_disk(const route_context& context, const routed_request& asked) {
     context.core.ask(
         [](server_view& view, replica::instant now) {
-            return disk_facts{view.server().disks(), now.wall_ms};
+            return disk_facts{view.server().reports().disks(), now.wall_ms};
         },
         [asked](const disk_facts& facts) {
             json servers = json::array();
@@ -257,7 +257,7 @@ void why_disk(const route_context& context, const routed_request& asked) {
 
 json talk_json(const talk_facts& talk) {
     json operations = json::array();
-    for (const replica::operation_count& each : talk.operations) {
+    for (const zookeeper::operation_count& each : talk.operations) {
         operations.push_back(
             {{"operation", info_of(each.type).name}, {"count", each.count}, {"bytes", each.octets}}
         );

@@ -24,7 +24,7 @@ bytes mebibytes(std::uint64_t size) {
     return fmt::format("{}MB", size / mebibyte);
 }
 
-json response_sizes(const replica::counters& counted) {
+json response_sizes(const core::counters& counted) {
     return {
         {"last_buffer_size", counted.response_size_last},
         {"min_buffer_size", counted.response_size_min},
@@ -68,7 +68,7 @@ const replica::member_status* find(const replica::ensemble_status& in, server_id
 } // namespace
 
 json connection_json(const connection_facts& of, bool with_statistics) {
-    const replica::connection_statistics& counted = of.statistics;
+    const zookeeper::connection_statistics& counted = of.statistics;
     json told{
         {"remote_socket_address", address(of.peer).substr(1)},
         {"interest_ops", of.is_read ? 1 : 0},
@@ -149,7 +149,7 @@ json monitor_json(const std::vector<metric>& metrics) {
 }
 
 json server_stats_json(const server_facts& server, const directory_sizes& sizes) {
-    const replica::counters& counted = server.counters;
+    const core::counters& counted = server.counters;
     json statistics{
         {"packets_sent", counted.packets_sent},
         {"packets_received", counted.packets_received},

@@ -11,8 +11,8 @@
 
 namespace conclave::admin {
 
-bytes connection_line(const replica::connection& of, bool is_read, bool is_long) {
-    const replica::connection_statistics& counted = of.statistics;
+bytes connection_line(const zookeeper::connection& of, bool is_read, bool is_long) {
+    const zookeeper::connection_statistics& counted = of.statistics;
     bytes line = fmt::format(
         " {}[{}](queued={},recved={},sent={}",
         address(of.peer),

@@ -14,12 +14,12 @@ namespace conclave::admin {
 /// " /10.0.0.1:5000[1](queued=0,recved=2,sent=2)" with the end of the line; `is_long` adds what
 /// `cons` tells about the session. `is_read`: more requests of it would be read now (the number in
 /// brackets: 1, else 0).
-[[nodiscard]] bytes connection_line(const replica::connection& of, bool is_read, bool is_long);
+[[nodiscard]] bytes connection_line(const zookeeper::connection& of, bool is_read, bool is_long);
 
 /// A connection and when it will be closed for its silence.
 struct connection_expiry {
     std::int64_t at_wall_ms = 0;
-    replica::peer_address peer;
+    zookeeper::peer_address peer;
     session_id session;
 };
 

@@ -51,19 +51,19 @@ struct word_name {
 
 bytes connection_lines(const server_view& view, bool is_long) {
     bytes lines;
-    view.server().for_each_connection([&](const replica::connection& each) {
+    view.server().zookeeper().for_each_connection([&](const zookeeper::connection& each) {
         lines += connection_line(each, view.facts_of(each).is_read, is_long);
     });
     return lines;
 }
 
 std::vector<watched_path> data_watches(const server_view& view) {
-    std::unordered_map<replica::connection_id, session_id> sessions;
-    view.server().for_each_connection([&](const replica::connection& each) {
+    std::unordered_map<zookeeper::connection_id, session_id> sessions;
+    view.server().zookeeper().for_each_connection([&](const zookeeper::connection& each) {
         sessions.emplace(each.id, each.session);
     });
     std::vector<watched_path> found;
-    view.server().watches().for_each([&](bytes_view path, session::watcher_id watcher) {
+    view.server().zookeeper().watches().for_each([&](bytes_view path, session::watcher_id watcher) {
         if (view.tells_of(path, watcher)) {
             found.push_back({path, sessions[watcher]});
         }
@@ -110,14 +110,15 @@ bytes answer_to<"dirs">(const word_request& asked) {
 
 template <>
 bytes answer_to<"dump">(const word_request& asked) {
-    const replica::replica& server = asked.view.server();
+    const core::server& server = asked.view.server();
     std::vector<connection_expiry> connections;
-    server.for_each_connection([&](const replica::connection& each) {
+    server.zookeeper().for_each_connection([&](const zookeeper::connection& each) {
         connections.push_back({asked.view.expiry_wall_ms(each, asked.now), each.peer, each.session}
         );
     });
-    const session::session_table& sessions = server.sessions();
-    dump_facts facts{asked.now, sessions.buckets(), server.nodes().ephemerals(), connections};
+    const session::session_table& sessions = server.zookeeper().sessions();
+    dump_facts facts{
+        asked.now, sessions.buckets(), server.zookeeper().nodes().ephemerals(), connections};
     if (server.is_following()) {
         auto& followed = facts.followed_sessions.emplace();
         for (const auto& [deadline, ids] : sessions.buckets()) {
@@ -156,8 +157,10 @@ bytes answer_to<"hash">(const word_request& asked) {
 
 template <>
 bytes answer_to<"isro">(const word_request& asked) {
-    const replica::replica& server = asked.view.server();
-    return server.is_read_only() ? "ro" : server.serves_clients() ? "rw" : "null";
+    const core::server& server = asked.view.server();
+    return server.zookeeper().is_read_only()     ? "ro"
+           : server.zookeeper().serves_clients() ? "rw"
+                                                 : "null";
 }
 
 template <>

@@ -3,8 +3,8 @@
 
 #include "server/core/etcd/kv/messages/call.hpp"
 #include "server/core/etcd/kv/state/lease_table.hpp"
+#include "server/core/replica/audit_event.hpp"
 #include "server/core/replica/top_talkers.hpp"
-#include "server/core/zookeeper/service/audit.hpp"
 #include "server/core/zookeeper/sessions/connection.hpp"
 #include "server/ports/admin/facts/key_facts.hpp"
 

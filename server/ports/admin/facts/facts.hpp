@@ -1,7 +1,7 @@
 /// What operators are told, as plain values: four-letter words and the HTTP endpoint print them.
 #pragma once
 
-#include "server/core/replica/status.hpp"
+#include "server/core/status.hpp"
 #include "server/core/zookeeper/service/observations.hpp"
 #include "server/ports/admin/facts/key_facts.hpp"
 
@@ -19,8 +19,8 @@ struct server_facts {
     std::string version; ///< "3.9.4-conclave-0.1.0, built on 2026-11-21 00:00 UTC"; tools parse it
     std::string mode = "standalone"; ///< leader, follower, observer, read-only
     bool is_read_only = false;
-    replica::status status;
-    replica::counters counters;
+    core::status status;
+    core::counters counters;
 };
 
 /// What an ensemble's member shows in `conf` besides.
@@ -50,13 +50,13 @@ struct configuration_facts {
 
 /// A client connection, as it was when it was looked at.
 struct connection_facts {
-    replica::connection_id id;
-    replica::peer_address peer;
+    zookeeper::connection_id id;
+    zookeeper::peer_address peer;
     session_id session;
     std::int32_t timeout_ms = 0;
     bool is_read = false; ///< more requests of it would be read now
     std::size_t outstanding = 0;
-    replica::connection_statistics statistics;
+    zookeeper::connection_statistics statistics;
 };
 
 /// Octets on disk.
@@ -87,7 +87,7 @@ struct link_facts {
 
 /// Who asks for what.
 struct talk_facts {
-    std::vector<replica::operation_count> operations;
+    std::vector<zookeeper::operation_count> operations;
     std::vector<replica::top_talkers::talker> prefixes; ///< the most talkative first
     std::uint64_t slow_count = 0;
 };

@@ -5,22 +5,22 @@
 namespace conclave::admin {
 
 load_history::totals
-load_history::totals_of(const replica::counters& counted, const call_totals& calls) {
+load_history::totals_of(const core::counters& counted, const call_totals& calls) {
     const auto sum_up = [](const replica::latency_histogram& of) {
         return total{of.count(), std::chrono::duration<double, std::milli>(of.sum()).count()};
     };
     return {
         sum_up(counted.read_latency),
         sum_up(counted.update_latency),
-        sum_up(counted.stages[index_of(replica::stage::log)]),
-        sum_up(counted.stages[index_of(replica::stage::replicate)]),
+        sum_up(counted.stages[index_of(zookeeper::stage::log)]),
+        sum_up(counted.stages[index_of(zookeeper::stage::replicate)]),
         sum_up(calls.reads),
         sum_up(calls.writes)};
 }
 
 void load_history::add(
-    const replica::counters& counted,
-    const replica::status& status,
+    const core::counters& counted,
+    const core::status& status,
     replica::instant now,
     const call_totals& calls
 ) {

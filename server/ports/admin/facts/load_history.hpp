@@ -1,7 +1,7 @@
 /// An hour of measurements, for the charts of the console.
 #pragma once
 
-#include "server/core/replica/status.hpp"
+#include "server/core/status.hpp"
 #include "server/ports/admin/facts/key_facts.hpp"
 
 #include <array>
@@ -40,8 +40,8 @@ public:
 
     /// Adds a point. The first call only begins the first interval.
     void
-    add(const replica::counters& counted,
-        const replica::status& status,
+    add(const core::counters& counted,
+        const core::status& status,
         replica::instant now,
         const call_totals& calls = {});
 
@@ -58,8 +58,7 @@ private:
 
     using totals = std::array<total, series_count>;
 
-    [[nodiscard]] static totals
-    totals_of(const replica::counters& counted, const call_totals& calls);
+    [[nodiscard]] static totals totals_of(const core::counters& counted, const call_totals& calls);
 
     std::deque<point> points_;
     std::optional<totals> before_;

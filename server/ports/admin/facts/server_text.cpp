@@ -19,8 +19,8 @@ bytes title(const server_facts& server) {
 }
 
 bytes numbers(const server_facts& server) {
-    const replica::counters& counted = server.counters;
-    const replica::status& status = server.status;
+    const core::counters& counted = server.counters;
+    const core::status& status = server.status;
     bytes out = fmt::format(
         "Latency min/avg/max: {}/{}/{}\n"
         "Received: {}\n"
@@ -55,7 +55,7 @@ bytes numbers(const server_facts& server) {
 
 } // namespace
 
-double average_latency_ms(const replica::counters& counted) {
+double average_latency_ms(const core::counters& counted) {
     return counted.latency_count == 0 ? 0
                                       : static_cast<double>(counted.latency_ms_sum) /
                                             static_cast<double>(counted.latency_count);

@@ -18,6 +18,6 @@ namespace conclave::admin {
 [[nodiscard]] bytes dirs_text(const directory_sizes& sizes);
 
 /// The average latency as `srvr` and `mntr` give it.
-[[nodiscard]] double average_latency_ms(const replica::counters& counted);
+[[nodiscard]] double average_latency_ms(const core::counters& counted);
 
 } // namespace conclave::admin

@@ -27,7 +27,7 @@ bytes date(std::int64_t wall_ms) {
     return {text.data(), size};
 }
 
-bytes address(const replica::peer_address& peer) {
+bytes address(const zookeeper::peer_address& peer) {
     const bool is_v6 = peer.ip.find(':') != bytes::npos;
     return fmt::format("/{}{}{}:{}", is_v6 ? "[" : "", peer.ip, is_v6 ? "]" : "", peer.port);
 }

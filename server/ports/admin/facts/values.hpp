@@ -18,6 +18,6 @@ using text::hex;
 using text::parse_zxid;
 
 /// "/10.0.0.1:5000", "/[::1]:5000"
-[[nodiscard]] bytes address(const replica::peer_address& peer);
+[[nodiscard]] bytes address(const zookeeper::peer_address& peer);
 
 } // namespace conclave::admin

@@ -26,7 +26,7 @@ public:
         const std::size_t end = row_count_ + rows_per_slice;
         for (; next_ && !is_full() && row_count_ < end; row_count_ += rows_per_seek) {
             const bytes from = *std::exchange(next_, std::nullopt);
-            kv::inspection{view.server().keys()}.for_each_key(
+            kv::inspection{view.server().etcd().keys()}.for_each_key(
                 from,
                 [&](bytes_view key, const std::optional<kv::key_value>& found) {
                     if (!key.starts_with(asked_.subject)) {
@@ -85,7 +85,7 @@ public:
     explicit history_listing(key_query asked) : asked_(std::move(asked)) {}
 
     bool step(const server_view& view, replica::instant /*now*/) override {
-        const kv::state& keys = view.server().keys();
+        const kv::state& keys = view.server().etcd().keys();
         const auto found = kv::inspection{keys}.change_before(asked_.subject, asked_.before);
         compacted_ = keys.compacted();
         has_more_ = found.has_value();

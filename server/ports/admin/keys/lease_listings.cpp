@@ -51,7 +51,7 @@ public:
     bool step(const server_view& view, replica::instant now) override {
         constexpr std::size_t keys_per_lease = 3;
         constexpr std::size_t leases_per_slice = 20;
-        const kv::lease_table& table = kv::inspection{view.server().keys()}.leases();
+        const kv::lease_table& table = kv::inspection{view.server().etcd().keys()}.leases();
         for (std::size_t count = 0; count < leases_per_slice; ++count) {
             const std::optional<kv::lease_id> found = table.next_after(asked_.lease);
             has_more_ = found.has_value();
@@ -92,7 +92,7 @@ public:
     bool step(const server_view& view, replica::instant now) override {
         page_.lease = facts_of_lease(view, asked_.lease, now);
         page_.fill(
-            kv::inspection{view.server().keys()}.leases(),
+            kv::inspection{view.server().etcd().keys()}.leases(),
             std::min(asked_.count_max, page_.keys.size() + rows_per_slice)
         );
         return !page_.next || page_.keys.size() == asked_.count_max || page_.size > page_size_max;
@@ -114,14 +114,14 @@ public:
     explicit expired_lease_listing(key_query asked) : asked_(std::move(asked)) {}
 
     bool step(const server_view& view, replica::instant now) override {
-        const replica::observations& seen = view.server().observed();
-        const auto& kept = seen.expired_leases();
+        const etcd::expired_leases& seen = view.server().etcd().expired();
+        const auto& kept = seen.newest();
         for (auto each = kept.rbegin(); each != kept.rend() && leases_.size() < asked_.count_max;
              ++each) {
             const etcd_client* const client = view.calls().client_of(each->lease.id);
             leases_.emplace_back(*each, client == nullptr ? etcd_client{} : *client);
         }
-        count_ = seen.expired_lease_count();
+        count_ = seen.count();
         now_wall_ms_ = now.wall_ms;
         return true;
     }
@@ -150,7 +150,7 @@ public:
 
 private:
     key_query asked_;
-    std::vector<std::pair<replica::expired_lease, etcd_client>> leases_;
+    std::vector<std::pair<etcd::expired_lease, etcd_client>> leases_;
     std::int64_t count_ = 0;
     std::int64_t now_wall_ms_ = 0;
 };

@@ -1,7 +1,7 @@
 /// How the whole ensemble is, in one sentence and by member, from the point of view of one server.
 #pragma once
 
-#include "server/core/replica/replica.hpp"
+#include "server/core/server.hpp"
 #include "server/ports/admin/members/commit_times.hpp"
 #include "server/ports/admin/members/member_directory.hpp"
 

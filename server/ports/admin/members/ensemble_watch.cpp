@@ -8,7 +8,7 @@
 namespace conclave::admin {
 
 void ensemble_watch::collect(replica::instant now) {
-    for (const replica::heard_report& each : server_.take_reports()) {
+    for (const replica::heard_report& each : server_.reports().take_reports()) {
         others_.learn(each);
     }
     others_.follow(links_ ? links_() : std::vector<link_facts>{}, now);
@@ -20,15 +20,16 @@ std::vector<client_report> ensemble_watch::next_clients() {
     constexpr std::size_t count_min = 32;
     constexpr std::size_t count_max = member_directory::client_count_max / report_count;
     if (next_told_ >= told_in_turn_.size()) {
-        told_in_turn_ = server_.connection_ids();
+        told_in_turn_ = server_.zookeeper().connection_ids();
         next_told_ = 0;
     }
     const std::size_t count =
         std::clamp(told_in_turn_.size() / report_count + 1, count_min, count_max);
     std::vector<client_report> clients;
     for (; next_told_ < told_in_turn_.size() && clients.size() < count; ++next_told_) {
-        const replica::connection* const each = server_.find_connection(told_in_turn_[next_told_]);
-        if (each != nullptr && each->phase == replica::connection_phase::established) {
+        const zookeeper::connection* const each =
+            server_.zookeeper().find_connection(told_in_turn_[next_told_]);
+        if (each != nullptr && each->phase == zookeeper::connection_phase::established) {
             clients.push_back({each->session, address(each->peer).substr(1)});
         }
     }
@@ -57,7 +58,7 @@ void ensemble_watch::report(replica::instant now) {
         return;
     }
     committed_.note(known.committed, now.monotonic);
-    const replica::status status = server_.current_status(now);
+    const core::status status = server_.current_status(now);
     member_report own;
     own.role = known.role;
     own.leader = known.leader;
@@ -71,12 +72,12 @@ void ensemble_watch::report(replica::instant now) {
     own.version = version_;
     own.followers = followers_in(known, now.monotonic);
     own.clients = next_clients();
-    server_.report(encode(own), now);
+    server_.reports().report(encode(own), now);
 }
 
 ensemble_view ensemble_watch::look(replica::instant now) {
     collect(now);
-    const replica::status status = server_.current_status(now);
+    const core::status status = server_.current_status(now);
     ensemble_facts facts;
     facts.known = server_.current_ensemble_status();
     facts.members = server_.members();

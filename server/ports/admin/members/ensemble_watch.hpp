@@ -1,7 +1,7 @@
 /// Keeps every member informed of the whole ensemble.
 #pragma once
 
-#include "server/core/replica/replica.hpp"
+#include "server/core/server.hpp"
 #include "server/ports/admin/members/commit_times.hpp"
 #include "server/ports/admin/members/ensemble_health.hpp"
 #include "server/ports/admin/members/member_directory.hpp"
@@ -25,7 +25,7 @@ class ensemble_watch {
 public:
     using link_source = std::function<std::vector<link_facts>()>;
 
-    ensemble_watch(replica::replica& server, link_source links, bytes version)
+    ensemble_watch(core::server& server, link_source links, bytes version)
         : server_(server), links_(std::move(links)), version_(std::move(version)) {}
 
     /// URL of the admin endpoint, with the address that it listens on; empty without one.
@@ -48,13 +48,13 @@ private:
     [[nodiscard]] std::vector<follower_report>
     followers_in(const replica::ensemble_status& known, replica::time_point now) const;
 
-    replica::replica& server_;
+    core::server& server_;
     link_source links_;
     bytes version_;
     bytes console_;
     member_directory others_;
     commit_times committed_;
-    std::vector<replica::connection_id> told_in_turn_; ///< connections, from `next_told_` on
+    std::vector<zookeeper::connection_id> told_in_turn_; ///< connections, from `next_told_` on
     std::size_t next_told_ = 0;
 };
 

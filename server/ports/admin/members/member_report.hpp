@@ -3,7 +3,7 @@
 /// them.
 #pragma once
 
-#include "server/core/replica/status.hpp"
+#include "server/core/status.hpp"
 
 #include <optional>
 #include <vector>

@@ -19,8 +19,8 @@ std::int64_t number(std::uint64_t count) {
 }
 
 void add_gauges(list& out, const metric_sources& from) {
-    const replica::counters& counted = from.measured.server.counters;
-    const replica::status& status = from.measured.server.status;
+    const core::counters& counted = from.measured.server.counters;
+    const core::status& status = from.measured.server.status;
     out.insert(
         out.end(),
         {
@@ -61,7 +61,7 @@ void mark(list& of, std::size_t from, metric_kind kind) {
 
 void add_counters(list& out, const metric_sources& from) {
     const std::size_t start = out.size();
-    const replica::counters& counted = from.measured.server.counters;
+    const core::counters& counted = from.measured.server.counters;
     const zab::core_counters& ensemble = from.measured.ensemble.counted;
     out.insert(
         out.end(),
@@ -150,7 +150,7 @@ void add_impossible(list& out) {
 }
 
 /// The sums alone: how many watchers each single event had is not kept.
-void add_watch_events(list& out, const replica::counters& counted) {
+void add_watch_events(list& out, const core::counters& counted) {
     static constexpr std::array<const char*, 5> names{
         nullptr, "created", "deleted", "changed", "children"};
     for (std::size_t type = 1; type < names.size(); ++type) {

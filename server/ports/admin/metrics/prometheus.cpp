@@ -63,7 +63,7 @@ void add_zookeeper_summaries(exposition& out, const measured_facts& from) {
             out, each.name, each.count, each.sum, each.times ? &*each.times : nullptr
         );
     }
-    const replica::counters& counted = from.server.counters;
+    const core::counters& counted = from.server.counters;
     for (const auto& [name, times] :
          {std::pair<bytes_view, const replica::latency_histogram&>{
               "readlatency", counted.read_latency},
@@ -102,9 +102,9 @@ void add_write_stages(exposition& out, const measured_facts& from) {
         "(until durable on this server), replicate (until committed), apply, reply; commit is log "
         "and replicate together, total is all stages"
     );
-    const replica::counters& counted = from.server.counters;
-    for (std::size_t index = 0; index < replica::stage_count; ++index) {
-        out.histogram(name, {"stage", replica::stage_names[index]}, counted.stages[index]);
+    const core::counters& counted = from.server.counters;
+    for (std::size_t index = 0; index < zookeeper::stage_count; ++index) {
+        out.histogram(name, {"stage", zookeeper::stage_names[index]}, counted.stages[index]);
     }
     out.histogram(name, {"stage", "commit"}, counted.commit_time);
     out.histogram(name, {"stage", "total"}, counted.update_latency);
@@ -182,7 +182,7 @@ void add_talk(exposition& out, const talk_facts& talk) {
     constexpr std::size_t prefix_count_max = 20;
     const auto family = [&](bytes_view name, bytes_view help, auto member) {
         out.head(name, "counter", help);
-        for (const replica::operation_count& each : talk.operations) {
+        for (const zookeeper::operation_count& each : talk.operations) {
             out.sample(
                 name,
                 {{"operation", info_of(each.type).name}},
@@ -194,12 +194,12 @@ void add_talk(exposition& out, const talk_facts& talk) {
         family(
             "conclave_operations_total",
             "Client requests by operation",
-            &replica::operation_count::count
+            &zookeeper::operation_count::count
         );
         family(
             "conclave_operation_bytes_total",
             "Bytes of client requests by operation",
-            &replica::operation_count::octets
+            &zookeeper::operation_count::octets
         );
     }
     out.single(
@@ -261,8 +261,8 @@ void add_disks(exposition& out, const std::map<server_id, replica::heard_disk>& 
 }
 
 void add_state(exposition& out, const measured_facts& from) {
-    const replica::status& status = from.server.status;
-    const replica::counters& counted = from.server.counters;
+    const core::status& status = from.server.status;
+    const core::counters& counted = from.server.counters;
     out.head("conclave_build_info", "gauge", "The version of the server; always 1");
     out.sample("conclave_build_info", {{"version", from.server.version}}, std::int64_t{1});
     out.head("conclave_role", "gauge", "1 for the current role of the server");

@@ -145,9 +145,9 @@ json quota_json(const quota_facts& quota) {
         {"bytes_used", quota.bytes_used}};
 }
 
-json acl_json(const replica::acl_copy& acl) {
+json acl_json(const zookeeper::acl_copy& acl) {
     json entries = json::array();
-    for (const replica::acl_entry& each : acl.entries) {
+    for (const zookeeper::acl_entry& each : acl.entries) {
         entries.push_back(
             {{"scheme", each.scheme},
              {"id", each.id},
@@ -157,9 +157,9 @@ json acl_json(const replica::acl_copy& acl) {
     return {{"acl", entries}, {"aversion", acl.version}};
 }
 
-json children_json(const replica::children_reading& reading) {
+json children_json(const zookeeper::children_reading& reading) {
     json children = json::array();
-    for (const replica::child_copy& each : reading.found) {
+    for (const zookeeper::child_copy& each : reading.found) {
         json told{{"name", each.name}};
         if (reading.with_stat || reading.with_data) {
             told["readable"] = each.node.has_value();
@@ -194,16 +194,16 @@ json latency_json(const replica::latency_histogram& of) {
 }
 
 json status_json(const measured_facts& measured) {
-    const replica::status& status = measured.server.status;
-    const replica::counters& counted = measured.server.counters;
+    const core::status& status = measured.server.status;
+    const core::counters& counted = measured.server.counters;
     json latency{
         {"read", latency_json(counted.read_latency)},
         {"write", latency_json(counted.update_latency)},
         {"etcd_read", latency_json(measured.keys.calls.reads)},
         {"etcd_write", latency_json(measured.keys.calls.writes)},
         {"commit", latency_json(counted.commit_time)}};
-    for (std::size_t index = 0; index < replica::stage_count; ++index) {
-        latency[bytes{replica::stage_names[index]}] = latency_json(counted.stages[index]);
+    for (std::size_t index = 0; index < zookeeper::stage_count; ++index) {
+        latency[bytes{zookeeper::stage_names[index]}] = latency_json(counted.stages[index]);
     }
     for (const summary& each : measured.summaries) {
         if (each.times) {

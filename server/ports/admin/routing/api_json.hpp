@@ -19,8 +19,8 @@ namespace conclave::admin {
 [[nodiscard]] nlohmann::ordered_json data_json(const std::optional<bytes>& data);
 
 [[nodiscard]] nlohmann::ordered_json quota_json(const quota_facts& quota);
-[[nodiscard]] nlohmann::ordered_json acl_json(const replica::acl_copy& acl);
-[[nodiscard]] nlohmann::ordered_json children_json(const replica::children_reading& reading);
+[[nodiscard]] nlohmann::ordered_json acl_json(const zookeeper::acl_copy& acl);
+[[nodiscard]] nlohmann::ordered_json children_json(const zookeeper::children_reading& reading);
 [[nodiscard]] nlohmann::ordered_json latency_json(const replica::latency_histogram& of);
 [[nodiscard]] nlohmann::ordered_json status_json(const measured_facts& measured);
 [[nodiscard]] nlohmann::ordered_json ensemble_json(const ensemble_view& seen);

@@ -200,8 +200,8 @@ http_response refusal_of_backup() {
 }
 
 bool may_see_keys(const server_view& view, const caller& by) {
-    const bool are_protected =
-        view.settings().etcd_needs_certificates || view.server().keys().access().is_enabled();
+    const bool are_protected = view.settings().etcd_needs_certificates ||
+                               view.server().etcd().keys().access().is_enabled();
     return !are_protected || by.is == role::operator_;
 }
 

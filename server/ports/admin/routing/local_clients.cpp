@@ -62,11 +62,11 @@ local_clients::number local_clients::open(bytes peer_ip, const identities& who, 
         [&port = port_, peer_ip = std::move(peer_ip), granted, receive, hello](
             server_view&, replica::instant
         ) {
-            const replica::connection_id id = port.open({peer_ip, 0}, granted, receive);
+            const zookeeper::connection_id id = port.open({peer_ip, 0}, granted, receive);
             port.send(id, hello);
             return id;
         },
-        [this, opened](replica::connection_id id) { on_opened(opened, id); }
+        [this, opened](zookeeper::connection_id id) { on_opened(opened, id); }
     );
     call_after_(ping_interval, [this, opened] { keep_alive(opened); });
     return opened;
@@ -99,7 +99,7 @@ local_client_port::receiver local_clients::receiver_of(number which) {
         };
 }
 
-void local_clients::on_opened(number which, replica::connection_id id) {
+void local_clients::on_opened(number which, zookeeper::connection_id id) {
     const auto found = clients_.find(which);
     if (found == clients_.end()) {
         return core_.command(

@@ -23,11 +23,12 @@ struct local_client_port {
     /// takes no more, and the client is to be closed.
     using receiver = std::function<bool(bytes frames, bool is_over)>;
 
-    std::function<
-        replica::connection_id(replica::peer_address peer, const identities& granted, receiver to)>
+    std::function<zookeeper::connection_id(
+        zookeeper::peer_address peer, const identities& granted, receiver to
+    )>
         open;
-    std::function<void(replica::connection_id from, bytes_view frames)> send;
-    std::function<void(replica::connection_id gone)> close;
+    std::function<void(zookeeper::connection_id from, bytes_view frames)> send;
+    std::function<void(zookeeper::connection_id gone)> close;
 };
 
 /// What the core has sent and the admin thread has not taken yet is bounded: a client with more of
@@ -101,8 +102,8 @@ public:
 private:
     struct client {
         callbacks told;
-        std::optional<replica::connection_id> id; ///< once the core has told it
-        bytes unsent;                             ///< frames that wait for the id
+        std::optional<zookeeper::connection_id> id; ///< once the core has told it
+        bytes unsent;                               ///< frames that wait for the id
         std::deque<std::function<void(const reply&)>> waiting;
         bool has_session = false;
         std::int32_t next_xid = 1;
@@ -110,7 +111,7 @@ private:
 
     [[nodiscard]] local_client_port::receiver receiver_of(number which);
     void send(client& from, bytes frames);
-    void on_opened(number which, replica::connection_id id);
+    void on_opened(number which, zookeeper::connection_id id);
     void on_frames(number which, const bytes& frames, bool is_over);
     bool take(number which, bytes_view frame);
     void end(number which);

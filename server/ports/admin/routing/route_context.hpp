@@ -1,7 +1,7 @@
 /// What the routes of the admin endpoint are built on.
 #pragma once
 
-#include "server/core/zookeeper/service/audit.hpp"
+#include "server/core/replica/audit_event.hpp"
 #include "server/core/zookeeper/service/node_reading.hpp"
 #include "server/ports/admin/routing/route_table.hpp"
 #include "server/ports/admin/view/core_gate.hpp"

@@ -25,8 +25,8 @@ std::optional<std::uint32_t> parse_count(bytes_view text) {
 
 } // namespace
 
-void append_events(const replica::transaction& of, zxid at, std::vector<watch_event>& to) {
-    if (const auto* changes = std::get_if<replica::tree_changes>(&of.what)) {
+void append_events(const entries::transaction& of, zxid at, std::vector<watch_event>& to) {
+    if (const auto* changes = std::get_if<entries::tree_changes>(&of.what)) {
         for (const tree::change& each : changes->changes) {
             if (const auto* created = std::get_if<tree::create_node>(&each)) {
                 append_family_event(event_type::created, created->path, at, to);
@@ -36,7 +36,7 @@ void append_events(const replica::transaction& of, zxid at, std::vector<watch_ev
                 to.push_back({at, event_type::data_changed, written->path});
             }
         }
-    } else if (const auto* closed = std::get_if<replica::close_session>(&of.what)) {
+    } else if (const auto* closed = std::get_if<entries::close_session>(&of.what)) {
         for (const bytes& path : closed->ephemerals) {
             append_family_event(event_type::deleted, path, at, to);
         }

@@ -22,7 +22,7 @@ struct watch_event {
 
 /// Appends the events that a transaction has brought about, in the order in which watches heard of
 /// them.
-void append_events(const replica::transaction& of, zxid at, std::vector<watch_event>& to);
+void append_events(const entries::transaction& of, zxid at, std::vector<watch_event>& to);
 
 /// A node, or everything from there down.
 struct watch_scope {

@@ -11,10 +11,11 @@ constexpr std::size_t listed_at_once = 256;
 
 bool connection_listing::step(server_view& view, replica::instant) {
     if (!ids) {
-        ids = view.server().connection_ids();
+        ids = view.server().zookeeper().connection_ids();
     }
     for (std::size_t count = 0; count < listed_at_once && next < ids->size(); ++count, ++next) {
-        if (const replica::connection* each = view.server().find_connection((*ids)[next])) {
+        if (const zookeeper::connection* each =
+                view.server().zookeeper().find_connection((*ids)[next])) {
             found.push_back(view.facts_of(*each));
         }
     }
@@ -26,7 +27,7 @@ bool session_listing::step(server_view& view, replica::instant now) {
     if (!is_serving) {
         return true;
     }
-    const session::session_table& sessions = view.server().sessions();
+    const session::session_table& sessions = view.server().zookeeper().sessions();
     const auto& buckets = sessions.buckets();
     const std::size_t end = found.size() + listed_at_once;
     auto bucket = found.empty() ? buckets.begin() : buckets.lower_bound(found.back().deadline);
@@ -50,7 +51,7 @@ bool session_listing::step(server_view& view, replica::instant now) {
 }
 
 bool ephemeral_listing::step(server_view& view, replica::instant) {
-    const auto& all = view.server().nodes().ephemerals();
+    const auto& all = view.server().zookeeper().nodes().ephemerals();
     const std::size_t end = found.size() + listed_at_once;
     auto owner = found.empty() ? all.begin() : all.lower_bound(found.back().first);
     for (; owner != all.end(); ++owner) {
@@ -75,11 +76,12 @@ bool watch_listing::step(server_view& view, replica::instant) {
     }
     const auto visit = [&](bytes_view path, session::watcher_id watcher) {
         if (view.tells_of(path, watcher)) {
-            const replica::connection* const owner = view.server().find_connection(watcher);
+            const zookeeper::connection* const owner =
+                view.server().zookeeper().find_connection(watcher);
             found.emplace_back(path, owner == nullptr ? session_id{} : owner->session);
         }
     };
-    position = view.server().watches().visit_some(position, listed_at_once, visit);
+    position = view.server().zookeeper().watches().visit_some(position, listed_at_once, visit);
     return position == 0;
 }
 

@@ -16,7 +16,7 @@ namespace conclave::admin {
 /// All connections, ascending by number.
 struct connection_listing {
     std::vector<connection_facts> found;
-    std::optional<std::vector<replica::connection_id>> ids;
+    std::optional<std::vector<zookeeper::connection_id>> ids;
     std::size_t next = 0;
 
     bool step(server_view& view, replica::instant now);

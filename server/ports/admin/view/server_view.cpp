@@ -28,12 +28,12 @@ void follow_own_line(membership_facts& member, std::uint32_t id) {
 
 } // namespace
 
-server_view::server_view(replica::replica& server, view_settings configured)
+server_view::server_view(core::server& server, view_settings configured)
     : replica_(server)
     , settings_(std::move(configured))
     , watch_(replica_, settings_.links, settings_.version)
-    , calls_(server.observed().slow_threshold(), [&server](const kv::call& of) {
-        return server.user_of(of);
+    , calls_(server.zookeeper().observed().slow_threshold(), [&server](const kv::call& of) {
+        return server.etcd().user_of(of);
     }) {}
 
 void server_view::look_around(replica::instant now) {
@@ -44,7 +44,7 @@ void server_view::look_around(replica::instant now) {
 }
 
 std::optional<client_place> server_view::place_of(session_id session, replica::instant now) const {
-    if (const replica::connection* const here = replica_.connection_of(session)) {
+    if (const zookeeper::connection* const here = replica_.zookeeper().connection_of(session)) {
         return client_place{replica_.self(), address(here->peer).substr(1), now.monotonic};
     }
     const client_place* const elsewhere = watch_.others().place_of(session);
@@ -54,8 +54,8 @@ std::optional<client_place> server_view::place_of(session_id session, replica::i
 server_facts server_view::server_now(replica::instant now) const {
     return {
         settings_.version,
-        replica_.mode(),
-        replica_.is_read_only(),
+        replica_.zookeeper().mode(),
+        replica_.zookeeper().is_read_only(),
         replica_.current_status(now),
         replica_.statistics()};
 }
@@ -70,13 +70,13 @@ measured_facts server_view::measured_now(replica::instant now) const {
         sizes(),
         links(),
         talk_now(),
-        replica_.disks(),
+        replica_.reports().disks(),
         settings_.log_queue_size ? settings_.log_queue_size() : 0,
         keys_now()};
 }
 
 key_facts server_view::keys_now() const {
-    const kv::state& keys = replica_.keys();
+    const kv::state& keys = replica_.etcd().keys();
     return {
         .has_port = settings_.etcd_addresses && !settings_.etcd_addresses().empty(),
         .is_authentication_enabled = keys.access().is_enabled(),
@@ -86,10 +86,11 @@ key_facts server_view::keys_now() const {
         .quota = settings_.key_quota,
         .revision = keys.revision(),
         .compacted = keys.compacted(),
-        .lease_count = static_cast<std::int64_t>(replica_.leases().count()),
-        .expired_lease_count = replica_.observed().expired_lease_count(),
-        .watcher_count = static_cast<std::int64_t>(replica_.key_watches().watch_count()),
-        .behind_watcher_count = static_cast<std::int64_t>(replica_.key_watches().behind_count()),
+        .lease_count = static_cast<std::int64_t>(replica_.etcd().leases().count()),
+        .expired_lease_count = replica_.etcd().expired().count(),
+        .watcher_count = static_cast<std::int64_t>(replica_.etcd().key_watches().watch_count()),
+        .behind_watcher_count =
+            static_cast<std::int64_t>(replica_.etcd().key_watches().behind_count()),
         .lock_waiter_count = calls_.lock_waiter_count(),
         .calls = calls_.totals()};
 }
@@ -99,14 +100,14 @@ std::vector<link_facts> server_view::links() const {
 }
 
 talk_facts server_view::talk_now() const {
-    const replica::observations& seen = replica_.observed();
+    const zookeeper::observations& seen = replica_.zookeeper().observed();
     return {seen.operations(), seen.talkers().list(), seen.slow_count()};
 }
 
 configuration_facts server_view::configuration_now() const {
     configuration_facts now = settings_.configured;
     if (now.membership) {
-        now.membership->text = replica_.configuration_text();
+        now.membership->text = replica_.zookeeper().configuration_text();
         follow_own_line(*now.membership, now.server_id);
     }
     return now;
@@ -126,7 +127,7 @@ network_facts server_view::network_now() const {
 std::vector<quota_facts> server_view::quotas() const {
     constexpr std::size_t count_max = 1000;
     std::vector<quota_facts> found;
-    const tree::tree& nodes = replica_.nodes();
+    const tree::tree& nodes = replica_.zookeeper().nodes();
     if (!nodes.has_quotas()) {
         return found;
     }
@@ -154,9 +155,9 @@ std::vector<quota_facts> server_view::quotas() const {
     return found;
 }
 
-connection_facts server_view::facts_of(const replica::connection& which) const {
-    const bool is_read =
-        which.phase != replica::connection_phase::closing && replica_.wants_input(which.id);
+connection_facts server_view::facts_of(const zookeeper::connection& which) const {
+    const bool is_read = which.phase != zookeeper::connection_phase::closing &&
+                         replica_.zookeeper().wants_input(which.id);
     return {
         which.id,
         which.peer,
@@ -168,8 +169,9 @@ connection_facts server_view::facts_of(const replica::connection& which) const {
 }
 
 std::int64_t
-server_view::expiry_wall_ms(const replica::connection& of, replica::instant now) const {
-    if (const session::session_state* const state = replica_.sessions().find(of.session)) {
+server_view::expiry_wall_ms(const zookeeper::connection& of, replica::instant now) const {
+    if (const session::session_state* const state =
+            replica_.zookeeper().sessions().find(of.session)) {
         return now.wall_ms + (state->deadline - now.monotonic) / std::chrono::milliseconds{1};
     }
     return of.statistics.established_wall_ms + settings_.handshake_timeout.count();
@@ -177,7 +179,7 @@ server_view::expiry_wall_ms(const replica::connection& of, replica::instant now)
 
 bool server_view::tells_of(bytes_view path, session::watcher_id watcher) const {
     using selection = session::watch_selection;
-    const session::watch_table& table = replica_.watches();
+    const session::watch_table& table = replica_.zookeeper().watches();
     return table.contains(watcher, path, selection::data) ||
            table.contains(watcher, path, selection::persistent) ||
            table.contains(watcher, path, selection::recursive);

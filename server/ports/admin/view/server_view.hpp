@@ -2,7 +2,7 @@
 /// it.
 #pragma once
 
-#include "server/core/replica/replica.hpp"
+#include "server/core/server.hpp"
 #include "server/ports/admin/facts/call_observer.hpp"
 #include "server/ports/admin/facts/facts.hpp"
 #include "server/ports/admin/facts/load_history.hpp"
@@ -38,15 +38,15 @@ struct view_settings {
 /// Owner: the main program; core thread only. The replica must outlive it.
 class server_view {
 public:
-    server_view(replica::replica& server, view_settings configured);
+    server_view(core::server& server, view_settings configured);
 
-    [[nodiscard]] const replica::replica& server() const { return replica_; }
+    [[nodiscard]] const core::server& server() const { return replica_; }
 
     [[nodiscard]] const view_settings& settings() const { return settings_; }
 
     /// Clients are answered, be it for reading alone.
     [[nodiscard]] bool serves() const {
-        return replica_.serves_clients() || replica_.is_read_only();
+        return replica_.zookeeper().serves_clients() || replica_.zookeeper().is_read_only();
     }
 
     /// Exchanges reports with the other members and continues the history. To be called twice a
@@ -83,23 +83,23 @@ public:
     /// hard limit counts before a soft one.
     [[nodiscard]] std::vector<quota_facts> quotas() const;
 
-    [[nodiscard]] connection_facts facts_of(const replica::connection& which) const;
+    [[nodiscard]] connection_facts facts_of(const zookeeper::connection& which) const;
 
     /// When a connection will be closed for its silence.
     [[nodiscard]] std::int64_t
-    expiry_wall_ms(const replica::connection& of, replica::instant now) const;
+    expiry_wall_ms(const zookeeper::connection& of, replica::instant now) const;
 
     /// True if it holds a watch of the kinds that ZooKeeper keeps in one table, and tells of alone:
     /// standard data watches, persistent and recursive ones.
     [[nodiscard]] bool tells_of(bytes_view path, session::watcher_id watcher) const;
 
     bool end_session(session_id which, replica::instant now) {
-        return replica_.end_session(which, now);
+        return replica_.zookeeper().end_session(which, now);
     }
 
     bool hand_over(server_id to, replica::instant now) { return replica_.hand_over(to, now); }
 
-    void reset_connections() { replica_.reset_connection_statistics(); }
+    void reset_connections() { replica_.zookeeper().reset_connection_statistics(); }
 
     void reset_server();
 
@@ -108,7 +108,7 @@ public:
     void set_trace_mask(std::int64_t mask) { trace_mask_ = mask; }
 
 private:
-    replica::replica& replica_;
+    core::server& replica_;
     view_settings settings_;
     ensemble_watch watch_;
     load_history history_;

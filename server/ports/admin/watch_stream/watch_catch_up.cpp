@@ -23,7 +23,7 @@ constexpr std::chrono::milliseconds disk_poll_interval{20};
 constexpr int disk_poll_count_max = 500;
 
 /// Who may read a node may hear of it; what is gone is judged by what was above it.
-bool may_hear_of(const tree::tree& nodes, const replica::node_reader& by, bytes_view path) {
+bool may_hear_of(const tree::tree& nodes, const zookeeper::node_reader& by, bytes_view path) {
     for (;;) {
         if (const auto node = nodes.find(path)) {
             return tree::is_allowed(node->acl, permission::read, by.who, by.access);
@@ -168,18 +168,18 @@ void watch_catch_up::tell_on() {
     around_.context.core.ask(
         [paths = std::move(paths),
          with_nodes = wanted_.has_values,
-         by = replica::node_reader{wanted_.who, around_.context.access}](
+         by = zookeeper::node_reader{wanted_.who, around_.context.access}](
             server_view& view, replica::instant
         ) {
-            const tree::tree& nodes = view.server().nodes();
+            const tree::tree& nodes = view.server().zookeeper().nodes();
             std::vector<seen_node> seen;
             std::size_t size = 0;
             for (const bytes& path : paths) {
                 seen_node& made = seen.emplace_back();
                 made.may_be_told = may_hear_of(nodes, by, path);
                 if (auto read = with_nodes
-                                    ? replica::read_node(nodes, by, path)
-                                    : result<replica::node_copy>{unexpected{errc::no_node}}) {
+                                    ? zookeeper::read_node(nodes, by, path)
+                                    : result<zookeeper::node_copy>{unexpected{errc::no_node}}) {
                     size += read->data ? read->data->size() : 0;
                     made.node = *std::move(read);
                 }

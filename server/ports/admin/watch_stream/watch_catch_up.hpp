@@ -43,7 +43,7 @@ public:
 private:
     struct seen_node {
         bool may_be_told = false;
-        std::optional<replica::node_copy> node; ///< as far as it is wanted
+        std::optional<zookeeper::node_copy> node; ///< as far as it is wanted
     };
 
     void open_log();

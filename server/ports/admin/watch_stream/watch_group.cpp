@@ -33,12 +33,12 @@ std::size_t size_of(const watch_event& told) {
     return sizeof told + told.path.size();
 }
 
-std::optional<replica::node_copy> node_in(const local_clients::reply& answer) {
+std::optional<zookeeper::node_copy> node_in(const local_clients::reply& answer) {
     if (answer.error != errc::ok) {
         return std::nullopt;
     }
     std::optional<bytes_view> octets;
-    replica::node_copy node;
+    zookeeper::node_copy node;
     jute::reader{answer.body}(octets, node.about);
     node.data = octets ? std::optional<bytes>{*octets} : std::nullopt;
     return node;

@@ -39,7 +39,7 @@ bytes notice_message(bytes_view name, bytes_view path, std::optional<event_id> i
 }
 
 bytes change_message(
-    event_id id, event_type type, bytes_view path, const std::optional<replica::node_copy>& node
+    event_id id, event_type type, bytes_view path, const std::optional<zookeeper::node_copy>& node
 ) {
     json data{{"path", path}, {"zxid", hex_text(id.at.value)}};
     if (node) {

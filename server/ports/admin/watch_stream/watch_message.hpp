@@ -14,7 +14,7 @@ namespace conclave::admin {
 
 /// A change. `node`: what is there now, if that is wanted and may be read.
 [[nodiscard]] bytes change_message(
-    event_id id, event_type type, bytes_view path, const std::optional<replica::node_copy>& node
+    event_id id, event_type type, bytes_view path, const std::optional<zookeeper::node_copy>& node
 );
 
 /// Nothing more has happened up to `place`, from which a reader would go on.

@@ -21,7 +21,7 @@ ensemble_links::ensemble_links(
     asio::io_context& context,
     peer_network_settings configured,
     peer_addresses addresses,
-    replica::replica& server,
+    core::server& server,
     std::function<replica::instant()> open_batch,
     peer_stream_factory make_stream
 )

@@ -1,7 +1,7 @@
 /// The links to the other servers, joined to the replica.
 #pragma once
 
-#include "server/core/replica/replica.hpp"
+#include "server/core/server.hpp"
 #include "server/ports/net/peers/peer_addresses.hpp"
 #include "server/ports/net/peers/peer_network.hpp"
 
@@ -21,7 +21,7 @@ public:
         asio::io_context& context,
         peer_network_settings configured,
         peer_addresses addresses,
-        replica::replica& server,
+        core::server& server,
         std::function<replica::instant()> open_batch,
         peer_stream_factory make_stream = make_plain_stream
     );
@@ -54,7 +54,7 @@ private:
 
     peer_addresses addresses_;
     std::pair<zxid, bool> followed_; ///< the members that the network knows, and whether both sides
-    replica::replica& replica_;
+    core::server& replica_;
     std::function<replica::instant()> open_batch_;
     peer_network network_;
     std::map<server_id, link_generation> links_;

@@ -26,7 +26,7 @@ void client_connection::start() {
     wait_readable(std::move(self));
 }
 
-replica::peer_address client_connection::peer() const {
+zookeeper::peer_address client_connection::peer() const {
     return {peer_.address().to_string(), peer_.port()};
 }
 

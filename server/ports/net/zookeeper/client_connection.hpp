@@ -63,7 +63,7 @@ public:
     void evict(std::string_view reason) override;
 
     /// Any thread.
-    [[nodiscard]] replica::peer_address peer() const;
+    [[nodiscard]] zookeeper::peer_address peer() const;
 
     /// Who the client has proved to be by a certificate. Any thread, once started.
     [[nodiscard]] std::optional<bytes> certificate_subject() const {
@@ -75,7 +75,7 @@ public:
 
     /// The core's notes about this connection, which it alone may look at.
     struct core_notes {
-        replica::connection_id id;
+        zookeeper::connection_id id;
         bytes held;              ///< frames that the replica does not want yet
         bool is_closing = false; ///< it was told to close, or is gone
     };

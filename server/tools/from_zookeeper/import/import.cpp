@@ -57,7 +57,7 @@ write_nodes(const zookeeper_state& from, checkpoint_builder& to, tree::tree_fill
 /// Keeps the passwords that ZooKeeper gave to the clients, so that they can resume their sessions.
 void write_sessions(const zookeeper_state& from, checkpoint_builder& to) {
     for (const auto& [id, timeout_ms] : from.sessions()) {
-        to.put_session(session_id{id}, replica::zookeeper_session_row(id, timeout_ms));
+        to.put_session(session_id{id}, zookeeper::zookeeper_session_row(id, timeout_ms));
     }
 }
 

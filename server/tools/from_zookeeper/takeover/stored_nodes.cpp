@@ -163,7 +163,7 @@ std::optional<std::int64_t> stored_nodes::erase_node(bytes_view path) {
 }
 
 void stored_nodes::on_session_added(std::int64_t id, std::int32_t timeout_ms) {
-    checkpoint_.put_session(session_id{id}, replica::zookeeper_session_row(id, timeout_ms));
+    checkpoint_.put_session(session_id{id}, zookeeper::zookeeper_session_row(id, timeout_ms));
     session_digest_ += digest_of_session(id, timeout_ms);
 }
 

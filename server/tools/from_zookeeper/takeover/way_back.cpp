@@ -90,7 +90,7 @@ void check_target(const maintenance::data_place& to, zxid last) {
 /// ZooKeeper takes its members from its files, not from the snapshot.
 /// @return a note, if they may not be those of this server
 std::string
-review_members(const replica::applied_state& state, const server_list& old, bool is_forced) {
+review_members(const core::applied_state& state, const server_list& old, bool is_forced) {
     const zab::membership& present = state.members().stable;
     const server_list own = or_refuse(parse_members(replica::config_text(present), "0.0.0.0"));
     const std::string steps = describe_difference(own, old);
@@ -110,10 +110,10 @@ review_members(const replica::applied_state& state, const server_list& old, bool
                      members_text(own);
 }
 
-std::string describe_sessions(const replica::applied_state& state) {
+std::string describe_sessions(const core::applied_state& state) {
     std::int64_t lost_count = 0;
-    state.for_each_session([&](session_id id, std::int32_t /*timeout_ms*/) {
-        lost_count += state.imported_password(id).empty() ? 1 : 0;
+    state.znodes().for_each_session([&](session_id id, std::int32_t /*timeout_ms*/) {
+        lost_count += state.znodes().imported_password(id).empty() ? 1 : 0;
     });
     return lost_count == 0 ? "all sessions continue\n"
                            : fmt::format(
@@ -133,7 +133,7 @@ std::string switch_back(
 ) {
     const fence::takeover_folder folder{from.data_directory};
     const auto server = or_refuse(maintenance::stopped_server::open(from));
-    const replica::applied_state& state = server->state();
+    const core::applied_state& state = server->state();
     if (state.keys().key_count() > 0 && !is_forced) {
         refuse(
             "{} holds keys of etcd clients, which ZooKeeper cannot store; --force leaves them "

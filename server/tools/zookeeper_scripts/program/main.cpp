@@ -9,18 +9,19 @@ int main(int count, char** values) {
     const std::string_view tool = count > 1 ? values[1] : "";
     try {
         if (tool == "snapshot") {
-            return conclave::zookeeper::run_snapshot_formatter({values + 2, values + count});
+            return conclave::zookeeper_scripts::run_snapshot_formatter({values + 2, values + count}
+            );
         }
         if (tool == "log") {
-            return conclave::zookeeper::run_log_toolkit(count - 1, values + 1);
+            return conclave::zookeeper_scripts::run_log_toolkit(count - 1, values + 1);
         }
         if (tool == "purge") {
-            return conclave::zookeeper::run_purge({values + 2, values + count});
+            return conclave::zookeeper_scripts::run_purge({values + 2, values + count});
         }
     } catch (const std::exception& problem) {
         std::fprintf(stderr, "%s\n", problem.what());
-        return conclave::zookeeper::exit_failed;
+        return conclave::zookeeper_scripts::exit_failed;
     }
     std::fprintf(stderr, "usage: zookeeper-files snapshot|log|purge ARGUMENT...\n");
-    return conclave::zookeeper::exit_bad_usage;
+    return conclave::zookeeper_scripts::exit_bad_usage;
 }

@@ -26,6 +26,13 @@ std::optional<state::finished_order> state::work(std::size_t& steps) {
     return content_->work(steps);
 }
 
+void state::finish_orders() {
+    auto unlimited = std::numeric_limits<std::size_t>::max();
+    while (has_unfinished()) {
+        static_cast<void>(work(unlimited));
+    }
+}
+
 bool state::has_unfinished() const {
     return !content_->unfinished().empty();
 }

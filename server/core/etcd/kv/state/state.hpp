@@ -36,7 +36,7 @@ class usage;
 /// Every function may throw `rows::corrupt_state` if a row is damaged. Nothing that this state says
 /// can be relied on then.
 ///
-/// Owner: `replica::applied_state`; core thread only.
+/// Owner: `etcd::service`, or `core::applied_state`; core thread only.
 class state {
 public:
     /// Continues with the rows that exist; `rows` must outlive this.
@@ -62,6 +62,9 @@ public:
 
     /// Continues with unfinished orders until one is finished or no steps are left.
     [[nodiscard]] std::optional<finished_order> work(std::size_t& steps);
+
+    /// Finishes all orders at once, for callers that have no clients.
+    void finish_orders();
 
     [[nodiscard]] bool has_unfinished() const;
 

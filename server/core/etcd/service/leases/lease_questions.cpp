@@ -1,6 +1,6 @@
 #include "server/core/etcd/service/leases/lease_questions.hpp"
 
-namespace conclave::replica {
+namespace conclave::etcd {
 
 lease_questions_message lease_questions::take_unsent(epoch in) {
     constexpr std::size_t count_max = 10'000;
@@ -28,4 +28,4 @@ void lease_questions::forget(kv::call_id from) {
     std::erase_if(questions_, [from](const auto& each) { return each.second.from == from; });
 }
 
-} // namespace conclave::replica
+} // namespace conclave::etcd

@@ -3,7 +3,7 @@
 
 #include "server/core/etcd/kv/messages/call.hpp"
 #include "server/core/etcd/kv/state/state.hpp"
-#include "server/core/replica/peer_message.hpp"
+#include "server/core/etcd/service/leases/lease_peer_messages.hpp"
 
 #include <cstdint>
 #include <map>
@@ -12,12 +12,12 @@
 
 #include "conclave/types.hpp"
 
-namespace conclave::replica {
+namespace conclave::etcd {
 
 /// A question is kept until the leader has answered it; the next leader is asked again.
 ///
 /// Invariant: the questions from `first_unsent_` on are unknown to the leader of this epoch.
-/// Owner: the replica; core thread only.
+/// Owner: the service; core thread only.
 class lease_questions {
 public:
     enum class purpose { renewal, time_to_live, time_to_live_and_keys, list };
@@ -58,4 +58,4 @@ private:
     std::uint64_t first_unsent_;
 };
 
-} // namespace conclave::replica
+} // namespace conclave::etcd

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace conclave::replica {
+namespace conclave::etcd {
 
 namespace {
 
@@ -28,7 +28,7 @@ void add_answer(
 
 lease_registry::lease_registry() : leases_({tick}) {}
 
-void lease_registry::open(const kv::granted_lease& which, session::time_point now) {
+void lease_registry::open(const kv::granted_lease& which, replica::time_point now) {
     leases_.open(which.id, std::min(std::chrono::seconds{which.ttl}, timeout_max), now);
 }
 
@@ -44,7 +44,7 @@ std::vector<lease_registry::addressed_answers> lease_registry::close(kv::lease_i
     return answers;
 }
 
-void lease_registry::restart(epoch begun, session::time_point now) {
+void lease_registry::restart(epoch begun, replica::time_point now) {
     leases_.restart_all(now);
     const auto is_earlier = [begun](const asked_lease& each) {
         return each.in < begun;
@@ -64,7 +64,7 @@ void lease_registry::mark_closing(kv::lease_id which) {
     }
 }
 
-void lease_registry::spare(kv::lease_id which, session::time_point now) {
+void lease_registry::spare(kv::lease_id which, replica::time_point now) {
     if (proposed_ends_.extract(which).empty() || proposed_ends_.contains(which)) {
         return;
     }
@@ -77,7 +77,7 @@ void lease_registry::spare(kv::lease_id which, session::time_point now) {
 }
 
 void lease_registry::receive(
-    server_id from, const lease_questions_message& what, session::time_point now
+    server_id from, const lease_questions_message& what, replica::time_point now
 ) {
     for (const lease_question& each : what.questions) {
         if (each.renews) {
@@ -92,7 +92,7 @@ void lease_registry::assign_barrier(std::uint64_t token) {
 }
 
 std::vector<lease_registry::addressed_answers>
-lease_registry::answer(std::uint64_t token, session::time_point now) {
+lease_registry::answer(std::uint64_t token, replica::time_point now) {
     std::vector<addressed_answers> answers;
     const auto confirmed = asked_.extract(token);
     if (confirmed.empty()) {
@@ -100,7 +100,7 @@ lease_registry::answer(std::uint64_t token, session::time_point now) {
     }
     for (const asked_lease& each : confirmed.mapped()) {
         const kv::lease_id id{each.what.lease};
-        const session::expiring_state* const known = leases_.find(id);
+        const replica::expiring_state* const known = leases_.find(id);
         if (known != nullptr && known->closing && each.what.renews) {
             awaiting_close_.emplace(id, each);
         } else {
@@ -110,17 +110,17 @@ lease_registry::answer(std::uint64_t token, session::time_point now) {
     return answers;
 }
 
-lease_answer lease_registry::answer_of(const lease_question& asked, session::time_point now) const {
-    const session::expiring_state* const known = leases_.find(kv::lease_id{asked.lease});
+lease_answer lease_registry::answer_of(const lease_question& asked, replica::time_point now) const {
+    const replica::expiring_state* const known = leases_.find(kv::lease_id{asked.lease});
     if (known == nullptr) {
         return {asked.number, 0, 0};
     }
     using std::chrono::seconds;
     const auto ttl = std::chrono::duration_cast<seconds>(known->timeout);
     const auto remaining = std::chrono::duration_cast<seconds>(
-        std::max(known->deadline - tick - now, session::time_point{})
+        std::max(known->deadline - tick - now, replica::time_point{})
     );
     return {asked.number, ttl.count(), remaining.count()};
 }
 
-} // namespace conclave::replica
+} // namespace conclave::etcd

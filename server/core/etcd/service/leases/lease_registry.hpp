@@ -2,9 +2,9 @@
 #pragma once
 
 #include "server/core/etcd/kv/state/state.hpp"
+#include "server/core/etcd/service/leases/lease_peer_messages.hpp"
+#include "server/core/replica/expiry_delay.hpp"
 #include "server/core/replica/expiry_table.hpp"
-#include "server/core/replica/peer_message.hpp"
-#include "server/core/replica/session_expiry.hpp"
 
 #include <cstdint>
 #include <map>
@@ -15,14 +15,14 @@
 
 #include "conclave/types.hpp"
 
-namespace conclave::replica {
+namespace conclave::etcd {
 
 /// The leader renews leases, says how long they live, and finds those that have expired. Each
 /// answer waits for a barrier that begins after the renewal: a next leader, which gives every lease
 /// its full time, began later still, and a server that leads no longer answers nothing.
 ///
 /// Invariant: the answer about a lease whose end is proposed waits for that end.
-/// Owner: the replica; core thread only. All servers keep the leases, so that any can lead.
+/// Owner: the service; core thread only. All servers keep the leases, so that any can lead.
 class lease_registry {
 public:
     /// The answers for one server.
@@ -32,26 +32,26 @@ public:
 
     // ---- every server ----
 
-    void open(const kv::granted_lease& which, session::time_point now);
+    void open(const kv::granted_lease& which, replica::time_point now);
 
     /// It is revoked. @return the answers that waited for this
     [[nodiscard]] std::vector<addressed_answers> close(kv::lease_id which);
 
     /// This server serves in that epoch: all leases live for their full time. Servers ask again
     /// what they have asked in earlier epochs.
-    void restart(epoch begun, session::time_point now);
+    void restart(epoch begun, replica::time_point now);
 
     [[nodiscard]] std::size_t count() const { return leases_.count(); }
 
     // ---- the leader ----
 
     /// Null if there is no such lease.
-    [[nodiscard]] const session::expiring_state* find(kv::lease_id which) const {
+    [[nodiscard]] const replica::expiring_state* find(kv::lease_id which) const {
         return leases_.find(which);
     }
 
     /// Renews the leases for which that was asked.
-    void receive(server_id from, const lease_questions_message& what, session::time_point now);
+    void receive(server_id from, const lease_questions_message& what, replica::time_point now);
 
     /// There are questions for which no barrier was requested.
     [[nodiscard]] bool wants_barrier() const { return !unasked_.empty(); }
@@ -61,20 +61,20 @@ public:
 
     /// The barrier is confirmed, and what was committed before it is applied.
     [[nodiscard]] std::vector<addressed_answers>
-    answer(std::uint64_t token, session::time_point now);
+    answer(std::uint64_t token, replica::time_point now);
 
     /// The end of the lease is proposed.
     void mark_closing(kv::lease_id which);
 
     /// A proposed end was refused. Unless there is another one, the lease gets its full time again.
-    void spare(kv::lease_id which, session::time_point now);
+    void spare(kv::lease_id which, replica::time_point now);
 
     [[nodiscard]] std::vector<kv::lease_id>
-    expired(const session::session_expiry& by, session::time_point now) const {
+    expired(const replica::expiry_delay& by, replica::time_point now) const {
         return by.expired(leases_, now);
     }
 
-    [[nodiscard]] std::optional<session::time_point> next_deadline(const session::session_expiry& by
+    [[nodiscard]] std::optional<replica::time_point> next_deadline(const replica::expiry_delay& by
     ) const {
         return by.next_deadline(leases_);
     }
@@ -87,13 +87,13 @@ private:
     };
 
     [[nodiscard]] lease_answer
-    answer_of(const lease_question& asked, session::time_point now) const;
+    answer_of(const lease_question& asked, replica::time_point now) const;
 
-    session::expiry_table<kv::lease_id> leases_;
+    replica::expiry_table<kv::lease_id> leases_;
     std::vector<asked_lease> unasked_;
     std::map<std::uint64_t, std::vector<asked_lease>> asked_; ///< by the token of their barrier
     std::multimap<kv::lease_id, asked_lease> awaiting_close_;
     std::multiset<kv::lease_id> proposed_ends_;
 };
 
-} // namespace conclave::replica
+} // namespace conclave::etcd

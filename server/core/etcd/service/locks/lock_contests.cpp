@@ -9,7 +9,7 @@
 #include <algorithm>
 #include <limits>
 
-namespace conclave::replica {
+namespace conclave::etcd {
 
 using kv::method;
 
@@ -190,4 +190,4 @@ void lock_service::on_sent(kv::call_id of, std::size_t size) {
     }
 }
 
-} // namespace conclave::replica
+} // namespace conclave::etcd

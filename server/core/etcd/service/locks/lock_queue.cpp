@@ -1,6 +1,6 @@
 #include "server/core/etcd/service/locks/lock_queue.hpp"
 
-namespace conclave::replica {
+namespace conclave::etcd {
 
 void lock_queue::load(const std::vector<kv::key_value>& keys, std::int64_t revision) {
     by_key_.clear();
@@ -65,4 +65,4 @@ std::vector<lock_queue::decision> lock_queue::decide() {
     return decided;
 }
 
-} // namespace conclave::replica
+} // namespace conclave::etcd

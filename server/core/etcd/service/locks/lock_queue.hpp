@@ -8,7 +8,7 @@
 #include <set>
 #include <vector>
 
-namespace conclave::replica {
+namespace conclave::etcd {
 
 /// A copy of the keys of a lock, and the calls of this server that wait for their turn. A change
 /// takes logarithmic time and concerns only the calls whose wait it ends.
@@ -72,4 +72,4 @@ private:
     call_set waiting_; ///< their keys are in `turns_`
 };
 
-} // namespace conclave::replica
+} // namespace conclave::etcd

@@ -8,7 +8,7 @@
 #include <algorithm>
 #include <iterator>
 
-namespace conclave::replica {
+namespace conclave::etcd {
 
 using kv::method;
 
@@ -220,4 +220,4 @@ void lock_service::take_output(std::vector<kv::call_output>& into) {
     output_.clear();
 }
 
-} // namespace conclave::replica
+} // namespace conclave::etcd

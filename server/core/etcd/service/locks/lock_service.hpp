@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-namespace conclave::replica {
+namespace conclave::etcd {
 
 /// Inner calls are those that `lock_service` makes. The network has no connection 0.
 [[nodiscard]] inline bool is_inner(kv::call_id which) {
@@ -140,4 +140,4 @@ private:
     std::vector<kv::call_output> output_;
 };
 
-} // namespace conclave::replica
+} // namespace conclave::etcd

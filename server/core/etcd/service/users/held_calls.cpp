@@ -2,7 +2,7 @@
 
 #include <utility>
 
-namespace conclave::replica {
+namespace conclave::etcd {
 
 void held_calls::add(const kv::call& what) {
     size_ += calls_.emplace(what.id, held_call{kept_call{what}}).first->second.call.size();
@@ -56,4 +56,4 @@ held_calls::held_call held_calls::remove(call_map::iterator which) {
     return removed;
 }
 
-} // namespace conclave::replica
+} // namespace conclave::etcd

@@ -6,7 +6,7 @@
 #include <map>
 #include <vector>
 
-namespace conclave::replica {
+namespace conclave::etcd {
 
 /// A call waits for one barrier. The caller bounds `size`.
 /// Owner: `key_calls`; core thread only.
@@ -51,4 +51,4 @@ private:
     std::vector<kv::call_id> ready_;
 };
 
-} // namespace conclave::replica
+} // namespace conclave::etcd

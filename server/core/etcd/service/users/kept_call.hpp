@@ -3,7 +3,7 @@
 
 #include "server/core/etcd/kv/messages/call.hpp"
 
-namespace conclave::replica {
+namespace conclave::etcd {
 
 struct kept_call {
     explicit kept_call(const kv::call& from)
@@ -29,4 +29,4 @@ struct kept_call {
     bytes token;
 };
 
-} // namespace conclave::replica
+} // namespace conclave::etcd

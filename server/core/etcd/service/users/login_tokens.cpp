@@ -9,7 +9,7 @@
 #include "conclave/jute.hpp"
 #include "conclave/signature.hpp"
 
-namespace conclave::replica {
+namespace conclave::etcd {
 
 namespace {
 
@@ -107,4 +107,4 @@ void login_tokens::forget_expired(std::int64_t now_ms) {
     }
 }
 
-} // namespace conclave::replica
+} // namespace conclave::etcd

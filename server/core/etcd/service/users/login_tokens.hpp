@@ -10,7 +10,7 @@
 #include "conclave/identity.hpp"
 #include "conclave/types.hpp"
 
-namespace conclave::replica {
+namespace conclave::etcd {
 
 /// A token looks like one of etcd: 16 letters, a dot and a number. The number says when it was
 /// issued and to whom, and the letters are a signature with the secret of the ensemble. So every
@@ -67,4 +67,4 @@ private:
     std::int64_t swept_ms_ = 0;
 };
 
-} // namespace conclave::replica
+} // namespace conclave::etcd

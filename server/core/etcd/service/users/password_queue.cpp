@@ -1,6 +1,6 @@
 #include "server/core/etcd/service/users/password_queue.hpp"
 
-namespace conclave::replica {
+namespace conclave::etcd {
 
 kv::error password_queue::add(const kv::call& what, kv::password_task task) {
     if (what.request.size() > request_size_max) {
@@ -35,4 +35,4 @@ void password_queue::forget(kv::call_id gone) {
     }
 }
 
-} // namespace conclave::replica
+} // namespace conclave::etcd

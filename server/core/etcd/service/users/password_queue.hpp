@@ -8,7 +8,7 @@
 #include <map>
 #include <vector>
 
-namespace conclave::replica {
+namespace conclave::etcd {
 
 /// Hands out a few tasks at a time, so that no time is spent on calls whose client has given up.
 /// Owner: `key_calls`; core thread only.
@@ -34,4 +34,4 @@ private:
     std::size_t running_count_ = 0;
 };
 
-} // namespace conclave::replica
+} // namespace conclave::etcd

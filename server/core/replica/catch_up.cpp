@@ -1,5 +1,4 @@
-/// Snapshots between servers (zab 2.6.4, 6.4).
-#include "server/core/replica/replica.hpp"
+#include "server/core/replica/catch_up.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -12,17 +11,17 @@ namespace conclave::replica {
 
 /// The newest checkpoint is the snapshot; one that is older than what the follower knows to be
 /// committed would take something back, so a newer one is made first.
-void replica::open_wanted_snapshots(outputs& into) {
-    if (checkpoints_.is_running() || !snapshots_.has_requests()) {
-        return;
+bool catch_up::open_wanted(std::vector<zab::snapshot_request>& wanted, zxid newest, outputs& into) {
+    snapshots_.request(wanted);
+    if (!snapshots_.has_requests() || host_.checkpoint() == checkpoint_state::running) {
+        return true;
     }
-    const zxid newest = checkpoints_.newest().at;
-    if (snapshots_.needs_newer_than(newest) && last_applied() > newest) {
-        checkpoints_.request();
-        return start_checkpoint_if_due();
+    if (snapshots_.needs_newer_than(newest) && host_.history().last_applied().at > newest) {
+        return false;
     }
+    const time_point now = host_.time_of_input().monotonic;
     snapshot_transfers::answers answers =
-        snapshots_.begin(newest, now_.monotonic, [&](server_id follower, zab::attachment number) {
+        snapshots_.begin(newest, now, [&](server_id follower, zab::attachment number) {
             return receives_snapshot(follower, number);
         });
     for (const zab::snapshot_request& each : answers.refused) {
@@ -33,11 +32,12 @@ void replica::open_wanted_snapshots(outputs& into) {
         );
     }
     std::move(answers.begun.begin(), answers.begun.end(), std::back_inserter(into.snapshots));
+    return true;
 }
 
-void replica::end_abandoned_snapshots(outputs& into) {
+void catch_up::end_abandoned(outputs& into) {
     const std::vector<server_id> ended = snapshots_.end_abandoned(
-        now_.monotonic,
+        host_.time_of_input().monotonic,
         [&](server_id follower, zab::attachment number) {
             return receives_snapshot(follower, number);
         },
@@ -46,20 +46,20 @@ void replica::end_abandoned_snapshots(outputs& into) {
     into.ended_snapshots.insert(into.ended_snapshots.end(), ended.begin(), ended.end());
 }
 
-bool replica::receives_snapshot(server_id peer, zab::attachment number) const {
+bool catch_up::receives_snapshot(server_id peer, zab::attachment number) const {
     const auto at = core_->followers().find(peer);
     return at != core_->followers().end() && at->second.number == number &&
            at->second.mode == zab::feeding::snapshot;
 }
 
-void replica::on_snapshot_opened(
+void catch_up::on_snapshot_opened(
     server_id peer, zab::attachment number, zab::base_state of, instant now
 ) {
-    now_ = now;
+    host_.begin_input(now);
     core_->snapshot_opened(peer, number, std::move(of));
 }
 
-void replica::on_snapshot_read(
+void catch_up::on_snapshot_read(
     server_id peer,
     zab::attachment number,
     std::uint64_t offset,
@@ -67,25 +67,37 @@ void replica::on_snapshot_read(
     bool is_last,
     instant now
 ) {
-    now_ = now;
+    host_.begin_input(now);
     core_->snapshot_read(peer, number, offset, std::move(content), is_last);
 }
 
-void replica::on_snapshot_failed(server_id peer, zab::attachment number, instant now) {
-    now_ = now;
+void catch_up::on_snapshot_failed(server_id peer, zab::attachment number, instant now) {
+    host_.begin_input(now);
     core_->snapshot_failed(peer, number);
+}
+
+void catch_up::on_history_read(
+    server_id peer, zab::attachment number, std::vector<zab::shared_entry> entries, instant now
+) {
+    host_.begin_input(now);
+    core_->history_read(peer, number, std::move(entries));
+}
+
+void catch_up::on_history_gone(server_id peer, zab::attachment number, instant now) {
+    host_.begin_input(now);
+    core_->history_gone(peer, number);
 }
 
 // ---- following ----
 
-void replica::on_snapshot_stored(zab::attachment number, std::uint64_t offset, instant now) {
-    now_ = now;
+void catch_up::on_snapshot_stored(zab::attachment number, std::uint64_t offset, instant now) {
+    host_.begin_input(now);
     core_->snapshot_stored(number, offset);
-    pump();
+    host_.end_input();
 }
 
-void replica::on_snapshot_refused(zab::attachment number, instant now) {
-    now_ = now;
+void catch_up::on_snapshot_refused(zab::attachment number, instant now) {
+    host_.begin_input(now);
     core_->snapshot_refused(number);
 }
 

@@ -1,10 +1,10 @@
-#include "server/core/replica/sync_requests.hpp"
+#include "server/core/replica/barrier_table.hpp"
 
 #include <algorithm>
 
 namespace conclave::replica {
 
-std::optional<std::uint64_t> sync_requests::take_applied(zxid applied) {
+std::optional<std::uint64_t> barrier_table::take_applied(zxid applied) {
     const auto oldest = confirmed_.begin();
     if (oldest == confirmed_.end() || oldest->second > applied) {
         return std::nullopt;
@@ -14,15 +14,15 @@ std::optional<std::uint64_t> sync_requests::take_applied(zxid applied) {
     return token;
 }
 
-std::optional<barrier_request> sync_requests::take(std::uint64_t token) {
+std::optional<barrier_request> barrier_table::take(std::uint64_t token) {
     const auto found = requests_.extract(token);
     return found.empty() ? std::nullopt : std::optional{found.mapped()};
 }
 
-std::vector<std::uint64_t> sync_requests::unconfirmed() const {
+std::vector<std::uint64_t> barrier_table::unconfirmed() const {
     std::vector<std::uint64_t> tokens;
     for (const auto& [token, from] : requests_) {
-        if (!confirmed_.contains(token)) {
+        if (!from.wants_first_result && !confirmed_.contains(token)) {
             tokens.push_back(token);
         }
     }

@@ -1,17 +1,17 @@
-#include "server/core/replica/session_expiry.hpp"
+#include "server/core/replica/expiry_delay.hpp"
 
 #include <algorithm>
 
-namespace conclave::session {
+namespace conclave::replica {
 
-void session_expiry::on_tick(time_point due, time_point now) {
+void expiry_delay::on_tick(time_point due, time_point now) {
     if (ticked_at_ != time_point{}) {
         postpone(now - std::max(due, ticked_at_), now);
     }
     ticked_at_ = now;
 }
 
-void session_expiry::on_input(bool is_blocked, time_point now) {
+void expiry_delay::on_input(bool is_blocked, time_point now) {
     if (is_blocked) {
         blocked_since_ = blocked_since_.value_or(now);
     } else if (blocked_since_) {
@@ -21,19 +21,11 @@ void session_expiry::on_input(bool is_blocked, time_point now) {
 }
 
 /// The server could not read for that long: what clients sent in the meantime is still to be read.
-void session_expiry::postpone(time_point unread, time_point now) {
+void expiry_delay::postpone(time_point unread, time_point now) {
     constexpr std::chrono::milliseconds tolerated{500};
     if (unread > tolerated) {
         none_before_ = std::max(none_before_, now + std::min<time_point>(unread, timeout_max_));
     }
 }
 
-bool session_expiry::take_touch(time_point now, std::chrono::milliseconds interval) {
-    if (!blocked_since_ || now < touch_due_) {
-        return false;
-    }
-    touch_due_ = now + interval;
-    return true;
-}
-
-} // namespace conclave::session
+} // namespace conclave::replica

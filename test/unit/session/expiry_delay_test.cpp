@@ -1,5 +1,6 @@
 /// Which silence of a client ends its session (zab 4.4.4).
-#include "server/core/replica/session_expiry.hpp"
+#include "server/core/replica/expiry_delay.hpp"
+#include "server/core/zookeeper/sessions/session_table.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -14,7 +15,7 @@ constexpr session_id silent{1};
 /// A session with a timeout of four seconds since second 10, in a server that ticks every second.
 struct watched_session {
     session_table sessions{session_settings{1s}};
-    session_expiry expiry{60s};
+    replica::expiry_delay expiry{60s};
 
     watched_session() { sessions.open(silent, 4s, 10s); }
 
@@ -74,19 +75,4 @@ TEST_CASE(
     one.expiry.on_tick(12s, 1000s);
     CHECK_FALSE(one.is_expired(1'059'999ms));
     CHECK(one.is_expired(1060s));
-}
-
-TEST_CASE(
-    "session expiry: connected sessions are touched once per interval while input is blocked",
-    "[session][expiry]"
-) {
-    watched_session one;
-    CHECK_FALSE(one.expiry.take_touch(10s, 500ms));
-    one.expiry.on_input(true, 10s);
-    CHECK(one.expiry.take_touch(10s, 500ms));
-    CHECK(one.expiry.next_touch() == time_point{10'500ms});
-    CHECK_FALSE(one.expiry.take_touch(10'499ms, 500ms));
-    CHECK(one.expiry.take_touch(10'500ms, 500ms));
-    one.expiry.on_input(false, 11s);
-    CHECK_FALSE(one.expiry.next_touch());
 }

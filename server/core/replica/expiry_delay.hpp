@@ -1,26 +1,26 @@
-/// When a session expires (zookeeper-protocol 10, zab 4.4.4).
+/// When sessions and leases expire (zookeeper-protocol 10, zab 4.4.4).
 #pragma once
 
-#include "server/core/zookeeper/sessions/session_table.hpp"
+#include "server/core/replica/expiry_table.hpp"
 
 #include <algorithm>
 #include <chrono>
 #include <optional>
 #include <vector>
 
-namespace conclave::session {
+namespace conclave::replica {
 
 /// A session expires when its client has been silent for the session's timeout, and the server was
-/// able to read from it all that time. `session_table` knows the deadlines; this class postpones
+/// able to read from it all that time. `expiry_table` knows the deadlines; this class postpones
 /// them while the server did not run, or did not read from its clients.
 ///
 /// Invariant: after a time in which the server could not read, no session expires before the server
 /// has read for as long, or for the longest session timeout if that is shorter.
 /// Owner: the replica; core thread only. Ends no session: that takes a transaction.
-class session_expiry {
+class expiry_delay {
 public:
     /// `timeout_max`: the longest timeout that a session can have.
-    explicit session_expiry(std::chrono::milliseconds timeout_max) : timeout_max_(timeout_max) {}
+    explicit expiry_delay(std::chrono::milliseconds timeout_max) : timeout_max_(timeout_max) {}
 
     /// The server's clock has ticked; `due`: when it should have.
     void on_tick(time_point due, time_point now);
@@ -45,14 +45,7 @@ public:
                                        : std::nullopt;
     }
 
-    /// While input is blocked, clients that are connected count as alive: true once per `interval`,
-    /// to touch their sessions.
-    [[nodiscard]] bool take_touch(time_point now, std::chrono::milliseconds interval);
-
-    /// When `take_touch` is true again; nothing while input is not blocked.
-    [[nodiscard]] std::optional<time_point> next_touch() const {
-        return blocked_since_ ? std::optional{touch_due_} : std::nullopt;
-    }
+    [[nodiscard]] bool is_blocked() const { return blocked_since_.has_value(); }
 
 private:
     void postpone(time_point unread, time_point now);
@@ -61,7 +54,6 @@ private:
     time_point ticked_at_{};   ///< 0: not yet
     time_point none_before_{}; ///< no session expires until then
     std::optional<time_point> blocked_since_;
-    time_point touch_due_{};
 };
 
-} // namespace conclave::session
+} // namespace conclave::replica

@@ -1,8 +1,6 @@
 /// Requests on their way through a barrier (zab 2.7).
 #pragma once
 
-#include "server/core/zookeeper/sessions/connection.hpp"
-
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -13,27 +11,30 @@
 
 namespace conclave::replica {
 
-/// The purpose of a barrier.
-enum class barrier_use {
-    sync,            ///< of a ZooKeeper client
-    key_reads,       ///< of etcd clients, which share the barrier
-    lease_questions, ///< which the leader answers; they share the barrier
-};
+class service;
 
+/// A barrier asks a quorum whether the leader still leads.
 struct barrier_request {
-    barrier_use use{};
-    connection_id from; ///< of a `sync`
+    service* owner = nullptr;
+    std::uint64_t subject = 0; ///< for the owner
+    /// True: the owner gets the first result, also a negative one. False: the barrier is repeated
+    /// until a leader confirms it, and is reached when this server has applied everything that was
+    /// committed by then.
+    bool wants_first_result = false;
 };
 
-/// A `sync`, and a read of an etcd client, is answered once this server has applied everything that
-/// was committed when the leader confirmed the barrier.
+/// The barriers that services wait for.
 ///
 /// Invariant: barriers are confirmed in the order of their tokens, at ascending places.
 /// Owner: the replica; core thread only.
-class sync_requests {
+class barrier_table {
 public:
-    /// `token` names the barrier, and the request among those of its connection.
     void add(std::uint64_t token, barrier_request what) { requests_.emplace(token, what); }
+
+    /// Precondition: it was added, and is not taken.
+    [[nodiscard]] const barrier_request& at(std::uint64_t token) const {
+        return requests_.at(token);
+    }
 
     [[nodiscard]] bool contains(std::uint64_t token) const { return requests_.contains(token); }
 

@@ -1,11 +1,11 @@
-/// The replica on a disk that fills up. It refuses the writes that add data, and accepts those that
-/// an operator needs to make room.
-#include "server/core/etcd/kv/messages/examination.hpp"
+/// Room for writes, in memory and on the disk. On a disk that fills up, the services refuse the
+/// writes that add data, and accept those that an operator needs to make room.
 #include "server/core/replica/replica.hpp"
 
-#include <utility>
+#include <conclave/log_line.hpp>
 
-#include "conclave/log_line.hpp"
+#include <algorithm>
+#include <utility>
 
 namespace conclave::replica {
 
@@ -52,11 +52,6 @@ void replica::follow_full_disks() {
     }
 }
 
-/// Such a follower would serve old data without end.
-bool replica::is_stuck_on_full_log() const {
-    return is_following() && disk_.is_full() && !input_stall_.describe(now_.monotonic).empty();
-}
-
 // ---- writes ----
 
 disk_load replica::writes_in_flight() const {
@@ -77,41 +72,42 @@ bool replica::has_room_for(std::size_t write_size) const {
     return disk_.can_take(write_size, writes_in_flight(), writes_refused_);
 }
 
-bool replica::refuses_write(opcode type, bytes_view body) const {
-    return (writes_refused_ && adds_data(type, body)) || !has_room_for(body.size());
+/// The rows of a repeated checkpoint still count, or each attempt would admit as many again.
+std::size_t replica::backlog_size() const {
+    return rows_.active_size() + disk_.repeated_size();
 }
 
-/// A compaction keeps the deletions of its own revision, and the next one needs a newer revision.
-/// After the last key is deleted, only a put can make one. So one small put is accepted.
-bool replica::refuses_order(kv::method what, bytes_view request) const {
-    constexpr std::size_t small_put_size_max = 256;
-    const kv::state& keys = state_.keys();
-    const bool enables_compaction = writes_refused_ && what == kv::method::put &&
-                                    request.size() <= small_put_size_max &&
-                                    keys.compacted() == keys.revision() && writes_.empty();
-    const bool is_growth = writes_refused_ && !enables_compaction &&
-                           kv::examine(what, request, settings_.keys.request_size_max).needs_space;
-    return is_growth || !has_room_for(request.size());
+bool replica::has_room_for_long_work() const {
+    return disk_.cannot_save() || (backlog_size() <= settings_.flow.long_work_backlog_max() &&
+                                   !disk_.fills_checkpoint(unsaved_rows()));
 }
 
-// ---- checkpoints ----
+bool replica::has_too_much_in_flight() const {
+    return writes_.size() > settings_.flow.uncommitted_size_max ||
+           (backlog_size() > settings_.flow.dirty_backlog_max && !disk_.cannot_save()) ||
+           lacks_log_room();
+}
 
-/// Requests the checkpoints that are needed before their time. One that is requested while none
-/// runs begins in the same batch.
-void replica::request_early_checkpoint() {
-    if (quota_.review_exemption(is_leading())) {
-        checkpoints_.request();
+/// Writes in flight also wait while there is no leader, which the health checks report as such.
+std::optional<stall_cause> replica::cause_of_stall() const {
+    // A deletion that waits for a slow checkpoint is normal while other requests are taken.
+    const auto is_stuck = [this](const service* each) {
+        return each->oldest_unfinished() && (disk_.has_checkpoint_failed() || each->is_full());
+    };
+    if (!has_room_for_long_work() && std::ranges::any_of(services_, is_stuck)) {
+        return stall_cause::unsaved_changes;
     }
-    if (checkpoints_.is_running()) {
-        return;
+    if (!has_too_much_in_flight()) {
+        const bool awaits_log = core_->durable() < core_->last().at;
+        return awaits_log ? std::optional{stall_cause::log_write} : std::nullopt;
     }
-    if (calls_.wants_checkpoint() && unfinished_orders_.empty() && !state_.keys().has_to_sweep()) {
-        calls_.assign_checkpoint();
-        unsaved_rows().count == 0 ? calls_.on_checkpoint(true) : checkpoints_.request();
+    if (writes_.size() > settings_.flow.uncommitted_size_max) {
+        return is_serving() ? std::optional{stall_cause::writes_in_flight} : std::nullopt;
     }
-    if (disk_.needs_checkpoint(unsaved_rows())) {
-        checkpoints_.request();
+    if (lacks_log_room()) {
+        return is_serving() ? std::optional{stall_cause::log_room} : std::nullopt;
     }
+    return stall_cause::unsaved_changes;
 }
 
 } // namespace conclave::replica

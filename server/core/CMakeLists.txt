@@ -1,0 +1,11 @@
+add_subdirectory(zab)
+add_subdirectory(rows)
+add_subdirectory(replica)
+add_subdirectory(zookeeper/tree)
+add_subdirectory(zookeeper/sessions)
+add_subdirectory(zookeeper/service)
+add_subdirectory(etcd/kv)
+add_subdirectory(etcd/service)
+add_subdirectory(entries)
+
+conclave_library(conclave-core USES conclave-replica conclave-zookeeper-service conclave-etcd-service)

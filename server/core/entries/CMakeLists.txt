@@ -1,0 +1,1 @@
+conclave_library(conclave-entries USES conclave-common conclave-tree conclave-kv)

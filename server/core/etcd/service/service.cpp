@@ -1,0 +1,201 @@
+#include "server/core/etcd/service/service.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace conclave::etcd {
+
+namespace {
+
+/// A checkpoint may hold unfinished orders. No client waits at the start, so they are finished at
+/// once.
+kv::state& with_finished_orders(kv::state& keys) {
+    keys.finish_orders();
+    return keys;
+}
+
+} // namespace
+
+service::service(
+    key_settings configured,
+    rows::write_buffer& rows,
+    replica::host& host,
+    std::function<bool()> are_members_open
+)
+    : settings_(std::move(configured))
+    , host_(host)
+    , are_members_open_(std::move(are_members_open))
+    , keys_(rows)
+    , calls_(with_finished_orders(keys_), settings_, host, *this) {}
+
+// ---- calls ----
+
+void service::on_calls(std::span<const kv::call> calls, replica::instant now) {
+    host_.begin_input(now);
+    for (const kv::call& each : calls) {
+        ++call_counts_[static_cast<std::size_t>(each.what)];
+        calls_.begin(each, now.monotonic);
+    }
+    host_.end_input();
+}
+
+void service::on_call_message(kv::call_id from, bytes_view message, replica::instant now) {
+    host_.begin_input(now);
+    calls_.receive(from, message, now.monotonic);
+}
+
+void service::on_call_sent(kv::call_id of, std::size_t size, replica::instant now) {
+    host_.begin_input(now);
+    calls_.on_sent(of, size, now.monotonic);
+}
+
+void service::on_call_gone(kv::call_id gone, replica::instant now) {
+    host_.begin_input(now);
+    calls_.forget(gone);
+    abandon_order(gone);
+}
+
+std::vector<kv::password_task> service::take_password_tasks() {
+    return calls_.take_password_tasks();
+}
+
+void service::on_password_result(const kv::password_result& done, replica::instant now) {
+    host_.begin_input(now);
+    calls_.on_password_result(done);
+    host_.end_input();
+}
+
+bool service::wants_calls() const {
+    return !host_.is_overloaded() && keys_.unfinished_size() < settings_.unfinished_size_max &&
+           calls_.waiting_size() < host_.configured().flow.uncommitted_size_max;
+}
+
+bool service::is_full() const {
+    return !wants_calls();
+}
+
+// ---- the state ----
+
+rows::digest service::digest() const {
+    return keys_.digest();
+}
+
+void service::save() {
+    keys_.save();
+}
+
+void service::on_checkpoint(bool succeeded) {
+    calls_.on_checkpoint(succeeded);
+}
+
+std::uint16_t service::peer_version_needed() const {
+    if (keys_.access().has_begun()) {
+        return peer_version_of_access;
+    }
+    return keys_.is_active() ? peer_version_of_keys : replica::peer_version_min;
+}
+
+// ---- work in parts ----
+
+bool service::has_work() const {
+    const bool has_long_work = !unfinished_orders_.empty() || keys_.has_to_sweep();
+    return (has_long_work && host_.has_room_for_long_work()) || calls_.has_work();
+}
+
+void service::work() {
+    const bool has_room = host_.has_room_for_long_work();
+    if (has_room) {
+        continue_orders();
+    }
+    calls_.work(now_.monotonic);
+    if (has_room && keys_.has_to_sweep()) {
+        std::size_t steps = settings_.steps_at_once;
+        if (!keys_.sweep(steps)) {
+            calls_.on_swept();
+        }
+    }
+}
+
+// ---- the ensemble ----
+
+bool service::on_message(server_id from, bytes_view frame) {
+    const auto message = replica::decode_message<lease_message>(frame);
+    if (!message) {
+        return false;
+    }
+    const replica::ensemble_place place = host_.place();
+    if (const auto* asked = std::get_if<lease_questions_message>(&*message)) {
+        // A follower may serve before this server's own disk has the EpochStart.
+        if (place.leader == host_.configured().self && asked->in == place.current) {
+            calls_.on_lease_questions(from, *asked, now_.monotonic);
+        }
+    } else if (const auto& answers = std::get<lease_answers_message>(*message);
+               place.is_following && answers.in == place.current) {
+        calls_.on_lease_answers(answers);
+    }
+    return true;
+}
+
+void service::before_resending(replica::new_contact why) {
+    const bool is_new_epoch = why == replica::new_contact::epoch;
+    if (is_new_epoch) {
+        keys_begun_in_ = {};
+        const cluster_id cluster = cluster_id_of(host_.history().password_key().value());
+        calls_.begin_epoch(host_.place().current, cluster, now_.monotonic);
+    }
+    forget_orders(is_new_epoch);
+    calls_.ask_again();
+}
+
+void service::after_resending(replica::new_contact why) {
+    if (why == replica::new_contact::epoch) {
+        calls_.publish_client_urls(); // it is a write too, and writes keep their order
+    }
+}
+
+void service::on_applied() {
+    calls_.on_applied(now_.monotonic);
+}
+
+void service::on_barrier(std::uint64_t token, std::uint64_t subject, bool /*is_confirmed*/) {
+    const zxid at = host_.history().last_applied().at;
+    calls_.on_barrier({token, static_cast<barrier_use>(subject), at}, now_.monotonic);
+}
+
+/// A checkpoint that is requested while none runs begins in the same batch.
+void service::end_batch() {
+    if (calls_.request_barriers(now_.monotonic)) {
+        host_.end_input(); // a server that is a quorum by itself confirms them at once
+    }
+    if (quota_.review_exemption(host_.place().is_leading)) {
+        host_.request_checkpoint();
+    }
+    if (!calls_.wants_checkpoint() || !unfinished_orders_.empty() || keys_.has_to_sweep()) {
+        return;
+    }
+    using replica::checkpoint_state;
+    if (const checkpoint_state state = host_.checkpoint(); state != checkpoint_state::running) {
+        calls_.assign_checkpoint();
+        state == checkpoint_state::current ? calls_.on_checkpoint(true)
+                                           : host_.request_checkpoint();
+    }
+}
+
+// ---- time ----
+
+void service::on_tick() {
+    complaints_.summarize(std::chrono::steady_clock::time_point{now_.monotonic});
+    calls_.on_tick(host_.place().leaderless_since, now_.monotonic);
+}
+
+void service::propose_due() {
+    calls_.propose_due(host_.expiry(), now_.monotonic);
+}
+
+time_point service::next_deadline(time_point latest) const {
+    const auto proposal = host_.may_propose() ? calls_.next_proposal(host_.expiry()) : std::nullopt;
+    const auto other = calls_.next_deadline(host_.place().leaderless_since);
+    return std::min({latest, proposal.value_or(latest), other.value_or(latest)});
+}
+
+} // namespace conclave::etcd

@@ -1,0 +1,161 @@
+/// The service for etcd clients: their keys, leases, watches, locks and users.
+#pragma once
+
+#include "server/core/etcd/service/key_calls.hpp"
+#include "server/core/etcd/service/key_quota.hpp"
+#include "server/core/etcd/service/leases/expired_leases.hpp"
+#include "server/core/etcd/service/order_encoding.hpp"
+
+#include <conclave/rate_limited_log.hpp>
+
+#include <array>
+#include <deque>
+#include <functional>
+#include <span>
+#include <vector>
+
+namespace conclave::etcd {
+
+/// `key_calls` follows each call from its arrival to its answer. This class joins it to the
+/// replica, and is the only writer of the keys: it makes the orders of writes, and applies them.
+///
+/// Core thread only.
+class service final : public replica::service {
+public:
+    /// `rows` and `host` must outlive this. `are_members_open`: see `plan_members`.
+    /// @throws rows::corrupt_state if a row is damaged
+    service(
+        key_settings configured,
+        rows::write_buffer& rows,
+        replica::host& host,
+        std::function<bool()> are_members_open
+    );
+
+    // ---- calls ----
+
+    /// Begins calls, which come in any order. Each gets outputs until one of them ends it.
+    void on_calls(std::span<const kv::call> calls, replica::instant now);
+
+    /// The client of a stream has sent one more message. No effect if the stream is over.
+    void on_call_message(kv::call_id from, bytes_view message, replica::instant now);
+
+    /// So many bytes of a stream's messages were handed to its socket.
+    void on_call_sent(kv::call_id of, std::size_t size, replica::instant now);
+
+    /// The client has given up, or its time is over. To be called for calls that have not ended.
+    void on_call_gone(kv::call_id gone, replica::instant now);
+
+    /// The name that the token or certificate of a call proves, for operators; empty: none.
+    [[nodiscard]] bytes user_of(const kv::call& what) const { return calls_.user_of(what); }
+
+    /// Passwords for another thread. To be called after each batch; each needs a result.
+    [[nodiscard]] std::vector<kv::password_task> take_password_tasks();
+    void on_password_result(const kv::password_result& done, replica::instant now);
+
+    /// False while no more calls should be begun, because too much is in flight. Ask again after
+    /// each `take_outputs`.
+    [[nodiscard]] bool wants_calls() const;
+
+    /// The Snapshot calls that were admitted. The owner answers them from a checkpoint.
+    [[nodiscard]] std::vector<kv::call_id> take_snapshot_calls() {
+        return calls_.take_snapshot_calls();
+    }
+
+    void take_outputs(std::vector<kv::call_output>& into) { calls_.take_output(into); }
+
+    // ---- the first order, which release 0.1.0 cannot follow ----
+
+    /// True if it is applied, or proposed by this leader.
+    [[nodiscard]] bool has_begun_keys() const;
+
+    /// Precondition: this server leads, and is preparing a write.
+    void propose_beginning_of_keys();
+
+    // ---- queries ----
+
+    [[nodiscard]] const kv::state& keys() const { return keys_; }
+
+    [[nodiscard]] const kv::watch_streams& key_watches() const { return calls_.watches(); }
+
+    [[nodiscard]] const lease_registry& leases() const { return calls_.leases(); }
+
+    [[nodiscard]] const expired_leases& expired() const { return expired_; }
+
+    /// By `kv::method`, since the start or the last reset.
+    [[nodiscard]] const std::array<std::int64_t, kv::method_numbers>& call_counts() const {
+        return call_counts_;
+    }
+
+    void reset_statistics() { call_counts_ = {}; }
+
+private:
+    friend class key_calls;
+
+    /// An order that takes long, and what its end will cause.
+    struct unfinished_order {
+        zxid at;
+        kv::call_id from; ///< all zero: no client of this server
+        kv::method what{};
+        bool is_physical = false; ///< a compaction whose client waits for the space
+    };
+
+    // service.cpp
+    [[nodiscard]] rows::digest digest() const override;
+    void save() override;
+    void on_checkpoint(bool succeeded) override;
+    [[nodiscard]] std::uint16_t peer_version_needed() const override;
+    [[nodiscard]] bool is_full() const override;
+    [[nodiscard]] bool has_work() const override;
+    void work() override;
+    [[nodiscard]] bool on_message(server_id from, bytes_view frame) override;
+    void before_resending(replica::new_contact why) override;
+    void after_resending(replica::new_contact why) override;
+    void on_applied() override;
+    void on_barrier(std::uint64_t token, std::uint64_t subject, bool is_confirmed) override;
+    void end_batch() override;
+    void on_tick() override;
+    void propose_due() override;
+    [[nodiscard]] time_point next_deadline(time_point latest) const override;
+
+    // orders.cpp
+    /// `from`: all zero if no call waits for it. `user`: an encoded `kv::caller`.
+    void submit_order(kv::call_id from, kv::method what, bytes_view user, bytes_view request);
+    void abandon_order(kv::call_id of);
+    void forget_orders(bool is_new_epoch);
+    [[nodiscard]] bool refuses_order(kv::method what, bytes_view request) const;
+    [[nodiscard]] bool takes(const replica::forwarded_request& request) const override;
+    [[nodiscard]] bool changes_members(const replica::forwarded_request& request) const override;
+    void prepare(const replica::write_request& asked) override;
+    [[nodiscard]] decision decide(const replica::write_request& asked);
+    [[nodiscard]] result<zab::membership, verdict> plan_members(const replica::write_request& asked
+    );
+    [[nodiscard]] bool do_all_members_know(kv::method what);
+    [[nodiscard]] bool begin_keys();
+    void propose_order(kv::method what, bytes_view request);
+    [[nodiscard]] bool takes(const zab::entry& committed) const override;
+    void apply(const zab::entry& committed, replica::own_write* own) override;
+    void apply_order(const zab::entry& committed, const kv::order& what, kv::call_id from);
+    void on_members_changed(replica::own_write& own) override;
+    void continue_orders();
+    void finish_order(const unfinished_order& which, kv::outcome result);
+    [[nodiscard]] std::optional<zxid> oldest_unfinished() const override;
+    [[nodiscard]] zxid orders_finished_up_to() const;
+    void note_lease_expiry(bytes_view revocation);
+
+    const key_settings settings_;
+    replica::host& host_;
+    const replica::instant& now_ = host_.time_of_input();
+    std::function<bool()> are_members_open_;
+    kv::state keys_;
+    key_calls calls_;
+    key_quota quota_{keys_, keys_.used(), calls_.leases(), settings_.quota};
+    std::deque<unfinished_order> unfinished_orders_;
+    epoch keys_begun_in_; ///< in which this leader has proposed the first order
+
+    // For operators.
+    std::array<std::int64_t, kv::method_numbers> call_counts_{};
+    expired_leases expired_;
+    rate_limited_log complaints_; ///< lines that clients can cause as often as they like
+};
+
+} // namespace conclave::etcd

@@ -1,0 +1,34 @@
+/// The settings of the service for etcd clients.
+#pragma once
+
+#include "server/core/etcd/kv/watch/watch_streams.hpp"
+
+#include <chrono>
+#include <vector>
+
+namespace conclave::etcd {
+
+struct key_settings {
+    std::vector<bytes> client_urls; ///< where clients reach this server; empty: nowhere
+    std::int64_t quota = std::int64_t{2} << 30U; ///< bytes of the keys with their history
+    std::size_t request_size_max = 1'572'864;    ///< bytes
+    /// Old revisions are removed when they are older than this; 0: never.
+    std::chrono::milliseconds compaction_period{0};
+    std::int64_t compaction_revision_count = 0; ///< or when there are more than this; 0: never
+    kv::watch_settings watches;
+    bool reconfig_enabled = false; ///< etcd clients may change the members
+    std::chrono::milliseconds token_time_to_live{300'000};
+    bool lists_members_without_login = false;
+    /// Bytes of memory for calls of Lock and Election from which on no more may wait.
+    std::size_t lock_size_max = std::size_t{128} << 20U;
+    /// Bytes of large answers that a connection has not reported as sent, from which on its reads
+    /// wait (`kv::large_answer_size`). 0: no limit, for hosts that report nothing.
+    std::size_t unsent_answers_max = 0;
+    /// Bytes of orders that wait for a long one, from which on no more calls are begun.
+    std::size_t unfinished_size_max = std::size_t{16} << 20U;
+    /// Steps of work on the keys of etcd clients in one go. One takes about a microsecond, and
+    /// other clients wait meanwhile.
+    std::size_t steps_at_once = 100;
+};
+
+} // namespace conclave::etcd

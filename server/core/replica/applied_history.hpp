@@ -1,0 +1,68 @@
+/// The part of the replicated state that belongs to no service.
+#pragma once
+
+#include "server/core/replica/history_row.hpp"
+#include "server/core/rows/write_buffer.hpp"
+
+#include <conclave/identity.hpp>
+
+#include <optional>
+#include <string_view>
+
+namespace conclave::replica {
+
+/// Body of an EpochStart entry. The key of the first one that an ensemble ever commits becomes its
+/// secret.
+struct epoch_start {
+    secret password_key{};
+    std::uint64_t boot{};
+    server_id leader;
+
+    friend bool operator==(const epoch_start&, const epoch_start&) = default;
+};
+
+[[nodiscard]] bytes encode(const epoch_start& from);
+[[nodiscard]] std::optional<epoch_start> decode_epoch_start(bytes_view body);
+
+/// Stops the server at an entry that it cannot apply.
+/// @throws std::runtime_error with a sentence for the operator
+[[noreturn]] void diverged(zxid at, std::string_view what);
+
+/// How far the log is applied, with the members and the secret of the ensemble at that place.
+class applied_history {
+public:
+    /// Continues with the history that `rows` hold; `rows` must outlive this.
+    /// @throws rows::corrupt_state if its row is damaged
+    explicit applied_history(rows::write_buffer& rows);
+
+    /// Moves to the next committed entry. @return false if its EpochStart cannot be decoded
+    [[nodiscard]] bool advance_to(const zab::entry& next);
+
+    /// The members until an entry names them: the configuration does.
+    void found(const zab::membership& founders);
+
+    /// Writes `row` into the rows, for the next checkpoint.
+    void save(const history_row& row);
+
+    /// How far the history is applied, with the members at that place.
+    [[nodiscard]] const zab::base_state& reached() const { return history_.applied; }
+
+    [[nodiscard]] const zab::position& last_applied() const { return history_.applied.at; }
+
+    [[nodiscard]] const zab::membership_state& members() const { return history_.applied.members; }
+
+    [[nodiscard]] const history_row& row() const { return history_; }
+
+    /// The secret of the ensemble; nothing before its first epoch.
+    [[nodiscard]] std::optional<secret> password_key() const;
+
+    /// The members as clients see them, if they are other than those of version `known`. Empty if
+    /// they are not, and for a standalone server.
+    [[nodiscard]] bytes text_of_members_since(zxid known) const;
+
+private:
+    rows::write_buffer& rows_;
+    history_row history_;
+};
+
+} // namespace conclave::replica

@@ -1,0 +1,65 @@
+/// Old entries and snapshots for followers that lag (zab 2.6.4, 6.4).
+#pragma once
+
+#include "server/core/replica/host.hpp"
+#include "server/core/replica/outputs.hpp"
+#include "server/core/replica/snapshot_transfers.hpp"
+
+#include <memory>
+#include <vector>
+
+namespace conclave::replica {
+
+/// Stands between the replication core and the threads that read and store these data.
+/// Owner: the replica; core thread only.
+class catch_up {
+public:
+    /// Both must outlive this. `core` must be set before the first call.
+    catch_up(host& owner, const std::unique_ptr<zab::core>& core) : host_(owner), core_(core) {}
+
+    /// Answers to `outputs::history`.
+    void on_history_read(
+        server_id peer, zab::attachment number, std::vector<zab::shared_entry> entries, instant now
+    );
+    void on_history_gone(server_id peer, zab::attachment number, instant now);
+
+    /// Answers to `outputs::snapshots` and `outputs::snapshot_reads`.
+    void
+    on_snapshot_opened(server_id peer, zab::attachment number, zab::base_state of, instant now);
+    void on_snapshot_read(
+        server_id peer,
+        zab::attachment number,
+        std::uint64_t offset,
+        bytes content,
+        bool is_last,
+        instant now
+    );
+    void on_snapshot_failed(server_id peer, zab::attachment number, instant now);
+
+    /// Answers to `outputs::pieces`.
+    void on_snapshot_stored(zab::attachment number, std::uint64_t offset, instant now);
+    void on_snapshot_refused(zab::attachment number, instant now);
+
+    // ---- for the replica ----
+
+    /// Begins the snapshots that the core has asked for. `newest`: the newest durable checkpoint.
+    /// @return false if they need a newer one
+    [[nodiscard]] bool
+    open_wanted(std::vector<zab::snapshot_request>& wanted, zxid newest, outputs& into);
+
+    void end_abandoned(outputs& into);
+
+    /// See `snapshot_transfers::log_kept_above`.
+    [[nodiscard]] auto log_kept_above(zxid newest) const {
+        return snapshots_.log_kept_above(newest);
+    }
+
+private:
+    [[nodiscard]] bool receives_snapshot(server_id peer, zab::attachment number) const;
+
+    host& host_;
+    const std::unique_ptr<zab::core>& core_;
+    snapshot_transfers snapshots_;
+};
+
+} // namespace conclave::replica

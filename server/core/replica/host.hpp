@@ -1,0 +1,161 @@
+/// The port by which a service reaches the replica.
+#pragma once
+
+#include "server/core/replica/applied_history.hpp"
+#include "server/core/replica/audit_event.hpp"
+#include "server/core/replica/barrier_table.hpp"
+#include "server/core/replica/expiry_delay.hpp"
+#include "server/core/replica/service.hpp"
+#include "server/core/replica/settings.hpp"
+
+#include <conclave/function_ref.hpp>
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+
+namespace conclave::replica {
+
+/// The part that a server has in its ensemble at a moment.
+struct ensemble_place {
+    bool has_started = false; ///< false while the log is replayed
+    bool is_stopped = false;  ///< it takes part in nothing until it restarts
+    bool is_leading = false;
+    bool is_following = false;
+    bool is_alone = false; ///< standalone
+    server_id leader;
+    epoch current;
+    zxid newest; ///< the last entry of its log
+    std::optional<time_point> leaderless_since;
+
+    [[nodiscard]] bool is_serving() const { return is_leading || is_following; }
+};
+
+enum class checkpoint_state { current, behind, running };
+
+/// Port: implemented by `service_port`, and by a fake in tests. Returned references stay valid and
+/// current as long as the host lives. Core thread only.
+class host {
+public:
+    virtual ~host() = default;
+
+    // ---- inputs of the service's clients ----
+
+    virtual void begin_input(instant now) = 0;
+
+    /// Applies what was committed in the meantime, and sends the writes that wait. It calls back
+    /// into the services, so an entry or a barrier must not cause it.
+    virtual void end_input() = 0;
+
+    // ---- facts ----
+
+    [[nodiscard]] virtual const settings& configured() const = 0;
+    [[nodiscard]] virtual const instant& time_of_input() const = 0;
+    [[nodiscard]] virtual const applied_history& history() const = 0;
+    [[nodiscard]] virtual const expiry_delay& expiry() const = 0;
+    [[nodiscard]] virtual ensemble_place place() const = 0;
+
+    // ---- writes ----
+
+    /// Passes a write of a client on to the leader, which may be this server. Its outcome comes by
+    /// `service::apply`. @return its sequence number
+    virtual std::uint64_t submit(own_write&& write, bytes_view body) = 0;
+
+    /// See `write_pipeline::abandon`.
+    virtual void abandon(const service& owner, std::uint64_t client) = 0;
+
+    /// Only within `service::before_resending`.
+    virtual void
+    forget_writes(const service& owner, function_ref<bool(const own_write&)> is_unwanted) = 0;
+
+    /// Only within `service::prepare`.
+    virtual zxid propose(const write_request& asked, bytes entry) = 0;
+
+    /// True if this server leads, and a proposal that no client has asked for overtakes no write.
+    [[nodiscard]] virtual bool may_propose() const = 0;
+
+    /// Proposes an entry that no client has asked for. With `notes`, it comes back as an own write.
+    /// Precondition: `may_propose`, or within `service::prepare` and without notes.
+    virtual zxid propose_own(service& owner, std::unique_ptr<write_notes> notes, bytes entry) = 0;
+
+    /// Own writes that are not applied yet.
+    [[nodiscard]] virtual std::size_t write_count() const = 0;
+
+    /// A number above those of all writes and barriers so far.
+    [[nodiscard]] virtual std::uint64_t draw_sequence() = 0;
+
+    /// The result comes by `service::on_barrier`. @return its token, which is a sequence number
+    virtual std::uint64_t request_barrier(barrier_request what) = 0;
+
+    /// An entry that `service::oldest_unfinished` has named is finished.
+    virtual void on_entry_finished(const service& by) = 0;
+
+    // ---- room in memory and on the disk ----
+
+    /// So much is in flight that no further requests should be read.
+    [[nodiscard]] virtual bool is_overloaded() const = 0;
+
+    /// Further writes must wait: those in flight may need all room of the log or the checkpoint.
+    [[nodiscard]] virtual bool lacks_log_room() const = 0;
+
+    /// False if a write of that many bytes may never find room.
+    [[nodiscard]] virtual bool has_room_for(std::size_t write_size) const = 0;
+
+    /// A disk is full: only writes that add no data may be submitted.
+    [[nodiscard]] virtual bool refuses_growth() const = 0;
+
+    /// One small entry can change millions of rows, which stay in memory until a checkpoint has
+    /// them. Such work must pause while this is false.
+    [[nodiscard]] virtual bool has_room_for_long_work() const = 0;
+
+    /// This follower cannot log further entries, and would serve old data without end.
+    [[nodiscard]] virtual bool is_stuck_on_full_log() const = 0;
+
+    [[nodiscard]] virtual checkpoint_state checkpoint() const = 0;
+    virtual void request_checkpoint() = 0;
+
+    // ---- members ----
+
+    /// The membership of the newest log entry, committed or not.
+    [[nodiscard]] virtual const zab::membership_state& members() const = 0;
+
+    /// Of the protocol between servers. Nothing if there is no link to the member.
+    [[nodiscard]] virtual std::optional<std::uint16_t> version_of(server_id member) const = 0;
+
+    [[nodiscard]] virtual bool is_caught_up(server_id follower) const = 0;
+
+    /// False while another change is under way.
+    [[nodiscard]] virtual bool can_change_members() const = 0;
+
+    /// `next` with the storages that are known. Nothing if no quorum of it follows this leader.
+    [[nodiscard]] virtual std::optional<zab::membership> with_quorum(zab::membership next
+    ) const = 0;
+
+    /// Only within `service::prepare`. The outcome comes by `service::on_members_changed`.
+    virtual void propose_members(const write_request& asked, zab::membership next) = 0;
+
+    /// Begins to transfer the leadership. @return false if that is not possible now
+    [[nodiscard]] virtual bool begin_hand_over(server_id to) = 0;
+
+    // ---- outputs ----
+
+    /// `frame`: of `encode_message`. It is lost if there is no link.
+    virtual void send(server_id to, bytes frame) = 0;
+
+    virtual void audit(audit_event what) = 0;
+
+    // ---- derived from the above ----
+
+    /// The member has a link of that version, or of a later one.
+    [[nodiscard]] bool has_version(server_id member, std::uint16_t version) const {
+        return version_of(member).value_or(0) >= version;
+    }
+
+    /// The member runs an earlier version. Not so if it is not connected: writes and questions of
+    /// clients wait for it then, or for the next leader.
+    [[nodiscard]] bool lacks_version(server_id member, std::uint16_t version) const {
+        return version_of(member).value_or(version) < version;
+    }
+};
+
+} // namespace conclave::replica

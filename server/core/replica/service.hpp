@@ -1,0 +1,128 @@
+/// The interface by which the replica drives the service of a client protocol.
+#pragma once
+
+#include "server/core/replica/write_pipeline.hpp"
+#include "server/core/rows/digest.hpp"
+#include "server/core/zab/entry.hpp"
+
+#include <cstdint>
+#include <optional>
+
+namespace conclave::replica {
+
+/// A write at the leader, before it is an entry.
+struct write_request {
+    zab::origin from;
+    const forwarded_request& request;
+    bytes_view body;          ///< in place of `request.body`, which may be empty
+    own_write* own = nullptr; ///< null: another server has forwarded it
+};
+
+/// The reason why all writes in flight are sent to the leader again.
+enum class new_contact {
+    epoch,       ///< this server serves in a new epoch
+    same_leader, ///< it serves again under the same leader
+    link,        ///< the link to the leader was broken, and messages may be lost
+};
+
+/// A service owns its clients and its share of the replicated state. It makes the entries for the
+/// writes of its clients, and applies them. It reaches the replica through `host`.
+///
+/// The replica calls the services in the order in which they were attached. Core thread only.
+class service {
+public:
+    virtual ~service() = default;
+
+    // ---- from a write to an entry, at the leader ----
+
+    [[nodiscard]] virtual bool takes(const forwarded_request& request) const = 0;
+
+    [[nodiscard]] virtual bool changes_members(const forwarded_request& request) const = 0;
+
+    /// Validates the write, and calls `host::propose` or `host::propose_members` once for it.
+    virtual void prepare(const write_request& asked) = 0;
+
+    /// Proposes what no client asks for. Called with each tick at which `host::may_propose` holds.
+    virtual void propose_due() = 0;
+
+    // ---- committed entries ----
+
+    [[nodiscard]] virtual bool takes(const zab::entry& committed) const = 0;
+
+    /// `own`: the write of this server that the entry answers; null if there is none.
+    virtual void apply(const zab::entry& committed, own_write* own) = 0;
+
+    /// The entry has put other members in force; `text` lists them.
+    virtual void show_members(const zab::entry& /*committed*/, bytes_view /*text*/) {}
+
+    /// The change of the members that this write has asked for is in force.
+    virtual void on_members_changed(own_write& own) = 0;
+
+    /// An entry of any kind was applied. Not called while the log is replayed.
+    virtual void on_applied() = 0;
+
+    /// `is_confirmed` is false only with `barrier_request::wants_first_result`.
+    virtual void on_barrier(std::uint64_t token, std::uint64_t subject, bool is_confirmed) = 0;
+
+    // ---- its state ----
+
+    /// Equal on all servers that applied the same entries, if none is unfinished.
+    [[nodiscard]] virtual rows::digest digest() const = 0;
+
+    /// Writes what it keeps outside of the rows into them: a checkpoint begins.
+    virtual void save() = 0;
+
+    virtual void on_checkpoint(bool /*succeeded*/) {}
+
+    /// The lowest version of the protocol between servers that can carry its state.
+    [[nodiscard]] virtual std::uint16_t peer_version_needed() const { return peer_version_min; }
+
+    /// Fields for a line of the log, each after a space.
+    [[nodiscard]] virtual bytes describe() const { return {}; }
+
+    // ---- entries that it applies in steps; one service at most has such entries ----
+
+    [[nodiscard]] virtual std::optional<zxid> oldest_unfinished() const { return std::nullopt; }
+
+    /// True while it takes no further requests from any client.
+    [[nodiscard]] virtual bool is_full() const { return false; }
+
+    [[nodiscard]] virtual bool has_work() const { return false; }
+
+    virtual void work() {}
+
+    // ---- the ensemble ----
+
+    /// The log is replayed, and the replica looks for a leader.
+    virtual void on_start() {}
+
+    /// @return false if the frame is none of its messages
+    [[nodiscard]] virtual bool on_message(server_id from, bytes_view frame) = 0;
+
+    /// The next leader decides about the proposals in flight.
+    virtual void on_leadership_ended() {}
+
+    /// The time to forget the writes that the leader must not get.
+    virtual void before_resending(new_contact why) = 0;
+
+    /// The time to ask the leader again. New writes follow those that were in flight.
+    virtual void after_resending(new_contact why) = 0;
+
+    // ---- inputs and batches of them ----
+
+    /// Called at the end of each input, before and after the replica has followed a change of its
+    /// role and has sent the writes that wait.
+    virtual void before_sending() {}
+
+    virtual void after_sending() {}
+
+    /// The outputs are about to be taken.
+    virtual void end_batch() = 0;
+
+    virtual void on_tick() = 0;
+
+    /// When `on_tick` or `propose_due` has something to do; `latest` if that is earlier.
+    [[nodiscard]] virtual time_point next_deadline(time_point latest) const = 0;
+};
+
+} // namespace conclave::replica

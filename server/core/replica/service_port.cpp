@@ -1,0 +1,194 @@
+#include "server/core/replica/service_port.hpp"
+
+#include "server/core/replica/replica.hpp"
+
+#include <conclave/log_line.hpp>
+
+#include <utility>
+
+namespace conclave::replica {
+
+void service_port::begin_input(instant now) {
+    replica_.now_ = now;
+}
+
+void service_port::end_input() {
+    replica_.pump();
+}
+
+const settings& service_port::configured() const {
+    return replica_.settings_;
+}
+
+const instant& service_port::time_of_input() const {
+    return replica_.now_;
+}
+
+const applied_history& service_port::history() const {
+    return replica_.history_;
+}
+
+const expiry_delay& service_port::expiry() const {
+    return replica_.expiry_;
+}
+
+ensemble_place service_port::place() const {
+    const zab::core* const core = replica_.core_.get();
+    ensemble_place told;
+    told.is_alone = replica_.is_alone();
+    told.leaderless_since = replica_.leaderless_since_;
+    if (core != nullptr) {
+        told.has_started = true;
+        told.is_stopped = core->current_role() == zab::role::stopped;
+        told.is_leading = replica_.is_leading();
+        told.is_following = replica_.is_following();
+        told.leader = core->leader();
+        told.current = core->current_epoch();
+        told.newest = core->last().at;
+    }
+    return told;
+}
+
+std::uint64_t service_port::submit(own_write&& write, bytes_view body) {
+    return replica_.submit(std::move(write), body);
+}
+
+void service_port::abandon(const service& owner, std::uint64_t client) {
+    replica_.writes_.abandon(&owner, client);
+}
+
+void service_port::forget_writes(
+    const service& owner, function_ref<bool(const own_write&)> is_unwanted
+) {
+    replica_.writes_.forget_if([&](const own_write& each) {
+        return each.owner == &owner && is_unwanted(each);
+    });
+}
+
+zxid service_port::propose(const write_request& asked, bytes entry) {
+    return replica_.propose(asked.from, asked.own, std::move(entry));
+}
+
+bool service_port::may_propose() const {
+    return replica_.may_propose_own();
+}
+
+zxid service_port::propose_own(service& owner, std::unique_ptr<write_notes> notes, bytes entry) {
+    own_write* own = nullptr;
+    if (notes != nullptr) {
+        own_write added;
+        added.owner = &owner;
+        added.notes = std::move(notes);
+        own = &replica_.writes_.add(std::move(added));
+        replica_.writes_.mark_sent();
+    }
+    const std::uint64_t sequence = own == nullptr ? 0 : own->request.sequence;
+    return replica_.propose(
+        {configured().self, configured().boot, sequence}, own, std::move(entry)
+    );
+}
+
+std::size_t service_port::write_count() const {
+    return replica_.writes_.count();
+}
+
+std::uint64_t service_port::draw_sequence() {
+    return replica_.writes_.draw_sequence();
+}
+
+std::uint64_t service_port::request_barrier(barrier_request what) {
+    const std::uint64_t token = draw_sequence();
+    replica_.barriers_.add(token, what);
+    replica_.core_->barrier(token);
+    return token;
+}
+
+void service_port::on_entry_finished(const service& by) {
+    replica_.note_late_digests(by);
+}
+
+bool service_port::is_overloaded() const {
+    return replica_.has_too_much_in_flight();
+}
+
+bool service_port::lacks_log_room() const {
+    return replica_.lacks_log_room();
+}
+
+bool service_port::has_room_for(std::size_t write_size) const {
+    return replica_.has_room_for(write_size);
+}
+
+bool service_port::refuses_growth() const {
+    return replica_.writes_refused_;
+}
+
+bool service_port::has_room_for_long_work() const {
+    return replica_.has_room_for_long_work();
+}
+
+bool service_port::is_stuck_on_full_log() const {
+    return replica_.is_following() && replica_.disk_.is_full() &&
+           !replica_.input_stall_.describe(replica_.now_.monotonic).empty();
+}
+
+checkpoint_state service_port::checkpoint() const {
+    if (replica_.checkpoints_.is_running()) {
+        return checkpoint_state::running;
+    }
+    return replica_.unsaved_rows().count == 0 ? checkpoint_state::current
+                                              : checkpoint_state::behind;
+}
+
+void service_port::request_checkpoint() {
+    replica_.checkpoints_.request();
+}
+
+const zab::membership_state& service_port::members() const {
+    return replica_.members();
+}
+
+std::optional<std::uint16_t> service_port::version_of(server_id member) const {
+    if (member == configured().self) {
+        return peer_version_max;
+    }
+    const auto link = replica_.link_versions_.find(member);
+    return link == replica_.link_versions_.end() ? std::nullopt : std::optional{link->second};
+}
+
+bool service_port::is_caught_up(server_id follower) const {
+    return replica_.core_->is_caught_up(follower);
+}
+
+bool service_port::can_change_members() const {
+    return replica_.core_->can_change_membership();
+}
+
+std::optional<zab::membership> service_port::with_quorum(zab::membership next) const {
+    next = replica_.core_->with_storages(std::move(next));
+    return replica_.core_->could_decide(next) ? std::optional{std::move(next)} : std::nullopt;
+}
+
+void service_port::propose_members(const write_request& asked, zab::membership next) {
+    const zxid at = replica_.core_->propose_membership(asked.from, std::move(next));
+    replica_.note_proposal(asked.body.size());
+    log(log_level::info,
+        "reconfiguration proposed zxid=0x{:x} session=0x{:x} server={}",
+        at.value,
+        asked.request.session.value,
+        asked.from.server.value);
+}
+
+bool service_port::begin_hand_over(server_id to) {
+    return replica_.begin_hand_over(to);
+}
+
+void service_port::send(server_id to, bytes frame) {
+    replica_.pending_.peers.push_back({to, std::move(frame)});
+}
+
+void service_port::audit(audit_event what) {
+    replica_.pending_.audit.push_back(std::move(what));
+}
+
+} // namespace conclave::replica

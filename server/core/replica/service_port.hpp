@@ -1,0 +1,55 @@
+/// The replica as its services see it.
+#pragma once
+
+#include "server/core/replica/host.hpp"
+
+namespace conclave::replica {
+
+class replica;
+
+/// Has no state of its own. `host` describes the functions.
+class service_port final : public host {
+public:
+    explicit service_port(replica& of) : replica_(of) {}
+
+    void begin_input(instant now) override;
+    void end_input() override;
+    [[nodiscard]] const settings& configured() const override;
+    [[nodiscard]] const instant& time_of_input() const override;
+    [[nodiscard]] const applied_history& history() const override;
+    [[nodiscard]] const expiry_delay& expiry() const override;
+    [[nodiscard]] ensemble_place place() const override;
+    std::uint64_t submit(own_write&& write, bytes_view body) override;
+    void abandon(const service& owner, std::uint64_t client) override;
+    void
+    forget_writes(const service& owner, function_ref<bool(const own_write&)> is_unwanted) override;
+    zxid propose(const write_request& asked, bytes entry) override;
+    [[nodiscard]] bool may_propose() const override;
+    zxid propose_own(service& owner, std::unique_ptr<write_notes> notes, bytes entry) override;
+    [[nodiscard]] std::size_t write_count() const override;
+    [[nodiscard]] std::uint64_t draw_sequence() override;
+    std::uint64_t request_barrier(barrier_request what) override;
+    void on_entry_finished(const service& by) override;
+    [[nodiscard]] bool is_overloaded() const override;
+    [[nodiscard]] bool lacks_log_room() const override;
+    [[nodiscard]] bool has_room_for(std::size_t write_size) const override;
+    [[nodiscard]] bool refuses_growth() const override;
+    [[nodiscard]] bool has_room_for_long_work() const override;
+    [[nodiscard]] bool is_stuck_on_full_log() const override;
+    [[nodiscard]] checkpoint_state checkpoint() const override;
+    void request_checkpoint() override;
+    [[nodiscard]] const zab::membership_state& members() const override;
+    [[nodiscard]] std::optional<std::uint16_t> version_of(server_id member) const override;
+    [[nodiscard]] bool is_caught_up(server_id follower) const override;
+    [[nodiscard]] bool can_change_members() const override;
+    [[nodiscard]] std::optional<zab::membership> with_quorum(zab::membership next) const override;
+    void propose_members(const write_request& asked, zab::membership next) override;
+    [[nodiscard]] bool begin_hand_over(server_id to) override;
+    void send(server_id to, bytes frame) override;
+    void audit(audit_event what) override;
+
+private:
+    replica& replica_;
+};
+
+} // namespace conclave::replica

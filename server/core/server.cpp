@@ -1,0 +1,51 @@
+#include "server/core/server.hpp"
+
+namespace conclave::core {
+
+using conclave::replica::instant;
+
+/// The services know of each other only through the functions that they are given here.
+server::server(const settings& configured, rows::table_reader& base)
+    : replica(configured, std::chrono::milliseconds{configured.session_timeout_ms_max}, base)
+    , zookeeper_(
+          configured,
+          state_rows(),
+          port(),
+          {[this] { return etcd_.has_begun_keys(); },
+           [this] {
+               etcd_.propose_beginning_of_keys();
+           }}
+      )
+    , etcd_(configured.keys, state_rows(), port(), [this] {
+        return zookeeper_.lets_anyone_reconfigure();
+    }) {
+    attach(etcd_);
+    attach(zookeeper_);
+}
+
+void server::take_outputs(outputs& into, instant now) {
+    end_batch(into, now);
+    zookeeper_.take_outputs(into.clients, into.logins);
+    etcd_.take_outputs(into.calls);
+}
+
+void server::begin_stop(instant now) {
+    resign(now);
+    zookeeper_.begin_stop();
+}
+
+status server::current_status(instant now) const {
+    return {own_status(now), zookeeper_.current_status()};
+}
+
+counters server::statistics() const {
+    return {counters_, zookeeper_.statistics(), etcd_.call_counts()};
+}
+
+void server::reset_statistics() {
+    counters_ = {};
+    zookeeper_.reset_statistics();
+    etcd_.reset_statistics();
+}
+
+} // namespace conclave::core

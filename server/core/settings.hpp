@@ -1,0 +1,14 @@
+/// The settings of a whole server.
+#pragma once
+
+#include "server/core/etcd/service/settings.hpp"
+#include "server/core/replica/settings.hpp"
+#include "server/core/zookeeper/service/settings.hpp"
+
+namespace conclave::core {
+
+struct settings : replica::settings, zookeeper::settings {
+    etcd::key_settings keys;
+};
+
+} // namespace conclave::core

@@ -1,0 +1,2 @@
+conclave_library(conclave-zookeeper-service
+    USES conclave-common conclave-replica conclave-tree conclave-session conclave-entries)

@@ -1,0 +1,126 @@
+/// The leader makes transactions of the writes of ZooKeeper clients (zab 4.5).
+#include "server/core/zookeeper/service/service.hpp"
+
+#include <conclave/log_line.hpp>
+
+#include <utility>
+
+namespace conclave::zookeeper {
+
+namespace {
+
+/// The first version of the protocol between servers whose releases read the record of a session
+/// with ZooKeeper's password.
+constexpr std::uint16_t peer_version_of_way_back = 4;
+
+} // namespace
+
+bool service::takes(const replica::forwarded_request& request) const {
+    return request.type < entries::first_order_type;
+}
+
+void service::prepare(const replica::write_request& asked) {
+    if (!changes_members(asked.request)) {
+        return propose(asked, prepare_transaction(asked));
+    }
+    if (result<zab::membership> next = check_reconfig(asked)) {
+        host_.propose_members(asked, *std::move(next));
+    } else {
+        propose(asked, {failure{next.error(), {}}, {}});
+    }
+}
+
+/// Decides about a write of any server: validates it and prepares its transaction.
+prepared_write service::prepare_transaction(const replica::write_request& asked) {
+    const replica::forwarded_request& request = asked.request;
+    const opcode type = type_of(request);
+    preparation_.begin(false);
+    if (type == opcode::create_session) {
+        std::int32_t timeout_ms = 0;
+        jute::reader{asked.body}(timeout_ms);
+        if (sessions_.find(request.session) != nullptr ||
+            !directory_.begin_opening(request.session, {asked.from.server, request.connection})) {
+            return {failure{errc::session_expired, {}}, {}};
+        }
+        return {open_session{request.session, timeout_ms, may_keep_way_back()}, {}};
+    }
+    if (const errc objection = check_session(asked); objection != errc::ok) {
+        return {failure{objection, {}}, {}};
+    }
+    preparation_.discard();
+    const write_rules rules{
+        server_.reconfig_enabled,
+        settings_.limits.transaction_size_max,
+        settings_.limits.named_ephemerals_size_max};
+    prepared_write prepared =
+        prepare_write(preparation_, type, asked.body, {request.session, request.who}, rules);
+    if (type == opcode::close_session) {
+        sessions_.mark_closing(request.session);
+    }
+    return prepared;
+}
+
+void service::propose(const replica::write_request& asked, prepared_write prepared) {
+    transaction made{asked.request.session, std::move(prepared.what)};
+    preparation_.accept(host_.propose(asked, encode(made)));
+    if (asked.own != nullptr) {
+        notes_of(*asked.own).what = std::move(made);
+        notes_of(*asked.own).operations = std::move(prepared.operations);
+    }
+}
+
+/// Proposes a transaction that no client requested, such as a session expiry.
+void service::propose_unrequested(action what, session_id on_behalf_of) {
+    auto notes = std::make_unique<write_notes>();
+    notes->what = {on_behalf_of, std::move(what)};
+    bytes entry = encode(notes->what);
+    preparation_.accept(host_.propose_own(*this, std::move(notes), std::move(entry)));
+}
+
+/// Release 0.1.0 cannot read the record of a session with ZooKeeper's password. So the first one
+/// needs all members to be upgraded, and follows the `upgrade_mark`.
+bool service::may_keep_way_back() {
+    if (!settings_.keeps_way_back) {
+        return false;
+    }
+    const bool is_marked = upgrade_mark_.is_set();
+    // No earlier release takes part in a takeover, so its absent members need not be awaited.
+    const bool awaits_all = !is_marked && !server_.bootstraps_at_once;
+    for (const server_id each : host_.members().servers()) {
+        if (awaits_all ? !host_.has_version(each, peer_version_of_way_back)
+                       : host_.lacks_version(each, peer_version_of_way_back)) {
+            complain(
+                "session opened without a way back to ZooKeeper member={} "
+                "reason=\"takeover.wayBack "
+                "needs all members to be connected and to run a version that knows it\"",
+                each.value
+            );
+            return false;
+        }
+    }
+    if (!is_marked) {
+        log(log_level::info, "takeover.wayBack in use: release 0.1.0 cannot join any more");
+        upgrade_mark_.propose();
+    }
+    return true;
+}
+
+errc service::check_session(const replica::write_request& asked) {
+    const replica::forwarded_request& request = asked.request;
+    // Its client may know that it is open before this server's own disk has it.
+    const session::session_state* session = sessions_.find(request.session);
+    const bool lives =
+        session != nullptr ? !session->closing : directory_.is_opening(request.session);
+    if (!lives) {
+        return errc::session_expired;
+    }
+    // A client that has moved may still end its session where it was (zookeeper-protocol 2.4).
+    const session_place here{asked.from.server, request.connection};
+    if (directory_.is_at(request.session, here)) {
+        directory_.note_write(request.session);
+        return errc::ok;
+    }
+    return type_of(request) == opcode::close_session ? errc::ok : errc::session_moved;
+}
+
+} // namespace conclave::zookeeper

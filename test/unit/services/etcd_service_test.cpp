@@ -1,0 +1,120 @@
+/// The service for etcd clients, with a fake in place of the replica.
+#include "server/core/etcd/kv/messages/kv_messages.hpp"
+#include "server/core/etcd/kv/messages/lease_messages.hpp"
+#include "server/core/etcd/service/service.hpp"
+#include "test/unit/services/fake_host.hpp"
+
+#include <catch2/catch.hpp>
+
+namespace conclave::etcd {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+struct one_server {
+    explicit one_server(key_settings configured = {})
+        : served(std::move(configured), host.rows, host, [] { return false; }) {}
+
+    template <class Request>
+    kv::call_id begin(kv::method what, const Request& request) {
+        const bytes encoded = kv::encode(request);
+        const kv::call begun{{1, ++call_count}, what, encoded};
+        served.on_calls({&begun, 1}, host.now);
+        return begun.id;
+    }
+
+    /// The ends of calls since the last time.
+    std::vector<kv::error> ends() {
+        driven.end_batch();
+        std::vector<kv::call_output> outputs;
+        served.take_outputs(outputs);
+        std::vector<kv::error> found;
+        for (const kv::call_output& each : outputs) {
+            if (each.end) {
+                found.push_back(*each.end);
+            }
+        }
+        return found;
+    }
+
+    test::fake_host host;
+    service served;
+    replica::service& driven = served;
+    std::uint32_t call_count = 0;
+};
+
+} // namespace
+
+TEST_CASE("etcd service: a put is answered when its entry is applied", "[etcd]") {
+    one_server one;
+    one.begin(kv::method::put, kv::put_request{"a"});
+    CHECK(one.ends().empty());
+    one.host.commit_all(one.served);
+    CHECK(one.ends() == std::vector{kv::error::none});
+    CHECK(one.served.keys().key_count() == 1);
+    CHECK(one.driven.peer_version_needed() == peer_version_of_keys);
+}
+
+TEST_CASE("etcd service: the first write needs all members to know the API", "[etcd]") {
+    one_server one;
+    one.host.versions[server_id{2}] = peer_version_of_keys - 1;
+    one.begin(kv::method::put, kv::put_request{"a"});
+    one.host.commit_all(one.served);
+    CHECK(one.ends() == std::vector{kv::error::not_capable});
+    CHECK_FALSE(one.served.has_begun_keys());
+}
+
+TEST_CASE("etcd service: the reads of a batch wait for one barrier", "[etcd]") {
+    one_server one;
+    one.begin(kv::method::range, kv::range_request{"a"});
+    one.begin(kv::method::range, kv::range_request{"b"});
+    CHECK(one.ends().empty());
+    CHECK(one.host.barriers.size() == 1);
+    one.host.confirm_barriers(one.served);
+    CHECK(one.ends() == std::vector{kv::error::none, kv::error::none});
+}
+
+TEST_CASE("etcd service: the write of a client that gave up is withdrawn", "[etcd]") {
+    one_server one;
+    const kv::call_id first = one.begin(kv::method::put, kv::put_request{"a"});
+    one.begin(kv::method::put, kv::put_request{"b"});
+    one.served.on_call_gone(first, one.host.now);
+    one.host.commit_all(one.served);
+    CHECK(one.served.keys().key_count() == 1);
+}
+
+TEST_CASE("etcd service: a leader of an earlier version gets no order", "[etcd]") {
+    one_server one;
+    one.begin(kv::method::put, kv::put_request{"a"});
+    one.host.role.leader = server_id{2};
+    one.host.versions[server_id{2}] = peer_version_of_keys - 1;
+    one.driven.before_resending(replica::new_contact::link);
+    CHECK(one.host.writes.empty());
+    CHECK(one.ends() == std::vector{kv::error::not_capable});
+}
+
+TEST_CASE("etcd service: the leader revokes a lease that has expired", "[etcd]") {
+    one_server one;
+    kv::lease_grant_request grant;
+    grant.ttl = 5;
+    one.begin(kv::method::lease_grant, grant);
+    one.host.commit_all(one.served);
+    const time_point granted = one.host.now.monotonic;
+    one.host.now.monotonic = one.driven.next_deadline(time_point::max());
+    CHECK(one.host.now.monotonic - granted >= 5s);
+    CHECK(one.host.now.monotonic - granted <= 6s);
+    one.driven.propose_due();
+    one.host.commit_all(one.served);
+    CHECK(one.served.leases().count() == 0);
+}
+
+TEST_CASE("etcd service: each verdict is read as it was written", "[etcd]") {
+    const auto written =
+        static_cast<verdict>(GENERATE(range(0, static_cast<int>(verdict::unknown))));
+    const bytes entry = encode_decision(written);
+    CHECK(is_decision(entry));
+    CHECK(std::get<verdict>(decode_decision(entry).value()) == written);
+}
+
+} // namespace conclave::etcd

@@ -1,0 +1,203 @@
+/// A replica without a log or an ensemble, for the tests of one service.
+#pragma once
+
+#include "server/core/replica/host.hpp"
+#include "test/support/memory_tables.hpp"
+
+#include <deque>
+#include <map>
+#include <utility>
+#include <vector>
+
+namespace conclave::test {
+
+/// Keeps what the service asks for. The test plays the leader and the log with `commit_all`.
+class fake_host final : public replica::host {
+public:
+    struct barrier {
+        std::uint64_t token{};
+        replica::barrier_request asked;
+    };
+
+    /// Server 1 leads the servers 1 and 2.
+    fake_host() {
+        for (const std::uint32_t id : {1U, 2U}) {
+            settings.ensemble.members.emplace_back().id = server_id{id};
+            versions[server_id{id}] = replica::peer_version_max;
+        }
+        history_.found(settings.ensemble);
+        zab::entry first = next_entry(zab::encode(zab::epoch_start{
+            true, settings.ensemble, encode(replica::epoch_start{})}));
+        first.kind = zab::entry_kind::epoch_start;
+        CONCLAVE_ASSERT(history_.advance_to(first));
+        role.has_started = true;
+        role.is_leading = true;
+        role.leader = settings.self;
+        role.current = epoch{1};
+    }
+
+    /// Prepares all submitted writes, and applies all proposals.
+    void commit_all(replica::service& to) {
+        while (!writes.empty()) {
+            replica::own_write& next = writes.front();
+            to.prepare(
+                {{settings.self, 0, next.request.sequence}, next.request, next.request.body, &next}
+            );
+            proposals_.back().own = std::move(next);
+            writes.pop_front();
+        }
+        for (proposal& each : std::exchange(proposals_, {})) {
+            CONCLAVE_ASSERT(history_.advance_to(each.entry) && to.takes(each.entry));
+            to.apply(each.entry, each.own ? &*each.own : nullptr);
+            to.on_applied();
+            log.push_back(std::move(each.entry));
+        }
+    }
+
+    /// Applies an entry of another server.
+    void replicate(const zab::entry& committed, replica::service& to) {
+        CONCLAVE_ASSERT(history_.advance_to(committed));
+        to.apply(committed, nullptr);
+    }
+
+    void confirm_barriers(replica::service& to) {
+        for (const barrier& each : std::exchange(barriers, {})) {
+            to.on_barrier(each.token, each.asked.subject, true);
+        }
+    }
+
+    replica::settings settings;
+    replica::instant now{std::chrono::hours{1}, 1'700'000'000'000};
+    replica::ensemble_place role;
+    replica::expiry_delay delay{std::chrono::minutes{1}};
+    std::map<server_id, std::uint16_t> versions;
+    bool is_disk_full = false;
+    memory_tables tables;
+    rows::write_buffer rows{tables, 1};
+
+    std::deque<replica::own_write> writes; ///< submitted, not prepared
+    std::vector<barrier> barriers;
+    std::vector<bytes> sent;
+    std::vector<zab::entry> log;
+
+private:
+    struct proposal {
+        zab::entry entry;
+        std::optional<replica::own_write> own;
+    };
+
+    zab::entry next_entry(bytes body) {
+        zab::entry made;
+        made.at = role.newest = zxid{epoch{1}, ++entry_count_};
+        made.kind = zab::entry_kind::application;
+        made.body = std::move(body);
+        return made;
+    }
+
+    void begin_input(replica::instant at) override { now = at; }
+
+    void end_input() override {}
+
+    [[nodiscard]] const replica::settings& configured() const override { return settings; }
+
+    [[nodiscard]] const replica::instant& time_of_input() const override { return now; }
+
+    [[nodiscard]] const replica::applied_history& history() const override { return history_; }
+
+    [[nodiscard]] const replica::expiry_delay& expiry() const override { return delay; }
+
+    [[nodiscard]] replica::ensemble_place place() const override { return role; }
+
+    std::uint64_t submit(replica::own_write&& write, bytes_view body) override {
+        write.request.sequence = draw_sequence();
+        write.request.body = body;
+        return writes.emplace_back(std::move(write)).request.sequence;
+    }
+
+    void abandon(const replica::service& /*owner*/, std::uint64_t client) override {
+        std::erase_if(writes, [client](const auto& each) { return each.client == client; });
+    }
+
+    void forget_writes(
+        const replica::service& /*owner*/, function_ref<bool(const replica::own_write&)> is_unwanted
+    ) override {
+        std::erase_if(writes, is_unwanted);
+    }
+
+    /// The write does not count as prepared, so the service decodes its entry as a follower does.
+    zxid propose(const replica::write_request& /*asked*/, bytes entry) override {
+        proposals_.push_back({next_entry(std::move(entry)), std::nullopt});
+        return role.newest;
+    }
+
+    [[nodiscard]] bool may_propose() const override { return role.is_leading; }
+
+    zxid propose_own(
+        replica::service& /*owner*/, std::unique_ptr<replica::write_notes> /*notes*/, bytes entry
+    ) override {
+        proposals_.push_back({next_entry(std::move(entry)), std::nullopt});
+        return role.newest;
+    }
+
+    [[nodiscard]] std::size_t write_count() const override { return writes.size(); }
+
+    [[nodiscard]] std::uint64_t draw_sequence() override { return ++sequence_; }
+
+    std::uint64_t request_barrier(replica::barrier_request what) override {
+        barriers.push_back({draw_sequence(), what});
+        return sequence_;
+    }
+
+    void on_entry_finished(const replica::service& /*by*/) override {}
+
+    [[nodiscard]] bool is_overloaded() const override { return delay.is_blocked(); }
+
+    [[nodiscard]] bool lacks_log_room() const override { return false; }
+
+    [[nodiscard]] bool has_room_for(std::size_t /*write_size*/) const override { return true; }
+
+    [[nodiscard]] bool refuses_growth() const override { return is_disk_full; }
+
+    [[nodiscard]] bool has_room_for_long_work() const override { return true; }
+
+    [[nodiscard]] bool is_stuck_on_full_log() const override { return false; }
+
+    [[nodiscard]] replica::checkpoint_state checkpoint() const override {
+        return replica::checkpoint_state::current;
+    }
+
+    void request_checkpoint() override {}
+
+    [[nodiscard]] const zab::membership_state& members() const override {
+        return history_.members();
+    }
+
+    [[nodiscard]] std::optional<std::uint16_t> version_of(server_id member) const override {
+        return versions.contains(member) ? std::optional{versions.at(member)} : std::nullopt;
+    }
+
+    [[nodiscard]] bool is_caught_up(server_id /*follower*/) const override { return true; }
+
+    [[nodiscard]] bool can_change_members() const override { return false; }
+
+    [[nodiscard]] std::optional<zab::membership>
+    with_quorum(zab::membership /*next*/) const override {
+        return std::nullopt;
+    }
+
+    void
+    propose_members(const replica::write_request& /*asked*/, zab::membership /*next*/) override {}
+
+    [[nodiscard]] bool begin_hand_over(server_id /*to*/) override { return false; }
+
+    void send(server_id /*to*/, bytes frame) override { sent.push_back(std::move(frame)); }
+
+    void audit(replica::audit_event /*what*/) override {}
+
+    replica::applied_history history_{rows};
+    std::vector<proposal> proposals_;
+    std::uint32_t entry_count_ = 0;
+    std::uint64_t sequence_ = 0;
+};
+
+} // namespace conclave::test
