@@ -96,15 +96,4 @@ private:
     std::shared_ptr<bool> lives_ = std::make_shared<bool>(true);
 };
 
-/// The first error among replies, empty if there is none.
-template <class Reply>
-std::error_code first_error(const std::vector<Reply>& replies) {
-    for (const Reply& each : replies) {
-        if (!each) {
-            return each.error();
-        }
-    }
-    return {};
-}
-
 } // namespace conclave::shell

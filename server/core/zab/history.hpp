@@ -81,9 +81,6 @@ public:
     void settle(zxid at);
 
 private:
-    void note_place(const position& at);
-    void note_membership(const entry& next);
-
     position memory_base_;
     position last_;
     std::deque<shared_entry> entries_;

@@ -64,7 +64,6 @@ private:
 
     using place_pointer = std::shared_ptr<place>;
 
-    void try_all();
     void try_to_listen(const place_pointer& which);
     void look_up(const place_pointer& which);
     void listen_on(place& which, const std::vector<tcp::endpoint>& found);

@@ -66,16 +66,6 @@ void versions::read_value(key_version& of) const {
     }
 }
 
-std::optional<key_value> versions::find_newest(bytes_view key) const {
-    const std::optional<key_row> row = keys_.find(key);
-    if (!row || row->is_deleted()) {
-        return std::nullopt;
-    }
-    key_version newest = newest_version(key, row->record());
-    read_value(newest);
-    return newest.found;
-}
-
 bool versions::walk(const key_range& range, bytes& next, std::size_t& steps, visitor visit) const {
     if (steps == 0) {
         return false;

@@ -36,9 +36,6 @@ public:
 
     void read_value(key_version& of) const;
 
-    /// The key with its value at the newest revision.
-    [[nodiscard]] std::optional<key_value> find_newest(bytes_view key) const;
-
     using visitor = function_ref<bool(bytes_view key, const key_row& row)>;
 
     /// Visits the keys of a range in ascending order, deleted ones included, until the visitor
