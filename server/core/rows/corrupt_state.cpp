@@ -5,31 +5,7 @@
 namespace conclave::rows {
 
 bytes_view name(table which) {
-    switch (which) {
-    case table::meta:
-        return "meta";
-    case table::node:
-        return "node";
-    case table::session:
-        return "session";
-    case table::ephemeral:
-        return "ephemeral";
-    case table::expiring:
-        return "expiring";
-    case table::kv_key:
-        return "kv_key";
-    case table::kv_event:
-        return "kv_event";
-    case table::kv_lease:
-        return "kv_lease";
-    case table::kv_attached:
-        return "kv_attached";
-    case table::kv_meta:
-        return "kv_meta";
-    case table::kv_access:
-        return "kv_access";
-    }
-    return "unknown";
+    return facts_of(which).name;
 }
 
 corrupt_state::corrupt_state(table in, bytes_view subject, bytes_view problem)

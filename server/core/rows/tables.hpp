@@ -3,6 +3,7 @@
 /// map. Another state machine adds its own tables.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <optional>
@@ -28,7 +29,51 @@ enum class table : std::uint8_t {
     kv_access,   ///< kind + name -> user or role
 };
 
-inline constexpr std::size_t table_count = 11;
+enum class table_owner : std::uint8_t { shared, zookeeper, etcd };
+
+struct table_facts {
+    table which{};
+    bytes_view name; ///< in messages and in the checkpoint
+    /// The first format that has rows in the table. A checkpoint has the format of its newest table
+    /// that was ever written to, so that earlier versions of this program can read it until then.
+    std::int32_t format{};
+    table_owner owner{};
+};
+
+/// One row for each table, in the order of their numbers. All other lists follow from this one.
+inline constexpr std::array table_list{
+    table_facts{table::meta, "meta", 1, table_owner::shared},
+    table_facts{table::node, "node", 1, table_owner::zookeeper},
+    table_facts{table::session, "session", 1, table_owner::zookeeper},
+    table_facts{table::ephemeral, "ephemeral", 1, table_owner::zookeeper},
+    table_facts{table::expiring, "expiring", 1, table_owner::zookeeper},
+    table_facts{table::kv_key, "kv_key", 2, table_owner::etcd},
+    table_facts{table::kv_event, "kv_event", 2, table_owner::etcd},
+    table_facts{table::kv_lease, "kv_lease", 2, table_owner::etcd},
+    table_facts{table::kv_attached, "kv_attached", 2, table_owner::etcd},
+    table_facts{table::kv_meta, "kv_meta", 2, table_owner::etcd},
+    table_facts{table::kv_access, "kv_access", 3, table_owner::etcd},
+};
+
+inline constexpr std::size_t table_count = table_list.size();
+
+inline constexpr std::array<table, table_count> all_tables = [] {
+    std::array<table, table_count> numbers{};
+    for (std::size_t index = 0; index < table_count; ++index) {
+        numbers[index] = static_cast<table>(index);
+    }
+    return numbers;
+}();
+
+static_assert(std::ranges::equal(table_list, all_tables, {}, &table_facts::which));
+
+[[nodiscard]] constexpr const table_facts& facts_of(table which) {
+    return table_list.at(static_cast<std::size_t>(which));
+}
+
+/// The newest format of a checkpoint.
+inline constexpr std::int32_t format_max =
+    std::ranges::max(table_list, {}, &table_facts::format).format;
 
 /// LMDB's limit as Debian builds it.
 inline constexpr std::size_t table_key_size_max = 511;

@@ -9,10 +9,14 @@ namespace {
 constexpr std::int32_t key_snapshot_version = 1;
 constexpr std::uint8_t end_of_rows = 0;
 
-static_assert(
-    static_cast<std::size_t>(rows::table::kv_access) + 1 == rows::table_count,
-    "a new table either needs a new version of this file, or must be left out of it"
-);
+/// Version 1 holds the tables of etcd clients up to format 3. A later table needs a new version.
+bool is_in_snapshot(std::uint8_t table) {
+    constexpr std::int32_t format_max = 3;
+    static_assert(std::ranges::none_of(rows::table_list, [](const rows::table_facts& each) {
+        return each.owner == rows::table_owner::etcd && each.format > format_max;
+    }));
+    return table < rows::table_count && rows::table_list[table].owner == rows::table_owner::etcd;
+}
 
 } // namespace
 
@@ -23,6 +27,10 @@ void key_snapshot_writer::write(bytes& out, std::size_t size) {
         jute::writer{out}(key_snapshot_version);
     }
     while (!is_complete() && out.size() < size) {
+        if (!is_in_snapshot(table_)) {
+            ++table_;
+            continue;
+        }
         const bytes first = std::exchange(next_key_, {});
         from_.scan_from(rows::table{table_}, {}, first, [&](bytes_view key, bytes_view value) {
             if (out.size() >= size) {
@@ -59,7 +67,7 @@ result<void, std::string> read_key_snapshot(
     }
     while (table != end_of_rows) {
         const rows::table of_row{table};
-        const bool is_known = of_row >= rows::table::kv_key && table < rows::table_count;
+        const bool is_known = is_in_snapshot(table);
         bytes_view key;
         bytes_view value;
         in(key, value, table);

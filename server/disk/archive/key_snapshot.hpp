@@ -35,7 +35,7 @@ public:
 
 private:
     const rows::table_reader& from_;
-    std::uint8_t table_ = static_cast<std::uint8_t>(rows::table::kv_key);
+    std::uint8_t table_ = 0;
     bytes next_key_;
     std::uint64_t written_size_ = 0;
 };

@@ -193,7 +193,7 @@ checkpoint_store::commit(const rows::change_set& changes, std::uint64_t table_si
     for (const rows::table each : all_tables) {
         changes.for_each(each, [&](bytes_view key, const rows::change_set::row& row) {
             rows.write(each, key, row);
-            needed_format = std::max(needed_format, format_of(each));
+            needed_format = std::max(needed_format, rows::facts_of(each).format);
         });
     }
     auto& kept = environment_->use().kept_page_count;

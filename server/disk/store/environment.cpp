@@ -218,7 +218,7 @@ result<void, store_error> environment::create_databases() {
             return unexpected{explain("create a table in", code)};
         }
     }
-    int code = raise_format(txn.get(), format_of(rows::table::meta));
+    int code = raise_format(txn.get(), rows::facts_of(rows::table::meta).format);
     if (code == MDB_SUCCESS) {
         code = mdb_txn_commit(txn.release());
     }
@@ -294,7 +294,8 @@ result<void, store_error> environment::open_databases() {
         const int code = guarded([&] {
             return mdb_dbi_open(txn.get(), database_name(each).c_str(), 0, &found);
         });
-        const bool may_be_missing = format_of(each) > 1; // an earlier version made the checkpoint
+        const bool may_be_missing =
+            rows::facts_of(each).format > 1; // an earlier version made the checkpoint
         if (code == MDB_NOTFOUND && may_be_missing) {
             found = no_database;
         } else if (code != MDB_SUCCESS) {

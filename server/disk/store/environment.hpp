@@ -17,31 +17,10 @@ namespace conclave::store {
 
 /// The newest format of keys and records in a checkpoint. The one that a checkpoint has is kept in
 /// its table `meta` under `format_version_key`.
-inline constexpr std::int32_t format_version = 3;
+inline constexpr std::int32_t format_version = rows::format_max;
 inline constexpr bytes_view format_version_key = "format_version";
 
-inline constexpr std::array<rows::table, rows::table_count> all_tables{
-    rows::table::meta,
-    rows::table::node,
-    rows::table::session,
-    rows::table::ephemeral,
-    rows::table::expiring,
-    rows::table::kv_key,
-    rows::table::kv_event,
-    rows::table::kv_lease,
-    rows::table::kv_attached,
-    rows::table::kv_meta,
-    rows::table::kv_access,
-};
-
-/// The first format that has rows in that table. A checkpoint has the format of its newest table
-/// that was ever written to, so that earlier versions of this program can read it until then.
-[[nodiscard]] constexpr std::int32_t format_of(rows::table which) {
-    if (which == rows::table::kv_access) {
-        return 3;
-    }
-    return which < rows::table::kv_key ? 1 : 2;
-}
+using rows::all_tables;
 
 /// How the octets of an LMDB value are seen, and the reverse.
 [[nodiscard]] inline bytes_view view_of(const MDB_val& value) {
