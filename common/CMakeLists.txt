@@ -2,3 +2,6 @@ conclave_library(conclave-common USES fmt::fmt PRIVATE_USES OpenSSL::Crypto XXHA
 conclave_public_headers(conclave-common)
 
 add_subdirectory(kerberos)
+if(CONCLAVE_SERVER OR CONCLAVE_SHELL)
+    add_subdirectory(files)
+endif()

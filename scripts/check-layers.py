@@ -29,6 +29,7 @@ CORE = "common zab rows replica tree session kv entries zookeeper-service etcd-s
 MODULES = {
     "common": ("common", "", "fmt openssl xxhash"),
     "common/kerberos": ("kerberos", "common", "fmt gssapi os"),
+    "common/files": ("files", "common", "os"),
     "server/core/zab": ("zab", "common", "fmt xxhash"),
     "server/core/rows": ("rows", "common", "fmt xxhash"),
     "server/core/replica": ("replica", "common zab rows", "fmt"),
@@ -53,9 +54,9 @@ MODULES = {
                            "fmt boost json os threads"),
     "server/ports/sasl": ("sasl", "common kerberos replica zookeeper-service configuration ownership",
                           "fmt openssl os threads"),
-    "server/configuration": ("configuration", "common", "fmt os"),
+    "server/configuration": ("configuration", "common files", "fmt os"),
     "server/testing": ("testing", "common replica tree session kv core", "fmt boost threads"),
-    "server/tools/maintenance": ("maintenance", "common zab rows replica tree kv core log store archive ownership",
+    "server/tools/maintenance": ("maintenance", "common files zab rows replica tree kv core log store archive ownership",
                                  "fmt json snappy zlib os"),
     "server/tools/from_zookeeper/import": ("zookeeper-import", "common rows replica tree session log archive maintenance",
                                            "fmt zlib os"),
@@ -76,13 +77,13 @@ MODULES = {
     "server/daemon/command_line": ("command-line", "common version configuration", "fmt os"),
     "server/daemon": (
         "daemon",
-        f"{CORE} version configuration log store archive ownership tls net etcd admin sasl takeover-guard",
+        f"{CORE} files version configuration log store archive ownership tls net etcd admin sasl takeover-guard",
         "fmt boost spdlog os threads"),
     "server": ("version", "common configuration sasl daemon command-line takeover-guard", "fmt os"),
     "client": ("client", "common kerberos", "fmt boost openssl os threads"),
     "client/recipes": ("recipes", "common client", "fmt boost json"),
     "client/examples": ("examples", "common client recipes testing", "boost os"),
-    "client/shell": ("shell", "common client recipes", "fmt boost json cli11 libedit os"),
+    "client/shell": ("shell", "common files client recipes", "fmt boost json cli11 libedit os"),
 }
 
 # The folders inside a module of the server. Each may include only those before it; "." is the module's own folder.

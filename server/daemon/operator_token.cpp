@@ -1,5 +1,6 @@
 #include "server/daemon/operator_token.hpp"
 
+#include "common/files/replacement.hpp"
 #include "server/configuration/data_directory.hpp"
 #include "server/system/ownership/inherited_owner.hpp"
 
@@ -54,30 +55,16 @@ std::string new_token() {
     return token;
 }
 
-void check(bool holds, const std::string& path) {
-    if (!holds) {
-        throw std::runtime_error{fmt::format("cannot write {}: {}", path, std::strerror(errno))};
-    }
-}
-
 /// The file gets its name once it is complete, so a full disk or a crash leaves no half token.
 void create_token(const std::string& path) {
-    const std::string next = path + ".next";
-    const std::string content = new_token() + "\n";
-    check(::unlink(next.c_str()) == 0 || errno == ENOENT, next);
-    const int file = ownership::open_or_create(next, O_WRONLY | O_EXCL, 0600);
-    check(file >= 0, next);
-    errno = ENOSPC; // a short write sets none
-    const bool is_written =
-        ::write(file, content.data(), content.size()) == static_cast<ssize_t>(content.size()) &&
-        ::fsync(file) == 0 && ::rename(next.c_str(), path.c_str()) == 0;
-    const int failure = errno;
-    ::close(file);
-    if (!is_written) {
-        ::unlink(next.c_str());
-        errno = failure;
+    const auto create = [](const std::string& next) {
+        return ownership::open_or_create(next, O_WRONLY | O_EXCL, 0600);
+    };
+    files::replacement file{path, ".next", create};
+    if (!file.write(new_token() + "\n") || !file.commit()) {
+        throw std::runtime_error{
+            fmt::format("cannot write {}: {}", path, file.failure().message())};
     }
-    check(is_written, path);
 }
 
 } // namespace

@@ -4,6 +4,7 @@
 #include "client/shell/script_reader.hpp"
 #include "client/shell/subtree_file.hpp"
 #include "client/shell/subtree_import.hpp"
+#include "common/files/replacement.hpp"
 
 #include <fmt/format.h>
 
@@ -79,63 +80,21 @@ unexpected<failure> not_written(const std::string& name, int why) {
     return failed_because(fmt::format("{} cannot be written: {}", name, std::strerror(why)));
 }
 
-/// An empty file that nobody else can read: lists hold hashes of passwords.
-outcome<> make_private_file(const std::string& name) {
-    constexpr mode_t own = 0600;
-    const int descriptor =
-        ::open(name.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, own);
-    if (descriptor < 0) {
-        return not_written(name, errno);
-    }
-    const bool is_private = ::fchmod(descriptor, own) == 0; // it may be left from another time
-    const int why = errno;
-    ::close(descriptor);
-    return is_private ? outcome<>{} : outcome<>{not_written(name, why)};
-}
-
-/// Writes a file or a directory to the disk. Returns 0, or the number of the error.
-int sync_path(const std::filesystem::path& name) {
-    const int descriptor = ::open(name.c_str(), O_RDONLY | O_CLOEXEC);
-    if (descriptor < 0) {
-        return errno;
-    }
-    // Some file systems have no such call for directories.
-    const int why = ::fsync(descriptor) == 0 || errno == EINVAL ? 0 : errno;
-    ::close(descriptor);
-    return why;
-}
-
-/// After a power failure, `name` has its earlier content or all of the new one.
-outcome<> replace_durably(const std::string& fresh, const std::filesystem::path& name) {
-    if (const int why = sync_path(fresh); why != 0) {
-        return not_written(name.string(), why);
-    }
-    if (std::rename(fresh.c_str(), name.c_str()) != 0) {
-        return not_written(name.string(), errno);
-    }
-    // A user may have permission to write a directory, but not to open it.
-    const int why = sync_path(name.has_parent_path() ? name.parent_path() : ".");
-    return why == 0 || why == EACCES ? outcome<>{} : outcome<>{not_written(name.string(), why)};
-}
-
 /// Takes the place of an earlier file once it is whole, so that a server that is gone or a disk
 /// that is full does not cost the earlier one.
 outcome<std::size_t> export_to_new_file(exported_nodes& nodes, const std::filesystem::path& name) {
-    const std::string fresh = name.string() + ".new";
-    if (auto made = make_private_file(fresh); !made) {
-        return unexpected{made.error()};
+    const auto create = [](const std::string& fresh) { // private: lists hold hashes of passwords
+        return ::open(fresh.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    };
+    files::replacement next{name, ".new", create};
+    if (next.failure()) {
+        return not_written(next.temporary_path(), next.failure().value());
     }
-    std::ofstream file{fresh, std::ios::binary};
+    std::ofstream file{next.temporary_path(), std::ios::binary};
     auto count = nodes.write(file);
     file.close();
-    if (count && !file) {
-        count = not_written(name.string(), errno);
-    }
-    if (const auto replaced = count ? replace_durably(fresh, name) : outcome<>{}; !replaced) {
-        count = unexpected{replaced.error()};
-    }
-    if (!count) {
-        std::remove(fresh.c_str());
+    if (count && (!file || !next.commit())) {
+        return not_written(name.string(), file ? next.failure().value() : errno);
     }
     return count;
 }
