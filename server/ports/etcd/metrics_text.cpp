@@ -1,12 +1,12 @@
 #include "server/ports/etcd/metrics_text.hpp"
 
 #include "server/ports/etcd/plain_routes.hpp"
+#include "server/system/prometheus/exposition.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <array>
-#include <iterator>
 #include <utility>
 
 namespace conclave::etcd {
@@ -150,117 +150,92 @@ constexpr std::array<bytes_view, grpc_code_count> code_names{
     "DataLoss",
     "Unauthenticated"};
 
-class page {
-public:
-    void head(bytes_view name, bytes_view type, bytes_view help) {
-        fmt::format_to(out_, "# HELP {0} {2}\n# TYPE {0} {1}\n", name, type, help);
-    }
+using prometheus::exposition;
 
-    template <class Metrics>
-    void add(const Metrics& metrics, const etcd_metrics& from) {
-        for (const auto& each : metrics) {
-            head(each.name, each.type, each.help);
-            fmt::format_to(out_, "{} {:d}\n", each.name, from.*each.value);
-        }
-    }
+/// A metric whose value is its label.
+void add_label(
+    exposition& to, bytes_view name, bytes_view help, std::pair<bytes_view, bytes_view> label
+) {
+    to.head(name, gauge, help);
+    to.sample(name, {label}, std::int64_t{1});
+}
 
-    void add_times(const etcd_metrics& from) {
-        for (const auto& each : times) {
-            head(each.name, each.type, each.help);
-            fmt::format_to(out_, "{} {}\n", each.name, from.*each.value);
-        }
+/// With etcd's buckets, from 1 ms to 8 s.
+void add_histogram(
+    exposition& to, bytes_view name, bytes_view help, const replica::latency_histogram* durations
+) {
+    if (durations == nullptr) {
+        return;
     }
-
-    /// A metric whose value is its label.
-    void add_label(bytes_view name, bytes_view help, bytes_view label, bytes_view value) {
-        head(name, gauge, help);
-        fmt::format_to(out_, "{}{{{}=\"{}\"}} 1\n", name, label, value);
+    std::array<std::chrono::microseconds, 14> bounds{};
+    for (std::size_t index = 0; index < bounds.size(); ++index) {
+        bounds[index] = std::chrono::milliseconds{std::int64_t{1} << index};
     }
+    to.head(name, "histogram", help);
+    to.histogram(name, {}, *durations, bounds);
+}
 
-    /// With etcd's buckets, from 1 ms to 8 s.
-    void
-    add_histogram(bytes_view name, bytes_view help, const replica::latency_histogram* durations) {
-        constexpr int bucket_count = 14;
-        if (durations == nullptr) {
-            return;
-        }
-        head(name, "histogram", help);
-        for (int index = 0; index < bucket_count; ++index) {
-            const std::chrono::milliseconds bound{std::int64_t{1} << index};
-            fmt::format_to(
-                out_,
-                "{}_bucket{{le=\"{}\"}} {}\n",
-                name,
-                std::chrono::duration<double>{bound}.count(),
-                durations->count_within(bound)
-            );
-        }
-        fmt::format_to(out_, "{}_bucket{{le=\"+Inf\"}} {}\n", name, durations->count());
-        const std::chrono::duration<double> sum = durations->sum();
-        fmt::format_to(out_, "{0}_sum {1}\n{0}_count {2}\n", name, sum.count(), durations->count());
+/// `code`: empty if the metric has no such label.
+void add_call(
+    exposition& to, bytes_view name, bytes_view code, kv::method what, std::int64_t count
+) {
+    const kv::method_description called = kv::describe(what);
+    to.sample(
+        name,
+        {{code.empty() ? "" : "grpc_code", code},
+         {"grpc_method", called.name()},
+         {"grpc_service", called.service()},
+         {"grpc_type", grpc_type_of(what)}},
+        count
+    );
+}
+
+void add_calls(exposition& to, const std::vector<call_counts>& calls) {
+    to.head("grpc_server_started_total", counter, "Calls that have begun");
+    for (const call_counts& each : calls) {
+        add_call(to, "grpc_server_started_total", {}, each.what, each.started);
     }
-
-    void add_calls(const std::vector<call_counts>& calls) {
-        head("grpc_server_started_total", counter, "Calls that have begun");
-        for (const call_counts& each : calls) {
-            add_call("grpc_server_started_total", "", each.what, each.started);
-        }
-        head("grpc_server_handled_total", counter, "Calls that have ended, by their outcome");
-        for (const call_counts& each : calls) {
-            for (std::size_t code = 0; code < code_names.size(); ++code) {
-                if (code == 0 || each.ended[code] != 0) {
-                    const bytes label = fmt::format("grpc_code=\"{}\",", code_names[code]);
-                    add_call("grpc_server_handled_total", label, each.what, each.ended[code]);
-                }
+    to.head("grpc_server_handled_total", counter, "Calls that have ended, by their outcome");
+    for (const call_counts& each : calls) {
+        for (std::size_t code = 0; code < code_names.size(); ++code) {
+            if (code == 0 || each.ended[code] != 0) {
+                add_call(
+                    to, "grpc_server_handled_total", code_names[code], each.what, each.ended[code]
+                );
             }
         }
     }
-
-    [[nodiscard]] bytes take() { return std::move(text_); }
-
-private:
-    void add_call(bytes_view name, bytes_view label, kv::method what, std::int64_t count) {
-        const kv::method_description called = kv::describe(what);
-        fmt::format_to(
-            out_,
-            "{}{{{}grpc_method=\"{}\",grpc_service=\"{}\",grpc_type=\"{}\"}} {}\n",
-            name,
-            label,
-            called.name(),
-            called.service(),
-            grpc_type_of(what),
-            count
-        );
-    }
-
-    bytes text_;
-    std::back_insert_iterator<bytes> out_{text_};
-};
+}
 
 } // namespace
 
 bytes metrics_text(const etcd_metrics& from) {
-    page made;
-    made.add_label("etcd_server_version", "Version of etcd's API", "server_version", api_version);
-    made.add_label("conclave_build_info", "Version of the server", "version", from.version);
-    made.add_label(
-        "etcd_server_id",
-        "Id of the server among the members",
-        "server_id",
-        fmt::format("{:x}", from.member_id)
+    exposition made;
+    add_label(
+        made, "etcd_server_version", "Version of etcd's API", {"server_version", api_version}
     );
-    made.add(flags, from);
-    made.add(numbers, from);
-    made.add_times(from);
-    made.add_histogram(
-        "etcd_disk_wal_fsync_duration_seconds", "Duration of syncs of the log", from.log_syncs
+    add_label(made, "conclave_build_info", "Version of the server", {"version", from.version});
+    const bytes id = fmt::format("{:x}", from.member_id);
+    add_label(made, "etcd_server_id", "Id of the server among the members", {"server_id", id});
+    for (const auto& each : flags) {
+        made.single(each.name, each.type, each.help, std::int64_t{from.*each.value ? 1 : 0});
+    }
+    for (const auto& each : numbers) {
+        made.single(each.name, each.type, each.help, from.*each.value);
+    }
+    for (const auto& each : times) {
+        made.single(each.name, each.type, each.help, from.*each.value);
+    }
+    add_histogram(
+        made, "etcd_disk_wal_fsync_duration_seconds", "Duration of syncs of the log", from.log_syncs
     );
-    made.add_histogram(
+    add_histogram(
+        made,
         "etcd_disk_backend_commit_duration_seconds",
         "Duration of checkpoint writes",
         from.checkpoints
     );
-    made.add_calls(from.calls);
+    add_calls(made, from.calls);
     return made.take();
 }
 

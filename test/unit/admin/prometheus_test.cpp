@@ -1,5 +1,5 @@
-#include "server/ports/admin/metrics/exposition.hpp"
 #include "server/ports/admin/metrics/prometheus.hpp"
+#include "server/system/prometheus/exposition.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -101,7 +101,7 @@ TEST_CASE("prometheus: each family has one head in front of its samples", "[admi
 }
 
 TEST_CASE("exposition: a label is text, whatever it is made of", "[admin][metrics]") {
-    exposition out;
+    prometheus::exposition out;
     out.sample("m", {{"l", "a\xff\n"}}, std::int64_t{1});
     out.sample("m", {{"l", "\xc3\xa9"}}, std::int64_t{1});
     CHECK(out.take() == "m{l=\"a?\\n\"} 1\nm{l=\"\xc3\xa9\"} 1\n");
@@ -125,7 +125,7 @@ TEST_CASE("exposition: the buckets of a histogram add up", "[admin][metrics]") {
     measured.add(std::chrono::microseconds{50});
     measured.add(std::chrono::milliseconds{30});
     measured.add(std::chrono::minutes{1});
-    exposition out;
+    prometheus::exposition out;
     out.histogram("h", {}, measured);
     const bytes text = out.take();
     CHECK_THAT(text, Catch::Contains("h_bucket{le=\"0.0001\"} 1\n"));

@@ -4,7 +4,7 @@ namespace conclave::admin {
 
 namespace {
 
-void add_call_metrics(exposition& out, const call_totals& from) {
+void add_call_metrics(prometheus::exposition& out, const call_totals& from) {
     const auto by_method = [&](bytes_view name,
                                bytes_view help,
                                std::int64_t call_totals::of_method::*member) {
@@ -31,7 +31,7 @@ void add_call_metrics(exposition& out, const call_totals& from) {
 
 } // namespace
 
-void add_key_metrics(exposition& out, const key_facts& from) {
+void add_key_metrics(prometheus::exposition& out, const key_facts& from) {
     const auto add = [&out](bytes_view name, bytes_view help, std::int64_t value) {
         out.single(name, name.ends_with("_total") ? "counter" : "gauge", help, value);
     };

@@ -2,10 +2,10 @@
 #pragma once
 
 #include "server/ports/admin/facts/key_facts.hpp"
-#include "server/ports/admin/metrics/exposition.hpp"
+#include "server/system/prometheus/exposition.hpp"
 
 namespace conclave::admin {
 
-void add_key_metrics(exposition& out, const key_facts& from);
+void add_key_metrics(prometheus::exposition& out, const key_facts& from);
 
 } // namespace conclave::admin

@@ -1,8 +1,8 @@
 #include "server/ports/admin/metrics/prometheus.hpp"
 
-#include "server/ports/admin/metrics/exposition.hpp"
 #include "server/ports/admin/metrics/key_metrics.hpp"
 #include "server/ports/admin/metrics/metrics.hpp"
+#include "server/system/prometheus/exposition.hpp"
 
 #include <conclave/request_info.hpp>
 
@@ -24,7 +24,7 @@ bytes help_of(bytes_view name) {
 }
 
 /// Under ZooKeeper's names, and in its units: milliseconds.
-void add_zookeeper_numbers(exposition& out, const std::vector<metric>& metrics) {
+void add_zookeeper_numbers(prometheus::exposition& out, const std::vector<metric>& metrics) {
     for (const metric& each : metrics) {
         if (each.kind == metric_kind::part) {
             continue;
@@ -39,7 +39,7 @@ void add_zookeeper_numbers(exposition& out, const std::vector<metric>& metrics) 
 }
 
 void add_zookeeper_summary(
-    exposition& out,
+    prometheus::exposition& out,
     bytes_view name,
     std::int64_t count,
     std::int64_t sum_ms,
@@ -57,7 +57,7 @@ void add_zookeeper_summary(
     out.sample(fmt::format("{}_count", name), {}, count);
 }
 
-void add_zookeeper_summaries(exposition& out, const measured_facts& from) {
+void add_zookeeper_summaries(prometheus::exposition& out, const measured_facts& from) {
     for (const summary& each : from.summaries) {
         add_zookeeper_summary(
             out, each.name, each.count, each.sum, each.times ? &*each.times : nullptr
@@ -75,7 +75,7 @@ void add_zookeeper_summaries(exposition& out, const measured_facts& from) {
     }
 }
 
-void add_quotas(exposition& out, const std::vector<quota_facts>& quotas) {
+void add_quotas(prometheus::exposition& out, const std::vector<quota_facts>& quotas) {
     if (quotas.empty()) {
         return;
     }
@@ -93,7 +93,7 @@ void add_quotas(exposition& out, const std::vector<quota_facts>& quotas) {
 
 // ---- under names of our own, in base units ----
 
-void add_write_stages(exposition& out, const measured_facts& from) {
+void add_write_stages(prometheus::exposition& out, const measured_facts& from) {
     constexpr bytes_view name = "conclave_write_stage_seconds";
     out.head(
         name,
@@ -110,7 +110,7 @@ void add_write_stages(exposition& out, const measured_facts& from) {
     out.histogram(name, {"stage", "total"}, counted.update_latency);
 }
 
-void add_durations(exposition& out, const measured_facts& from) {
+void add_durations(prometheus::exposition& out, const measured_facts& from) {
     out.head("conclave_read_seconds", "histogram", "Duration of reads, from arrival to reply");
     out.histogram("conclave_read_seconds", {}, from.server.counters.read_latency);
     for (const summary& each : from.summaries) {
@@ -129,7 +129,7 @@ void add_durations(exposition& out, const measured_facts& from) {
     }
 }
 
-void add_elections(exposition& out, const measured_facts& from) {
+void add_elections(prometheus::exposition& out, const measured_facts& from) {
     constexpr bytes_view name = "conclave_election_seconds";
     out.head(
         name, "histogram", "Time from the loss of the leader until the server serves clients again"
@@ -137,7 +137,7 @@ void add_elections(exposition& out, const measured_facts& from) {
     out.histogram(name, {}, from.server.counters.election_time);
 }
 
-void add_queues(exposition& out, const measured_facts& from) {
+void add_queues(prometheus::exposition& out, const measured_facts& from) {
     constexpr bytes_view depth = "conclave_queue_depth";
     out.head(
         depth,
@@ -178,7 +178,7 @@ void add_queues(exposition& out, const measured_facts& from) {
     }
 }
 
-void add_talk(exposition& out, const talk_facts& talk) {
+void add_talk(prometheus::exposition& out, const talk_facts& talk) {
     constexpr std::size_t prefix_count_max = 20;
     const auto family = [&](bytes_view name, bytes_view help, auto member) {
         out.head(name, "counter", help);
@@ -225,7 +225,7 @@ void add_talk(exposition& out, const talk_facts& talk) {
     }
 }
 
-void add_disks(exposition& out, const std::map<server_id, replica::heard_disk>& disks) {
+void add_disks(prometheus::exposition& out, const std::map<server_id, replica::heard_disk>& disks) {
     if (disks.empty()) {
         return;
     }
@@ -260,7 +260,7 @@ void add_disks(exposition& out, const std::map<server_id, replica::heard_disk>& 
     }
 }
 
-void add_state(exposition& out, const measured_facts& from) {
+void add_state(prometheus::exposition& out, const measured_facts& from) {
     const core::status& status = from.server.status;
     const core::counters& counted = from.server.counters;
     out.head("conclave_build_info", "gauge", "The version of the server; always 1");
@@ -301,7 +301,7 @@ void add_state(exposition& out, const measured_facts& from) {
     );
 }
 
-void add_ensemble(exposition& out, const replica::ensemble_status& ensemble) {
+void add_ensemble(prometheus::exposition& out, const replica::ensemble_status& ensemble) {
     const auto gauge = [&out](bytes_view name, bytes_view help, auto value) {
         out.single(name, "gauge", help, static_cast<std::int64_t>(value));
     };
@@ -371,7 +371,7 @@ void add_ensemble(exposition& out, const replica::ensemble_status& ensemble) {
     }
 }
 
-void add_process(exposition& out, const process_facts& process) {
+void add_process(prometheus::exposition& out, const process_facts& process) {
     out.single(
         "process_cpu_seconds_total", "counter", "CPU time used by the server", process.cpu_seconds
     );
@@ -393,7 +393,7 @@ void add_process(exposition& out, const process_facts& process) {
 } // namespace
 
 bytes prometheus_text(const measured_facts& measured, const process_facts& process) {
-    exposition out;
+    prometheus::exposition out;
     add_zookeeper_numbers(out, collect_metrics({measured, process}));
     add_zookeeper_summaries(out, measured);
     add_quotas(out, measured.quotas);

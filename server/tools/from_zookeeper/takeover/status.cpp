@@ -1,5 +1,7 @@
 #include "server/tools/from_zookeeper/takeover/status.hpp"
 
+#include "server/system/prometheus/exposition.hpp"
+
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
@@ -84,22 +86,16 @@ std::string to_text(const status& of) {
 }
 
 std::string to_metrics(const status& of) {
-    const auto gauge = [](std::string_view name, std::string_view help, auto value) {
-        return fmt::format(
-            "# HELP {0}{1} {2}\n# TYPE {0}{1} gauge\n{0}{1} {3}\n",
-            "conclave_takeover_",
-            name,
-            help,
-            value
-        );
+    prometheus::exposition made;
+    const auto gauge = [&made](std::string_view name, std::string_view help, auto value) {
+        made.single(fmt::format("conclave_takeover_{}", name), "gauge", help, value);
     };
     constexpr double ms_per_second = 1000;
-    return gauge("ready", "1 if this server is ready for the switch.", of.is_ready ? 1 : 0) +
-           gauge(
-               "lag_seconds", "Age of the copy.", static_cast<double>(of.lag_ms) / ms_per_second
-           ) +
-           gauge("lag_transactions", "Transactions that the copy lacks.", of.lag_transactions) +
-           gauge("nodes", "Nodes in the copy.", of.node_count);
+    gauge("ready", "1 if this server is ready for the switch.", std::int64_t{of.is_ready ? 1 : 0});
+    gauge("lag_seconds", "Age of the copy.", static_cast<double>(of.lag_ms) / ms_per_second);
+    gauge("lag_transactions", "Transactions that the copy lacks.", of.lag_transactions);
+    gauge("nodes", "Nodes in the copy.", of.node_count);
+    return made.take();
 }
 
 } // namespace conclave::takeover

@@ -1,4 +1,4 @@
-#include "server/ports/admin/metrics/exposition.hpp"
+#include "server/system/prometheus/exposition.hpp"
 
 #include <conclave/path.hpp>
 
@@ -7,30 +7,9 @@
 #include <array>
 #include <iterator>
 
-namespace conclave::admin {
+namespace conclave::prometheus {
 
 namespace {
-
-using duration = replica::latency_histogram::duration;
-
-constexpr std::array<std::pair<bytes_view, duration>, 16> bounds{{
-    {"0.0001", duration{100}},
-    {"0.00025", duration{250}},
-    {"0.0005", duration{500}},
-    {"0.001", duration{1'000}},
-    {"0.0025", duration{2'500}},
-    {"0.005", duration{5'000}},
-    {"0.01", duration{10'000}},
-    {"0.025", duration{25'000}},
-    {"0.05", duration{50'000}},
-    {"0.1", duration{100'000}},
-    {"0.25", duration{250'000}},
-    {"0.5", duration{500'000}},
-    {"1", duration{1'000'000}},
-    {"2.5", duration{2'500'000}},
-    {"5", duration{5'000'000}},
-    {"10", duration{10'000'000}},
-}};
 
 /// What is no UTF-8 would make the reader refuse the whole page.
 bytes escaped(bytes_view value) {
@@ -93,11 +72,37 @@ void exposition::single(bytes_view name, bytes_view type, bytes_view help, std::
     sample(name, {}, value);
 }
 
+exposition::bounds exposition::usual_bounds() {
+    using namespace std::chrono_literals;
+    static constexpr std::array<std::chrono::microseconds, 16> usual{
+        100us,
+        250us,
+        500us,
+        1ms,
+        2500us,
+        5ms,
+        10ms,
+        25ms,
+        50ms,
+        100ms,
+        250ms,
+        500ms,
+        1s,
+        2500ms,
+        5s,
+        10s};
+    return usual;
+}
+
 void exposition::histogram(
-    bytes_view name, std::pair<bytes_view, bytes_view> with, const replica::latency_histogram& of
+    bytes_view name,
+    std::pair<bytes_view, bytes_view> with,
+    const replica::latency_histogram& of,
+    bounds buckets
 ) {
     const bytes bucket = fmt::format("{}_bucket", name);
-    for (const auto& [text, bound] : bounds) {
+    for (const std::chrono::microseconds bound : buckets) {
+        const bytes text = fmt::format("{}", std::chrono::duration<double>{bound}.count());
         sample(bucket, {with, {"le", text}}, of.count_within(bound));
     }
     sample(bucket, {with, {"le", "+Inf"}}, of.count());
@@ -105,4 +110,4 @@ void exposition::histogram(
     sample(fmt::format("{}_count", name), {with}, of.count());
 }
 
-} // namespace conclave::admin
+} // namespace conclave::prometheus

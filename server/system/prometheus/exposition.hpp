@@ -6,9 +6,10 @@
 #include <conclave/types.hpp>
 
 #include <initializer_list>
+#include <span>
 #include <utility>
 
-namespace conclave::admin {
+namespace conclave::prometheus {
 
 /// A family at a time: its head, then its samples. Label values are escaped; names must be valid.
 class exposition {
@@ -23,11 +24,18 @@ public:
     void single(bytes_view name, bytes_view type, bytes_view help, double value);
     void single(bytes_view name, bytes_view type, bytes_view help, std::int64_t value);
 
-    /// The samples of a histogram in seconds, from 100 us to 10 s. At most one label.
+    /// The upper bounds of the buckets of a histogram.
+    using bounds = std::span<const std::chrono::microseconds>;
+
+    /// From 100 us to 10 s.
+    [[nodiscard]] static bounds usual_bounds();
+
+    /// The samples of a histogram in seconds. At most one label.
     void histogram(
         bytes_view name,
         std::pair<bytes_view, bytes_view> with,
-        const replica::latency_histogram& of
+        const replica::latency_histogram& of,
+        bounds buckets = usual_bounds()
     );
 
     [[nodiscard]] bytes take() { return std::move(text_); }
@@ -38,4 +46,4 @@ private:
     bytes text_;
 };
 
-} // namespace conclave::admin
+} // namespace conclave::prometheus
