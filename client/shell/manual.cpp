@@ -57,7 +57,7 @@ std::string two_columns(
 const manual_page* find_page(std::string_view name) {
     for (const manual_section& section : manual()) {
         for (const manual_page& page : section.pages) {
-            if (page.name == name) {
+            if (page.what.name == name) {
                 return &page;
             }
         }
@@ -66,21 +66,22 @@ const manual_page* find_page(std::string_view name) {
 }
 
 std::string usage_line(const manual_page& of) {
-    return of.usage.empty() ? std::string{of.name} : fmt::format("{} {}", of.name, of.usage);
+    return of.usage.empty() ? std::string{of.what.name}
+                            : fmt::format("{} {}", of.what.name, of.usage);
 }
 
 std::string command_list(const style& with) {
     std::size_t width = 0;
     for (const manual_section& section : manual()) {
         for (const manual_page& page : section.pages) {
-            width = std::max(width, page.name.size());
+            width = std::max(width, page.what.name.size());
         }
     }
     std::string text;
     for (const manual_section& section : manual()) {
         text += (text.empty() ? "" : "\n") + with.paint(section.title, emphasis::strong) + '\n';
         for (const manual_page& page : section.pages) {
-            text += fmt::format("  {:<{}}  {}\n", page.name, width, page.summary);
+            text += fmt::format("  {:<{}}  {}\n", page.what.name, width, page.summary);
         }
     }
     return text;

@@ -1,6 +1,7 @@
 /// The help texts of the commands: the list of `help`, and a page for each command.
 #pragma once
 
+#include "client/shell/command.hpp"
 #include "client/shell/style.hpp"
 
 #include <span>
@@ -16,7 +17,7 @@ struct manual_option {
 };
 
 struct manual_page {
-    std::string_view name;
+    command what;
     std::string_view usage;   ///< follows the name
     std::string_view summary; ///< one line, without a full stop
     std::string_view details; ///< whole sentences; may be empty

@@ -89,7 +89,7 @@ std::vector<candidate> command_candidates() {
     std::vector<candidate> all;
     for (const manual_section& section : manual()) {
         for (const manual_page& page : section.pages) {
-            all.push_back({std::string{page.name}, page.summary});
+            all.push_back({std::string{page.what.name}, page.summary});
         }
     }
     return all;

@@ -1,7 +1,8 @@
 /// Who may do what, and who we are.
 #include "client/shell/access_text.hpp"
-#include "client/shell/commands/commands.hpp"
+#include "client/shell/arguments.hpp"
 #include "client/shell/commands/options.hpp"
+#include "client/shell/shell.hpp"
 
 #include <conclave/path.hpp>
 

@@ -1,5 +1,6 @@
 /// How fast an ensemble answers this client.
-#include "client/shell/commands/commands.hpp"
+#include "client/shell/arguments.hpp"
+#include "client/shell/shell.hpp"
 #include "client/shell/subtree_removal.hpp"
 
 #include <conclave/path.hpp>

@@ -1,8 +1,9 @@
 /// What is different between two subtrees, of one ensemble or of two.
-#include "client/shell/commands/commands.hpp"
+#include "client/shell/arguments.hpp"
 #include "client/shell/commands/progress.hpp"
 #include "client/shell/data_text.hpp"
 #include "client/shell/difference_list.hpp"
+#include "client/shell/shell.hpp"
 #include "client/shell/subtree_contents.hpp"
 
 #include <fmt/format.h>

@@ -1,6 +1,7 @@
 /// Help for other shells.
-#include "client/shell/commands/commands.hpp"
+#include "client/shell/arguments.hpp"
 #include "client/shell/outer_completion.hpp"
+#include "client/shell/shell.hpp"
 
 namespace conclave::shell::commands {
 

@@ -1,7 +1,8 @@
 /// Subtrees that are copied, moved or removed.
-#include "client/shell/commands/commands.hpp"
+#include "client/shell/arguments.hpp"
 #include "client/shell/commands/progress.hpp"
 #include "client/shell/scratch_file.hpp"
+#include "client/shell/shell.hpp"
 #include "client/shell/subtree_contents.hpp"
 #include "client/shell/subtree_removal.hpp"
 

@@ -1,5 +1,6 @@
 /// Subtrees that go.
-#include "client/shell/commands/commands.hpp"
+#include "client/shell/arguments.hpp"
+#include "client/shell/shell.hpp"
 #include "client/shell/subtree_removal.hpp"
 
 #include <fmt/format.h>

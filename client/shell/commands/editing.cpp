@@ -1,6 +1,7 @@
 /// The data of a node in an editor.
+#include "client/shell/arguments.hpp"
 #include "client/shell/child_process.hpp"
-#include "client/shell/commands/commands.hpp"
+#include "client/shell/shell.hpp"
 
 #include <conclave/text.hpp>
 

@@ -1,5 +1,6 @@
 /// Who belongs to the ensemble.
-#include "client/shell/commands/commands.hpp"
+#include "client/shell/arguments.hpp"
+#include "client/shell/shell.hpp"
 #include "client/shell/text_input.hpp"
 
 #include <conclave/text.hpp>

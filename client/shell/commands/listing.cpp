@@ -1,6 +1,7 @@
 /// What is below a node.
-#include "client/shell/commands/commands.hpp"
+#include "client/shell/arguments.hpp"
 #include "client/shell/commands/options.hpp"
+#include "client/shell/shell.hpp"
 #include "client/shell/subtree_walk.hpp"
 
 #include <conclave/path.hpp>

@@ -1,8 +1,9 @@
 /// Work on data directories and backups, which `conclaved` does: `conclave doctor DIR` runs
 /// `conclaved doctor DIR`.
 #include "client/shell/admin_endpoint.hpp"
+#include "client/shell/arguments.hpp"
 #include "client/shell/child_process.hpp"
-#include "client/shell/commands/commands.hpp"
+#include "client/shell/shell.hpp"
 
 #include <algorithm>
 #include <filesystem>

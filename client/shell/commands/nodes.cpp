@@ -1,8 +1,9 @@
 /// One node at a time.
 #include "client/shell/access_text.hpp"
-#include "client/shell/commands/commands.hpp"
+#include "client/shell/arguments.hpp"
 #include "client/shell/commands/options.hpp"
 #include "client/shell/data_text.hpp"
+#include "client/shell/shell.hpp"
 
 #include <conclave/path.hpp>
 #include <conclave/protocol.hpp>

@@ -1,7 +1,8 @@
 /// Running a program while something is owned.
+#include "client/shell/arguments.hpp"
 #include "client/shell/child_process.hpp"
-#include "client/shell/commands/commands.hpp"
 #include "client/shell/keys/contender.hpp"
+#include "client/shell/shell.hpp"
 #include "client/shell/signal_reader.hpp"
 #include "client/shell/stat_text.hpp"
 

@@ -1,6 +1,7 @@
 /// Quotas are ordinary nodes below /zookeeper/quota, which servers obey (zookeeper-protocol 7.3).
-#include "client/shell/commands/commands.hpp"
+#include "client/shell/arguments.hpp"
 #include "client/shell/quota_text.hpp"
+#include "client/shell/shell.hpp"
 #include "client/shell/subtree_walk.hpp"
 
 #include <conclave/path.hpp>

@@ -1,8 +1,9 @@
 /// The session, the shell itself.
+#include "client/shell/arguments.hpp"
 #include "client/shell/command.hpp"
-#include "client/shell/commands/commands.hpp"
 #include "client/shell/completion.hpp"
 #include "client/shell/manual.hpp"
+#include "client/shell/shell.hpp"
 #include "client/shell/version.hpp"
 
 #include <conclave/nearest_word.hpp>
@@ -73,7 +74,7 @@ outcome<> help(shell& in, const arguments& given) {
         std::vector<std::vector<std::string>> rows;
         for (const manual_section& section : manual()) {
             for (const manual_page& page : section.pages) {
-                rows.push_back({std::string{page.name}, std::string{page.summary}});
+                rows.push_back({std::string{page.what.name}, std::string{page.summary}});
             }
         }
         in.print(answer::table{{"command", "what it does"}, std::move(rows)});

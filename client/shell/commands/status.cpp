@@ -1,7 +1,8 @@
 /// How all servers of an ensemble are.
 #include "client/shell/admin_endpoint.hpp"
-#include "client/shell/commands/commands.hpp"
+#include "client/shell/arguments.hpp"
 #include "client/shell/ensemble_members.hpp"
+#include "client/shell/shell.hpp"
 #include "client/shell/word_probe.hpp"
 
 #include <conclave/server_list.hpp>

@@ -1,7 +1,8 @@
 /// Subtrees that go to files and come from them.
-#include "client/shell/commands/commands.hpp"
+#include "client/shell/arguments.hpp"
 #include "client/shell/commands/progress.hpp"
 #include "client/shell/script_reader.hpp"
+#include "client/shell/shell.hpp"
 #include "client/shell/subtree_file.hpp"
 #include "client/shell/subtree_import.hpp"
 #include "common/files/replacement.hpp"

@@ -1,8 +1,9 @@
 /// Looking at subtrees.
-#include "client/shell/commands/commands.hpp"
+#include "client/shell/arguments.hpp"
 #include "client/shell/commands/progress.hpp"
 #include "client/shell/data_text.hpp"
 #include "client/shell/node_mode.hpp"
+#include "client/shell/shell.hpp"
 #include "client/shell/subtree_contents.hpp"
 
 #include <conclave/path.hpp>

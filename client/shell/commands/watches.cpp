@@ -1,6 +1,7 @@
 /// Watches that stay, and those that go.
+#include "client/shell/arguments.hpp"
 #include "client/shell/command.hpp"
-#include "client/shell/commands/commands.hpp"
+#include "client/shell/shell.hpp"
 
 #include <fmt/format.h>
 

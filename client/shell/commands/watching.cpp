@@ -1,6 +1,7 @@
 /// Watching until the user has seen enough.
-#include "client/shell/commands/commands.hpp"
+#include "client/shell/arguments.hpp"
 #include "client/shell/data_text.hpp"
+#include "client/shell/shell.hpp"
 
 #include <conclave/client/error.hpp>
 

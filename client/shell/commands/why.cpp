@@ -1,7 +1,8 @@
 /// Asks the admin endpoint of a server what operators ask when something is wrong.
 #include "client/shell/admin_endpoint.hpp"
-#include "client/shell/commands/commands.hpp"
+#include "client/shell/arguments.hpp"
 #include "client/shell/keys/records.hpp"
+#include "client/shell/shell.hpp"
 
 #include <conclave/text.hpp>
 

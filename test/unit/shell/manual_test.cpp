@@ -21,8 +21,8 @@ TEST_CASE("manual: every command has a page", "[shell][manual]") {
 TEST_CASE("manual: every page is that of a command and has an example", "[shell][manual]") {
     for (const manual_section& section : manual()) {
         for (const manual_page& page : section.pages) {
-            INFO(page.name);
-            CHECK(find_command(page.name, false) != nullptr);
+            INFO(page.what.name);
+            CHECK(find_command(page.what.name, false) != nullptr);
             CHECK_FALSE(page.examples.empty());
         }
     }
