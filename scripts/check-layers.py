@@ -13,7 +13,7 @@ A new arrow changes the tables below, and so is seen in review.
 import re
 import sys
 from pathlib import Path
-from typing import Iterator, List, NamedTuple, Optional
+from typing import Dict, Iterator, List, NamedTuple, Optional, Set, Tuple
 
 
 class Room(NamedTuple):
@@ -166,6 +166,9 @@ OUR_TARGETS = {
     **{f"conclave-{name}": folder for name, folder in FOLDERS.items()},
 }
 
+PAGE = Path("docs/architecture.md")
+MODULE_ROW = re.compile(r"\| (?P<name>[\w-]+) \| `(?P<folder>[\w/]+)/` \|[^|]*\|(?P<uses>[^|]*)\|")
+PARTS_ROW = re.compile(r"\| `(?P<folder>[\w/]+)/` \|(?P<parts>[^|]*)\|")
 INCLUDE = re.compile(r'^\s*#\s*include\s*([<"])([^>"]+)[>"]')
 COMMENT_OR_STRING = re.compile(r'//[^\n]*|/\*.*?\*/|"(?:\\.|[^"\\\n])*"', re.DOTALL)
 CMAKE_CALL = re.compile(r"\b(?:conclave_library|target_link_libraries)\s*\(([^)]*)\)")
@@ -283,6 +286,24 @@ def check_cmake(root: Path, file: Path) -> Iterator[Violation]:
                 yield Violation(file, text.count("\n", 0, call.start()) + 1, problem)
 
 
+def check_page(root: Path) -> Iterator[Violation]:
+    """Compares the tables of the page about the architecture with those of this script."""
+    modules: Dict[str, Tuple[str, Set[str]]] = {}
+    parts: Dict[str, str] = {}
+    for line in (root / PAGE).read_text(encoding="utf-8").splitlines():
+        if row := MODULE_ROW.fullmatch(line):
+            modules[row["folder"]] = row["name"], set(row["uses"].replace(",", " ").split())
+        elif row := PARTS_ROW.fullmatch(line):
+            parts[row["folder"]] = " ".join(re.findall(r"`([\w.]+)/`", row["parts"]))
+    wanted = {folder: (name, set(uses.split()) - {name}) for folder, (name, uses, _) in MODULES.items()}
+    for folder in sorted(modules.keys() | wanted.keys()):
+        if modules.get(folder) != wanted.get(folder):
+            yield Violation(PAGE, 1, f"the row of {folder} differs from MODULES in scripts/check-layers.py")
+    for folder in sorted(parts.keys() | PARTS.keys()):
+        if parts.get(folder) != PARTS.get(folder):
+            yield Violation(PAGE, 1, f"the parts of {folder} differ from PARTS in scripts/check-layers.py")
+
+
 def check(root: Path) -> Iterator[Violation]:
     for top in ("common", "server", "client"):
         for path in sorted((root / top).rglob("*")):
@@ -295,7 +316,7 @@ def check(root: Path) -> Iterator[Violation]:
 
 def main() -> int:
     root = Path(sys.argv[1]) if len(sys.argv) > 1 else Path(__file__).resolve().parent.parent
-    violations = list(check(root))
+    violations = [*check(root), *check_page(root)]
     for violation in violations:
         print(f"{violation.file}:{violation.line}: {violation.text}")
     return 1 if violations else 0

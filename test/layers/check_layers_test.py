@@ -8,6 +8,7 @@ import unittest
 from pathlib import Path
 
 SCRIPT = Path(__file__).resolve().parents[2] / "scripts" / "check-layers.py"
+PAGE = (SCRIPT.parents[1] / "docs/architecture.md").read_text(encoding="utf-8")
 
 
 def load_script():
@@ -26,6 +27,7 @@ class Tree(unittest.TestCase):
         self.addCleanup(directory.cleanup)
         self.root = Path(directory.name)
         self.write("common/include/conclave/types.hpp", "#include <cstdint>\n")
+        self.write("docs/architecture.md", PAGE)
         self.write("client/include/conclave/client.hpp", "#include <conclave/types.hpp>\n")
 
     def write(self, name, text):
@@ -194,6 +196,22 @@ class Links(Tree):
     def test_folders_of_a_module_are_no_targets(self):
         self.expect_clean("server/disk/log/CMakeLists.txt",
                           "conclave_library(conclave-log\n    FOLDERS tail segments\n    USES conclave-common)\n")
+
+
+class Page(Tree):
+    def problems_after(self, old, new):
+        self.assertIn(old, PAGE)
+        self.write("docs/architecture.md", PAGE.replace(old, new))
+        return [each.text for each in check_layers.check_page(self.root)]
+
+    def test_a_missing_module_or_arrow_is_found(self):
+        for old, new in (("| replica | `", "| replica | "), ("| common, zab, rows |", "| common, zab |")):
+            self.assertEqual(self.problems_after(old, new),
+                             ["the row of server/core/replica differs from MODULES in scripts/check-layers.py"])
+
+    def test_a_missing_part_is_found(self):
+        self.assertEqual(self.problems_after("`locks/`", "locks"),
+                         ["the parts of server/core/etcd/service differ from PARTS in scripts/check-layers.py"])
 
 
 class Program(Tree):

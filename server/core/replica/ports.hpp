@@ -26,7 +26,7 @@ public:
     virtual void purge(zxid upto) = 0;
 };
 
-/// Past entries for followers that lag. The answer goes to `replica::on_history_read` or
+/// Past entries for followers that lag. The answer goes to `catch_up::on_history_read` or
 /// `on_history_gone`.
 class history_port {
 public:
@@ -41,17 +41,17 @@ public:
     virtual ~snapshot_port() = default;
 
     /// Opens the newest checkpoint; no checkpoint is being written now. The answer goes to
-    /// `replica::on_snapshot_opened` or `on_snapshot_failed`.
+    /// `catch_up::on_snapshot_opened` or `on_snapshot_failed`.
     virtual void open(const zab::snapshot_request& request) = 0;
 
-    /// The next part. The answer goes to `replica::on_snapshot_read` or `on_snapshot_failed`.
+    /// The next part. The answer goes to `catch_up::on_snapshot_read` or `on_snapshot_failed`.
     virtual void read(const zab::snapshot_read_request& request) = 0;
 
     /// The receiver is gone.
     virtual void close(server_id peer) = 0;
 
     /// Stores a part of what comes in, beside the current state. The answer goes to
-    /// `replica::on_snapshot_stored` or `on_snapshot_refused`.
+    /// `catch_up::on_snapshot_stored` or `on_snapshot_refused`.
     virtual void store(zab::snapshot_piece piece) = 0;
 };
 

@@ -19,7 +19,7 @@ class login_port {
 public:
     virtual ~login_port() = default;
 
-    /// Continues the login of a connection. The answer goes to `replica::on_login`, with the name
+    /// Continues the login of a connection. The answer goes to `service::on_login`, with the name
     /// as it appears in ACLs.
     virtual void check(login_token token) = 0;
 
