@@ -18,12 +18,11 @@ void handshake_turns::wait(ticket& own, const boost::asio::ip::address& from, st
 
 void handshake_turns::note_success(const boost::asio::ip::address& from) {
     constexpr std::size_t count_max = 1024;
-    if (known_.insert(from).second) {
-        known_order_.push_back(from);
-    }
-    if (known_order_.size() > count_max) {
-        known_.erase(known_order_.front());
-        known_order_.pop_front();
+    known_[from] = ++success_count_;
+    if (known_.size() > count_max) {
+        known_.erase(std::ranges::min_element(known_, {}, [](const auto& each) {
+            return each.second;
+        }));
     }
 }
 

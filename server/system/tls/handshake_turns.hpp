@@ -7,10 +7,10 @@
 #include <boost/asio/steady_timer.hpp>
 
 #include <chrono>
+#include <cstdint>
 #include <deque>
 #include <map>
 #include <memory>
-#include <set>
 
 namespace conclave::tls {
 
@@ -87,8 +87,9 @@ private:
     step_queue first_steps_;
     step_queue later_steps_;
     step_queue known_steps_; ///< all steps of known addresses
-    std::set<boost::asio::ip::address> known_;
-    std::deque<boost::asio::ip::address> known_order_; ///< the oldest first
+    std::map<boost::asio::ip::address, std::uint64_t>
+        known_; ///< with the number of its last success
+    std::uint64_t success_count_ = 0;
 };
 
 } // namespace conclave::tls

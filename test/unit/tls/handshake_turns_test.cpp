@@ -68,13 +68,15 @@ TEST_CASE("handshake turns: a known address does not wait for many strangers", "
     CHECK(all.order == "aybxc");
 }
 
-TEST_CASE("handshake turns: the oldest known address is forgotten at the limit", "[tls]") {
+TEST_CASE("handshake turns: the address with the oldest success is forgotten", "[tls]") {
     waiting_steps all;
     for (unsigned number = 0; number <= 1024; ++number) {
         all.turns->note_success(boost::asio::ip::address_v4{number});
+        all.turns->note_success(boost::asio::ip::address_v4{0});
     }
-    CHECK_FALSE(all.turns->knows(boost::asio::ip::address_v4{0}));
-    CHECK(all.turns->knows(boost::asio::ip::address_v4{1}));
+    CHECK(all.turns->knows(boost::asio::ip::address_v4{0}));
+    CHECK_FALSE(all.turns->knows(boost::asio::ip::address_v4{1}));
+    CHECK(all.turns->knows(boost::asio::ip::address_v4{2}));
 }
 
 TEST_CASE("handshake turns: a released step runs once and without a turn", "[tls]") {

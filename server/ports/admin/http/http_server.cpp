@@ -197,7 +197,7 @@ private:
         }
         const auto long_ago = std::chrono::steady_clock::now() - shared_.limits.replacement_delay;
         const std::size_t own_count = counts[newcomer];
-        const bool is_newcomer_regular = is_regular(newcomer, own_count);
+        const bool is_newcomer_regular = is_regular(newcomer, own_count + 1);
         http_connection* chosen = nullptr;
         std::tuple<bool, std::size_t, std::chrono::steady_clock::duration> chosen_rank;
         for (const std::shared_ptr<http_connection>& each : waiting) {
@@ -222,7 +222,7 @@ private:
 
     /// True for an address that has completed a TLS handshake, and has few waiting connections.
     [[nodiscard]] bool is_regular(const asio::ip::address& from, std::size_t waiting_count) const {
-        constexpr std::size_t count_max = 4;
+        constexpr std::size_t count_max = 2;
         return waiting_count <= count_max && handshakes_->knows(from);
     }
 
