@@ -242,7 +242,10 @@ private:
         snapshots_ = std::make_unique<snapshot_service>(
             storage_.checkpoint(), storage_.incoming_path(), make_snapshot_reports(configured)
         );
-        loop_.join_ensemble(*links_, *history_, *snapshots_, [this](const bytes& text) {
+        const auto minority = fence::takeover_folder{configured.data_directory}.minority_file();
+        loop_.join_ensemble(*links_, *history_, *snapshots_, [this, minority](const bytes& text) {
+            std::error_code ignored; // the file only prevents a start without other voters
+            std::filesystem::remove(minority, ignored); // a quorum has elected the newest copy
             membership_file_.keep(text);
         });
     }

@@ -111,12 +111,8 @@ bool takeover_folder::must_follow(bool is_configured) const {
     return is_configured && !record;
 }
 
-std::string takeover_folder::review_minority(bool has_other_members) const {
-    std::error_code ignored; // the file only prevents a start alone
-    if (has_other_members) {
-        std::filesystem::remove(minority_file(), ignored);
-    }
-    if (has_other_members || !std::filesystem::exists(minority_file(), ignored)) {
+std::string takeover_folder::objection_to_lone_start() const {
+    if (std::error_code ignored; !std::filesystem::exists(minority_file(), ignored)) {
         return {};
     }
     return fmt::format(

@@ -69,9 +69,9 @@ struct takeover_folder {
     /// @throws std::runtime_error if it may do neither
     [[nodiscard]] bool must_follow(bool is_configured) const;
 
-    /// A copy that was finished with the logs of a minority needs other members to become whole.
-    /// @return why a server without them must not start; empty if it may
-    [[nodiscard]] std::string review_minority(bool has_other_members) const;
+    /// A copy that was finished with the logs of a minority needs an election to become whole.
+    /// @return why the server must not start as the only voter; empty if it may
+    [[nodiscard]] std::string objection_to_lone_start() const;
 
     /// Decides whether the follower must make sure that the data is not left from a rehearsal,
     /// before a server starts on a directory with a record.

@@ -145,6 +145,8 @@ class SwitchTest(TakeoverCase):
         move.await_new_serving()
         move.await_writes()
         self.assertEqual(move.losses(move.new[0]), [])
+        marks = [Path(server.data_directory, "takeover/minority") for server in move.new]
+        self.assertLessEqual(sum(mark.exists() for mark in marks), 1)  # one may have got a snapshot instead
 
     def test_a_standalone_server_needs_the_old_logs_of_a_majority(self):
         move = self.move()
