@@ -34,7 +34,8 @@ struct ensemble_place {
 enum class checkpoint_state { current, behind, running };
 
 /// Port: implemented by `service_port`, and by a fake in tests. Returned references stay valid and
-/// current as long as the host lives. Core thread only.
+/// current as long as the host lives. While the log is replayed, only the facts,
+/// `request_checkpoint` and `audit` may be used. Core thread only.
 class host {
 public:
     virtual ~host() = default;
@@ -75,7 +76,8 @@ public:
     [[nodiscard]] virtual bool may_propose() const = 0;
 
     /// Proposes an entry that no client has asked for. With `notes`, it comes back as an own write.
-    /// Precondition: `may_propose`, or within `service::prepare` and without notes.
+    /// Precondition: `may_propose` has held in this tick or input; or within `service::prepare`,
+    /// without notes.
     virtual zxid propose_own(service& owner, std::unique_ptr<write_notes> notes, bytes entry) = 0;
 
     /// Own writes that are not applied yet.

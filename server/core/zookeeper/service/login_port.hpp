@@ -1,4 +1,4 @@
-/// The replica leaves the tokens of SASL logins to its owner: checking them needs files, a clock
+/// The service leaves the tokens of SASL logins to its owner: checking them needs files, a clock
 /// and randomness.
 #pragma once
 

@@ -30,7 +30,7 @@ struct requester {
 /// `accept(zxid)` if all of them succeeded and were proposed, or `discard`. Later operations see
 /// the effects of earlier ones and of everything that was accepted and is not applied yet.
 ///
-/// Owner: the replica; core thread only. Bounded by what is in flight.
+/// Owner: the service; core thread only. Bounded by what is in flight.
 class preparation {
 public:
     /// `applied` must outlive it.

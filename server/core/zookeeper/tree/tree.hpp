@@ -25,7 +25,7 @@ struct apply_context {
 };
 
 /// Told of everything that can fire a watch, in the order of zookeeper-protocol 8.3, while a change
-/// is applied. Port: the replica implements it.
+/// is applied. Port: the service implements it.
 class change_listener {
 public:
     virtual ~change_listener() = default;
@@ -49,7 +49,7 @@ struct quota_status {
         usage; ///< nothing if the statistics are missing or not to be understood
 };
 
-/// Owner: the replica; core thread only. Knows no session but as owner of ephemerals, no watch, no
+/// Owner: the service; core thread only. Knows no session but as owner of ephemerals, no watch, no
 /// clock.
 ///
 /// Invariants: every node but "/" has a parent; `num_children` of a node is the number of its

@@ -56,7 +56,7 @@ std::size_t weight_of_txn(bytes_view txn) {
                 read.txns.empty() ? std::visit(operation_weight{}, read.request) : listing_weight;
         });
     } catch (const protozero::exception&) {
-        return 0; // the replica refuses it
+        return 0; // the service refuses it
     }
     return has_write ? std::max(on_success, on_failure) : 0;
 }

@@ -1,4 +1,4 @@
-/// Bounds for the size of answers, which the network and the replica share.
+/// Bounds for the size of answers, which the network and the service share.
 #pragma once
 
 #include "server/core/etcd/kv/messages/method.hpp"
@@ -9,7 +9,7 @@
 
 namespace conclave::kv {
 
-/// The replica makes the answer to a read only while its connection has few unsent ones. For that,
+/// The service makes the answer to a read only while its connection has few unsent ones. For that,
 /// the network reports each last message of a call that has at least so many bytes as sent, once
 /// the connection has room for more.
 inline constexpr std::size_t large_answer_size = std::size_t{4} << 10U;
@@ -17,7 +17,7 @@ inline constexpr std::size_t large_answer_size = std::size_t{4} << 10U;
 /// The weight of an answer that may hold any number of keys, leases or users.
 inline constexpr std::size_t listing_weight = 32;
 
-/// How many values the answer to a call may hold whose answer the replica cannot put off, such as a
+/// How many values the answer to a call may hold whose answer the service cannot put off, such as a
 /// Txn that writes and reads. 0 for reads of keys, for small answers and for malformed requests.
 [[nodiscard]] std::size_t answer_weight(method what, bytes_view request);
 

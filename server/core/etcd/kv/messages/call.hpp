@@ -1,7 +1,7 @@
 /// Calls of etcd clients: what the network gives to a replica, and what it gets back.
 ///
-/// A call begins with `replica::on_calls` and ends with a `call_output` that has an `end`, or with
-/// `replica::on_call_gone`. Calls have no order among themselves.
+/// A call begins with `service::on_calls` and ends with a `call_output` that has an `end`, or with
+/// `service::on_call_gone`. Calls have no order among themselves.
 #pragma once
 
 #include "server/core/etcd/kv/messages/error.hpp"
@@ -29,12 +29,12 @@ struct call_id {
 struct call {
     call_id id;
     method what{};
-    /// The message, in protobuf. Those of a stream come by `replica::on_call_message`. Valid during
-    /// `replica::on_calls`.
+    /// The message, in protobuf. Those of a stream come by `service::on_call_message`. Valid during
+    /// `service::on_calls`.
     bytes_view request;
     /// Fail at once if no leader is known, and end a stream as soon as that is so.
     bool needs_leader = false;
-    /// An encoded `caller`, as far as the network knows it: by a client certificate. The replica
+    /// An encoded `caller`, as far as the network knows it: by a client certificate. The service
     /// replaces it with the owner of `token`. Both are valid as long as `request`.
     bytes_view user{};
     bytes_view token{}; ///< a secret; empty: none

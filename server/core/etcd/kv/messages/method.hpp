@@ -1,4 +1,4 @@
-/// The calls of etcd's API that reach the replica.
+/// The calls of etcd's API that reach the service.
 #pragma once
 
 #include <conclave/types.hpp>
@@ -84,7 +84,7 @@ inline constexpr std::size_t method_numbers = static_cast<std::size_t>(method::o
     return which == method::snapshot || which == method::range_stream || which == method::observe;
 }
 
-/// True if the replica limits the unsent answers of such a call. The network reports what it sends.
+/// True if the service limits the unsent answers of such a call. The network reports what it sends.
 [[nodiscard]] constexpr bool is_paced(method which) {
     return which == method::watch || is_answer_stream(which);
 }

@@ -215,7 +215,7 @@ void field_filter::filter(bytes_view message, int depth) {
     }
 }
 
-/// Each method has the message that the replica decodes its request as.
+/// Each method has the message that the service decodes its request as.
 void filter_request(field_filter& with, method what, bytes_view request) {
     switch (what) {
     case method::range:
@@ -297,7 +297,7 @@ bytes normalized(method what, bytes request) {
     try {
         filter_request(filter, what, request);
     } catch (const protozero::exception&) {
-        return request; // the replica refuses it, after it has checked the login
+        return request; // the service refuses it, after it has checked the login
     }
     return filter.has_removed() ? filter.take() : std::move(request);
 }

@@ -18,7 +18,7 @@ struct password_result {
     bytes hash; ///< the new one, or the expected one if it fits; else empty
 };
 
-/// The replica hands out so many tasks at a time.
+/// The service hands out so many tasks at a time.
 inline constexpr std::size_t password_task_count_max = 4;
 
 } // namespace conclave::kv

@@ -14,7 +14,7 @@ namespace conclave::kv {
 ///
 /// It is carried out in steps, so that a list of a million keys does not delay other clients. A
 /// compaction removes nothing that it needs.
-/// Owner: the replica; core thread only.
+/// Owner: the service; core thread only.
 class reading {
 public:
     /// `request` must have passed `examine`, and must be valid until `own_request` or the end.

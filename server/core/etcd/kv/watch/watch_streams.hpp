@@ -48,7 +48,7 @@ struct watch_settings {
 /// until it is at the newest revision too. So a slow client costs no memory and delays no other.
 ///
 /// The network bounds the number of streams.
-/// Owner: the replica; core thread only. Needs no clock, socket or leader.
+/// Owner: the service; core thread only. Needs no clock, socket or leader.
 class watch_streams {
 public:
     /// `keys` must outlive this.
