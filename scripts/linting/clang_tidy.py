@@ -1,6 +1,6 @@
 """Runs clang-tidy on many files at once.
 
-Most of its time goes into system headers, so up to `BATCH_SIZE` files of a module are included in one
+Most of its time goes into system headers, so up to `BATCH_SIZE` files of an area are included in one
 translation unit: ten files cost little more than one. The compiler flags come from the build directory, and
 results are cached.
 """
@@ -33,6 +33,7 @@ CACHE_DAYS = 30
 INCLUDE = re.compile(r'^\s*#\s*include\s*[<"]([^>"]+)[>"]', re.MULTILINE)
 DIAGNOSTIC = re.compile(r"(/.+?):(\d+):\d+: (?:warning|error): (.*) \[([\w.,-]+)\]$")
 
+NO_CODE = re.compile(r"\s*(//|#include\b)")
 NOTE = re.compile(r"(/.+?):(\d+):\d+: note: ")
 # The notes of these checks are the steps that lead to the fault.
 CHECKS_WITH_CAUSES = ("clang-analyzer-", "bugprone-use-after-move")
@@ -45,12 +46,16 @@ CATCH_ASSERTION = re.compile(r"\b(REQUIRE|CHECK)(_FALSE)?\(.*std::move\(")
 Flags = Tuple[str, ...]
 
 
-def module_of(root: Path, path: str) -> str:
-    """Such as server/core/zab or test/unit/kv. Files of different modules often define the same names."""
+def area_of(path: str) -> str:
+    """Such as server/core, server/ports/net or test/unit/kv. Files of different areas often define the same names."""
     folders = path.split("/")[:-1]
-    if path.startswith("server/"):
-        return next((str(each) for each in Path(path).parents if (root / each / "CMakeLists.txt").exists()), "server")
-    return "/".join(folders[:3 if path.startswith("test/") else 2])
+    return "/".join(folders[:3 if path.startswith(("test/", "server/ports/")) else 2])
+
+
+def has_new_code(file: SourceFile) -> bool:
+    """False for an old file whose new lines are only comments and includes, as after a move of its headers."""
+    lines = file.text.splitlines()
+    return file.is_new or any(not NO_CODE.match(lines[number - 1]) for number in file.new_lines if number <= len(lines))
 
 
 def flags_of(command: str) -> Flags:
@@ -114,11 +119,11 @@ class Tidy:
         found: List[Finding] = []
         groups: DefaultDict[Tuple[str, Flags], List[str]] = defaultdict(list)
         for file in files:
-            if file.path.endswith((".cpp", ".hpp")):
+            if file.path.endswith((".cpp", ".hpp")) and has_new_code(file):
                 flags = nearest_flags(self.flags, file.path)
                 cached = self.read_cache(file.path, flags)
                 if cached is None:
-                    groups[module_of(self.root, file.path), flags].append(file.path)
+                    groups[area_of(file.path), flags].append(file.path)
                 else:
                     found += cached
         batches = [(paths[start:start + BATCH_SIZE], flags) for (_, flags), paths in groups.items()
