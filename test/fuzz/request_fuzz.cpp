@@ -142,7 +142,10 @@ private:
 
     void check() {
         core::server& server = driver_->server();
-        CONCLAVE_ASSERT(server.nodes().current_digest() == server.nodes().compute_digest());
+        CONCLAVE_ASSERT(
+            server.zookeeper().nodes().current_digest() ==
+            server.zookeeper().nodes().compute_digest()
+        );
         const auto open = std::count_if(clients_.begin(), clients_.end(), [this](const auto& each) {
             return each && !driver_->log_of(*each).closed;
         });
@@ -152,7 +155,7 @@ private:
         CONCLAVE_ASSERT(now.outstanding == 0);
         CONCLAVE_ASSERT(now.watcher_count <= open);
         CONCLAVE_ASSERT(now.node_count >= 5);
-        check_restart(server.nodes().current_digest());
+        check_restart(server.zookeeper().nodes().current_digest());
     }
 
     /// A server that starts on what is durable now has the same tree.

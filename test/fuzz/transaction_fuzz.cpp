@@ -1,6 +1,7 @@
 /// The log carries the records of the replicated history through damage that a checksum may miss:
 /// any bytes are refused, or they are a record that is written back as the same record.
 #include "server/core/entries/transaction.hpp"
+#include "server/core/replica/applied_history.hpp"
 #include "server/core/zab/entry.hpp"
 
 #include <conclave/assert.hpp>
@@ -14,7 +15,7 @@ using namespace conclave;
 
 void check_transaction(bytes_view body) {
     if (const auto read = entries::decode_transaction(body)) {
-        CONCLAVE_ASSERT(entries::decode_transaction(replica::encode(*read)) == read);
+        CONCLAVE_ASSERT(entries::decode_transaction(entries::encode(*read)) == read);
     }
 }
 

@@ -73,8 +73,8 @@ net::word_port srvr_only() {
 /// A whole server, but for the disk.
 class server_fixture {
 public:
-    explicit server_fixture(int io_threads, core::settings configured = {})
-        : server_(std::move(configured), tables_)
+    explicit server_fixture(int io_threads, const core::settings& configured = {})
+        : server_(configured, tables_)
         , core(on_any_port(io_threads), server_, disk, disk, srvr_only()) {
         disk.join(core);
         runner_ = std::thread{[this] {
