@@ -25,7 +25,12 @@ public:
     foreign_writer(const foreign_writer&) = delete;
     foreign_writer& operator=(const foreign_writer&) = delete;
 
-    ~foreign_writer() { mdb_env_close(env_); }
+    /// An open transaction holds a robust mutex. If that were unmapped, this thread's next lock of
+    /// such a mutex would write to its address.
+    ~foreign_writer() {
+        mdb_txn_abort(txn_); // no effect on null
+        mdb_env_close(env_);
+    }
 
     foreign_writer& put(const char* database, bytes key, bytes value) {
         MDB_val name{key.size(), key.data()};
@@ -55,7 +60,9 @@ public:
 
     /// @return  the size that the file has according to its first pages.
     std::size_t commit() {
-        REQUIRE(mdb_txn_commit(txn_) == MDB_SUCCESS);
+        const int code = mdb_txn_commit(txn_);
+        txn_ = nullptr;
+        REQUIRE(code == MDB_SUCCESS);
         MDB_envinfo information{};
         MDB_stat statistics{};
         mdb_env_info(env_, &information);
