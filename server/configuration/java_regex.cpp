@@ -6,6 +6,7 @@
 
 #include <bit>
 #include <cctype>
+#include <limits>
 #include <stdexcept>
 
 namespace conclave::configuration {
@@ -67,6 +68,16 @@ bool is_one_of(char wanted, std::string_view all) {
     throw std::runtime_error{fmt::format("{} is not supported", what)};
 }
 
+/// Returns the size of the number at the front of `text`. std::regex computes numbers without a
+/// check for overflow.
+std::size_t checked_number_size(std::string_view text) {
+    const std::size_t size = std::min(text.find_first_not_of("0123456789"), text.size());
+    if (size > std::numeric_limits<int>::digits10) {
+        reject_syntax("a count or the number of a group with more than 9 digits");
+    }
+    return size;
+}
+
 /// Rewrites a pattern of Java for the grammar ECMAScript, one element after the other.
 class pattern_translation {
 public:
@@ -114,6 +125,12 @@ private:
         if (is_one_of(letter, "bB")) {
             check_anchor();
         }
+        if (is_one_of(letter, "123456789")) {
+            translated_ += "(?:"; // so that quoted digits after it do not continue the number
+            copy(1 + checked_number_size(rest_.substr(1)));
+            translated_ += ')';
+            return;
+        }
         copy(2);
     }
 
@@ -129,6 +146,10 @@ private:
     }
 
     void take_quantifier() {
+        if (rest_.front() == '{') {
+            const std::string_view after = rest_.substr(1 + checked_number_size(rest_.substr(1)));
+            checked_number_size(after.substr(after.starts_with(',') ? 1 : 0));
+        }
         copy(rest_.front() == '{' ? std::min(rest_.find('}'), rest_.size()) + 1 : 1);
         copy(rest_.starts_with('?') ? 1 : 0);
         if (!rest_.empty() && is_one_of(rest_.front(), "*+?{")) {

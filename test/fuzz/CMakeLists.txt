@@ -34,7 +34,7 @@ function(conclave_fuzz_target name)
         set(options -dict=${dictionary} -timeout=100 -entropic_scale_per_exec_time=1)
     endif()
     add_test(NAME fuzz-${name}
-        COMMAND fuzz-${name} -max_total_time=${CONCLAVE_FUZZ_SECONDS} ${options} -rss_limit_mb=2048
+        COMMAND fuzz-${name} -verbosity=0 -print_final_stats=1 -max_total_time=${CONCLAVE_FUZZ_SECONDS} ${options} -rss_limit_mb=2048
             -artifact_prefix=${CMAKE_CURRENT_BINARY_DIR}/${name}- ${found} ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name})
     math(EXPR limit "${CONCLAVE_FUZZ_SECONDS} + 120")
     set_tests_properties(fuzz-${name} PROPERTIES LABELS fuzz TIMEOUT ${limit})

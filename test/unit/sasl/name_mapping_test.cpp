@@ -65,6 +65,7 @@ TEST_CASE("names: a group number ends where Java ends it", "[sasl]") {
     CHECK(mapped("ab@R", "RULE:[1:$1]s/(a)/$10/") == "a0b");
     CHECK(mapped("ab@R", "RULE:[1:$1]s/a/<$0>/") == "<a>b");
     CHECK(mapped("ab@R", "RULE:[1:$01]") == "ab");
+    CHECK(mapped("aa2b@R", R"(RULE:[1:$1]s/(a)\1\Q2\E/x/)") == "xb");
 }
 
 TEST_CASE("names: the search continues one character after an empty match", "[sasl]") {
@@ -99,6 +100,9 @@ TEST_CASE("names: an invalid rule is named", "[sasl]") {
         "RULE:[1:$1]([]a])",
         "RULE:[1:$1](.*+)",
         "RULE:[1:$1](a{2}+)",
+        "RULE:[1:$1](a{4294967297})",
+        "RULE:[1:$1](a{1,18446744073709551618})",
+        "RULE:[1:$1]s/(a)\\4294967297/b/",
         "RULE:[1:$1](\\0101)",
         "RULE:[1:$10]",
         "RULE:[1:$1]s/a/$1/",
