@@ -114,6 +114,8 @@ void check_watch(bytes_view message) {
         CONCLAVE_ASSERT(decode<watch_response>(whole).has_value());
     }
     watches.close(client);
+    std::size_t steps = watches.watch_count();
+    watches.work(steps, now);
     CONCLAVE_ASSERT(watches.watch_count() == 0);
 }
 

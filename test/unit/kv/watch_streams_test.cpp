@@ -112,6 +112,54 @@ TEST_CASE("watches: a closed stream leaves nothing", "[kv][watches]") {
     CHECK(server.streams().stream_count() == 0);
 }
 
+TEST_CASE("watches: those of closed streams are dropped in steps", "[kv][watches]") {
+    watch_driver server;
+    const call_id other = server.open(2);
+    server.create(other, watching("a"));
+    server.take(other);
+    const std::array closed{server.open(), server.open()};
+    for (const call_id each : closed) {
+        for (int count = 0; count < 10; ++count) {
+            server.create(each, count % 2 == 0 ? watching("a") : watching_from(9, "a"));
+        }
+        server.take(each);
+    }
+    for (const call_id each : closed) {
+        server.streams().close(each);
+    }
+    CHECK(server.streams().stream_count() == 1);
+    CHECK(server.streams().watch_count() == 21);
+    server.work(3);
+    CHECK(server.streams().watch_count() == 18);
+
+    server.put("a", "1");
+    server.deliver();
+    CHECK(server.received(other).size() == 1);
+    CHECK(server.received(closed[0]).empty());
+
+    server.settle(3);
+    CHECK(server.streams().watch_count() == 1);
+    CHECK(server.streams().behind_count() == 0);
+}
+
+TEST_CASE("watches: a new one takes the memory of a closed one", "[kv][watches]") {
+    watch_settings settings;
+    settings.total_cost_max = 4;
+    watch_driver server{settings};
+    call_id client{};
+    for (int round = 0; round < 3; ++round) {
+        server.streams().close(client);
+        client = server.open();
+        for (int count = 0; count < 4; ++count) {
+            server.create(client, watching("a"));
+        }
+        CHECK(server.streams().watch_count() == 4);
+    }
+    server.take(client);
+    server.put("a");
+    CHECK(server.take(client).size() == 4);
+}
+
 // ---- events ----
 
 TEST_CASE("watches: a watch sees its range and nothing else", "[kv][watches]") {

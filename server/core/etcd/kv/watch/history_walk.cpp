@@ -7,6 +7,7 @@
 #include <conclave/assert.hpp>
 
 #include <algorithm>
+#include <functional>
 #include <tuple>
 
 namespace conclave::kv {
@@ -18,8 +19,10 @@ constexpr std::uint32_t events_field = 11; ///< of WatchResponse
 } // namespace
 
 bool history_walk::by_place::operator()(const watch* left, const watch* right) const {
-    return std::tie(left->next, left->stream->id, left->id) <
-           std::tie(right->next, right->stream->id, right->id);
+    const auto order = std::tie(left->next, left->stream->id, left->id) <=>
+                       std::tie(right->next, right->stream->id, right->id);
+    // A closed stream and an open one may have the same id.
+    return std::is_eq(order) ? std::less<>{}(left, right) : std::is_lt(order);
 }
 
 history_walk::history_walk(

@@ -22,7 +22,8 @@ public:
 
     /// The stream can take events. Any amount then, as a revision cannot be divided.
     [[nodiscard]] bool has_room(const watch_stream& in) const {
-        return in.unsent < stream_unsent_max_ && in.connection.unsent < connection_unsent_max_;
+        return !in.is_closed && in.unsent < stream_unsent_max_ &&
+               in.connection.unsent < connection_unsent_max_;
     }
 
     /// So much is sent that it is worth while to read the history for the stream again.

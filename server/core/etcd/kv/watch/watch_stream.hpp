@@ -20,7 +20,8 @@ struct watch_stream {
     watch_stream(call_id number, watch_connection& of) : id(number), connection(of) {}
 
     call_id id;
-    watch_connection& connection;
+    bool is_closed = false;       ///< only its watches are left, until they are dropped
+    watch_connection& connection; ///< invalid once it is closed
     std::vector<std::unique_ptr<watch>> watches; ///< in ascending order of their ids
     std::int64_t next_id = 0;                    ///< the server's choice, if it is free
     std::size_t cost = 0;                        ///< of all watches, see `watch_settings`

@@ -70,10 +70,7 @@ void watch_streams::close(call_id stream) {
     if (closed == nullptr) {
         return;
     }
-    for (const auto& each : closed->watches) {
-        detach(*each);
-    }
-    watch_count_ -= closed->watches.size();
+    closed->is_closed = true;
     cost_ -= closed->cost;
     shares_.set(stream, 0);
     parked_.erase(stream);
@@ -81,11 +78,26 @@ void watch_streams::close(call_id stream) {
     schedule_progress(*closed, std::nullopt);
     watch_connection& connection = closed->connection;
     connection.unsent -= closed->unsent;
-    streams_.erase(stream);
+    if (auto node = streams_.extract(stream); !closed->watches.empty()) {
+        closed_.push_back(std::move(node));
+    }
     if (--connection.stream_count == 0) {
         connections_.erase(stream.connection);
     } else {
         wake_parked(stream.connection);
+    }
+}
+
+/// A million watches take a second to drop, so a closed connection leaves them to many calls.
+void watch_streams::drop_closed(std::size_t count_max) {
+    for (; count_max != 0 && !closed_.empty(); --count_max) {
+        auto& watches = closed_.back().mapped().watches;
+        detach(*watches.back());
+        watches.pop_back();
+        --watch_count_;
+        if (watches.empty()) {
+            closed_.pop_back();
+        }
     }
 }
 
@@ -119,6 +131,7 @@ void watch_streams::create(watch_stream& in, const watch_create_request& request
     if (!try_make_room(in, cost)) {
         return refuse(in, status_of(error::too_many_requests).text);
     }
+    drop_closed(cost); // so that the limit holds for the memory of both
     auto made = std::make_unique<watch>();
     made->id = request.watch_id != 0 ? request.watch_id : in.draw_id();
     made->range = std::make_shared<const watched_range>(std::move(range));
@@ -218,10 +231,16 @@ void watch_streams::place_displaced() {
             if (outbox_.has_room(*each->stream)) {
                 place(*each);
             } else {
-                each->stream->parked.add(*each);
-                parked_.insert(each->stream->id);
+                park(*each);
             }
         }
+    }
+}
+
+void watch_streams::park(watch& which) {
+    which.stream->parked.add(which);
+    if (!which.stream->is_closed) {
+        parked_.insert(which.stream->id);
     }
 }
 
@@ -272,6 +291,7 @@ void watch_streams::on_finished_order(time_point /*now*/) {
 }
 
 void watch_streams::work(std::size_t& steps, time_point /*now*/) {
+    drop_closed(steps); // with steps of its own, so that it never delays the events of others
     walks_.work(steps, acceptor());
     place_displaced();
 }

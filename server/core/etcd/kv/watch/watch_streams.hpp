@@ -60,7 +60,7 @@ public:
     void open(call_id stream, time_point now);
 
     /// The stream has ended, and messages that were not taken go with it. No effect if there is
-    /// none.
+    /// none. Its watches make room at once, and `work` drops them.
     void close(call_id stream);
 
     /// A message of the client: creates or cancels a watch, or asks for progress.
@@ -80,11 +80,12 @@ public:
     /// So many bytes of a stream's messages are sent, of those that `take_output` has given.
     void on_sent(call_id stream, std::size_t size);
 
-    /// Lets watches that are behind read on. One step is about a change.
+    /// Lets watches that are behind read on, and drops those of closed streams. One step is about a
+    /// change or a watch.
     void work(std::size_t& steps, time_point now);
 
     /// `work` has something to do now.
-    [[nodiscard]] bool has_work() const { return walks_.has_work(); }
+    [[nodiscard]] bool has_work() const { return walks_.has_work() || !closed_.empty(); }
 
     void on_tick(time_point now);
     [[nodiscard]] std::optional<time_point> next_deadline() const;
@@ -121,8 +122,10 @@ private:
 
     void place(watch& which);
     void place_displaced();
+    void park(watch& which);
     void detach(watch& which);
     void forget(const watch& ended);
+    void drop_closed(std::size_t count_max);
     void wake_parked(std::uint32_t connection);
 
     [[nodiscard]] bool accept(watch& to, const event_batch& events);
@@ -143,7 +146,8 @@ private:
     const watch_settings settings_;
     std::unordered_map<std::uint32_t, watch_connection> connections_;
     std::unordered_map<call_id, watch_stream> streams_;
-    std::size_t watch_count_ = 0;
+    std::vector<decltype(streams_)::node_type> closed_; ///< each has a watch
+    std::size_t watch_count_ = 0;                       ///< with those of closed streams
     std::size_t cost_ = 0;
     call_shares shares_;
     std::vector<call_id> evicted_;
