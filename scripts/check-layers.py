@@ -55,7 +55,7 @@ MODULES = {
                            "fmt boost json os threads"),
     "server/ports/sasl": ("sasl", "common kerberos replica zookeeper-service configuration ownership",
                           "fmt openssl os threads"),
-    "server/configuration": ("configuration", "common files", "fmt os"),
+    "server/configuration": ("configuration", "common files core tls net admin", "fmt os"),
     "server/testing": ("testing", "common replica tree session kv core", "fmt boost threads"),
     "server/tools/maintenance": ("maintenance", "common files zab rows replica tree kv core log store archive ownership",
                                  "fmt json snappy zlib os"),

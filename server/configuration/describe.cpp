@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <tuple>
 
 namespace conclave::configuration {
 
@@ -25,15 +26,37 @@ void describe_members(const ensemble& members, std::vector<std::string>& lines) 
     }
 }
 
+/// Returns what no key shows in full.
+auto other_values(const settings& of) {
+    return std::tie(
+        of.server,
+        of.initialize_file_present,
+        of.configuration_file,
+        of.members,
+        of.sasl,
+        of.etcd.port_is_optional
+    );
+}
+
 } // namespace
+
+bool operator==(const settings& left, const settings& right) {
+    const auto shows_the_same = [](const key_rule& one, const key_rule& other) {
+        return one.show == nullptr || one.show() == other.show();
+    };
+    draft first{left};
+    draft second{right};
+    return other_values(left) == other_values(right) &&
+           std::ranges::equal(bind_keys(first), bind_keys(second), shows_the_same);
+}
 
 bool is_ensemble(const settings& values) {
     const std::size_t count = values.members.servers.size();
-    return count > 1 || (count == 1 && !values.standalone_enabled);
+    return count > 1 || (count == 1 && !values.core.reconfiguration.standalone_enabled);
 }
 
 bool allows_four_letter_word(const settings& values, std::string_view word) {
-    if (word == "srvr" || word == "admn" || (word == "isro" && values.read_only_mode_enabled)) {
+    if (word == "srvr" || word == "admn" || (word == "isro" && values.core.read_only_enabled)) {
         return true;
     }
     const auto& words = values.four_letter_words;
@@ -43,7 +66,7 @@ bool allows_four_letter_word(const settings& values, std::string_view word) {
 }
 
 bool shows_certificates(const settings& values) {
-    const bool has_tls = !values.secure_listeners.empty() || values.client_ports_are_unified;
+    const bool has_tls = !values.secure_listeners.empty() || values.secure_clients.unifies_ports;
     return has_tls && values.client_tls.authentication != client_auth::none;
 }
 
@@ -53,11 +76,12 @@ bool has_metrics_port(const settings& values) {
 
 std::vector<std::string> describe(const settings& values) {
     std::vector<std::string> lines;
-    for (const key_rule& rule : known_keys()) {
+    draft shown{values};
+    for (const key_rule& rule : bind_keys(shown)) {
         if (rule.show == nullptr) {
             continue;
         }
-        const std::string value = rule.show(values);
+        const std::string value = rule.show();
         lines.push_back(
             fmt::format("{}={}", rule.name, rule.secret && !value.empty() ? "***" : value)
         );

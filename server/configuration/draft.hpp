@@ -18,9 +18,12 @@ struct draft {
         values.data_directory.clear();
         values.log_directory.clear();
         values.listeners.clear();
-        values.session_timeout_min = std::chrono::milliseconds{-1};
-        values.session_timeout_max = std::chrono::milliseconds{-1};
+        values.core.session_timeout_ms_min = -1;
+        values.core.session_timeout_ms_max = -1;
     }
+
+    /// Holds values that are resolved already, so that the keys can show them.
+    explicit draft(settings resolved) : values(std::move(resolved)), given({}) {}
 
     settings values;
     origins given; ///< by canonical key, without the prefix `zookeeper.`

@@ -1,6 +1,5 @@
 #include "server/configuration/entry_reader.hpp"
 
-#include "server/configuration/known_keys.hpp"
 #include "server/configuration/shell_habits.hpp"
 
 #include <fmt/format.h>
@@ -51,7 +50,7 @@ bool asks_for_something(const key_rule& rule, std::string_view value) {
 
 void entry_reader::read(std::string_view written_key, std::string_view value, const place& at) {
     const std::string_view key = canonical_key(written_key);
-    const key_rule* rule = find_key(key);
+    const key_rule* rule = find_key(key, keys_);
     if (rule == nullptr) {
         report_unknown(key, at);
         return;
@@ -112,7 +111,7 @@ void entry_reader::apply(
     const key_rule& rule, std::string_view key, std::string_view value, const place& at
 ) {
     if (rule.apply != nullptr) {
-        if (const auto applied = rule.apply(into_, key, value); !applied) {
+        if (const auto applied = rule.apply(key, value); !applied) {
             const std::string problem = applied.error() + shell_hint(value);
             if (is_tolerated(rule, value)) {
                 apply_instead(rule, key, value, problem, at);
@@ -133,10 +132,10 @@ void entry_reader::apply_instead(
     const std::string& problem,
     const place& at
 ) {
-    const std::string usual = rule.show(settings{});
+    const std::string usual = find_key(key)->show();
     const std::string used =
         value.empty() || rule.instead == nullptr ? usual : rule.instead(value).value_or(usual);
-    if (const auto applied = rule.apply(into_, key, used); !applied) {
+    if (const auto applied = rule.apply(key, used); !applied) {
         out_.error(at, fmt::format("{}: {}", printable(key), problem));
     } else if (!value.empty()) { // nothing behind the sign means that the key is not set
         out_.warn(at, fmt::format("{}: {}; {} is used", printable(key), problem, used));

@@ -3,7 +3,7 @@
 
 #include "server/configuration/diagnostic.hpp"
 #include "server/configuration/draft.hpp"
-#include "server/configuration/key_rule.hpp"
+#include "server/configuration/known_keys.hpp"
 
 #include <cstddef>
 #include <string_view>
@@ -17,7 +17,7 @@ class entry_reader {
 public:
     /// With `strict`, an unknown key is an error.
     entry_reader(draft& into, report& out, bool strict)
-        : into_(into), out_(out), is_strict_(strict) {}
+        : into_(into), keys_(bind_keys(into)), out_(out), is_strict_(strict) {}
 
     void read(std::string_view written_key, std::string_view value, const place& at);
 
@@ -41,6 +41,7 @@ private:
     );
 
     draft& into_;
+    std::vector<key_row> keys_;
     report& out_;
     bool is_strict_;
     std::size_t unknown_count_ = 0;

@@ -1,18 +1,20 @@
 /// One entry of the table of known keys, and the makers of the usual kinds of entry.
 #pragma once
 
-#include "server/configuration/draft.hpp"
+#include "server/configuration/configuration.hpp"
+#include "server/configuration/diagnostic.hpp"
 #include "server/configuration/values.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <limits>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -40,264 +42,176 @@ enum class tolerance : std::uint8_t {
     everything,    ///< ZooKeeper's reader hands the value on unread, as a property of Java
 };
 
+/// Its functions refer to the value that it is bound to.
 struct key_rule {
-    /// Takes one value. The error is a sentence without the key.
-    using apply_function =
-        result<void, std::string> (*)(draft&, std::string_view key, std::string_view value);
+    using outcome = result<void, std::string>; ///< The error is a sentence without the key.
+    using apply_function = std::function<outcome(std::string_view key, std::string_view value)>;
 
-    /// The value in force, as the file would write it; empty for "none".
-    using show_function = std::string (*)(const settings&);
-
-    /// What to use instead of a value that `apply` refuses; none: the default. It is an error if
-    /// `apply` refuses that, too.
-    using instead_function = std::optional<std::string> (*)(std::string_view value);
-
-    std::string_view name; ///< ".*" at the end: every key that begins so
+    std::string name; ///< ".*" at the end: every key that begins so
     support level = support::honoured;
     std::string_view reason{};  ///< why it is not honoured
     std::string_view neutral{}; ///< the value that asks for nothing, and needs no remark
-    apply_function apply = nullptr;
-    show_function show = nullptr;
+    apply_function apply{};
+    /// Returns the value in force, as the file would write it; empty for "none".
+    std::function<std::string()> show{};
+    /// Returns what to use instead of a value that `apply` refuses; none: the default. It is an
+    /// error if `apply` refuses that, too.
+    std::function<std::optional<std::string>(std::string_view value)> instead{};
     bool secret = false; ///< the value appears in no message
     content holds = content::plain;
     tolerance tolerates = tolerance::none;
-    instead_function instead = nullptr;
+    std::string_view sample{}; ///< its value in the sample file; empty: what `show` returns
+    bool is_set_in_sample = false;
+
+    /// ZooKeeper's reader does not look at the value, so any lets the server start.
+    key_rule any_value() &&;
+    /// ZooKeeper reads the number itself, without asking whether it is sensible.
+    key_rule any_number() &&;
+    /// An empty value changes nothing.
+    key_rule unless_empty() &&;
+    key_rule shown_by(std::function<std::string()> shows) &&;
+    key_rule by_default(std::string_view value) &&;
+    key_rule set_in_sample(std::string_view value) &&;
 };
 
 namespace rules {
 
-/// The member at the end of a path, as in `values.client_tls.key_store`.
-template <auto... Path>
-constexpr auto& member(auto& values) {
-    return (values.*....*Path);
-}
+inline constexpr std::int64_t int_max = std::numeric_limits<std::int32_t>::max();
 
-template <auto... Path>
-using member_type = std::remove_cvref_t<decltype(member<Path...>(std::declval<settings&>()))>;
+key_rule custom(std::string name, key_rule::apply_function apply);
+
+/// Tells how many bytes or milliseconds the value holds for each one in the file.
+enum class unit : std::uint16_t { same = 1, seconds = 1000, kibibytes = 1024 };
+
+/// Returns what replaces a number outside the bounds: the highest, or -1 where that is allowed.
+std::optional<std::string>
+number_within(std::string_view value, std::int64_t low, std::int64_t high);
+
+/// Reads a whole number, or a duration that is written as one.
+template <class Value>
+key_rule number(
+    std::string name,
+    Value& target,
+    std::int64_t low,
+    std::int64_t high = int_max,
+    unit in = unit::same
+) {
+    const auto factor = static_cast<std::int64_t>(in);
+    key_rule rule = custom(std::move(name), [=, &target](std::string_view, std::string_view value) {
+        parsed<std::int64_t> read = parse_integer(value, low, high);
+        if (read) {
+            *read *= factor;
+        }
+        return store(std::move(read), target);
+    });
+    rule.show = [factor, &target] {
+        if constexpr (std::is_integral_v<Value>) {
+            return std::to_string(static_cast<std::int64_t>(target) / factor);
+        } else {
+            return std::to_string(target.count() / factor);
+        }
+    };
+    rule.instead = [=](std::string_view value) {
+        return number_within(value, low, high);
+    };
+    return rule;
+}
 
 template <class Value>
-constexpr bool is_duration = requires {
-    typename Value::period;
-};
-
-/// For a number outside the bounds: the highest, or the default, which is -1 where that is allowed.
-template <std::int64_t Low, std::int64_t High>
-std::optional<std::string> number_within(std::string_view value) {
-    using limits = std::numeric_limits<std::int64_t>;
-    const auto number = parse_integer(value, limits::min(), limits::max());
-    if (!number) {
-        return std::nullopt;
-    }
-    if (*number > High) {
-        return std::to_string(High);
-    }
-    return Low == -1 ? std::optional<std::string>{"-1"} : std::nullopt;
+key_rule
+java_number(std::string name, Value& target, std::int64_t low, std::int64_t high = int_max) {
+    return number(std::move(name), target, low, high).any_value();
 }
 
-/// A whole number, or a duration that is written as one in the unit of its type.
-template <auto Member, std::int64_t Low, std::int64_t High>
-constexpr key_rule number(std::string_view name) {
-    key_rule rule{name};
-    rule.apply = [](draft& into, std::string_view, std::string_view value) {
-        return store(parse_integer(value, Low, High), into.values.*Member);
-    };
-    rule.show = [](const settings& values) {
-        if constexpr (is_duration<member_type<Member>>) {
-            return std::to_string((values.*Member).count());
-        } else {
-            return std::to_string(values.*Member);
+/// Reads a number of things that may exist at once. As in ZooKeeper, 0 and everything below it
+/// means that there is no limit.
+key_rule limit(std::string name, std::uint32_t& target);
+
+key_rule fraction(std::string name, double& target);
+
+/// Reads `true` or `false`.
+key_rule flag(std::string name, bool& target);
+
+/// Reads a `flag` as Java does: everything but `true` is false.
+key_rule java_flag(std::string name, bool& target);
+
+/// Reads a `flag` that protects something when it is true. A word such as `yes` or `off` is read as
+/// what it means, unlike in ZooKeeper, where it would switch the protection off. Any other word
+/// leaves a protection on that is on by default, and is an error if it may have been meant to
+/// switch one on. `target` must hold the default.
+key_rule guard(std::string name, bool& target);
+
+/// Reads the keys that ZooKeeper spells with `yes` and `no`. It compares letter by letter, and
+/// takes everything else for the default, which `target` must hold.
+key_rule yes_or_no(std::string name, bool& target);
+
+template <class Value>
+using named = std::pair<std::string_view, Value>;
+
+inline constexpr named<client_auth> client_auths[] = {
+    {"none", client_auth::none}, {"want", client_auth::want}, {"need", client_auth::need}};
+
+/// Reads one of the words in `all`, which must outlive the rule.
+template <class Value, std::size_t Count>
+key_rule choice(std::string name, Value& target, const named<Value> (&all)[Count]) {
+    const auto apply = [&](std::string_view, std::string_view written) -> key_rule::outcome {
+        std::string offered;
+        for (const auto& [word, value] : all) {
+            if (word == lower_case(written)) {
+                target = value;
+                return {};
+            }
+            offered += fmt::format("{}{}", offered.empty() ? "" : ", ", word);
         }
+        return unexpected{fmt::format("\"{}\" is not one of: {}", printable(written), offered)};
     };
-    rule.instead = number_within<Low, High>;
-    return rule;
+    return custom(std::move(name), apply).shown_by([&] {
+        return std::string{std::ranges::find(all, target, &named<Value>::second)->first};
+    });
 }
 
-/// A number of things that may exist at once. As in ZooKeeper, 0 and everything below it means that
-/// there is no limit.
-template <auto Member>
-constexpr key_rule limit(std::string_view name) {
-    constexpr std::int64_t most = std::numeric_limits<std::int32_t>::max();
-    key_rule rule = number<Member, 0, most>(name);
-    rule.apply = [](draft& into, std::string_view, std::string_view value) {
-        auto number = parse_integer(value, -most - 1, most);
-        if (number && *number < 0) {
-            number = 0;
-        }
-        return store(std::move(number), into.values.*Member);
-    };
-    return rule;
-}
+key_rule
+checked_text(std::string name, std::string& target, parsed<std::string> (*parse)(std::string_view));
+key_rule text(std::string name, std::string& target);
+key_rule path(std::string name, std::string& target);
+key_rule secret_text(std::string name, std::string& target);
 
-template <auto Member>
-constexpr key_rule fraction(std::string_view name) {
-    key_rule rule{name};
-    rule.apply = [](draft& into, std::string_view, std::string_view value) {
-        return store(parse_fraction(value), into.values.*Member);
-    };
-    rule.show = [](const settings& values) {
-        return fmt::format("{}", values.*Member);
-    };
-    return rule;
-}
+/// Reads words between commas.
+key_rule words(std::string name, std::vector<std::string>& target);
 
-/// A choice between `true` and `false`.
-template <auto... Path>
-constexpr key_rule flag(std::string_view name) {
-    key_rule rule{name};
-    rule.apply = [](draft& into, std::string_view, std::string_view value) {
-        return store(parse_choice(value, "true", "false"), member<Path...>(into.values));
+/// Reads values between commas, which `parse` reads together and `to_string` writes one by one.
+template <class Value>
+key_rule list(
+    std::string name,
+    std::vector<Value>& target,
+    parsed<std::vector<Value>> (*parse)(std::string_view)
+) {
+    const auto apply = [parse, &target](std::string_view, std::string_view value) {
+        return store(parse(value), target);
     };
-    rule.show = [](const settings& values) {
-        return std::string(member<Path...>(values) ? "true" : "false");
-    };
-    return rule;
-}
-
-/// A `flag` that protects something when it is true. A word such as `yes` or `off` is read as what
-/// it means, unlike in ZooKeeper, where it would switch the protection off. Any other word leaves a
-/// protection on that is on by default, and is an error if it may have been meant to switch one on.
-template <auto... Path>
-constexpr key_rule guard(std::string_view name) {
-    key_rule rule = flag<Path...>(name);
-    rule.tolerates = tolerance::everything;
-    rule.instead = [](std::string_view value) -> std::optional<std::string> {
-        const settings defaults;
-        const std::optional<bool> meant = meaning_of(value);
-        if (!meant && !member<Path...>(defaults)) {
-            return std::string(value); // which is refused again
-        }
-        return meant.value_or(true) ? "true" : "false";
-    };
-    return rule;
-}
-
-/// A choice between `yes` and `no`: the keys that ZooKeeper spells so. It compares letter by
-/// letter, and takes everything else for the default.
-template <auto Member>
-constexpr key_rule yes_or_no(std::string_view name) {
-    key_rule rule{name};
-    rule.tolerates = tolerance::everything;
-    rule.apply = [](draft& into, std::string_view, std::string_view value) {
-        const settings defaults;
-        const std::string_view usual = defaults.*Member ? "yes" : "no";
-        const bool is_usual = lower_case(value) == usual;
-        return store(parse_yes_or_no(is_usual ? usual : value), into.values.*Member);
-    };
-    rule.show = [](const settings& values) {
-        return std::string(values.*Member ? "yes" : "no");
-    };
-    return rule;
-}
-
-template <auto... Path>
-constexpr key_rule text(std::string_view name) {
-    key_rule rule{name};
-    rule.apply = [](draft& into, std::string_view, std::string_view value) {
-        return store(parsed<std::string>(std::string(value)), member<Path...>(into.values));
-    };
-    rule.show = [](const settings& values) {
-        return member<Path...>(values);
-    };
-    rule.holds = content::text;
-    return rule;
-}
-
-template <auto... Path>
-constexpr key_rule path(std::string_view name) {
-    key_rule rule = text<Path...>(name);
-    rule.holds = content::path;
-    return rule;
-}
-
-template <auto... Path>
-constexpr key_rule secret_text(std::string_view name) {
-    key_rule rule = text<Path...>(name);
-    rule.secret = true;
-    return rule;
-}
-
-/// Words between commas.
-template <auto... Path>
-constexpr key_rule words(std::string_view name) {
-    key_rule rule{name};
-    rule.apply = [](draft& into, std::string_view, std::string_view value) {
-        return store(
-            parsed<std::vector<std::string>>(parse_words(value)), member<Path...>(into.values)
-        );
-    };
-    rule.show = [](const settings& values) {
-        return fmt::format("{}", fmt::join(member<Path...>(values), ","));
-    };
-    rule.holds = content::text;
-    return rule;
-}
-
-/// Values between commas, which `Parse` reads together and `to_string` writes one by one.
-template <auto Parse, auto... Path>
-constexpr key_rule list(std::string_view name) {
-    key_rule rule{name};
-    rule.apply = [](draft& into, std::string_view, std::string_view value) {
-        return store(Parse(value), member<Path...>(into.values));
-    };
-    rule.show = [](const settings& values) {
+    return custom(std::move(name), apply).shown_by([&target] {
         std::string shown;
-        for (const auto& each : member<Path...>(values)) {
+        for (const Value& each : target) {
             shown += (shown.empty() ? "" : ",") + to_string(each);
         }
         return shown;
-    };
-    return rule;
+    });
 }
 
-constexpr key_rule
-custom(std::string_view name, key_rule::apply_function apply, key_rule::show_function show) {
-    key_rule rule{name};
-    rule.apply = apply;
-    rule.show = show;
-    return rule;
-}
+enum class port_rule : std::uint8_t {
+    optional, ///< nothing: no port; 0: any that is free, as in ZooKeeper
+    required, ///< the same, but it cannot be empty
+    fixed,    ///< the same as `optional`, but it cannot be 0
+};
 
-/// A key whose value ZooKeeper's reader does not look at, so that any lets the server start.
-constexpr key_rule java_property(key_rule rule) {
-    rule.tolerates = tolerance::everything;
-    return rule;
-}
-
-template <auto Member, std::int64_t Low, std::int64_t High>
-constexpr key_rule java_number(std::string_view name) {
-    return java_property(number<Member, Low, High>(name));
-}
-
-/// A `flag` that ZooKeeper reads as Java does: everything but `true` is false.
-template <auto... Path>
-constexpr key_rule java_flag(std::string_view name) {
-    key_rule rule = java_property(flag<Path...>(name));
-    rule.instead = [](std::string_view) {
-        return std::optional<std::string>{"false"};
-    };
-    return rule;
-}
-
-/// A number that ZooKeeper reads itself, without asking whether it is sensible.
-constexpr key_rule any_number(key_rule rule) {
-    rule.tolerates = tolerance::whole_numbers;
-    return rule;
-}
-
-constexpr key_rule
-ignored(std::string_view name, std::string_view reason, std::string_view neutral = {}) {
-    return {name, support::without_meaning, reason, neutral};
-}
-
-constexpr key_rule
-missing(std::string_view name, std::string_view reason, std::string_view neutral = {}) {
-    return {name, support::not_yet, reason, neutral};
-}
-
-constexpr key_rule
-refused(std::string_view name, std::string_view reason, std::string_view neutral) {
-    return {name, support::refused, reason, neutral};
-}
+/// Reads the port or the host of a listener, and shows those of the first one that is `resolved`.
+key_rule port(
+    std::string name,
+    std::optional<std::uint16_t>& target,
+    const std::vector<endpoint>& resolved,
+    port_rule allowed = port_rule::optional
+);
+key_rule address(std::string name, std::string& target, const std::vector<endpoint>& resolved);
 
 } // namespace rules
 

@@ -164,7 +164,7 @@ loaded without_file() {
     report out;
     draft into("default configuration");
     into.values.data_directory = settings{}.data_directory;
-    into.values.tick_time = std::chrono::milliseconds{2'000};
+    into.values.core.tick = std::chrono::milliseconds{2'000};
     offer_etcd_port(into);
     inspect_data_directories(into, out);
     return finish(std::move(into), out);

@@ -14,7 +14,9 @@ std::string nearest_key(std::string_view key) {
         if (!rule.name.ends_with(".*")) {
             whole.offer(rule.name);
         } else if (dot + 1 < key.size()) { // with nothing after the dot, there is no rest to keep
-            family.offer(rule.name.substr(0, rule.name.size() - 2), key.substr(dot));
+            family.offer(
+                std::string_view{rule.name}.substr(0, rule.name.size() - 2), key.substr(dot)
+            );
         }
     }
     return whole.best().empty() ? family.best() : whole.best();

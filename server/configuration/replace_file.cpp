@@ -14,7 +14,7 @@ namespace conclave::configuration {
 namespace {
 
 /// Sets owner and permissions before there is any content that others could read.
-int create_like(const std::string& path, const struct stat& other) {
+int create_like(const std::string& path, const struct ::stat& other) {
     constexpr mode_t permission_bits = 0777;
     const int made = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (made < 0) {
@@ -36,7 +36,7 @@ int create_like(const std::string& path, const struct stat& other) {
 } // namespace
 
 void replace_file(const std::string& path, std::string_view content) {
-    struct stat before {};
+    struct ::stat before {};
 
     const bool exists = ::stat(path.c_str(), &before) == 0;
     if (!exists && errno != ENOENT) {

@@ -17,8 +17,6 @@ namespace conclave::configuration {
 
 namespace {
 
-using namespace std::chrono_literals;
-
 constexpr std::string_view loopback = "127.0.0.1";
 constexpr std::uint16_t default_port = 2181;
 constexpr int session_timeout_ticks_min = 2;
@@ -58,20 +56,19 @@ private:
     }
 
     void settle_session_timeouts() {
-        if (values_.session_timeout_min < 0ms) {
-            values_.session_timeout_min = values_.tick_time * session_timeout_ticks_min;
-        }
-        if (values_.session_timeout_max < 0ms) {
-            values_.session_timeout_max = values_.tick_time * session_timeout_ticks_max;
-        }
-        if (values_.session_timeout_min > values_.session_timeout_max) {
+        const auto tick_ms = static_cast<std::int32_t>(values_.core.tick.count());
+        std::int32_t& least = values_.core.session_timeout_ms_min;
+        std::int32_t& most = values_.core.session_timeout_ms_max;
+        least = least < 0 ? tick_ms * session_timeout_ticks_min : least;
+        most = most < 0 ? tick_ms * session_timeout_ticks_max : most;
+        if (least > most) {
             const bool max_is_given = from_.given.has("maxSessionTimeout");
             out_.error(
                 at(max_is_given ? "maxSessionTimeout" : "minSessionTimeout"),
                 fmt::format(
                     "minSessionTimeout={} is larger than maxSessionTimeout={}{}",
-                    values_.session_timeout_min.count(),
-                    values_.session_timeout_max.count(),
+                    least,
+                    most,
                     max_is_given ? "" : ", which defaults to 20 ticks"
                 )
             );
@@ -94,7 +91,7 @@ private:
             );
         }
         // The original raises it in the same way, so that such files work.
-        raise(values_.snapshot_transaction_count, "snapCount", std::uint64_t{2});
+        raise(values_.core.checkpoint.transaction_count_max, "snapCount", std::uint64_t{2});
     }
 
     template <class Number>
@@ -107,9 +104,9 @@ private:
 
     void settle_server() {
         const ensemble_options options{
-            values_.multi_address_enabled,
-            values_.standalone_enabled,
-            values_.extended_types_enabled};
+            values_.core.reconfiguration.multi_address_enabled,
+            values_.core.reconfiguration.standalone_enabled,
+            values_.core.preparation.extended_types};
         check(values_.members, options, from_.given, out_);
         const auto& servers = values_.members.servers;
         std::erase_if(values_.members.weights, [&servers](const auto& entry) {
@@ -163,8 +160,8 @@ private:
                 )
             );
         }
-        if (values_.extended_types_enabled && values_.server.value > server_id_max_with_ttl &&
-            !servers.contains(values_.server)) {
+        if (values_.core.preparation.extended_types &&
+            values_.server.value > server_id_max_with_ttl && !servers.contains(values_.server)) {
             out_.error(
                 at("extendedTypesEnabled"),
                 fmt::format(
@@ -295,7 +292,7 @@ private:
     void check_security() {
         check_enforced_schemes();
         settle_sasl(from_, out_);
-        if (values_.skip_acl) {
+        if (values_.core.preparation.access.skip_acl) {
             out_.warn(at("skipACL"), "skipACL=yes: every client may read and change every node");
         }
         if (!values_.force_sync) {
@@ -304,7 +301,7 @@ private:
             );
         }
         check_super_digest();
-        if (!values_.x509_super_user.empty() && !shows_certificates(values_)) {
+        if (!values_.core.authentication.x509_super_user.empty() && !shows_certificates(values_)) {
             out_.warn(
                 at("X509AuthenticationProvider.superUser"),
                 "X509AuthenticationProvider.superUser has no effect: clients present no "
@@ -317,7 +314,8 @@ private:
     /// secret, perhaps the password itself, so that no message repeats any of it.
     void check_super_digest() {
         const std::string& digest = values_.super_digest;
-        if (digest.empty() || is_digest_entry(digest, values_.digest_algorithm)) {
+        if (digest.empty() ||
+            is_digest_entry(digest, values_.core.authentication.digest_algorithm)) {
             return;
         }
         out_.warn(
@@ -326,7 +324,7 @@ private:
                 "DigestAuthenticationProvider.superDigest: no password has this digest, so there "
                 "is no super user; the value is \"super:\" and the output of: printf %s "
                 "super:PASSWORD | openssl dgst -{} -binary | openssl base64 -A",
-                lower_case(values_.digest_algorithm)
+                lower_case(values_.core.authentication.digest_algorithm)
             )
         );
     }
@@ -342,10 +340,11 @@ private:
             );
         }
         for (const std::string& scheme : values_.enforce_auth_schemes) {
-            const bool is_available = scheme == "ip" ||
-                                      (scheme == "digest" && values_.digest_scheme_enabled) ||
-                                      (scheme == "sasl" && !values_.sasl.jaas_file.empty()) ||
-                                      (scheme == "x509" && shows_certificates(values_));
+            const bool is_available =
+                scheme == "ip" ||
+                (scheme == "digest" && values_.core.preparation.access.digest_enabled) ||
+                (scheme == "sasl" && !values_.sasl.jaas_file.empty()) ||
+                (scheme == "x509" && shows_certificates(values_));
             if (!is_available) {
                 out_.error(
                     at("enforce.auth.schemes"),
@@ -387,7 +386,7 @@ private:
         }
         const bool is_open = values_.admin_host != loopback && values_.admin_host != "localhost" &&
                              values_.admin_host != "::1";
-        if (values_.admin_writes_enabled && is_open && !values_.admin_forces_https) {
+        if (values_.admin_access.writes_enabled && is_open && !values_.admin_forces_https) {
             out_.warn(
                 at("admin.enableWrites"),
                 "admin.enableWrites=true on an address that other machines can reach: names, "
@@ -425,11 +424,10 @@ private:
     }
 
     void settle_takeover() {
-        takeover_options& options = values_.takeover;
         if (!from_.given.has("takeover.wayBack")) {
-            options.keeps_way_back = options.has_source();
+            values_.core.keeps_way_back = values_.takeover.has_source();
         }
-        if (options.keeps_way_back) {
+        if (values_.core.keeps_way_back) {
             out_.note(
                 at("takeover.wayBack"),
                 "the way back to ZooKeeper is open: sessions get ZooKeeper's passwords, which "

@@ -69,7 +69,7 @@ private:
                 out_.error(at(key), fmt::format("{}: {}", key, count.error()));
                 return;
             }
-            etcd_.compaction_revision_count = *count;
+            service_.compaction_revision_count = *count;
             return;
         }
         auto period = parse_retention(text);
@@ -77,13 +77,13 @@ private:
             out_.error(at(key), fmt::format("{}: {}", key, period.error()));
             return;
         }
-        etcd_.compaction_period = *period;
+        service_.compaction_period = *period;
     }
 
     /// Clients that ask for the members connect to these addresses.
     void settle_advertised_urls() {
-        if (!etcd_.advertised_urls.empty()) {
-            for (const std::string& each : etcd_.advertised_urls) {
+        if (!service_.client_urls.empty()) {
+            for (const std::string& each : service_.client_urls) {
                 if (!each.starts_with("http://") && !each.starts_with("https://")) {
                     out_.error(
                         at("etcd.advertiseClientUrls"),
@@ -98,10 +98,10 @@ private:
             return;
         }
         for (const endpoint& each : etcd_.listeners) {
-            etcd_.advertised_urls.push_back(url_of("http", each));
+            service_.client_urls.push_back(url_of("http", each));
         }
         for (const endpoint& each : etcd_.secure_listeners) {
-            etcd_.advertised_urls.push_back(url_of("https", each));
+            service_.client_urls.push_back(url_of("https", each));
         }
     }
 
@@ -122,6 +122,7 @@ private:
     draft& from_;
     settings& values_;
     etcd_options& etcd_;
+    etcd::key_settings& service_ = values_.core.keys;
     report& out_;
 };
 

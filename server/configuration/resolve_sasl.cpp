@@ -1,7 +1,5 @@
 #include "server/configuration/resolve_sasl.hpp"
 
-#include "server/configuration/name_rules.hpp"
-
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -12,15 +10,6 @@ namespace {
 
 constexpr std::string_view sasl_provider =
     "org.apache.zookeeper.server.auth.SASLAuthenticationProvider";
-
-void set_or_erase(
-    std::map<std::string, std::string>& lines, std::string_view key, std::string_view value
-) {
-    lines.erase(std::string{key});
-    if (!value.empty()) {
-        lines.emplace(key, value);
-    }
-}
 
 std::string key_that_expects_logins(const settings& values) {
     const sasl_options& options = values.sasl;
@@ -34,7 +23,7 @@ std::string key_that_expects_logins(const settings& values) {
         {"security.auth_to_local", options.name_rules != defaults.name_rules},
         {"kerberos.removeHostFromPrincipal", options.removes_host},
         {"kerberos.removeRealmFromPrincipal", options.removes_realm},
-        {"allowSaslFailedClients", options.allows_failed_clients},
+        {"allowSaslFailedClients", values.core.authentication.allows_failed_logins},
         {"SASLAuthenticationProvider.superPassword", !options.super_password.empty()}};
     for (const auto& [key, is_set] : keys) {
         if (is_set) {
@@ -81,37 +70,5 @@ bool has_sasl_provider(const sasl_options& options) {
         return line.second == sasl_provider;
     });
 }
-
-namespace special {
-
-result<void, std::string>
-apply_provider(draft& into, std::string_view key, std::string_view value) {
-    set_or_erase(into.values.sasl.providers, key, value);
-    return {};
-}
-
-result<void, std::string>
-apply_super_user(draft& into, std::string_view key, std::string_view value) {
-    set_or_erase(into.values.sasl.super_users, key, value);
-    return {};
-}
-
-result<void, std::string> apply_name_rules(draft& into, std::string_view, std::string_view value) {
-    if (const auto read = name_rules::parse(value); !read) {
-        return unexpected{read.error()};
-    }
-    into.values.sasl.name_rules = value;
-    return {};
-}
-
-std::string show_super_users(const settings& values) {
-    std::string names;
-    for (const auto& [key, name] : values.sasl.super_users) {
-        names += names.empty() ? name : ',' + name;
-    }
-    return names;
-}
-
-} // namespace special
 
 } // namespace conclave::configuration

@@ -36,7 +36,7 @@ private:
     [[nodiscard]] const place& at(std::string_view key) const { return from_.given.of(key); }
 
     void settle_clients() {
-        const bool is_wanted = from_.secure_client_port || values_.client_ports_are_unified;
+        const bool is_wanted = from_.secure_client_port || values_.secure_clients.unifies_ports;
         const bool is_used =
             is_wanted || from_.etcd_secure_client_port || values_.etcd.ports_are_unified;
         const bool needs_trust = values_.client_tls.authentication != client_auth::none;
@@ -48,9 +48,9 @@ private:
             warn_of_missing_stores(
                 clients, "client.portUnification", "clients can connect only without TLS"
             );
-            values_.client_ports_are_unified = false;
+            values_.secure_clients.unifies_ports = false;
         }
-        if (values_.client_ports_are_unified && values_.listeners.empty()) {
+        if (values_.secure_clients.unifies_ports && values_.listeners.empty()) {
             out_.warn(
                 at("client.portUnification"),
                 "client.portUnification has no effect without clientPort"
@@ -138,21 +138,21 @@ private:
 
     void settle(family& of) {
         settle_protocols(of);
-        check_type(of, "keyStore", of.options.key_store);
-        check_type(of, "trustStore", of.options.trust_store);
+        check_type(of, "keyStore", of.options.key_store_type);
+        check_type(of, "trustStore", of.options.trust_store_type);
     }
 
     /// `protocol` counts where `enabledProtocols` says nothing, as in the original.
     void settle_protocols(family& of) {
         tls_options& options = of.options;
-        const bool is_list = !options.enabled_protocols.empty();
+        const bool is_list = !options.protocols.empty();
         if (!is_list && !options.protocol.empty() && options.protocol != "TLS") {
-            options.enabled_protocols = {options.protocol};
+            options.protocols = {options.protocol};
         }
         const std::string key =
             fmt::format("{}{}", of.prefix, is_list ? "enabledProtocols" : "protocol");
-        const bool were_given = !options.enabled_protocols.empty();
-        std::erase_if(options.enabled_protocols, [&](const std::string& each) {
+        const bool were_given = !options.protocols.empty();
+        std::erase_if(options.protocols, [&](const std::string& each) {
             const bool is_supported = each == "TLSv1.2" || each == "TLSv1.3";
             if (!is_supported) {
                 out_.warn(
@@ -164,25 +164,23 @@ private:
             }
             return !is_supported;
         });
-        if (were_given && options.enabled_protocols.empty()) {
+        if (were_given && options.protocols.empty()) {
             complain(
                 of, key, fmt::format("{} names no supported protocol; use TLSv1.2 or TLSv1.3", key)
             );
         }
     }
 
-    void check_type(const family& of, std::string_view name, const tls_store& store) {
+    void check_type(const family& of, std::string_view name, const std::string& type) {
         constexpr std::array<std::string_view, 4> types{"PEM", "PKCS12", "JKS", "BCFKS"};
-        const auto found = std::find(types.begin(), types.end(), store.type);
-        if (!store.type.empty() && found == types.end()) {
+        const auto found = std::find(types.begin(), types.end(), type);
+        if (!type.empty() && found == types.end()) {
             const std::string key = fmt::format("{}{}.type", of.prefix, name);
             complain(
                 of,
                 key,
                 fmt::format(
-                    "{}: \"{}\" is not a supported type; use PEM or PKCS12",
-                    key,
-                    printable(store.type)
+                    "{}: \"{}\" is not a supported type; use PEM or PKCS12", key, printable(type)
                 )
             );
         }

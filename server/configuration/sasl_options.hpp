@@ -15,7 +15,6 @@ struct sasl_options {
     std::string name_rules = "DEFAULT";
     bool removes_host = false;
     bool removes_realm = false;
-    bool allows_failed_clients = false;
     std::string super_password;                     ///< secret; empty: that of the JAAS file
     std::map<std::string, std::string> super_users; ///< by key
     std::map<std::string, std::string> providers;   ///< classes of `authProvider.*`, by key

@@ -19,7 +19,6 @@ struct takeover_options {
     std::string jaas_file;
     bool uses_tls = true; ///< if the new servers use it with each other
     bool verifies_digests = true;
-    bool keeps_way_back = false; ///< new sessions get passwords that ZooKeeper accepts
 
     [[nodiscard]] bool has_source() const {
         return !from.empty() || !quorum.empty() || !files.empty();

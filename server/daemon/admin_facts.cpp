@@ -18,11 +18,11 @@ admin::configuration_facts make_configuration_facts(const configuration::setting
     }
     facts.data_directory = configured.data_directory + "/conclave";
     facts.log_directory = configured.log_directory + "/conclave/log";
-    facts.tick_time_ms = configured.tick_time.count();
-    facts.client_connection_count_max = configured.connection_count_max_per_address;
-    facts.session_timeout_ms_min = configured.session_timeout_min.count();
-    facts.session_timeout_ms_max = configured.session_timeout_max.count();
-    facts.listen_backlog = configured.listen_backlog;
+    facts.tick_time_ms = configured.core.tick.count();
+    facts.client_connection_count_max = configured.network.connection_count_max_per_address;
+    facts.session_timeout_ms_min = configured.core.session_timeout_ms_min;
+    facts.session_timeout_ms_max = configured.core.session_timeout_ms_max;
+    facts.listen_backlog = configured.network.listen_backlog;
     facts.server_id = configured.members.servers.empty() ? 0 : configured.server.value;
     if (configuration::is_ensemble(configured)) {
         admin::membership_facts& member = facts.membership.emplace();

@@ -130,7 +130,7 @@ public:
             );
             loop_.set_login_port(*logins_);
         }
-        if (configured.audit_enabled) {
+        if (configured.core.is_audited) {
             audit_ = std::make_unique<audit_log>(configured.audit_file);
             const auto append = [this](auto events) {
                 audit_->append(std::move(events));
@@ -400,7 +400,7 @@ private:
         admin::view_settings made;
         made.version = protocol_version;
         made.configured = make_configuration_facts(configured);
-        made.handshake_timeout = configured.sessionless_timeout;
+        made.handshake_timeout = configured.core.limits.handshake_timeout;
         made.sizes = [this] {
             return admin::directory_sizes{storage_.checkpoint_size(), storage_.log_size()};
         };

@@ -26,7 +26,7 @@ std::size_t own_descriptor_count(const configuration::settings& configured, std:
     constexpr std::size_t count_max = 256;
     constexpr std::size_t count_per_thread = 6;
     const std::size_t thread_count =
-        net::io_thread_count(configured.io_threads, std::thread::hardware_concurrency());
+        net::io_thread_count(configured.network.io_threads, std::thread::hardware_concurrency());
     return std::clamp(limit / 16, count_min, count_max) + count_per_thread * thread_count;
 }
 
@@ -49,7 +49,7 @@ descriptor_plan plan_descriptors(const configuration::settings& configured) {
     }
 
     made.admin_count_max = std::min<std::size_t>(
-        configured.admin_connection_count_max, std::max<std::size_t>(made.limit / 8, 1)
+        configured.admin_limits.connection_count_max, std::max<std::size_t>(made.limit / 8, 1)
     );
     if (configured.admin_enabled || configuration::has_metrics_port(configured)) {
         reserved += made.admin_count_max + admin::turned_away_count_max(made.admin_count_max);

@@ -34,7 +34,7 @@ std::vector<std::string> warnings_of(const configuration::loaded& read) {
             warnings.push_back(to_string(each));
         }
     }
-    if (read.values.admin_authorization_required && !warnings.empty()) {
+    if (read.values.admin_access.authorization_required && !warnings.empty()) {
         return {fmt::format(
             "warnings in the configuration: {}; see the beginning of the server's log, or run "
             "conclaved --check",
@@ -57,10 +57,11 @@ std::vector<bytes> client_schemes(const configuration::settings& configured) {
 std::vector<std::string> default_configuration(const configuration::settings& configured) {
     constexpr int timeout_ticks_min = 2; // as in the original
     constexpr int timeout_ticks_max = 20;
+    const auto tick_ms = static_cast<std::int32_t>(configured.core.tick.count());
     configuration::settings defaults;
     defaults.log_directory = configured.data_directory;
-    defaults.session_timeout_min = configured.tick_time * timeout_ticks_min;
-    defaults.session_timeout_max = configured.tick_time * timeout_ticks_max;
+    defaults.core.session_timeout_ms_min = tick_ms * timeout_ticks_min;
+    defaults.core.session_timeout_ms_max = tick_ms * timeout_ticks_max;
     return configuration::describe(defaults);
 }
 
@@ -79,13 +80,11 @@ admin::endpoint_settings make_endpoint_settings(const configuration::loaded& rea
     if (configuration::has_metrics_port(configured)) {
         made.metrics_door = admin::http_door{configured.metrics_host, configured.metrics_port};
     }
+    made.limits = configured.admin_limits;
     made.limits.connection_count_max = plan_descriptors(configured).admin_count_max;
-    made.limits.idle_timeout = configured.admin_idle_timeout;
     made.command_url = configured.admin_command_url;
-    made.access = {
-        configured.admin_writes_enabled,
-        configured.admin_authorization_required,
-        client_schemes(configured)};
+    made.access = configured.admin_access;
+    made.access.client_schemes = client_schemes(configured);
     if (made.door && !configured.admin_token_file.empty()) {
         operator_token chosen = read_operator_token(configured.admin_token_file);
         made.credentials.token = std::move(chosen.text);
@@ -94,18 +93,15 @@ admin::endpoint_settings make_endpoint_settings(const configuration::loaded& rea
     if (!configured.super_digest.empty()) {
         made.credentials.super_digest = configured.super_digest;
     }
-    made.credentials.digest_algorithm = configured.digest_algorithm;
+    made.credentials.digest_algorithm = configured.core.authentication.digest_algorithm;
     made.health = {
         warnings_of(read),
-        configured.connection_count_max,
-        configured.connection_count_max_per_address};
-    made.snapshot_commands = {
-        configured.admin_snapshot_enabled,
-        configured.admin_restore_enabled,
-        configured.admin_snapshot_interval_min};
-    made.credentials.digest_enabled = configured.digest_scheme_enabled;
-    made.credentials.skip_acl = configured.skip_acl;
-    made.frame_size_max = configured.jute_buffer_size_bytes_max;
+        configured.network.connection_count_max,
+        configured.network.connection_count_max_per_address};
+    made.snapshot_commands = configured.admin_snapshots;
+    made.credentials.digest_enabled = configured.core.preparation.access.digest_enabled;
+    made.credentials.skip_acl = configured.core.preparation.access.skip_acl;
+    made.frame_size_max = configured.network.limits.frame_size_max;
     made.effective_configuration = configuration::describe(configured);
     made.default_configuration = default_configuration(configured);
     made.logging = {&current_log_level, &print_log_lines};

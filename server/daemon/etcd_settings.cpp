@@ -15,6 +15,7 @@ etcd::endpoint_settings make_etcd_settings(const configuration::settings& config
     const configuration::etcd_options& options = configured.etcd;
     etcd::endpoint_settings made;
     net::network_settings& network = made.network;
+    network = options.network;
     network.client_name = "etcd clients";
     network.count_max_key = "etcd.maxConnections";
     for (const configuration::endpoint& each : options.listeners) {
@@ -24,15 +25,15 @@ etcd::endpoint_settings make_etcd_settings(const configuration::settings& config
         network.secure_listeners.push_back({each.host, each.port});
     }
     network.tls = etcd_tls_settings(configured);
-    network.listen_backlog = configured.listen_backlog;
+    network.listen_backlog = configured.network.listen_backlog;
     // Clients may be silent for hours, and a lost one would keep its watches.
     network.tcp_keep_alive = true;
     // As etcd: firewalls and load balancers forget a connection that is silent for longer.
     network.keep_alive_interval = std::chrono::seconds{30};
     network.replaces_silent_connections = true;
-    network.connection_count_max = options.connection_count_max;
     network.connection_count_max_per_address = 0;
-    made.sessions.web.message_size_max = options.request_size_bytes_max + message_overhead_max;
+    made.sessions.web.message_size_max =
+        configured.core.keys.request_size_max + message_overhead_max;
     return made;
 }
 

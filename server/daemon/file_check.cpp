@@ -57,7 +57,7 @@ void check_directory(std::string_view key, const std::string& path) {
 void check_audit_file(const configuration::settings& configured) {
     constexpr std::string_view key = "audit.logFile";
     const std::string& path = configured.audit_file;
-    if (!configured.audit_enabled || path.empty()) {
+    if (!configured.core.is_audited || path.empty()) {
         return;
     }
     std::error_code ignored; // `access` reports it

@@ -10,7 +10,7 @@
 namespace conclave {
 
 net::network_settings make_network_settings(const configuration::settings& configured) {
-    net::network_settings made;
+    net::network_settings made = configured.network;
     for (const configuration::endpoint& each : configured.listeners) {
         made.listeners.push_back({each.host, each.port});
     }
@@ -18,19 +18,11 @@ net::network_settings make_network_settings(const configuration::settings& confi
         made.secure_listeners.push_back({each.host, each.port});
     }
     made.tls = client_tls_settings(configured);
-    made.listen_backlog = configured.listen_backlog;
-    made.tcp_keep_alive = configured.client_tcp_keep_alive;
-    made.connection_count_max = configured.connection_count_max;
-    made.connection_count_max_per_address = configured.connection_count_max_per_address;
-    made.io_threads = configured.io_threads;
-    made.uses_io_uring = configured.uses_io_uring;
-    made.limits.frame_size_max = configured.jute_buffer_size_bytes_max;
     made.common.descriptor_count_max = plan_descriptors(configured).client_count_max;
     // An operator who raises the size of a request must not lose writers for it.
     constexpr std::size_t large_request_count = 64;
-    const std::size_t request_size = std::max<std::size_t>(
-        configured.jute_buffer_size_bytes_max, configured.etcd.request_size_bytes_max
-    );
+    const std::size_t request_size =
+        std::max(made.limits.frame_size_max, configured.core.keys.request_size_max);
     std::size_t& budget = made.common.requests.size_max;
     budget = std::max(budget, large_request_count * request_size);
     return made;
@@ -46,7 +38,7 @@ net::peer_network_settings make_peer_settings(
     made.listen_attempt_count_max = configured.election_port_bind_retry;
     made.limits.handshake_count_max = plan_descriptors(configured).peer_handshake_count_max;
     // A message may hold a batch and one entry more than fits.
-    made.limits.frame_size_max += 2 * std::size_t{configured.jute_buffer_size_bytes_max};
+    made.limits.frame_size_max += 2 * configured.network.limits.frame_size_max;
     return made;
 }
 

@@ -2,53 +2,28 @@
 
 #include <limits>
 #include <string>
-#include <utility>
 
 namespace conclave {
 
 namespace {
 
-tls::store_settings store_of(const configuration::tls_store& configured, std::string key_prefix) {
-    return {
-        configured.location, configured.password, configured.password_file, std::move(key_prefix)};
-}
-
-tls::client_auth authentication_of(configuration::client_auth configured) {
-    switch (configured) {
-    case configuration::client_auth::none:
-        return tls::client_auth::none;
-    case configuration::client_auth::want:
-        return tls::client_auth::want;
-    case configuration::client_auth::need:
-        return tls::client_auth::need;
-    }
-    return tls::client_auth::need;
-}
-
 /// `prefix` begins the configuration keys of these options.
 tls::settings keys_of(const configuration::tls_options& configured, const std::string& prefix) {
-    tls::settings made;
-    made.key_store = store_of(configured.key_store, prefix + "keyStore");
-    made.trust_store = store_of(configured.trust_store, prefix + "trustStore");
-    made.authentication = authentication_of(configured.authentication);
-    made.protocols = configured.enabled_protocols;
-    made.cipher_suites = configured.cipher_suites;
-    made.checks_revocation = configured.checks_revocation;
+    tls::settings made = static_cast<const tls::settings&>(configured);
+    made.key_store.key_prefix = prefix + "keyStore";
+    made.trust_store.key_prefix = prefix + "trustStore";
     return made;
 }
 
 net::client_tls_settings settings_for_clients(const configuration::settings& configured) {
-    net::client_tls_settings made;
+    net::client_tls_settings made = configured.secure_clients;
     made.keys = keys_of(configured.client_tls, "ssl.");
     made.verifies_host_name =
         configured.client_tls.verifies_host_name && configured.client_tls.verifies_client_host_name;
-    made.unifies_ports = configured.client_ports_are_unified;
-    made.reloads_files = configured.client_certificates_are_reloaded;
     made.handshake_count_max = configured.handshake_count_max < 0
                                    ? std::numeric_limits<std::size_t>::max()
                                    : static_cast<std::size_t>(configured.handshake_count_max);
-    made.detection_timeout = configured.tls_detection_timeout;
-    made.handshake_timeout = configured.sessionless_timeout;
+    made.handshake_timeout = configured.core.limits.handshake_timeout;
     return made;
 }
 
@@ -56,7 +31,7 @@ net::client_tls_settings settings_for_clients(const configuration::settings& con
 
 std::optional<net::client_tls_settings>
 client_tls_settings(const configuration::settings& configured) {
-    if (configured.secure_listeners.empty() && !configured.client_ports_are_unified) {
+    if (configured.secure_listeners.empty() && !configured.secure_clients.unifies_ports) {
         return std::nullopt;
     }
     return settings_for_clients(configured);
@@ -69,7 +44,7 @@ std::optional<net::client_tls_settings> etcd_tls_settings(const configuration::s
         return std::nullopt;
     }
     net::client_tls_settings made = settings_for_clients(configured);
-    made.keys.authentication = authentication_of(options.authentication);
+    made.keys.authentication = options.authentication;
     made.keys.application_protocols = "\x02h2\x08http/1.1";
     made.unifies_ports = options.ports_are_unified;
     return made;

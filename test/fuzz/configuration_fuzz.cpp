@@ -27,7 +27,9 @@ void check_promises(const loaded& outcome) {
     CONCLAVE_ASSERT(!describe(outcome.values).empty());
     if (outcome.usable()) {
         CONCLAVE_ASSERT(!outcome.values.listeners.empty());
-        CONCLAVE_ASSERT(outcome.values.session_timeout_min <= outcome.values.session_timeout_max);
+        CONCLAVE_ASSERT(
+            outcome.values.core.session_timeout_ms_min <= outcome.values.core.session_timeout_ms_max
+        );
         CONCLAVE_ASSERT(outcome.values.members.servers.size() <= 1);
         CONCLAVE_ASSERT(!outcome.values.data_directory.empty());
     }

@@ -21,6 +21,8 @@ conclave_unit_test(admin USES conclave-admin conclave-test-support OpenSSL::SSL)
 # After a file with `using namespace conclave`, the name `stat` would be ambiguous in this header.
 set_target_properties(unit-admin PROPERTIES UNITY_BUILD_CODE_BEFORE_INCLUDE "#include <sys/stat.h>")
 conclave_unit_test(configuration USES conclave-configuration)
+# After a file with `using namespace conclave`, the name `stat` would be ambiguous in this header.
+set_target_properties(unit-configuration PROPERTIES UNITY_BUILD_CODE_BEFORE_INCLUDE "#include <sys/stat.h>")
 conclave_unit_test(sasl USES conclave-sasl conclave-test-support)
 conclave_unit_test(from_etcd USES conclave-from-etcd conclave-archive conclave-test-support)
 conclave_unit_test(maintenance USES conclave-zookeeper-import ZLIB::ZLIB)

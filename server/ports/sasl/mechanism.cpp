@@ -56,7 +56,7 @@ mechanism make_mechanism(
         );
     }
     warn_if_public(file);
-    if (configured.secure_listeners.empty() && !configured.client_ports_are_unified) {
+    if (configured.secure_listeners.empty() && !configured.secure_clients.unifies_ports) {
         log(log_level::warning,
             "DIGEST-MD5 without TLS lets an eavesdropper guess passwords offline; use long random "
             "passwords, or set secureClientPort");

@@ -286,12 +286,12 @@ TEST_CASE("files: without any file the defaults are those of a sample", "[files]
     const loaded outcome = without_file();
     CHECK(outcome.diagnostics.empty());
     settings expected;
-    expected.tick_time = 2'000ms;
-    expected.session_timeout_min = 4'000ms;
-    expected.session_timeout_max = 40'000ms;
+    expected.core.tick = 2'000ms;
+    expected.core.session_timeout_ms_min = 4'000;
+    expected.core.session_timeout_ms_max = 40'000;
     expected.etcd.listeners = {{"127.0.0.1", 2379}};
     expected.etcd.port_is_optional = true;
-    expected.etcd.advertised_urls = {"http://127.0.0.1:2379"};
+    expected.core.keys.client_urls = {"http://127.0.0.1:2379"};
     CHECK(outcome.values == expected);
 }
 

@@ -64,6 +64,20 @@ TEST_CASE("describe: what is shown reads back as the same configuration", "[desc
     CHECK(again.values == original.values);
 }
 
+TEST_CASE("describe: configurations that differ in one value are not equal", "[describe]") {
+    const std::string line = GENERATE(
+        "tickTime=7",
+        "maxCnxns=5",
+        "ssl.keyStore.password=b",
+        "superUser.1=a",
+        "authProvider.1=a",
+        "server.1=h:1:2"
+    );
+    const std::string base = "dataDir=/d\nssl.keyStore.password=a\n";
+    CHECK(parse(base + line, "f").values == parse(base + line, "f").values);
+    CHECK_FALSE(parse(base + line, "f").values == parse(base, "f").values);
+}
+
 TEST_CASE("four-letter words: the whitelist decides and srvr is always allowed", "[words]") {
     settings values;
     CHECK(allows_four_letter_word(values, "srvr"));
@@ -84,7 +98,7 @@ TEST_CASE("four-letter words: an asterisk allows all", "[words]") {
 
 TEST_CASE("four-letter words: read-only mode allows isro", "[words]") {
     settings values;
-    values.read_only_mode_enabled = true;
+    values.core.read_only_enabled = true;
     CHECK(allows_four_letter_word(values, "isro"));
     CHECK_FALSE(allows_four_letter_word(values, "ruok"));
 }

@@ -106,15 +106,15 @@ TEST_CASE("load: session timeouts are two and twenty ticks by default", "[load]"
     for (const std::string lines :
          {"tickTime=500\n", "tickTime=500\nminSessionTimeout=-1\nmaxSessionTimeout=-1\n"}) {
         CAPTURE(lines);
-        CHECK(values_of(lines).session_timeout_min == 1'000ms);
-        CHECK(values_of(lines).session_timeout_max == 10'000ms);
+        CHECK(values_of(lines).core.session_timeout_ms_min == 1'000);
+        CHECK(values_of(lines).core.session_timeout_ms_max == 10'000);
     }
 }
 
 TEST_CASE("load: session timeouts can be given", "[load]") {
     const settings values = values_of("minSessionTimeout=100\nmaxSessionTimeout=100\n");
-    CHECK(values.session_timeout_min == 100ms);
-    CHECK(values.session_timeout_max == 100ms);
+    CHECK(values.core.session_timeout_ms_min == 100);
+    CHECK(values.core.session_timeout_ms_max == 100);
 }
 
 TEST_CASE("load: a shortest session timeout above the longest is refused", "[load]") {
@@ -138,17 +138,17 @@ TEST_CASE("load: a tick of zero is refused", "[load]") {
 TEST_CASE("load: every key may have the prefix of Java properties", "[load]") {
     const settings values =
         values_of("zookeeper.snapCount=7\nzookeeper.readonlymode.enabled=true\n");
-    CHECK(values.snapshot_transaction_count == 7);
-    CHECK(values.read_only_mode_enabled);
+    CHECK(values.core.checkpoint.transaction_count_max == 7);
+    CHECK(values.core.read_only_enabled);
 }
 
 TEST_CASE("load: the largest buffer may be given in hexadecimal", "[load]") {
-    CHECK(values_of("jute.maxbuffer=0xfffff\n").jute_buffer_size_bytes_max == 1'048'575);
+    CHECK(values_of("jute.maxbuffer=0xfffff\n").network.limits.frame_size_max == 1'048'575);
 }
 
 TEST_CASE("load: of two values the last counts and a warning says so", "[load]") {
     const loaded outcome = parse_more("snapCount=5\nzookeeper.snapCount=6\n");
-    CHECK(outcome.values.snapshot_transaction_count == 6);
+    CHECK(outcome.values.core.checkpoint.transaction_count_max == 6);
     CHECK(says(outcome, "zoo.cfg:5: warning: snapCount is set twice; this line replaces line 4"));
 }
 
@@ -218,9 +218,9 @@ TEST_CASE(
 ) {
     const settings values = values_of("admin.snapshot.enabled=false\nadmin.restore.enabled=false\n"
                                       "admin.rateLimiterIntervalInMS=60000\n");
-    CHECK_FALSE(values.admin_snapshot_enabled);
-    CHECK_FALSE(values.admin_restore_enabled);
-    CHECK(values.admin_snapshot_interval_min == 60s);
+    CHECK_FALSE(values.admin_snapshots.snapshot_enabled);
+    CHECK_FALSE(values.admin_snapshots.restore_enabled);
+    CHECK(values.admin_snapshots.interval_min == 60s);
 }
 
 TEST_CASE("load: the port for other servers can be opened on all addresses and late", "[load]") {
@@ -238,7 +238,7 @@ TEST_CASE("load: the admin endpoint is where its keys say", "[load][admin]") {
     CHECK(values.admin_host == "0.0.0.0");
     CHECK(values.admin_port == 8080);
     CHECK(values.admin_command_url == "/zk/commands");
-    CHECK(values.admin_idle_timeout == std::chrono::milliseconds{5000});
+    CHECK(values.admin_limits.idle_timeout == std::chrono::milliseconds{5000});
     CHECK(values_of("admin.serverAddress=*\n").admin_host == "0.0.0.0");
     CHECK(!values_of("admin.enableServer=false\n").admin_enabled);
 }
@@ -349,9 +349,9 @@ TEST_CASE("load: a line of the file replaces a property of the command line", "[
 }
 
 TEST_CASE("load: the audit log is switched on and may have a file", "[load]") {
-    CHECK(!values_of("").audit_enabled);
+    CHECK(!values_of("").core.is_audited);
     const settings values = values_of("audit.enable=true\naudit.logFile=/var/log/audit\n");
-    CHECK(values.audit_enabled);
+    CHECK(values.core.is_audited);
     CHECK(values.audit_file == "/var/log/audit");
     CHECK(count_of(parse_more("audit.impl.class=a.B\n"), severity::note) == 1);
 }
@@ -395,7 +395,7 @@ TEST_CASE(
 TEST_CASE("load: a super user by certificate needs clients that show one", "[load]") {
     const std::string super_user = "X509AuthenticationProvider.superUser=CN=admin,O=Example\n";
     const loaded outcome = parse_more(super_user);
-    CHECK(outcome.values.x509_super_user == "CN=admin,O=Example");
+    CHECK(outcome.values.core.authentication.x509_super_user == "CN=admin,O=Example");
     CHECK(count_of(outcome, severity::warning) == 1);
 }
 
@@ -423,7 +423,7 @@ TEST_CASE("load: no message repeats a secret", "[load]") {
 TEST_CASE("load: least values are raised as in the original", "[load]") {
     const loaded outcome = parse_more("snapCount=1\n");
     CHECK(outcome.usable());
-    CHECK(outcome.values.snapshot_transaction_count == 2);
+    CHECK(outcome.values.core.checkpoint.transaction_count_max == 2);
     CHECK(says(outcome, "zoo.cfg:4: warning: snapCount: 1 is too small; 2 is used"));
 }
 
@@ -457,10 +457,10 @@ TEST_CASE("load: words of Conclave's own keys are read", "[load]") {
     CHECK(values.tail_policy == torn_tail::strict);
     CHECK(values.reads == read_mode::sequential);
     CHECK(values.log_level_lowest == conclave::log_level::debug);
-    CHECK(values.io_threads == 0);
-    CHECK_FALSE(values.uses_io_uring);
-    CHECK(values.checkpoint_size_kib == 1'024);
-    CHECK(values.checkpoint_interval == 500ms);
+    CHECK(values.network.io_threads == 0);
+    CHECK_FALSE(values.network.uses_io_uring);
+    CHECK(values.core.checkpoint.dirty_size_max == 1'048'576);
+    CHECK(values.core.checkpoint.interval == 500ms);
     CHECK(values.log_retention_kib == 0);
     CHECK(says(
         parse_more("tornTail=lax\n"),
@@ -470,7 +470,8 @@ TEST_CASE("load: words of Conclave's own keys are read", "[load]") {
 
 TEST_CASE("load: digest algorithms are taken in both spellings", "[load]") {
     const auto algorithm = [](const std::string& name) {
-        return values_of("DigestAuthenticationProvider.digestAlg=" + name + "\n").digest_algorithm;
+        return values_of("DigestAuthenticationProvider.digestAlg=" + name + "\n")
+            .core.authentication.digest_algorithm;
     };
     CHECK(algorithm("SHA-1") == "SHA1");
     CHECK(algorithm("sha256") == "SHA256");

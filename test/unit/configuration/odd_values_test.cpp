@@ -30,8 +30,8 @@ using lines = std::vector<std::string>;
 TEST_CASE("odd values: limits of connections below zero are none", "[odd values]") {
     const loaded outcome = parse_line("maxClientCnxns=-1\nmaxCnxns=-5");
     CHECK(texts(outcome).empty());
-    CHECK(outcome.values.connection_count_max_per_address == 0);
-    CHECK(outcome.values.connection_count_max == 0);
+    CHECK(outcome.values.network.connection_count_max_per_address == 0);
+    CHECK(outcome.values.network.connection_count_max == 0);
 }
 
 TEST_CASE("odd values: a no-break space at an end of a value is named", "[odd values]") {
@@ -65,7 +65,7 @@ TEST_CASE("odd values: keys with yes and no take everything else for the default
         const loaded outcome = parse_line(line);
         CHECK(outcome.usable());
         CHECK(outcome.diagnostics.size() == 1);
-        CHECK_FALSE(outcome.values.skip_acl);
+        CHECK_FALSE(outcome.values.core.preparation.access.skip_acl);
     }
     for (const std::string line : {"forceSync=false", "forceSync=NO", "forceSync=0"}) {
         CAPTURE(line);
@@ -97,9 +97,9 @@ TEST_CASE("odd values: other switches are on with true only", "[odd values]") {
     const loaded outcome = parse_line("extendedTypesEnabled=yes\nreadonlymode.enabled=1");
     CHECK(outcome.usable());
     CHECK(outcome.diagnostics.size() == 2);
-    CHECK_FALSE(outcome.values.extended_types_enabled);
-    CHECK_FALSE(outcome.values.read_only_mode_enabled);
-    CHECK(parse_line("extendedTypesEnabled=TRUE").values.extended_types_enabled);
+    CHECK_FALSE(outcome.values.core.preparation.extended_types);
+    CHECK_FALSE(outcome.values.core.read_only_enabled);
+    CHECK(parse_line("extendedTypesEnabled=TRUE").values.core.preparation.extended_types);
 }
 
 TEST_CASE("odd values: numbers that nobody reads are replaced", "[odd values]") {
@@ -111,15 +111,17 @@ TEST_CASE("odd values: numbers that nobody reads are replaced", "[odd values]") 
             "zoo.cfg:5: warning: globalOutstandingLimit: 0 is outside 1 to 2147483647; 1000 is "
             "used"}
     );
-    CHECK(parse_line("jute.maxbuffer=2147483647").values.jute_buffer_size_bytes_max == 1U << 30U);
-    CHECK(parse_line("jute.maxbuffer=0x400000").values.jute_buffer_size_bytes_max == 1U << 22U);
-    CHECK(parse_line("minSessionTimeout=-5").values.session_timeout_min == 6s);
+    CHECK(
+        parse_line("jute.maxbuffer=2147483647").values.network.limits.frame_size_max == 1U << 30U
+    );
+    CHECK(parse_line("jute.maxbuffer=0x400000").values.network.limits.frame_size_max == 1U << 22U);
+    CHECK(parse_line("minSessionTimeout=-5").values.core.session_timeout_ms_min == 6'000);
 }
 
 TEST_CASE("odd values: the last of two lines counts though its value is odd", "[odd values]") {
     const loaded outcome = parse_line("snapCount=5\nsnapCount=many");
     CHECK(outcome.usable());
-    CHECK(outcome.values.snapshot_transaction_count == 100'000);
+    CHECK(outcome.values.core.checkpoint.transaction_count_max == 100'000);
 }
 
 TEST_CASE("odd values: port 0 stands for any that is free", "[odd values]") {

@@ -65,7 +65,7 @@ TEST_CASE("protection: other keys may have the prefix", "[protection]") {
     CHECK(parse_line("zookeeper.forceSync=yes").diagnostics.empty());
     const loaded outcome = parse_line("zookeeper.snapCount=5");
     CHECK(outcome.diagnostics.empty());
-    CHECK(outcome.values.snapshot_transaction_count == 5);
+    CHECK(outcome.values.core.checkpoint.transaction_count_max == 5);
 }
 
 } // namespace

@@ -17,8 +17,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
-struct stat status_of(const std::string& path) {
-    struct stat found {};
+struct ::stat status_of(const std::string& path) {
+    struct ::stat found {};
 
     REQUIRE(::lstat(path.c_str(), &found) == 0);
     return found;

@@ -25,7 +25,9 @@ std::string complaint_about(const std::string& keys) {
 }
 
 TEST_CASE("etcd keys: a file that names no port opens none", "[etcd]") {
-    CHECK(parse_keys("").values.etcd == etcd_options{});
+    CHECK(parse_keys("").values.etcd.listeners.empty());
+    CHECK(parse_keys("").values.etcd.secure_listeners.empty());
+    CHECK(parse_keys("").values.core.keys.client_urls.empty());
 }
 
 TEST_CASE("etcd keys: a start without a file opens the port if it is free", "[etcd]") {
@@ -46,7 +48,7 @@ TEST_CASE(
     "etcd keys: the advertised URL has the address of the server line or of the port", "[etcd]"
 ) {
     const auto urls = [](const std::string& keys) {
-        return parse_keys("etcd.clientPort=9\n" + keys).values.etcd.advertised_urls;
+        return parse_keys("etcd.clientPort=9\n" + keys).values.core.keys.client_urls;
     };
     using texts = std::vector<std::string>;
     CHECK(urls("") == texts{"http://127.0.0.1:9"});
@@ -61,7 +63,7 @@ TEST_CASE(
 
 TEST_CASE("etcd keys: the retention is a time or a number of revisions", "[etcd]") {
     const auto read = [](const std::string& keys) {
-        return parse_keys("etcd.autoCompactionRetention=" + keys + "\n").values.etcd;
+        return parse_keys("etcd.autoCompactionRetention=" + keys + "\n").values.core.keys;
     };
     CHECK(read("5").compaction_period == 5h);
     CHECK(read("1h30m").compaction_period == 90min);

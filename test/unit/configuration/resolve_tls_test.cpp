@@ -59,10 +59,15 @@ TEST_CASE("resolve tls: every key works with and without its prefix", "[tls]") {
                               "ssl.enabledProtocols=TLSv1.3,TLSv1.2\nssl.ciphersuites=A,B\n"
                               "ssl.crl=true\nssl.clientHostnameVerification=true\n";
     const tls_options plain = parse_lines(lines).values.client_tls;
-    CHECK(plain.key_store == tls_store{"/k", "PEM", "p", "/pp"});
-    CHECK(plain.trust_store == tls_store{"/t", "", "", ""});
+    CHECK(plain.key_store.location == "/k");
+    CHECK(plain.key_store_type == "PEM");
+    CHECK(plain.key_store.password == "p");
+    CHECK(plain.key_store.password_file == "/pp");
+    CHECK(plain.trust_store.location == "/t");
+    CHECK((plain.trust_store_type + plain.trust_store.password + plain.trust_store.password_file)
+              .empty());
     CHECK(plain.authentication == client_auth::want);
-    CHECK(plain.enabled_protocols == std::vector<std::string>{"TLSv1.3", "TLSv1.2"});
+    CHECK(plain.protocols == std::vector<std::string>{"TLSv1.3", "TLSv1.2"});
     CHECK(plain.cipher_suites == std::vector<std::string>{"A", "B"});
     CHECK(plain.checks_revocation);
     CHECK(plain.verifies_client_host_name);
@@ -70,7 +75,7 @@ TEST_CASE("resolve tls: every key works with and without its prefix", "[tls]") {
     for (std::size_t begin = 0; begin < lines.size(); begin = lines.find('\n', begin) + 1) {
         prefixed += "zookeeper." + lines.substr(begin, lines.find('\n', begin) + 1 - begin);
     }
-    CHECK(parse_lines(prefixed).values.client_tls == plain);
+    CHECK(parse_lines(prefixed).values == parse_lines(lines).values);
 }
 
 TEST_CASE("resolve tls: the keys between servers are a family of their own", "[tls]") {
@@ -81,7 +86,9 @@ TEST_CASE("resolve tls: the keys between servers are a family of their own", "[t
     CHECK(values.quorum_uses_tls);
     CHECK(values.quorum_tls.key_store.location == "/k.pem");
     CHECK_FALSE(values.quorum_tls.verifies_host_name);
-    CHECK(values.client_tls == tls_options{});
+    CHECK(values.client_tls.key_store.location.empty());
+    CHECK(values.client_tls.trust_store.location.empty());
+    CHECK(values.client_tls.verifies_host_name);
 }
 
 TEST_CASE("resolve tls: TLS without its files is refused", "[tls]") {
@@ -104,7 +111,7 @@ TEST_CASE("resolve tls: TLS that was only permitted is left out without its file
     const loaded clients = parse_lines("client.portUnification=true\n");
     CHECK(clients.usable());
     CHECK(says(clients, "clients can connect only without TLS"));
-    CHECK_FALSE(clients.values.client_ports_are_unified);
+    CHECK_FALSE(clients.values.secure_clients.unifies_ports);
 }
 
 TEST_CASE("resolve tls: a server that runs alone needs no keys for other servers", "[tls]") {
@@ -115,7 +122,7 @@ TEST_CASE("resolve tls: a server that runs alone needs no keys for other servers
 
 TEST_CASE("resolve tls: a single protocol counts where there is no list", "[tls]") {
     const auto protocols = [](std::string_view lines) {
-        return parse_lines(lines).values.client_tls.enabled_protocols;
+        return parse_lines(lines).values.client_tls.protocols;
     };
     CHECK(protocols("ssl.protocol=TLSv1.3\n") == std::vector<std::string>{"TLSv1.3"});
     CHECK(protocols("ssl.protocol=TLS\n").empty());
@@ -129,7 +136,7 @@ TEST_CASE("resolve tls: outdated protocols are left out and never the only ones"
     const loaded mixed = parse_lines("ssl.enabledProtocols=TLSv1.1,TLSv1.2\n");
     CHECK(mixed.usable());
     CHECK(says(mixed, "warning: ssl.enabledProtocols: TLSv1.1 is not supported"));
-    CHECK(mixed.values.client_tls.enabled_protocols == std::vector<std::string>{"TLSv1.2"});
+    CHECK(mixed.values.client_tls.protocols == std::vector<std::string>{"TLSv1.2"});
     const std::string old = "ssl.protocol=TLSv1\n";
     CHECK(says(
         parse_lines(old),

@@ -54,7 +54,7 @@ TEST_CASE("sample: conclave.cfg is accepted without a remark", "[sample]") {
 settings documented_settings() {
     settings made;
     made.etcd.listeners = {{"127.0.0.1", 2379}};
-    made.etcd.advertised_urls = {"http://127.0.0.1:2379"};
+    made.core.keys.client_urls = {"http://127.0.0.1:2379"};
     return made;
 }
 

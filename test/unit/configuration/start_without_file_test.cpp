@@ -22,13 +22,13 @@ TEST_CASE("load: arguments are port and directory and tick and connections", "[l
     CHECK(all.usable());
     CHECK(all.values.listeners == std::vector<endpoint>{{"127.0.0.1", 2999}});
     CHECK(all.values.data_directory == "/nowhere/data");
-    CHECK(all.values.tick_time == 500ms);
-    CHECK(all.values.session_timeout_max == 10'000ms);
-    CHECK(all.values.connection_count_max_per_address == 7);
+    CHECK(all.values.core.tick == 500ms);
+    CHECK(all.values.core.session_timeout_ms_max == 10'000);
+    CHECK(all.values.network.connection_count_max_per_address == 7);
 
     const loaded two = from_arguments(std::span(arguments).first(2));
     CHECK(two.usable());
-    CHECK(two.values.tick_time == settings{}.tick_time);
+    CHECK(two.values.core.tick == settings{}.core.tick);
 }
 
 TEST_CASE("load: a start without a file serves etcd clients if port 2379 is free", "[load]") {

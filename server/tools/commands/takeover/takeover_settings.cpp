@@ -101,7 +101,7 @@ takeover::new_server server_of(const configuration::settings& configured) {
     made.listeners = configured.listeners;
     made.secure_listeners = configured.secure_listeners;
     made.acl_schemes = {"world", "ip"};
-    if (configured.digest_scheme_enabled) {
+    if (configured.core.preparation.access.digest_enabled) {
         made.acl_schemes.insert("digest");
     }
     if (configuration::shows_certificates(configured)) {
@@ -114,12 +114,13 @@ takeover::new_server server_of(const configuration::settings& configured) {
     if (!logins.empty() && logins.front().uses_kerberos()) {
         made.principals = {configured.sasl.removes_host, configured.sasl.removes_realm};
     }
-    const bytes sample_id = digest_id("user:password", configured.digest_algorithm.c_str());
+    const bytes sample_id =
+        digest_id("user:password", configured.core.authentication.digest_algorithm.c_str());
     made.digest_size = sample_id.size() - sample_id.find(':') - 1;
-    made.skips_acls = configured.skip_acl;
-    made.enforces_quotas = configured.enforce_quota;
-    made.request_size_max = configured.jute_buffer_size_bytes_max;
-    made.has_ttl_nodes = configured.extended_types_enabled;
+    made.skips_acls = configured.core.preparation.access.skip_acl;
+    made.enforces_quotas = configured.core.preparation.enforce_quota;
+    made.request_size_max = configured.network.limits.frame_size_max;
+    made.has_ttl_nodes = configured.core.preparation.extended_types;
     return made;
 }
 

@@ -1,0 +1,224 @@
+/// Declares the keys about logins and TLS.
+#include "server/configuration/key_topics.hpp"
+#include "server/configuration/name_rules.hpp"
+
+namespace conclave::configuration {
+
+using namespace rules;
+
+namespace {
+
+parsed<std::string> parse_digest_algorithm(std::string_view value) {
+    // Java writes SHA-256, OpenSSL SHA256; SHA1 and SHA-1 are the same everywhere.
+    std::string name = lower_case(value);
+    std::erase(name, '-');
+    for (const char* each : {"SHA1", "SHA224", "SHA256", "SHA384", "SHA512", "MD5"}) {
+        if (lower_case(each) == name) {
+            return std::string{each};
+        }
+    }
+    return unexpected{fmt::format(
+        "\"{}\" is not one of: SHA1, SHA-224, SHA-256, SHA-384, SHA-512, MD5", printable(value)
+    )};
+}
+
+parsed<std::string> parse_name_rules(std::string_view value) {
+    if (const auto read = name_rules::parse(value); !read) {
+        return unexpected{read.error()};
+    }
+    return std::string{value};
+}
+
+/// Keeps the value under its key. An empty value removes that line.
+key_rule lines(std::string name, std::map<std::string, std::string>& target) {
+    return custom(std::move(name), [&target](std::string_view key, std::string_view value) {
+        target.erase(std::string{key});
+        if (!value.empty()) {
+            target.emplace(key, value);
+        }
+        return key_rule::outcome{};
+    });
+}
+
+/// Appends the keys that clients and servers have in common.
+std::vector<key_row>
+with_tls_keys(std::vector<key_row> keys, const std::string& prefix, tls_options& tls) {
+    const std::vector<key_row> common{
+        {path(prefix + "keyStore.location", tls.key_store.location),
+         "File with the server's private key and certificate. PEM (the key, its certificate, "
+         "then intermediate certificates) or PKCS12. Convert Java's own formats (JKS, BCFKS): "
+         "the error message contains the command."},
+        {text(prefix + "keyStore.type", tls.key_store_type),
+         "No effect: the server recognizes the format by the content. ZooKeeper's values (PEM, "
+         "PKCS12, JKS, BCFKS) are accepted."},
+        {secret_text(prefix + "keyStore.password", tls.key_store.password),
+         "Password of the key store. Make this file unreadable to others if you set it. The log "
+         "shows the value as ***."},
+        {path(prefix + "keyStore.passwordPath", tls.key_store.password_file),
+         "File whose first line is the password of the key store, instead of the password "
+         "itself."},
+        {path(prefix + "trustStore.location", tls.trust_store.location),
+         "The trust store: a file with the certificates of the authorities that are accepted for "
+         "the other side. PEM or PKCS12."},
+        {text(prefix + "trustStore.type", tls.trust_store_type),
+         "No effect, as the type of the key store."},
+        {secret_text(prefix + "trustStore.password", tls.trust_store.password),
+         "Password of the trust store."},
+        {path(prefix + "trustStore.passwordPath", tls.trust_store.password_file),
+         "File whose first line is the password of the trust store."},
+        {text(prefix + "protocol", tls.protocol),
+         "TLS version, unless the next key is set: TLSv1.2, TLSv1.3, or TLS for both. Not set: "
+         "both."},
+        {words(prefix + "enabledProtocols", tls.protocols),
+         "TLS versions, separated by commas: TLSv1.2, TLSv1.3. Not set: both."},
+        {words(prefix + "ciphersuites", tls.cipher_suites),
+         "Cipher suites in order of preference, separated by commas, with their names in Java or "
+         "OpenSSL. Not set: the default of OpenSSL."},
+        {guard(prefix + "crl", tls.checks_revocation),
+         "Refuse revoked certificates. The revocation lists must be in the trust store, in PEM "
+         "format; the server does not download any."},
+    };
+    keys.insert(keys.end(), common.begin(), common.end());
+    return keys;
+}
+
+} // namespace
+
+key_topic authentication_keys(draft& into) {
+    settings& values = into.values;
+    auto& authentication = values.core.authentication;
+    tree::access_settings& access = values.core.preparation.access;
+    std::vector<key_row> keys{
+        {yes_or_no("skipACL", access.skip_acl),
+         "Ignore all ACLs (yes or no). Only to repair a tree whose passwords are lost."},
+        {java_flag("DigestAuthenticationProvider.enabled", access.digest_enabled),
+         "Let clients authenticate with name and password (scheme \"digest\")."},
+        {checked_text(
+             "DigestAuthenticationProvider.digestAlg",
+             authentication.digest_algorithm,
+             parse_digest_algorithm
+         )
+             .unless_empty(),
+         "Hash algorithm of that scheme: SHA1, SHA-224, SHA-256, SHA-384, SHA-512 or MD5. ACLs "
+         "contain the hashes: change it only while the tree is empty."},
+        {secret_text("DigestAuthenticationProvider.superDigest", values.super_digest),
+         "The super user, who has all permissions: `super:` and the hash of \"super:PASSWORD\", "
+         "as in an ACL. Not set: there is none. Make this file unreadable to others if you set "
+         "it. The log shows the value as ***. To compute the hash for SHA1:\nprintf %s "
+         "super:PASSWORD | openssl dgst -sha1 -binary | openssl base64 -A"},
+        {text("X509AuthenticationProvider.superUser", authentication.x509_super_user),
+         "The subject of a client certificate that has all permissions, too, as in an ACL of the "
+         "scheme \"x509\": CN=admin,O=Example,C=DE. Not set: there is none."},
+        {guard("enforce.auth.enabled", values.enforce_auth_enabled),
+         "Require clients to authenticate with one of the schemes below before their first "
+         "request."},
+        {words("enforce.auth.schemes", values.enforce_auth_schemes),
+         "Schemes for enforce.auth.enabled, separated by commas: digest, ip, sasl and, with TLS "
+         "for clients, x509."},
+        {lines("authProvider.*", values.sasl.providers)},
+    };
+    return {"Authentication", std::move(keys)};
+}
+
+key_topic sasl_keys(draft& into) {
+    sasl_options& sasl = into.values.sasl;
+    const auto show_super_users = [&sasl] {
+        std::string names;
+        for (const auto& [key, name] : sasl.super_users) {
+            names += names.empty() ? name : ',' + name;
+        }
+        return names;
+    };
+    std::vector<key_row> keys{
+        {path("java.security.auth.login.config", sasl.jaas_file),
+         "The JAAS file with the keytab of this server, or with users and passwords. Not set: "
+         "clients cannot log in with SASL."},
+        {text("sasl.serverconfig", sasl.jaas_section), "The section of that file for this server."},
+        {path("java.security.krb5.conf", sasl.kerberos_file),
+         "The configuration of Kerberos. Not set: $KRB5_CONFIG, or /etc/krb5.conf."},
+        {checked_text("security.auth_to_local", sasl.name_rules, parse_name_rules),
+         "Rules that map a principal to a short name, separated by spaces. DEFAULT takes the "
+         "first part of principals in the default realm. This key and the next two decide the "
+         "ids in ACLs: a change can lock clients out of their nodes."},
+        {java_flag("kerberos.removeHostFromPrincipal", sasl.removes_host),
+         "Leave host and realm out of an id, so that all machines of a service share it."},
+        {java_flag("kerberos.removeRealmFromPrincipal", sasl.removes_realm)},
+        {lines("superUser", sasl.super_users).shown_by(show_super_users),
+         "The id of a SASL user who has all permissions. Name more with superUser.1, superUser.2 "
+         "and so on. Not set: none."},
+        {lines("superUser.*", sasl.super_users)},
+        {secret_text("SASLAuthenticationProvider.superPassword", sasl.super_password),
+         "Replaces the password of the user \"super\" in the JAAS file. The log shows the value "
+         "as ***."},
+        {java_flag("sessionRequireClientSASLAuth", into.values.session_requires_sasl),
+         "Refuse clients that have not logged in with SASL."},
+        {java_flag("allowSaslFailedClients", into.values.core.authentication.allows_failed_logins),
+         "Keep a connection open after a failed login, without the identity. No effect if SASL "
+         "is required."},
+    };
+    return {"SASL: Kerberos and passwords (docs/sasl.md)", std::move(keys)};
+}
+
+key_topic client_tls_keys(draft& into) {
+    settings& values = into.values;
+    tls_options& tls = values.client_tls;
+    std::vector<key_row> keys{
+        {port(
+             "secureClientPort", into.secure_client_port, values.secure_listeners, port_rule::fixed
+         ),
+         "Port for clients with TLS, in addition to clientPort or instead of it. 1 to 65535. Not "
+         "set: none. Requires ssl.keyStore.location and, unless ssl.clientAuth=none, "
+         "ssl.trustStore.location."},
+        {address(
+             "secureClientPortAddress", into.secure_client_port_address, values.secure_listeners
+         ),
+         "Address for clients with TLS. Values and default are those of clientPortAddress."},
+        {java_flag("client.portUnification", values.secure_clients.unifies_ports),
+         "Accept TLS on clientPort as well. Use it while clients change to TLS."},
+        {guard("client.certReload", values.secure_clients.reloads_files),
+         "Read keys and certificates again when their files change. New connections use the new "
+         "ones. If a file cannot be used, the server logs an error and keeps the old ones."},
+        {choice("ssl.clientAuth", tls.authentication, client_auths).any_value(),
+         "Whether clients must present a certificate. need: all clients; want: optional; none: "
+         "not requested. A presented certificate must be valid."},
+        {guard("ssl.hostnameVerification", tls.verifies_host_name),
+         "Check names in certificates. With false, ssl.clientHostnameVerification has no effect."},
+        {guard("ssl.clientHostnameVerification", tls.verifies_client_host_name),
+         "Require that the certificate of a client names the address from which it connects."},
+        {java_number(
+             "ssl.handshakeDetectionTimeoutMillis", values.secure_clients.detection_timeout, 1
+         ),
+         "Time in milliseconds in which a new connection must begin its TLS handshake. The "
+         "handshake itself may take nio.sessionlessCnxnTimeout."},
+        {java_number("netty.server.outstandingHandshake.limit", values.handshake_count_max, -1),
+         "Maximum number of TLS handshakes at the same time; a further one replaces one that has "
+         "stalled, or is closed. -1: no limit. It limits the load that unknown clients can "
+         "cause."},
+    };
+    return {"TLS for clients", with_tls_keys(std::move(keys), "ssl.", tls)};
+}
+
+key_topic quorum_tls_keys(draft& into) {
+    settings& values = into.values;
+    tls_options& tls = values.quorum_tls;
+    std::vector<key_row> keys{
+        {flag("sslQuorum", values.quorum_uses_tls),
+         "Use TLS between servers. Each server needs its own certificate, "
+         "ssl.quorum.keyStore.location and ssl.quorum.trustStore.location. Use the same value on "
+         "all servers, except during a change (portUnification)."},
+        {flag("portUnification", values.quorum_ports_are_unified),
+         "Accept other servers with and without TLS. To change a running ensemble to TLS, "
+         "restart its servers one by one with this key set to true, then with sslQuorum=true as "
+         "well, then without this key."},
+        {flag("sslQuorumReloadCertFiles", values.quorum_certificates_are_reloaded),
+         "Read keys and certificates again when their files change."},
+        {guard("ssl.quorum.hostnameVerification", tls.verifies_host_name),
+         "Require that the certificate of a server names an address that the server lines give "
+         "for it."},
+        {guard("ssl.quorum.clientHostnameVerification", tls.verifies_client_host_name),
+         "Apply the same check to servers that connect to this one."},
+    };
+    return {"TLS between servers", with_tls_keys(std::move(keys), "ssl.quorum.", tls)};
+}
+
+} // namespace conclave::configuration
