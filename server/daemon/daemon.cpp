@@ -382,10 +382,9 @@ private:
 
     std::shared_ptr<const bytes> make_etcd_metrics() {
         const replica::instant now = loop_.begin_input();
-        const admin::measured_facts measured = view_.measured_now(now);
-        etcd::etcd_metrics shown = gather_etcd_metrics(measured, replica_, *etcd_, now);
-        shown.quota_bytes = settings_.keys.quota;
-        return std::make_shared<const bytes>(etcd::metrics_text(shown));
+        return std::make_shared<const bytes>(
+            etcd_metrics_text(view_.measured_now(now), replica_, *etcd_, now)
+        );
     }
 
     net::word_port make_word_port() {

@@ -2,13 +2,19 @@
 
 #include "server/core/etcd/service/member_numbers.hpp"
 #include "server/ports/admin/metrics/process_info.hpp"
+#include "server/ports/etcd/metrics_text.hpp"
+#include "server/ports/etcd/plain_routes.hpp"
 #include "server/version.hpp"
+
+#include <fmt/format.h>
 
 #include <algorithm>
 
 namespace conclave {
 
 namespace {
+
+using prometheus::exposition;
 
 const replica::latency_histogram*
 find_durations(const admin::measured_facts& measured, bytes_view name) {
@@ -27,84 +33,185 @@ std::int64_t failed_writes(const std::vector<etcd::call_counts>& calls) {
     return count;
 }
 
-void add_ensemble(etcd::etcd_metrics& to, const admin::measured_facts& from) {
+/// Writes a metric whose value is its label.
+void add_label(
+    exposition& to, bytes_view name, bytes_view help, std::pair<bytes_view, bytes_view> label
+) {
+    to.head(name, "gauge", help);
+    to.sample(name, {label}, 1);
+}
+
+void add_ensemble(exposition& to, const admin::measured_facts& from) {
     const replica::ensemble_status& ensemble = from.ensemble;
-    to.has_leader = ensemble.leader != server_id{};
-    to.is_leader = to.has_leader && ensemble.leader == ensemble.self;
-    to.is_learner = !ensemble.is_voter;
-    to.leader_changes = ensemble.current_epoch.value; // each epoch has one leader
-    to.proposals_committed = from.server.counters.commits;
-    to.proposals_applied = from.server.counters.commits;
-    to.proposals_pending = static_cast<std::int64_t>(ensemble.in_flight_count);
-    to.slow_applies = static_cast<std::int64_t>(from.talk.slow_count);
-    to.log_syncs = find_durations(from, "fsynctime");
-    to.checkpoints = find_durations(from, "snapshottime");
+    const bool has_leader = ensemble.leader != server_id{};
+    const std::int64_t commits = from.server.counters.commits;
+    to.gauge("etcd_server_has_leader", "1 if the server knows a leader", has_leader);
+    to.gauge(
+        "etcd_server_is_leader",
+        "1 if the server leads",
+        has_leader && ensemble.leader == ensemble.self
+    );
+    to.gauge("etcd_server_is_learner", "1 if the server has no vote", !ensemble.is_voter);
+    to.counter(
+        "etcd_server_leader_changes_seen_total",
+        "Leader changes that the server has seen",
+        ensemble.current_epoch.value
+    ); // each epoch has one leader
+    to.gauge(
+        "etcd_server_proposals_committed_total", "Entries of the log that are committed", commits
+    );
+    to.gauge("etcd_server_proposals_applied_total", "Entries of the log that are applied", commits);
+    to.gauge(
+        "etcd_server_proposals_pending",
+        "Writes of this server's clients that are not applied yet",
+        ensemble.in_flight_count
+    );
+    to.counter(
+        "etcd_server_slow_apply_total",
+        "Requests that took longer than the threshold for slow requests",
+        from.talk.slow_count
+    );
+    etcd::add_durations(
+        to,
+        "etcd_disk_wal_fsync_duration_seconds",
+        "Duration of syncs of the log",
+        find_durations(from, "fsynctime")
+    );
+    etcd::add_durations(
+        to,
+        "etcd_disk_backend_commit_duration_seconds",
+        "Duration of checkpoint writes",
+        find_durations(from, "snapshottime")
+    );
 }
 
-void add_keys(etcd::etcd_metrics& to, const core::server& from) {
-    const kv::state& keys = from.etcd().keys();
-    to.size_bytes = keys.stored_size();
-    to.revision = keys.revision();
-    to.compacted_revision = keys.compacted();
-    to.keys = keys.key_count();
-    const kv::watch_streams& watches = from.etcd().key_watches();
-    to.watch_streams = static_cast<std::int64_t>(watches.stream_count());
-    to.watchers = static_cast<std::int64_t>(watches.watch_count());
-    to.slow_watchers = static_cast<std::int64_t>(watches.behind_count());
+void add_keys(exposition& to, const admin::key_facts& keys, const kv::watch_streams& watches) {
+    to.gauge(
+        "etcd_server_quota_backend_bytes",
+        "Limit for the size of the keys with their history",
+        keys.quota
+    );
+    to.gauge(
+        "etcd_mvcc_db_total_size_in_bytes", "Size of all keys with their history", keys.stored_size
+    );
+    to.gauge(
+        "etcd_mvcc_db_total_size_in_use_in_bytes",
+        "Size of all keys with their history",
+        keys.stored_size
+    );
+    to.gauge(
+        "etcd_debugging_mvcc_db_total_size_in_bytes",
+        "Older name of etcd_mvcc_db_total_size_in_bytes",
+        keys.stored_size
+    );
+    to.gauge("etcd_debugging_mvcc_current_revision", "Revision of the store", keys.revision);
+    to.gauge(
+        "etcd_debugging_mvcc_compact_revision",
+        "Revision up to which the history is compacted",
+        keys.compacted
+    );
+    to.gauge("etcd_debugging_mvcc_keys_total", "Keys that exist", keys.key_count);
+    to.gauge(
+        "etcd_debugging_mvcc_watch_stream_total", "Open watch streams", watches.stream_count()
+    );
+    to.gauge("etcd_debugging_mvcc_watcher_total", "Watches", watches.watch_count());
+    to.gauge(
+        "etcd_debugging_mvcc_slow_watcher_total",
+        "Watches that are behind the newest revision",
+        watches.behind_count()
+    );
+    to.gauge(
+        "etcd_debugging_mvcc_pending_events_total", "Events that wait in memory for slow watches", 0
+    ); // they are read from the history
 }
 
-void add_calls(etcd::etcd_metrics& to, const core::counters& from) {
+void add_operations(exposition& to, const core::counters& from) {
     const auto count_of = [&](kv::method which) {
         return from.calls.at(static_cast<std::size_t>(which));
     };
-    to.ranges = count_of(kv::method::range);
-    to.puts = count_of(kv::method::put);
-    to.deletes = count_of(kv::method::delete_range);
-    to.txns = count_of(kv::method::txn);
-    to.leases_granted = count_of(kv::method::lease_grant);
-    to.leases_revoked = count_of(kv::method::lease_revoke);
+    to.counter("etcd_mvcc_range_total", "Range operations", count_of(kv::method::range));
+    to.counter("etcd_mvcc_put_total", "Put operations", count_of(kv::method::put));
+    to.counter(
+        "etcd_mvcc_delete_total", "DeleteRange operations", count_of(kv::method::delete_range)
+    );
+    to.counter("etcd_mvcc_txn_total", "Transactions", count_of(kv::method::txn));
+    to.counter(
+        "etcd_debugging_lease_granted_total", "Leases granted", count_of(kv::method::lease_grant)
+    );
+    to.counter(
+        "etcd_debugging_lease_revoked_total", "Leases revoked", count_of(kv::method::lease_revoke)
+    );
 }
 
-void add_port(etcd::etcd_metrics& to, const etcd::endpoint& from) {
+void add_port(exposition& to, const etcd::endpoint& from) {
     const etcd::web_settings& counted = from.web();
-    to.healthy_checks = static_cast<std::int64_t>(counted.health->good.load());
-    to.unhealthy_checks = static_cast<std::int64_t>(counted.health->bad.load());
-    to.received_bytes = static_cast<std::int64_t>(from.traffic().received_size.load());
-    to.sent_bytes = static_cast<std::int64_t>(from.traffic().sent_size.load());
-    to.calls = counted.calls->read();
-    to.proposals_failed = failed_writes(to.calls);
+    const std::vector<etcd::call_counts> calls = counted.calls->read();
+    to.counter(
+        "etcd_server_proposals_failed_total",
+        "Writes of this server's clients that were given up",
+        failed_writes(calls)
+    );
+    to.counter(
+        "etcd_server_health_success",
+        "Health checks that found the server healthy",
+        counted.health->good.load()
+    );
+    to.counter(
+        "etcd_server_health_failures", "Health checks that failed", counted.health->bad.load()
+    );
+    to.counter(
+        "etcd_network_client_grpc_received_bytes_total",
+        "Bytes received from clients",
+        from.traffic().received_size.load()
+    );
+    to.counter(
+        "etcd_network_client_grpc_sent_bytes_total",
+        "Bytes sent to clients",
+        from.traffic().sent_size.load()
+    );
+    etcd::add_calls(to, calls);
 }
 
-void add_process(etcd::etcd_metrics& to) {
+void add_process(exposition& to, std::int64_t started_ms) {
+    constexpr double ms_per_second = 1000;
     const admin::process_facts process = admin::read_process_facts();
-    to.resident_bytes = static_cast<std::int64_t>(process.memory_resident);
-    to.open_files = process.open_descriptor_count;
-    to.cpu_seconds = process.cpu_seconds;
+    to.gauge(
+        "process_resident_memory_bytes", "Resident memory of the process", process.memory_resident
+    );
+    to.gauge("process_open_fds", "Open file descriptors", process.open_descriptor_count);
+    to.counter("process_cpu_seconds_total", "CPU time of the process", process.cpu_seconds);
+    to.gauge(
+        "process_start_time_seconds",
+        "Start of the process, in seconds since 1970",
+        static_cast<double>(started_ms) / ms_per_second
+    );
 }
 
 } // namespace
 
-etcd::etcd_metrics gather_etcd_metrics(
+bytes etcd_metrics_text(
     const admin::measured_facts& measured,
     const core::server& server,
     const etcd::endpoint& port,
     replica::instant now
 ) {
-    etcd::etcd_metrics made;
-    made.version = program_version;
-    if (const auto cluster = server.cluster()) {
-        made.member_id =
-            etcd::member_number(etcd::cluster_number(*cluster), measured.ensemble.self);
-    }
+    const auto cluster = server.cluster();
+    const bytes id = fmt::format(
+        "{:x}",
+        cluster ? etcd::member_number(etcd::cluster_number(*cluster), measured.ensemble.self) : 0
+    );
+    exposition made;
+    add_label(
+        made, "etcd_server_version", "Version of etcd's API", {"server_version", etcd::api_version}
+    );
+    add_label(made, "conclave_build_info", "Version of the server", {"version", program_version});
+    add_label(made, "etcd_server_id", "Id of the server among the members", {"server_id", id});
     add_ensemble(made, measured);
-    add_keys(made, server);
-    add_calls(made, measured.server.counters);
+    add_keys(made, measured.keys, server.etcd().key_watches());
+    add_operations(made, measured.server.counters);
     add_port(made, port);
-    add_process(made);
-    constexpr double ms_per_second = 1000;
-    const std::int64_t started_ms = now.wall_ms - measured.server.status.uptime_ms;
-    made.start_time_seconds = static_cast<double>(started_ms) / ms_per_second;
-    return made;
+    add_process(made, now.wall_ms - measured.server.status.uptime_ms);
+    return made.take();
 }
 
 } // namespace conclave

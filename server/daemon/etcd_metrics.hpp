@@ -1,15 +1,14 @@
-/// Gathers what the page /metrics of the port for etcd clients shows.
+/// Writes the page /metrics of the port for etcd clients. It has etcd's names, so that its
+/// dashboards and alerts work.
 #pragma once
 
 #include "server/ports/admin/view/server_view.hpp"
 #include "server/ports/etcd/endpoint.hpp"
-#include "server/ports/etcd/metrics_text.hpp"
 
 namespace conclave {
 
-/// `measured` has what the metrics of both protocols share; it must outlive the result. Core
-/// thread.
-[[nodiscard]] etcd::etcd_metrics gather_etcd_metrics(
+/// `measured` has what the metrics of both protocols share. Core thread.
+[[nodiscard]] bytes etcd_metrics_text(
     const admin::measured_facts& measured,
     const core::server& server,
     const etcd::endpoint& port,

@@ -14,6 +14,7 @@ import ssl
 import subprocess
 import time
 import unittest
+import urllib.request
 
 import harness
 from certificates import Authority
@@ -57,6 +58,22 @@ class EtcdPort(TestCase):
 
 @unittest.skipUnless(shutil.which("etcdctl"), "etcdctl is not installed")
 class Etcdctl(EtcdPort):
+    def test_metrics_have_the_names_of_etcd(self):
+        _, port = self.serve()
+        for key in "ab":
+            etcdctl(port, "put", key, "1")
+        member = etcdctl(port, "member", "list").split(",")[0]
+        with urllib.request.urlopen(f"http://{LOOPBACK}:{port}/metrics") as page:
+            lines = page.read().decode().splitlines()
+        for line in ('etcd_server_version{server_version="3.5.21"} 1', f'etcd_server_id{{server_id="{member}"}} 1',
+                     "etcd_server_has_leader 1", "etcd_server_is_leader 1", "etcd_server_is_learner 0",
+                     "# TYPE etcd_mvcc_put_total counter", "etcd_mvcc_put_total 2", "etcd_debugging_mvcc_keys_total 2",
+                     "etcd_debugging_mvcc_current_revision 3", "etcd_server_quota_backend_bytes 2147483648"):
+            self.assertIn(line, lines)
+        values = dict(line.rsplit(" ", 1) for line in lines if not line.startswith("#"))
+        self.assertEqual(len([name for name in values if name.startswith("conclave_build_info{")]), 1)
+        self.assertAlmostEqual(float(values["process_start_time_seconds"]), time.time(), delta=600)
+
     def test_a_url_as_authority_is_accepted_and_malformed_fields_are_not(self):
         _, port = self.serve()
         self.assertIn("3.5.21", etcdctl(port, "endpoint", "status"))

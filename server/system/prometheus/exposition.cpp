@@ -62,16 +62,6 @@ void exposition::sample(bytes_view name, labels with, std::int64_t value) {
     fmt::format_to(std::back_inserter(text_), "{}\n", value);
 }
 
-void exposition::single(bytes_view name, bytes_view type, bytes_view help, double value) {
-    head(name, type, help);
-    sample(name, {}, value);
-}
-
-void exposition::single(bytes_view name, bytes_view type, bytes_view help, std::int64_t value) {
-    head(name, type, help);
-    sample(name, {}, value);
-}
-
 exposition::bounds exposition::usual_bounds() {
     using namespace std::chrono_literals;
     static constexpr std::array<std::chrono::microseconds, 16> usual{

@@ -5,6 +5,7 @@
 
 #include <conclave/types.hpp>
 
+#include <concepts>
 #include <initializer_list>
 #include <span>
 #include <utility>
@@ -20,9 +21,22 @@ public:
     void sample(bytes_view name, labels with, double value);
     void sample(bytes_view name, labels with, std::int64_t value);
 
-    /// A family of one sample without labels.
-    void single(bytes_view name, bytes_view type, bytes_view help, double value);
-    void single(bytes_view name, bytes_view type, bytes_view help, std::int64_t value);
+    void sample(bytes_view name, labels with, std::integral auto value) {
+        sample(name, with, static_cast<std::int64_t>(value));
+    }
+
+    /// Writes a family of one sample without labels.
+    template <class Number>
+    void single(bytes_view name, bytes_view type, bytes_view help, Number value) {
+        head(name, type, help);
+        sample(name, {}, value);
+    }
+
+    void gauge(bytes_view name, bytes_view help, auto value) { single(name, "gauge", help, value); }
+
+    void counter(bytes_view name, bytes_view help, auto value) {
+        single(name, "counter", help, value);
+    }
 
     /// The upper bounds of the buckets of a histogram.
     using bounds = std::span<const std::chrono::microseconds>;

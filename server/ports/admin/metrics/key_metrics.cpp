@@ -32,31 +32,46 @@ void add_call_metrics(prometheus::exposition& out, const call_totals& from) {
 } // namespace
 
 void add_key_metrics(prometheus::exposition& out, const key_facts& from) {
-    const auto add = [&out](bytes_view name, bytes_view help, std::int64_t value) {
-        out.single(name, name.ends_with("_total") ? "counter" : "gauge", help, value);
-    };
-    add("conclave_etcd_keys", "Keys of etcd clients", from.key_count);
-    add("conclave_etcd_size_bytes", "Size of all keys and their values", from.size);
-    add("conclave_etcd_stored_bytes", "Size of all keys with their history", from.stored_size);
-    add("conclave_etcd_quota_bytes", "The stored size above which writes fail", from.quota);
-    add("conclave_etcd_revision", "The newest revision", from.revision);
-    add("conclave_etcd_compacted_revision", "The revision of the last compaction", from.compacted);
-    add("conclave_etcd_leases", "Leases of the ensemble", from.lease_count);
-    add("conclave_etcd_leases_expired_total", "Leases that expired", from.expired_lease_count);
-    add("conclave_etcd_watchers", "Watches of etcd clients of this server", from.watcher_count);
-    add("conclave_etcd_watchers_behind", "Watches that lack changes", from.behind_watcher_count);
-    add("conclave_etcd_lock_waiters",
+    out.gauge("conclave_etcd_keys", "Keys of etcd clients", from.key_count);
+    out.gauge("conclave_etcd_size_bytes", "Size of all keys and their values", from.size);
+    out.gauge(
+        "conclave_etcd_stored_bytes", "Size of all keys with their history", from.stored_size
+    );
+    out.gauge("conclave_etcd_quota_bytes", "The stored size above which writes fail", from.quota);
+    out.gauge("conclave_etcd_revision", "The newest revision", from.revision);
+    out.gauge(
+        "conclave_etcd_compacted_revision", "The revision of the last compaction", from.compacted
+    );
+    out.gauge("conclave_etcd_leases", "Leases of the ensemble", from.lease_count);
+    out.counter(
+        "conclave_etcd_leases_expired_total", "Leases that expired", from.expired_lease_count
+    );
+    out.gauge(
+        "conclave_etcd_watchers", "Watches of etcd clients of this server", from.watcher_count
+    );
+    out.gauge(
+        "conclave_etcd_watchers_behind", "Watches that lack changes", from.behind_watcher_count
+    );
+    out.gauge(
+        "conclave_etcd_lock_waiters",
         "Calls of Lock and Campaign that wait at this server",
-        from.lock_waiter_count);
-    add("conclave_etcd_authentication_enabled",
+        from.lock_waiter_count
+    );
+    out.gauge(
+        "conclave_etcd_authentication_enabled",
         "1 while etcd clients must log in",
-        from.is_authentication_enabled ? 1 : 0);
-    add("conclave_etcd_slow_calls_total",
+        from.is_authentication_enabled
+    );
+    out.counter(
+        "conclave_etcd_slow_calls_total",
         "Calls that took longer than slowRequestThresholdMs",
-        from.calls.slow_count);
-    add("conclave_etcd_denied_calls_total",
+        from.calls.slow_count
+    );
+    out.counter(
+        "conclave_etcd_denied_calls_total",
         "Calls with a wrong password or without permission",
-        from.calls.denied_count);
+        from.calls.denied_count
+    );
     add_call_metrics(out, from.calls);
 }
 

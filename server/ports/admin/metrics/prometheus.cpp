@@ -145,35 +145,27 @@ void add_queues(prometheus::exposition& out, const measured_facts& from) {
         "Queued requests: waiting for a reply (requests), waiting to be applied (proposals), "
         "received by the leader from other servers (forwarded)"
     );
-    const auto sample = [&](bytes_view queue, auto value) {
-        out.sample(depth, {{"queue", queue}}, static_cast<std::int64_t>(value));
-    };
-    sample("requests", from.server.status.outstanding);
-    sample("proposals", from.ensemble.in_flight_count);
-    sample("forwarded", from.ensemble.forwarded_count);
-    out.single(
+    out.sample(depth, {{"queue", "requests"}}, from.server.status.outstanding);
+    out.sample(depth, {{"queue", "proposals"}}, from.ensemble.in_flight_count);
+    out.sample(depth, {{"queue", "forwarded"}}, from.ensemble.forwarded_count);
+    out.gauge(
         "conclave_log_queue_bytes",
-        "gauge",
         "Bytes waiting to be written to the transaction log",
-        static_cast<std::int64_t>(from.log_queue_size)
+        from.log_queue_size
     );
     if (from.links.empty()) {
         return;
     }
     out.head("conclave_peer_up", "gauge", "1 while this server is connected to that server");
     for (const link_facts& each : from.links) {
-        out.sample(
-            "conclave_peer_up",
-            {{"server", std::to_string(each.id.value)}},
-            std::int64_t{each.is_up}
-        );
+        out.sample("conclave_peer_up", {{"server", std::to_string(each.id.value)}}, each.is_up);
     }
     out.head("conclave_peer_queue_bytes", "gauge", "Bytes waiting to be sent to that server");
     for (const link_facts& each : from.links) {
         out.sample(
             "conclave_peer_queue_bytes",
             {{"server", std::to_string(each.id.value)}},
-            static_cast<std::int64_t>(each.queued_size)
+            each.queued_size
         );
     }
 }
@@ -183,11 +175,7 @@ void add_talk(prometheus::exposition& out, const talk_facts& talk) {
     const auto family = [&](bytes_view name, bytes_view help, auto member) {
         out.head(name, "counter", help);
         for (const zookeeper::operation_count& each : talk.operations) {
-            out.sample(
-                name,
-                {{"operation", info_of(each.type).name}},
-                static_cast<std::int64_t>(each.*member)
-            );
+            out.sample(name, {{"operation", info_of(each.type).name}}, each.*member);
         }
     };
     if (!talk.operations.empty()) {
@@ -202,11 +190,10 @@ void add_talk(prometheus::exposition& out, const talk_facts& talk) {
             &zookeeper::operation_count::octets
         );
     }
-    out.single(
+    out.counter(
         "conclave_slow_requests_total",
-        "counter",
         "Requests that took longer than slowRequestThresholdMs",
-        static_cast<std::int64_t>(talk.slow_count)
+        talk.slow_count
     );
     if (talk.prefixes.empty()) {
         return;
@@ -221,7 +208,7 @@ void add_talk(prometheus::exposition& out, const talk_facts& talk) {
         if (&each - talk.prefixes.data() == prefix_count_max) {
             break;
         }
-        out.sample(top, {{"prefix", each.name}}, static_cast<std::int64_t>(each.count));
+        out.sample(top, {{"prefix", each.name}}, each.count);
     }
 }
 
@@ -264,37 +251,31 @@ void add_state(prometheus::exposition& out, const measured_facts& from) {
     const core::status& status = from.server.status;
     const core::counters& counted = from.server.counters;
     out.head("conclave_build_info", "gauge", "The version of the server; always 1");
-    out.sample("conclave_build_info", {{"version", from.server.version}}, std::int64_t{1});
+    out.sample("conclave_build_info", {{"version", from.server.version}}, 1);
     out.head("conclave_role", "gauge", "1 for the current role of the server");
     for (const bytes_view role : {"standalone", "leader", "follower", "observer"}) {
         const bool is_it = status.serving && from.server.mode == role;
-        out.sample("conclave_role", {{"role", role}}, std::int64_t{is_it});
+        out.sample("conclave_role", {{"role", role}}, is_it);
     }
-    const auto gauge = [&out](bytes_view name, bytes_view help, auto value) {
-        out.single(name, "gauge", help, static_cast<std::int64_t>(value));
-    };
-    const auto counter = [&out](bytes_view name, bytes_view help, auto value) {
-        out.single(name, "counter", help, static_cast<std::int64_t>(value));
-    };
-    gauge("conclave_serving", "1 while the server serves clients", status.serving);
-    gauge(
+    out.gauge("conclave_serving", "1 while the server serves clients", status.serving);
+    out.gauge(
         "conclave_writes_refused",
         "1 while writes are refused because the disk is full",
         status.writes_refused
     );
-    gauge(
+    out.gauge(
         "conclave_last_applied_zxid",
         "Zxid of the newest applied transaction",
         status.last_applied.value
     );
-    gauge("conclave_watchers", "Connections that have a watch", status.watcher_count);
-    gauge("conclave_watched_paths", "Paths that have a watch", status.watched_path_count);
-    gauge("conclave_checkpoint_size_bytes", "Size of the checkpoint on disk", from.sizes.data);
-    gauge("conclave_log_size_bytes", "Size of the transaction log on disk", from.sizes.log);
-    counter("conclave_checkpoints_total", "Checkpoints written", counted.checkpoints);
-    counter("conclave_sessions_opened_total", "Sessions opened", counted.sessions_opened);
-    counter("conclave_sessions_expired_total", "Sessions expired", counted.sessions_expired);
-    counter(
+    out.gauge("conclave_watchers", "Connections that have a watch", status.watcher_count);
+    out.gauge("conclave_watched_paths", "Paths that have a watch", status.watched_path_count);
+    out.gauge("conclave_checkpoint_size_bytes", "Size of the checkpoint on disk", from.sizes.data);
+    out.gauge("conclave_log_size_bytes", "Size of the transaction log on disk", from.sizes.log);
+    out.counter("conclave_checkpoints_total", "Checkpoints written", counted.checkpoints);
+    out.counter("conclave_sessions_opened_total", "Sessions opened", counted.sessions_opened);
+    out.counter("conclave_sessions_expired_total", "Sessions expired", counted.sessions_expired);
+    out.counter(
         "conclave_connections_throttled_total",
         "Connections closed because of connection_throttle_tokens",
         counted.connections_throttled
@@ -302,57 +283,53 @@ void add_state(prometheus::exposition& out, const measured_facts& from) {
 }
 
 void add_ensemble(prometheus::exposition& out, const replica::ensemble_status& ensemble) {
-    const auto gauge = [&out](bytes_view name, bytes_view help, auto value) {
-        out.single(name, "gauge", help, static_cast<std::int64_t>(value));
-    };
-    gauge(
+    out.gauge(
         "conclave_epoch", "Epoch of the leader; 0 without a leader", ensemble.current_epoch.value
     );
-    gauge(
+    out.gauge(
         "conclave_has_leader", "1 while the server knows a leader", ensemble.leader != server_id{}
     );
-    out.single(
+    out.gauge(
         "conclave_leaderless_seconds",
-        "gauge",
         "Time since the server lost its leader; 0 with a leader",
         static_cast<double>(ensemble.leaderless_ms) / 1000
     );
-    gauge(
+    out.gauge(
         "conclave_quarantined", "1 while the server is quarantined", !ensemble.quarantine.empty()
     );
-    gauge(
+    out.gauge(
         "conclave_committed_zxid",
         "Zxid of the newest committed transaction",
         ensemble.committed.value
     );
-    gauge(
+    out.gauge(
         "conclave_logged_zxid",
         "Zxid of the newest transaction in the log",
         ensemble.last_logged.value
     );
-    gauge(
+    out.gauge(
         "conclave_proposals_in_flight",
         "Writes received by this server and not applied yet",
         ensemble.in_flight_count
     );
-    gauge(
+    out.gauge(
         "conclave_proposals_in_flight_bytes",
         "Size of the writes not applied yet",
         ensemble.in_flight_size
     );
-    gauge(
+    out.gauge(
         "conclave_forwarded_in_flight",
         "Writes received by the leader from other servers and not applied yet",
         ensemble.forwarded_count
     );
-    gauge(
+    out.gauge(
         "conclave_unsaved_bytes",
         "Size of the changes that are not in a checkpoint yet",
         ensemble.unsaved_size
     );
     out.head("conclave_elections_total", "counter", "Election and replication events");
     zab::core_counters::for_each(ensemble.counted, [&out](bytes_view name, std::uint64_t count) {
-        out.sample("conclave_elections_total", {{"event", name}}, static_cast<std::int64_t>(count));
+        out.sample("conclave_elections_total", {{"event", name}}, count);
     });
     out.head(
         "conclave_follower_lag_transactions",
@@ -372,19 +349,13 @@ void add_ensemble(prometheus::exposition& out, const replica::ensemble_status& e
 }
 
 void add_process(prometheus::exposition& out, const process_facts& process) {
-    out.single(
-        "process_cpu_seconds_total", "counter", "CPU time used by the server", process.cpu_seconds
+    out.counter("process_cpu_seconds_total", "CPU time used by the server", process.cpu_seconds);
+    out.gauge(
+        "process_resident_memory_bytes", "Resident memory of the server", process.memory_resident
     );
-    out.single(
-        "process_resident_memory_bytes",
-        "gauge",
-        "Resident memory of the server",
-        static_cast<std::int64_t>(process.memory_resident)
-    );
-    out.single("process_open_fds", "gauge", "Open file descriptors", process.open_descriptor_count);
-    out.single(
+    out.gauge("process_open_fds", "Open file descriptors", process.open_descriptor_count);
+    out.gauge(
         "process_max_fds",
-        "gauge",
         "Maximum number of open file descriptors",
         process.open_descriptor_count_max
     );
