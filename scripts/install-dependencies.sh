@@ -26,7 +26,7 @@ test_packages=(
     btrfs-progs
     catch2
     clang-14 libclang-rt-14-dev llvm-14
-    clang-format-14 clang-tidy-14 flake8 mypy shellcheck
+    clang-format-14 clang-tidy-14 libclang-14-dev llvm-14-dev flake8 mypy shellcheck
     collectd-core
     debhelper lintian
     default-jdk-headless doxygen etcd-client etcd-server libcurator-discovery-java libcurator-recipes-java

@@ -1,9 +1,10 @@
 """Shared by the checks of scripts/lint.py: their findings, and a way to run other programs."""
 
+import os
 import re
 import subprocess
 from pathlib import Path
-from typing import List, NamedTuple, Sequence, Tuple
+from typing import Dict, List, NamedTuple, Optional, Sequence, Tuple
 
 WHOLE_FILE = 0
 """The line of a finding that says why its file was not checked."""
@@ -25,10 +26,11 @@ class Finding(NamedTuple):
         return f"{self.file}: {self.text}" if self.line == WHOLE_FILE else f"{self.file}:{self.line}: {self.text}"
 
 
-def run(command: Sequence[str], root: Path) -> List[str]:
+def run(command: Sequence[str], root: Path, variables: Optional[Dict[str, str]] = None) -> List[str]:
     """The lines that a program prints; its exit code must say only whether it found something."""
     try:
-        done = subprocess.run(command, cwd=root, capture_output=True, text=True, errors="replace", check=False)
+        done = subprocess.run(command, cwd=root, capture_output=True, text=True, errors="replace", check=False,
+                              env={**os.environ, **(variables or {})})
     except FileNotFoundError as error:
         raise CannotCheck(f"{command[0]} is not installed: run scripts/install-dependencies.sh") from error
     if done.returncode not in (0, 1) or "Traceback (most recent call last)" in done.stderr:

@@ -19,6 +19,7 @@ from linting.prose_rules import odd_constructions  # noqa: E402
 from linting.prose_text import passages  # noqa: E402
 from linting.simple_checks import problems_of_subject  # noqa: E402
 
+PLUGIN_CACHE = tempfile.TemporaryDirectory()  # for all tests, as the plugin takes seconds to compile
 BAD_FORMAT = "int  doubled(int value);\n"
 BAD_NAME = "int DoubledValue(int value);\n"
 BAD_PYTHON = "import os\n"
@@ -49,6 +50,8 @@ class Checkout(unittest.TestCase):
         for name in (".clang-format", ".clang-tidy", ".flake8", ".mypy.ini"):
             shutil.copy(SOURCE / name, self.root)
         (self.root / "scripts/linting").mkdir(parents=True)
+        (self.root / ".cache/conclave").mkdir(parents=True)
+        (self.root / ".cache/conclave/lint-plugin").symlink_to(PLUGIN_CACHE.name)
         self.git("init", "--quiet", "--initial-branch=main")
         self.write("old.cpp", BAD_COMMENT + BAD_FORMAT + BAD_NAME + "int wanted(int);\n")
         self.write("old.py", BAD_PYTHON + "\n\n" + BAD_TYPES)
@@ -215,6 +218,11 @@ class Files(Checkout):
         self.append("new.hpp", "using counter = int;\n")
         self.expect("new.cpp:3: invalid case style")
         self.assertEqual(len(list((self.root / ".cache/conclave/lint").iterdir())), len(entries) + 2)
+
+    def test_a_fault_in_a_macro_or_a_template_of_a_system_header_is_found(self):
+        self.write("new.cpp", "#include <memory>\n#include <sys/cdefs.h>\n\n__BEGIN_DECLS\n" + BAD_NAME + "__END_DECLS\n\n"
+                              "int through_library() {\n    int* none = nullptr;\n    return **std::addressof(none);\n}\n")
+        self.expect("new.cpp:5: invalid case style", "new.cpp:10: Dereference of null pointer")
 
     def test_an_assertion_that_moves_its_operand_is_right(self):
         self.write("test/new_test.cpp", "#include <utility>\n\n#define REQUIRE(x) (void)(x), (void)(x)\n\n"
