@@ -3,8 +3,6 @@
 #include "client/shell/text_input.hpp"
 #include "client/shell/word_probe.hpp"
 
-#include <conclave/client/tls.hpp>
-#include <conclave/server_list.hpp>
 #include <conclave/text.hpp>
 
 #include <fmt/format.h>
@@ -29,7 +27,7 @@ std::vector<client::server_address> named_servers(const shell& in) {
 
 /// The result of asking all servers for their endpoints.
 struct search {
-    std::vector<admin_endpoint> found;
+    std::vector<http_address> found;
     std::string obstacle; ///< why the first server's cannot be used
     bool was_answered = false;
 };
@@ -37,9 +35,9 @@ struct search {
 /// Whether the endpoint is best reached under the name that the user has given for its server. That
 /// holds if it listens everywhere, and for HTTPS at the same address: certificates carry names.
 bool shares_host(
-    const admin_endpoint& named, const client::server_address& server, const word_answer& said
+    const http_address& named, const client::server_address& server, const whole_answer& said
 ) {
-    const std::string same_address = to_string(endpoint{named.at.host, server.port});
+    const std::string same_address = host_and_port({named.at.host, server.port});
     return named.at.host == "0.0.0.0" || named.at.host == "::" ||
            (named.is_encrypted && std::ranges::count(said.addresses, same_address) != 0);
 }
@@ -47,7 +45,7 @@ bool shares_host(
 /// Adds the endpoint as it is seen from here.
 /// @param wants_tls  then an answer without TLS must not decide who gets the token
 void take_endpoint(
-    search& to, const client::server_address& server, const word_answer& said, bool wants_tls
+    search& to, const client::server_address& server, const whole_answer& said, bool wants_tls
 ) {
     const server_identity identity = identity_in(said.text);
     if (said.failed || identity.id.empty()) {
@@ -87,14 +85,12 @@ void take_endpoint(
 search search_endpoints(shell& in) {
     search result;
     const std::vector<client::server_address> servers = named_servers(in);
-    const std::vector<word_answer> said = ask_client_ports(in, servers, "admn", identity_limit);
+    const std::vector<whole_answer> said = ask_client_ports(in, servers, "admn", identity_limit);
     for (std::size_t at = 0; at < servers.size(); ++at) {
         take_endpoint(result, servers[at], said[at], in.chosen().session.tls != nullptr);
         if (said[at].failed && result.obstacle.empty() && !result.was_answered) {
             result.obstacle = fmt::format(
-                "cannot reach {}: {}",
-                to_string(endpoint{servers[at].host, servers[at].port}),
-                said[at].failed.message()
+                "cannot reach {}: {}", host_and_port(servers[at]), said[at].failed.message()
             );
         }
     }
@@ -117,26 +113,21 @@ outcome<std::string> proof_in(const std::string& token_file) {
     return fmt::format("Authorization: Bearer {}\r\n", token);
 }
 
-/// The JSON of an answer over HTTP/1.0.
-outcome<answer_json> body_of(const std::string& response) {
-    const std::size_t head_end = response.find("\r\n\r\n");
-    const bool is_http = response.starts_with("HTTP/") && head_end != std::string::npos;
-    answer_json body =
-        is_http ? answer_json::parse(response.substr(head_end + 4), nullptr, false) : answer_json{};
-    if (!is_http || !body.is_object()) {
+outcome<answer_json> body_of(const http_response& response) {
+    answer_json body = answer_json::parse(response.body, nullptr, false);
+    if (!body.is_object()) {
         return failed_because(
             "there is no admin endpoint of Conclave at this address, or it needs https:// before it"
         );
     }
-    const std::string status = response.substr(response.find(' ') + 1, 3);
-    if (status == "401") {
+    if (response.status == "401") {
         return failed_because(
             "authentication required: the admin endpoint needs the token of operators. Name a file "
             "that contains it with --token-file; on the server, that is admin.tokenFile, or "
             "admin-token in dataDir"
         );
     }
-    if (status != "200") {
+    if (response.status != "200") {
         const auto detail = body.find("detail");
         const bool is_text = detail != body.end() && detail->is_string();
         return failed_because(is_text ? detail->get<std::string>() : "it was refused");
@@ -144,19 +135,7 @@ outcome<answer_json> body_of(const std::string& response) {
     return body;
 }
 
-/// Without options for TLS, HTTPS trusts the authorities of the system.
-client::settings security_for(const shell& in, const admin_endpoint& at) {
-    if (!at.is_encrypted) {
-        return {};
-    }
-    client::settings security = in.chosen().session;
-    if (!security.tls) {
-        security.tls = client::make_tls_context({});
-    }
-    return security;
-}
-
-std::string_view remedy_for(const word_answer& said) {
+std::string_view remedy_for(const whole_answer& said) {
     if (said.is_encrypted && said.is_connected) {
         return "for HTTPS, --tls-ca names the authority of its certificate, which must carry this "
                "host name (or use --tls-any-host), and --tls-certificate names yours";
@@ -166,17 +145,12 @@ std::string_view remedy_for(const word_answer& said) {
 
 } // namespace
 
-std::string to_string(const admin_endpoint& of) {
-    const std::string address = to_string(endpoint{of.at.host, of.at.port});
-    return of.is_encrypted ? std::string{encrypted_scheme} + address : address;
-}
-
 bool is_loopback(std::string_view host) {
     return host == "localhost" || host.starts_with("127.") || host == "::1";
 }
 
-outcome<admin_endpoint> parse_admin_endpoint(const std::string& text, std::uint16_t usual_port) {
-    admin_endpoint found;
+outcome<http_address> parse_admin_endpoint(const std::string& text, std::uint16_t usual_port) {
+    http_address found;
     std::string_view address = text;
     for (const std::string_view scheme : {encrypted_scheme, std::string_view{"http://"}}) {
         if (address.starts_with(scheme)) {
@@ -205,7 +179,7 @@ server_identity identity_in(std::string_view answer) {
     return {line_value(answer, "Server"), line_value(answer, "Admin")};
 }
 
-outcome<admin_endpoint> find_admin_endpoint(shell& in) {
+outcome<http_address> find_admin_endpoint(shell& in) {
     if (!in.chosen().admin.empty()) {
         return parse_admin_endpoint(in.chosen().admin);
     }
@@ -221,32 +195,29 @@ outcome<admin_endpoint> find_admin_endpoint(shell& in) {
             {}}};
     }
     const std::vector<client::server_address> servers = named_servers(in);
-    return admin_endpoint{{servers.empty() ? "127.0.0.1" : servers.front().host, usual_admin_port}};
+    return http_address{{servers.empty() ? "127.0.0.1" : servers.front().host, usual_admin_port}};
 }
 
-std::vector<admin_endpoint> find_admin_endpoints(shell& in) {
+std::vector<http_address> find_admin_endpoints(shell& in) {
     if (!in.chosen().admin.empty()) {
         const auto named = parse_admin_endpoint(in.chosen().admin);
-        return named ? std::vector{*named} : std::vector<admin_endpoint>{};
+        return named ? std::vector{*named} : std::vector<http_address>{};
     }
     return search_endpoints(in).found;
 }
 
 outcome<answer_json> ask_admin(
-    shell& in, const admin_endpoint& at, std::string_view target, const std::string& token_file
+    shell& in, const http_address& at, std::string_view target, const std::string& token_file
 ) {
     const auto proof = proof_in(token_file);
     if (!proof) {
         return unexpected{proof.error()};
     }
-    const std::string request = fmt::format(
-        "GET {} HTTP/1.0\r\nHost: {}\r\n{}\r\n",
-        target,
-        to_string(endpoint{at.at.host, at.at.port}),
-        *proof
-    );
-    const word_answer said =
-        ask_servers(in.loop(), {at.at}, request, answer_limit, security_for(in, at)).front();
+    const client::settings& chosen = in.chosen().session;
+    const client::settings security = at.is_encrypted ? security_for_https(chosen) : chosen;
+    const whole_answer said =
+        send_http(in.loop(), at, security, {"GET", std::string{target}, *proof}, reading::whole)
+            .take_answer({clock::now() + answer_limit});
     if (said.failed) {
         return unexpected{failure{
             said.failed == std::errc::interrupted ? exit_code::interrupted
@@ -260,7 +231,7 @@ outcome<answer_json> ask_admin(
             {},
             {}}};
     }
-    return body_of(said.text);
+    return body_of(split_response(said.text));
 }
 
 } // namespace conclave::shell

@@ -1,6 +1,7 @@
 /// The admin endpoint of the servers: where it is, and what it answers.
 #pragma once
 
+#include "client/shell/http_client.hpp"
 #include "client/shell/shell.hpp"
 
 #include <nlohmann/json_fwd.hpp>
@@ -11,20 +12,12 @@
 
 namespace conclave::shell {
 
-struct admin_endpoint {
-    client::server_address at;
-    bool is_encrypted = false; ///< it accepts only HTTPS
-};
-
-/// "[https://]host:port"
-[[nodiscard]] std::string to_string(const admin_endpoint& of);
-
 inline constexpr std::uint16_t usual_admin_port = 2180;
 
 [[nodiscard]] bool is_loopback(std::string_view host);
 
 /// Reads "[https://]host[:port]".
-[[nodiscard]] outcome<admin_endpoint>
+[[nodiscard]] outcome<http_address>
 parse_admin_endpoint(const std::string& text, std::uint16_t usual_port = usual_admin_port);
 
 /// The answer of a server to the four-letter word `admn`. Other servers than Conclave's, and
@@ -40,16 +33,16 @@ struct server_identity {
 ///
 /// An endpoint that listens only on the loopback address of another machine cannot be used: the
 /// failure says so. For servers that do not know the question it is port 2180 of the first one.
-[[nodiscard]] outcome<admin_endpoint> find_admin_endpoint(shell& in);
+[[nodiscard]] outcome<http_address> find_admin_endpoint(shell& in);
 
 /// The endpoint that the user has named, or else all that the servers of the shell name and that
 /// can be reached from here.
-[[nodiscard]] std::vector<admin_endpoint> find_admin_endpoints(shell& in);
+[[nodiscard]] std::vector<http_address> find_admin_endpoints(shell& in);
 
 /// Gets a JSON object, with the token of the first line of `token_file` ("": none). HTTPS uses
 /// the shell's options for TLS.
 [[nodiscard]] outcome<nlohmann::ordered_json> ask_admin(
-    shell& in, const admin_endpoint& at, std::string_view target, const std::string& token_file
+    shell& in, const http_address& at, std::string_view target, const std::string& token_file
 );
 
 } // namespace conclave::shell

@@ -45,7 +45,7 @@ std::string configuration_of(shell& in) {
 
 /// Completes what is known with what the endpoint says about links between the servers.
 void add_links(shell& in, std::vector<ensemble_member>& members) {
-    const std::vector<admin_endpoint> endpoints = find_admin_endpoints(in);
+    const std::vector<http_address> endpoints = find_admin_endpoints(in);
     if (endpoints.empty()) {
         return;
     }

@@ -172,7 +172,7 @@ void prompt::look_around() {
     if (!at) {
         return;
     }
-    const word_answer said = ask_client_ports(of_, {*at}, "srvr", role_limit).front();
+    const whole_answer said = ask_client_ports(of_, {*at}, "srvr", role_limit).front();
     role_ = line_value(said.text, "Mode");
 }
 

@@ -1,6 +1,7 @@
 /// Four-letter words: what servers tell operators, without a session.
 #pragma once
 
+#include "client/shell/exchange.hpp"
 #include "client/shell/shell.hpp"
 
 #include <conclave/client/settings.hpp>
@@ -11,20 +12,10 @@
 
 namespace conclave::shell {
 
-/// What one server has said.
-struct word_answer {
-    std::error_code failed;             ///< why there is no answer
-    std::string text;                   ///< 64 MiB at most
-    bool is_this_machine = false;       ///< the server runs where this program does
-    std::vector<std::string> addresses; ///< "IP:port" that its name stands for, in any order
-    bool is_connected = false;          ///< a program listens there
-    bool is_encrypted = false;          ///< the answer came over TLS
-};
-
 /// Sends `word` to all servers at once, and waits for `limit` at most. The answers are in the order
 /// of the servers. Ctrl-C ends the wait: what is missing then is `std::errc::interrupted`.
 /// @param security  only its members for TLS count
-[[nodiscard]] std::vector<word_answer> ask_servers(
+[[nodiscard]] std::vector<whole_answer> ask_servers(
     event_loop& loop,
     const std::vector<client::server_address>& servers,
     std::string_view word,
@@ -34,7 +25,7 @@ struct word_answer {
 
 /// Asks with the shell's options for TLS. A port that does not answer that way is asked again
 /// without TLS, because the options may be meant for the admin endpoint.
-[[nodiscard]] std::vector<word_answer> ask_client_ports(
+[[nodiscard]] std::vector<whole_answer> ask_client_ports(
     shell& in,
     const std::vector<client::server_address>& servers,
     std::string_view word,

@@ -7,8 +7,9 @@
 
 namespace conclave::client {
 
-void dialer::start(callback done) {
+void dialer::start(callback done, bool shuffles_addresses) {
     done_ = std::move(done);
+    shuffles_addresses_ = shuffles_addresses;
     error_code is_name;
     const auto address = asio::ip::make_address(server_.host, is_name);
     if (!is_name) { // there is nothing to look up, for which Asio would start a thread
@@ -35,7 +36,9 @@ void dialer::connect() {
     if (!done_) {
         return;
     }
-    std::shuffle(endpoints_.begin(), endpoints_.end(), std::minstd_rand{std::random_device{}()});
+    if (shuffles_addresses_) {
+        std::ranges::shuffle(endpoints_, std::minstd_rand{std::random_device{}()});
+    }
     asio::async_connect(
         socket_,
         endpoints_,
@@ -53,6 +56,10 @@ void dialer::open() {
     if (!done_) {
         return;
     }
+    error_code unknown; // then it counts as another machine
+    const auto here = socket_.local_endpoint(unknown).address();
+    is_this_machine_ = !unknown && here == socket_.remote_endpoint(unknown).address();
+    has_connected_ = true;
     error_code ignored; // a connection without it is slower, not wrong
     socket_.set_option(tcp::no_delay{true}, ignored);
     stream_ = make_stream(std::move(socket_), chosen_, server_.host);

@@ -5,7 +5,6 @@
 #include "client/shell/shell.hpp"
 #include "client/shell/word_probe.hpp"
 
-#include <conclave/server_list.hpp>
 #include <conclave/text.hpp>
 
 #include <fmt/format.h>
@@ -27,16 +26,12 @@ using table_row = std::vector<std::string>;
 /// A server that was asked.
 struct asked_server {
     client::server_address at;
-    word_answer said;
+    whole_answer said;
 
     [[nodiscard]] bool is_serving() const {
         return !said.failed && !line_value(said.text, "Mode").empty();
     }
 };
-
-std::string address_text(const client::server_address& server) {
-    return to_string(endpoint{server.host, server.port});
-}
 
 /// "3.9.4-conclave-0.1.0, built on ..." is "3.9.4" and "0.1.0"; ZooKeeper has only the first.
 std::pair<std::string, std::string> versions_in(std::string_view text) {
@@ -61,18 +56,18 @@ void add_version(table_row& to, std::string_view text, const screen& output) {
 }
 
 table_row row_of(const asked_server& server, const screen& output) {
-    const word_answer& said = server.said;
+    const whole_answer& said = server.said;
     if (said.failed) {
-        return {address_text(server.at), fmt::format("down: {}", said.failed.message())};
+        return {host_and_port(server.at), fmt::format("down: {}", said.failed.message())};
     }
     if (!server.is_serving()) {
         const std::string first{text::trim(said.text.substr(0, said.text.find('\n')))};
         return {
-            address_text(server.at),
+            host_and_port(server.at),
             first.empty() ? "closed the connection" : "says: " + text::printable(first)};
     }
     table_row made{
-        address_text(server.at),
+        host_and_port(server.at),
         line_value(said.text, "Mode"),
         line_value(said.text, "Node count"),
         line_value(said.text, "Connections"),
@@ -93,7 +88,7 @@ void ask_more(
         });
     });
     more.resize(std::min(more.size(), servers_max - std::min(servers_max, asked.size())));
-    std::vector<word_answer> said = ask_client_ports(in, more, "srvr", answer_limit);
+    std::vector<whole_answer> said = ask_client_ports(in, more, "srvr", answer_limit);
     for (std::size_t at = 0; at < more.size(); ++at) {
         const std::vector<std::string>& addresses = said[at].addresses;
         const bool is_known = std::any_of(asked.begin(), asked.end(), [&](const asked_server& one) {
@@ -146,7 +141,7 @@ hidden_members find_hidden(
         }
     }
     std::set<std::string> ids;
-    for (const word_answer& each : ask_client_ports(in, running, "admn", answer_limit)) {
+    for (const whole_answer& each : ask_client_ports(in, running, "admn", answer_limit)) {
         ids.insert(identity_in(each.text).id);
     }
     const bool is_each_identified = !ids.contains("") && ids.size() == running.size();
@@ -178,7 +173,7 @@ hidden_members find_hidden(
 }
 
 /// The endpoint that the user has named, or the usual port of each host.
-std::vector<admin_endpoint> takeover_endpoints(shell& in, const std::vector<asked_server>& asked) {
+std::vector<http_address> takeover_endpoints(shell& in, const std::vector<asked_server>& asked) {
     if (!in.chosen().admin.empty()) {
         return find_admin_endpoints(in);
     }
@@ -191,7 +186,7 @@ std::vector<admin_endpoint> takeover_endpoints(shell& in, const std::vector<aske
     }
     constexpr std::chrono::milliseconds limit{500}; // a firewall must not delay the command
     const auto said = ask_servers(in.loop(), usual, "GET /livez HTTP/1.0\r\n\r\n", limit);
-    std::vector<admin_endpoint> found;
+    std::vector<http_address> found;
     for (std::size_t at = 0; at < usual.size(); ++at) {
         if (!said[at].failed) {
             found.push_back({usual[at]});
@@ -208,7 +203,7 @@ void add_takeovers(shell& in, const std::vector<asked_server>& asked, answer::ta
     if (is_conclave) {
         return;
     }
-    for (const admin_endpoint& each : takeover_endpoints(in, asked)) {
+    for (const http_address& each : takeover_endpoints(in, asked)) {
         auto said = ask_admin(in, each, "/v1/takeover", in.chosen().token_file);
         if (!said || !said->contains("lag_ms")) {
             continue;

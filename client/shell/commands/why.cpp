@@ -154,7 +154,7 @@ void add_addresses(shell& in, const std::string& target, answer_json& told) {
     if (!lacks_one("holders") && !lacks_one("waiters")) {
         return;
     }
-    for (const admin_endpoint& each : find_admin_endpoints(in)) {
+    for (const http_address& each : find_admin_endpoints(in)) {
         const auto other = ask_admin(in, each, target, in.chosen().token_file);
         for (const char* const list : {"holders", "waiters"}) {
             const answer_json& known = other ? member(*other, list) : answer_json{};

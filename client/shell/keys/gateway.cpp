@@ -1,6 +1,5 @@
 #include "client/shell/keys/gateway.hpp"
 
-#include <conclave/client/tls.hpp>
 #include <conclave/text.hpp>
 
 #include <fmt/format.h>
@@ -67,7 +66,7 @@ outcome<json> first_of(outcome<gateway::stream> opened) {
 
 } // namespace
 
-gateway::gateway(shell& in, std::vector<port> ports, client::settings security)
+gateway::gateway(shell& in, std::vector<http_address> ports, client::settings security)
     : in_(in)
     , ports_(std::move(ports))
     , security_(std::move(security))
@@ -82,11 +81,9 @@ outcome<gateway> gateway::find(shell& in) {
     if (!ports) {
         return unexpected{ports.error()};
     }
-    client::settings security = in.chosen().session;
-    if (!security.tls && std::ranges::any_of(*ports, &port::is_encrypted)) {
-        security.tls = client::make_tls_context({});
-    }
-    return gateway{in, *std::move(ports), std::move(security)};
+    const client::settings& chosen = in.chosen().session;
+    const bool uses_tls = std::ranges::any_of(*ports, &http_address::is_encrypted);
+    return gateway{in, *std::move(ports), uses_tls ? security_for_https(chosen) : chosen};
 }
 
 outcome<json> gateway::call_once(std::string_view path, const json& request) {
@@ -162,40 +159,23 @@ outcome<> gateway::log_in() {
 }
 
 outcome<gateway::stream> gateway::attempt(std::string_view path, const std::string& body) {
-    const port& to = ports_.front();
-    std::string request = fmt::format(
-        "POST /v3/{} HTTP/1.0\r\nHost: {}\r\nGrpc-Metadata-Hasleader: true\r\n{}Content-Length: "
-        "{}\r\n\r\n{}",
-        path,
-        address_of(to),
-        token_ && !token_->empty() ? "Authorization: " + *token_ + "\r\n" : "",
-        body.size(),
-        body
-    );
-    auto lines = line_exchange::begin(
-        in_.loop(),
-        to.at,
-        to.is_encrypted ? security_ : client::settings{},
-        std::move(request),
-        limit_after(in_.chosen().open_limit)
-    );
-    was_sent_ = lines.has_value();
-    if (!lines) {
-        return broken(
-            to.is_encrypted ? "cannot connect with TLS to" : "cannot connect to", lines.error()
-        );
+    const http_address& to = ports_.front();
+    const std::string proof =
+        token_ && !token_->empty() ? "Authorization: " + *token_ + "\r\n" : "";
+    const http_request request{
+        "POST", fmt::format("/v3/{}", path), "Grpc-Metadata-Hasleader: true\r\n" + proof, body};
+    exchange lines = send_http(in_.loop(), to, security_, request, reading::by_line);
+    const std::error_code failed = lines.await_connection(limit_after(in_.chosen().open_limit));
+    was_sent_ = !failed;
+    if (failed) {
+        return broken(to.is_encrypted ? "cannot connect with TLS to" : "cannot connect to", failed);
     }
     // The head adds nothing: an error is described in the body too.
-    const wait_limit limit = limit_after(attempt_limit_);
-    auto line = lines->next_line(limit);
-    while (line && !line->empty()) {
-        line = lines->next_line(limit);
-    }
-    auto first = response_in(line ? lines->next_line(limit) : line);
+    auto first = response_in(first_body_line(lines, limit_after(attempt_limit_)));
     if (!first) {
         return unexpected{first.error()};
     }
-    return stream{*std::move(lines), *std::move(first)};
+    return stream{std::move(lines), *std::move(first)};
 }
 
 outcome<json> gateway::response_in(const result<std::string, std::error_code>& line) {
@@ -214,7 +194,7 @@ outcome<json> gateway::response_in(const result<std::string, std::error_code>& l
     if (!response.contains("header")) {
         return failed_because(fmt::format(
             "{} does not answer as a port for etcd clients does: check --etcd",
-            address_of(ports_.front())
+            host_and_port(ports_.front().at)
         ));
     }
     const std::string reason = text_of(response, "cancel_reason");
@@ -233,7 +213,7 @@ unexpected<failure> gateway::broken(std::string_view what, const std::error_code
         fmt::format(
             "{} {}: {}{}",
             what,
-            address_of(ports_.front()),
+            host_and_port(ports_.front().at),
             why.message(),
             was_answered_ ? "" : "; check that it serves etcd clients, and the options for TLS"
         ),

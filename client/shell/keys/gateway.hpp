@@ -1,7 +1,7 @@
 /// A client of etcd's JSON gateway.
 #pragma once
 
-#include "client/shell/keys/line_exchange.hpp"
+#include "client/shell/http_client.hpp"
 #include "client/shell/keys/ports.hpp"
 #include "client/shell/keys/records.hpp"
 
@@ -10,14 +10,14 @@
 namespace conclave::shell::keys {
 
 /// Logs in when that is needed, and goes on to the next server when one fails. Each call is a
-/// request in HTTP/1.0, whose response is plain lines of JSON until the connection closes.
+/// request whose response is plain lines of JSON.
 ///
 /// A failure has `exit_code::not_connected` if another attempt may succeed. Owner: one command.
 class gateway {
 public:
     /// The responses of one call.
     struct stream {
-        line_exchange lines;
+        exchange lines;
         json first;
     };
 
@@ -47,7 +47,7 @@ public:
     void set_stop(std::function<bool()> is_stopped) { is_stopped_ = std::move(is_stopped); }
 
 private:
-    gateway(shell& in, std::vector<port> ports, client::settings security);
+    gateway(shell& in, std::vector<http_address> ports, client::settings security);
 
     [[nodiscard]] wait_limit limit_after(std::chrono::milliseconds time) const;
     [[nodiscard]] outcome<stream>
@@ -59,7 +59,7 @@ private:
     broken(std::string_view what, const std::error_code& why) const;
 
     shell& in_;
-    std::vector<port> ports_; ///< the first one is in use
+    std::vector<http_address> ports_; ///< the first one is in use
     client::settings security_;
     std::chrono::milliseconds attempt_limit_;
     clock::time_point end_ = clock::time_point::max();

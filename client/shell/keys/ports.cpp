@@ -1,10 +1,8 @@
 #include "client/shell/keys/ports.hpp"
 
 #include "client/shell/admin_endpoint.hpp"
-#include "client/shell/keys/line_exchange.hpp"
 #include "client/shell/word_probe.hpp"
 
-#include <conclave/server_list.hpp>
 #include <conclave/text.hpp>
 
 #include <fmt/format.h>
@@ -16,9 +14,9 @@ namespace conclave::shell::keys {
 namespace {
 
 /// Reads "[https://]host[:port],...".
-outcome<std::vector<port>> parse_ports(const std::string& list, bool prefers_tls) {
+outcome<std::vector<http_address>> parse_ports(const std::string& list, bool prefers_tls) {
     constexpr std::uint16_t etcd_port = 2379;
-    std::vector<port> ports;
+    std::vector<http_address> ports;
     for (const std::string_view each : text::split(list, ',')) {
         const auto read = parse_admin_endpoint(std::string{each}, etcd_port);
         if (!read) {
@@ -35,13 +33,13 @@ outcome<std::vector<port>> parse_ports(const std::string& list, bool prefers_tls
 }
 
 /// A server that hangs delays the command only briefly, unless no other one answers.
-std::vector<word_answer>
+std::vector<whole_answer>
 ask_identities(shell& in, const std::vector<client::server_address>& servers) {
     constexpr std::chrono::milliseconds brief{1000};
     const std::chrono::milliseconds limit = in.chosen().open_limit;
     const auto said = ask_servers(in.loop(), servers, "admn", std::min(brief, limit));
     const bool is_answered =
-        std::ranges::any_of(said, [](const word_answer& each) { return !each.failed; });
+        std::ranges::any_of(said, [](const whole_answer& each) { return !each.failed; });
     return is_answered || limit <= brief ? said : ask_servers(in.loop(), servers, "admn", limit);
 }
 
@@ -49,10 +47,11 @@ ask_identities(shell& in, const std::vector<client::server_address>& servers) {
 std::string identity_over_tls(shell& in, const client::server_address& server) {
     constexpr int line_count_max = 16;
     const wait_limit limit{clock::now() + in.chosen().open_limit};
-    auto asked = line_exchange::begin(in.loop(), server, in.chosen().session, "admn", limit);
+    exchange asked{in.loop(), server, in.chosen().session, "admn", reading::by_line};
+    const std::error_code failed = asked.await_connection(limit);
     std::string text;
-    for (int count = 0; asked && count < line_count_max; ++count) {
-        const auto line = asked->next_line(limit);
+    for (int count = 0; !failed && count < line_count_max; ++count) {
+        const auto line = asked.next_line(limit);
         if (!line) {
             break;
         }
@@ -62,9 +61,9 @@ std::string identity_over_tls(shell& in, const client::server_address& server) {
 }
 
 /// The port of one server as it is seen from here, or why there is none.
-result<port, std::string>
-port_of(shell& in, const client::server_address& server, word_answer said) {
-    const std::string name = address_of({server});
+result<http_address, std::string>
+port_of(shell& in, const client::server_address& server, whole_answer said) {
+    const std::string name = host_and_port(server);
     const bool wants_tls = in.chosen().session.tls != nullptr;
     if (wants_tls && identity_in(said.text).id.empty() && said.failed != std::errc::timed_out) {
         said.text = identity_over_tls(in, server);
@@ -79,7 +78,7 @@ port_of(shell& in, const client::server_address& server, word_answer said) {
         name,
         wants_tls ? "etcd.secureClientPort" : "etcd.clientPort"
     );
-    for (port each : named ? *named : std::vector<port>{}) {
+    for (http_address each : named ? *named : std::vector<http_address>{}) {
         if (wants_tls && !each.is_encrypted) {
             continue;
         }
@@ -88,7 +87,7 @@ port_of(shell& in, const client::server_address& server, word_answer said) {
                 "{0} serves etcd clients only on {1}: run this command on {0}, or set "
                 "etcd.clientPortAddress there",
                 server.host,
-                address_of(each)
+                host_and_port(each.at)
             );
             continue;
         }
@@ -104,11 +103,7 @@ port_of(shell& in, const client::server_address& server, word_answer said) {
 
 } // namespace
 
-std::string address_of(const port& which) {
-    return conclave::to_string(endpoint{which.at.host, which.at.port});
-}
-
-outcome<std::vector<port>> find_ports(shell& in) {
+outcome<std::vector<http_address>> find_ports(shell& in) {
     const shell_settings& chosen = in.chosen();
     if (!chosen.etcd.empty()) {
         return parse_ports(chosen.etcd, chosen.session.tls != nullptr);
@@ -121,7 +116,7 @@ outcome<std::vector<port>> find_ports(shell& in) {
         ));
     }
     const auto said = ask_identities(in, named->servers);
-    std::vector<port> ports;
+    std::vector<http_address> ports;
     std::string obstacle;
     for (std::size_t at = 0; at < said.size(); ++at) {
         if (const auto found = port_of(in, named->servers[at], said[at])) {
