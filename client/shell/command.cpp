@@ -74,7 +74,7 @@ command as_called(command of, const std::vector<std::string>& words) {
 
 std::string option_rules(const command& of, bool only_zkcli) {
     const bool is_all = only_zkcli || of.own_options.empty();
-    return is_all ? std::string{of.options} : fmt::format("{} {}", of.options, of.own_options);
+    return is_all ? of.options : fmt::format("{} {}", of.options, of.own_options);
 }
 
 std::string zkcli_usage_line(const command& of) {

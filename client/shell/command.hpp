@@ -4,6 +4,7 @@
 #include "client/shell/arguments.hpp"
 
 #include <span>
+#include <string>
 #include <string_view>
 
 namespace conclave::shell {
@@ -14,7 +15,6 @@ class shell;
 struct command {
     std::string_view name;
     std::string_view zkcli_usage; ///< follows the name where zkCli.sh prints it
-    std::string_view options;     ///< rules for `parse_arguments`
     std::size_t words_min = 0;
     std::size_t words_max = 0;
     std::size_t path_count = 0; ///< how many words, from the first on, are paths
@@ -31,7 +31,8 @@ struct command {
     bool is_long = false;
     /// Without a path, it is about the node that the shell is at.
     bool path_is_optional = false;
-    std::string_view own_options = {}; ///< further rules, which zkCli.sh does not have
+    std::string options = {};     ///< rules for `parse_arguments`, made from its page
+    std::string own_options = {}; ///< further rules, which zkCli.sh does not have
 };
 
 inline constexpr std::size_t any_number_of_words = static_cast<std::size_t>(-1);

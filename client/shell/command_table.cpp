@@ -34,69 +34,63 @@ runner bench;                                             // bench.cpp
 namespace {
 
 constexpr std::size_t any = any_number_of_words;
+constexpr bool only_here = false; // for `manual_option::is_in_zkcli`
 
 /// A command of zkCli.sh that needs a server.
-constexpr command known(
+command known(
     std::string_view name,
     std::string_view zkcli_usage,
-    std::string_view options,
     std::size_t words_min,
     std::size_t words_max,
     std::size_t path_count,
     runner* run
 ) {
-    return {name, zkcli_usage, options, words_min, words_max, path_count, run};
+    return {name, zkcli_usage, words_min, words_max, path_count, run};
 }
 
 /// A command that zkCli.sh does not have.
-constexpr command
+command
 own(std::string_view name,
-    std::string_view options,
     std::size_t words_min,
     std::size_t words_max,
     std::size_t path_count,
     runner* run) {
-    command made{name, {}, options, words_min, words_max, path_count, run};
+    command made{name, {}, words_min, words_max, path_count, run};
     made.is_in_zkcli = false;
     return made;
 }
 
 /// Needs no session.
-constexpr command local(command which) {
+command local(command which) {
     which.needs_server = false;
     return which;
 }
 
 /// Needs no session, but asks more with one.
-constexpr command using_session(command which) {
+command using_session(command which) {
     which.uses_session = true;
     return local(which);
 }
 
 /// Its words after the path are another program and its arguments.
-constexpr command running(command which) {
+command running(command which) {
     which.runs_others = true;
     return which;
 }
 
-constexpr command paged(command which) {
+command paged(command which) {
     which.is_long = true;
     return which;
 }
 
-constexpr command here_by_default(command which) {
+command here_by_default(command which) {
     which.path_is_optional = true;
     return which;
 }
 
-constexpr command with_own_options(std::string_view rules, command which) {
-    which.own_options = rules;
-    return which;
-}
-
 /// A command of `conclaved`.
-constexpr command passed_on(std::string_view name, runner* run) {
-    command made = local(own(name, "", 0, any, 0, run));
+command passed_on(std::string_view name, runner* run) {
+    command made = local(own(name, 0, any, 0, run));
     made.is_passed_on = true;
     return made;
 }
@@ -107,89 +101,72 @@ constexpr std::string_view add_watch_usage =
 constexpr std::string_view reconfig_usage =
     "[-s] [-v version] [[-file path] | [-members serverID=host:port1:port2;port3[,...]*]] | "
     "[-add serverId=host:port1:port2;port3[,...]]* [-remove serverId[,...]*]";
-constexpr std::string_view find_options = "name: ephemeral persistent size: empty text: L:";
 
 manual_section node_commands() {
     return {
         "Nodes",
         {
-            {paged(
-                 here_by_default(known("ls", "[-s] [-w] [-R] path", "s w R", 1, 1, 1, commands::ls))
-             ),
+            {paged(here_by_default(known("ls", "[-s] [-w] [-R] path", 1, 1, 1, commands::ls))),
              "[-s] [-w] [-R] [PATH]",
              "list the children of a node",
-             "",
+             {"conclave ls /", "conclave ls -s /apps"},
              {{"-s", "also show the metadata of the node"},
               {"-w", "report the next change of the list"},
-              {"-R", "list all descendants, one path per line"}},
-             {"conclave ls /", "conclave ls -s /apps"}},
-            {known("get", "[-s] [-w] [-b] [-x] path", "s w b x n", 1, 1, 1, commands::get),
+              {"-R", "list all descendants, one path per line"}}},
+            {known("get", "[-s] [-w] [-b] [-x] path", 1, 1, 1, commands::get),
              "[-s] [-w] [-b|-x|-n] PATH",
              "show the data of a node",
-             "On a terminal, data with control characters is shown as a hex dump.",
+             {"conclave get /apps/web/config", "conclave get -n /apps/web/config > config.json"},
              {{"-s", "also show the metadata"},
               {"-w", "report the next change of the data"},
               {"-b", "as base64"},
               {"-x", "as a hex dump"},
               {"-n", "only the bytes, without a line break"}},
-             {"conclave get /apps/web/config", "conclave get -n /apps/web/config > config.json"}},
-            {known("set", "[-s] [-v version] path data", "s v: b", 2, 2, 1, commands::set),
+             "On a terminal, data with control characters is shown as a hex dump."},
+            {known("set", "[-s] [-v version] path data", 2, 2, 1, commands::set),
              "[-s] [-v VERSION] [-b] PATH DATA",
              "write the data of a node",
-             "",
+             {"conclave set /apps/web/config '{\"port\": 80}'"},
              {{"-s", "show the new metadata"},
               {"-v VERSION", "write only if the node has this version (see stat)"},
-              {"-b", "DATA is base64"}},
-             {"conclave set /apps/web/config '{\"port\": 80}'"}},
-            {with_own_options(
-                 "p",
-                 known(
-                     "create",
-                     "[-s] [-e] [-c] [-t ttl] path [data] [acl]",
-                     "s e c t:",
-                     1,
-                     3,
-                     1,
-                     commands::create
-                 )
+              {"-b", "DATA is base64"}}},
+            {known(
+                 "create", "[-s] [-e] [-c] [-t ttl] path [data] [acl]", 1, 3, 1, commands::create
              ),
              "[-p] [-s] [-e] [-c] [-t MS] PATH [DATA] [ACL]",
              "create a node",
-             "Without an ACL, all clients may read and change the node. An ephemeral node is "
-             "deleted "
-             "when the session ends: for a single command, that is at once.",
-             {{"-p", "also create missing parents, without data and without an ACL of their own"},
+             {"conclave create /greeting hello",
+              "conclave create -p /apps/web/config '{\"port\": 80}'",
+              "conclave create /secret data digest:bob:HASH=:cdrwa"},
+             {{"-p",
+               "also create missing parents, without data and without an ACL of their own",
+               only_here},
               {"-s", "sequential: the server appends a number to the name"},
               {"-e", "ephemeral: deleted when the session ends"},
               {"-c", "container: deleted after its last child was deleted"},
               {"-t MS", "with a time to live, if it has no children and is not changed"}},
-             {"conclave create /greeting hello",
-              "conclave create -p /apps/web/config '{\"port\": 80}'",
-              "conclave create /secret data digest:bob:HASH=:cdrwa"}},
-            {known("delete", "[-v version] path", "v:", 1, 1, 1, commands::remove),
+             "Without an ACL, all clients may read and change the node. An ephemeral node is "
+             "deleted when the session ends: for a single command, that is at once."},
+            {known("delete", "[-v version] path", 1, 1, 1, commands::remove),
              "[-v VERSION] PATH",
              "delete a node without children",
-             "",
-             {{"-v VERSION", "delete only if the node has this version (see stat)"}},
-             {"conclave delete /greeting"}},
-            {known("stat", "[-w] path", "w", 1, 1, 1, commands::stat),
+             {"conclave delete /greeting"},
+             {{"-v VERSION", "delete only if the node has this version (see stat)"}}},
+            {known("stat", "[-w] path", 1, 1, 1, commands::stat),
              "[-w] PATH",
              "show the metadata of a node",
-             "",
-             {{"-w", "report the next change of the node"}},
-             {"conclave stat /apps"}},
-            {own("edit", "", 1, 1, 1, commands::edit),
+             {"conclave stat /apps"},
+             {{"-w", "report the next change of the node"}}},
+            {own("edit", 1, 1, 1, commands::edit),
              "PATH",
              "edit the data of a node in $VISUAL or $EDITOR",
-             "The data is written only if the node has not changed in the meantime. Otherwise your "
-             "text is saved in a file.",
+             {"conclave edit /apps/web/config"},
              {},
-             {"conclave edit /apps/web/config"}},
-            {known("sync", "path", "", 1, 1, 1, commands::sync),
+             "The data is written only if the node has not changed in the meantime. Otherwise your "
+             "text is saved in a file."},
+            {known("sync", "path", 1, 1, 1, commands::sync),
              "PATH",
              "wait until the server has all writes that are committed now",
-             "",
-             {},
              {"conclave sync /"}},
         }};
 }
@@ -198,81 +175,74 @@ manual_section subtree_commands() {
     return {
         "Subtrees",
         {
-            {paged(here_by_default(own("tree", "d L:", 1, 1, 1, commands::tree))),
+            {paged(here_by_default(own("tree", 1, 1, 1, commands::tree))),
              "[-d] [-L DEPTH] [PATH]",
              "show a subtree",
-             "",
-             {{"-d", "with the beginning of the data"}, {"-L DEPTH", "how many levels to show"}},
-             {"conclave tree -d -L 2 /apps"}},
-            {paged(here_by_default(own("find", find_options, 1, 1, 1, commands::find))),
+             {"conclave tree -d -L 2 /apps"},
+             {{"-d", "with the beginning of the data"}, {"-L DEPTH", "how many levels to show"}}},
+            {paged(here_by_default(own("find", 1, 1, 1, commands::find))),
              "[-name GLOB] [-text TEXT] [-size BYTES] [-empty] [-ephemeral|-persistent] "
              "[-L DEPTH] [PATH]",
              "list the nodes that match all conditions",
-             "",
+             {"conclave find -name 'lock-*' -ephemeral /", "conclave find -text db1.example /apps"},
              {{"-name GLOB", "the name matches: *, ?, [a-z]"},
               {"-text TEXT", "the data contains this text"},
               {"-size BYTES", "the data has at least this size"},
               {"-empty", "the node has no children"},
               {"-ephemeral", "only ephemeral nodes"},
               {"-persistent", "only persistent nodes"},
-              {"-L DEPTH", "how many levels to search"}},
-             {"conclave find -name 'lock-*' -ephemeral /",
-              "conclave find -text db1.example /apps"}},
-            {own("cp", "r f", 2, 2, 2, commands::copy),
+              {"-L DEPTH", "how many levels to search"}}},
+            {own("cp", 2, 2, 2, commands::copy),
              "[-r] [-f] FROM TO",
              "copy a node",
-             "Copies data, ACLs and modes, but not ephemeral nodes. If TO exists, nothing is "
-             "written.",
+             {"conclave cp -r /apps/web /apps/web-old"},
              {{"-r", "with its descendants"}, {"-f", "overwrite existing nodes"}},
-             {"conclave cp -r /apps/web /apps/web-old"}},
-            {own("mv", "", 2, 2, 2, commands::move),
+             "Copies data, ACLs and modes, but not ephemeral nodes. If TO exists, nothing is "
+             "written."},
+            {own("mv", 2, 2, 2, commands::move),
              "FROM TO",
              "move a subtree",
-             "Up to 1,000 nodes and 512 KiB are moved in one transaction. Larger subtrees are "
-             "copied and then deleted: stop programs that write to them first.",
+             {"conclave mv /apps/web-old /archive/web"},
              {},
-             {"conclave mv /apps/web-old /archive/web"}},
-            {own("rm", "r f", 1, any, any, commands::rm),
+             "Up to 1,000 nodes and 512 KiB are moved in one transaction. Larger subtrees are "
+             "copied and then deleted: stop programs that write to them first."},
+            {own("rm", 1, any, any, commands::rm),
              "[-r] [-f] PATH...",
              "delete nodes",
-             "",
-             {{"-r", "with their descendants"}, {"-f", "ignore missing nodes"}},
-             {"conclave rm -r /archive/web"}},
-            {known("deleteall", "path [-b batch size]", "b:", 1, 1, 1, commands::delete_all),
+             {"conclave rm -r /archive/web"},
+             {{"-r", "with their descendants"}, {"-f", "ignore missing nodes"}}},
+            {known("deleteall", "path [-b batch size]", 1, 1, 1, commands::delete_all),
              "[-b COUNT] PATH",
              "delete a node and its descendants",
-             "",
-             {{"-b COUNT", "nodes in one transaction"}},
-             {"conclave deleteall /archive/web"}},
-            {own("diff", "acl with:", 1, 2, 2, commands::diff),
+             {"conclave deleteall /archive/web"},
+             {{"-b COUNT", "nodes in one transaction"}}},
+            {own("diff", 1, 2, 2, commands::diff),
              "[-acl] [-with SERVERS] LEFT [RIGHT]",
              "compare two subtrees",
-             "The exit code is 10 if they differ.",
+             {"conclave diff /apps/web /apps/web-old",
+              "conclave diff -with staging1:2181 /apps/web"},
              {{"-acl", "also compare the ACLs"},
               {"-with SERVERS", "RIGHT is in another ensemble (default: the same path there)"}},
-             {"conclave diff /apps/web /apps/web-old",
-              "conclave diff -with staging1:2181 /apps/web"}},
-            {own("export", "", 1, 2, 1, commands::export_subtree),
+             "The exit code is 10 if they differ."},
+            {own("export", 1, 2, 1, commands::export_subtree),
              "PATH [FILE]",
              "write a subtree to a file, as JSON",
-             "The file contains data, ACLs and modes, and is readable only by you. It replaces an "
-             "earlier one only when it is complete.",
+             {"conclave export /apps apps.json"},
              {},
-             {"conclave export /apps apps.json"}},
-            {own("import", "f r n", 2, 2, 1, commands::import_subtree),
+             "The file contains data, ACLs and modes, and is readable only by you. It replaces an "
+             "earlier one only when it is complete."},
+            {own("import", 2, 2, 1, commands::import_subtree),
              "[-f] [-r] [-n] PATH FILE",
              "create the nodes of an exported file",
-             "The nodes are created at and below PATH, or none of them if one exists. The file - "
-             "is the input.",
+             {"conclave import -n /apps apps.json", "conclave import /apps apps.json"},
              {{"-f", "overwrite existing nodes"},
               {"-r", "also delete nodes that are not in the file"},
               {"-n", "only check"}},
-             {"conclave import -n /apps apps.json", "conclave import /apps apps.json"}},
-            {known("getAllChildrenNumber", "path", "", 1, 1, 1, commands::get_all_children_number),
+             "The nodes are created at and below PATH, or none of them if one exists. The file - "
+             "is the input."},
+            {known("getAllChildrenNumber", "path", 1, 1, 1, commands::get_all_children_number),
              "PATH",
              "count the descendants of a node",
-             "",
-             {},
              {"conclave getAllChildrenNumber /apps"}},
         }};
 }
@@ -281,12 +251,13 @@ manual_section key_commands() {
     return {
         "Keys of etcd clients",
         {
-            {local(own("kv", keys::options, 1, any, 0, keys::run)),
+            {local(own("kv", 1, any, 0, keys::run)),
              "ACTION [OPTION]... [ARGUMENT]...",
              "get, put, delete and watch keys; show their history; manage leases",
-             "Keys are separate from nodes. The servers name their port for etcd clients, unless "
-             "--etcd does. If authentication is enabled, log in with --etcd-user NAME:PASSWORD. "
-             "The exit code is 4 if the key or the lease does not exist.",
+             {"conclave kv put /config/color green",
+              "conclave kv get --prefix /config/",
+              "conclave kv history /config/color",
+              "conclave kv put --lease $(conclave kv lease grant 60) /alive/web-1 up"},
              {{"--prefix", "get, del, watch: all keys that begin with KEY"},
               {"--keys-only", "get: no values"},
               {"--count-only", "get: only the number of keys"},
@@ -295,10 +266,9 @@ manual_section key_commands() {
               {"--limit COUNT", "get, watch, history: at most this many keys or changes"},
               {"--lease ID", "put: delete the key when this lease ends"},
               {"--file FILE", "put: the content of this file instead of VALUE; - is the input"}},
-             {"conclave kv put /config/color green",
-              "conclave kv get --prefix /config/",
-              "conclave kv history /config/color",
-              "conclave kv put --lease $(conclave kv lease grant 60) /alive/web-1 up"},
+             "Keys are separate from nodes. The servers name their port for etcd clients, unless "
+             "--etcd does. If authentication is enabled, log in with --etcd-user NAME:PASSWORD. "
+             "The exit code is 4 if the key or the lease does not exist.",
              {{"get KEY", "show a value; with --prefix, each key and below it its value"},
               {"put KEY VALUE", "create or change a key"},
               {"del KEY", "delete a key"},
@@ -316,64 +286,51 @@ manual_section watch_commands() {
     return {
         "Watches, locks, elections",
         {
-            {own("watch", "r n:", 1, 1, 1, commands::watch),
+            {own("watch", 1, 1, 1, commands::watch),
              "[-r] [-n COUNT] PATH",
              "show changes of a node until Ctrl-C",
-             "",
-             {{"-r", "also of its descendants"}, {"-n COUNT", "end after this many changes"}},
-             {"conclave watch -r /apps"}},
-            {running(own("lock", "t: id: kazoo kv", 2, any, 1, commands::lock)),
+             {"conclave watch -r /apps"},
+             {{"-r", "also of its descendants"}, {"-n COUNT", "end after this many changes"}}},
+            {running(own("lock", 2, any, 1, commands::lock)),
              "[-t MS] [-id NAME] [-kazoo|-kv] PATH -- PROGRAM [ARGUMENT]...",
              "run a program while holding a lock",
-             "The exit code is that of the program, or 5 if another program holds the lock. The "
-             "program finds a fencing token in $CONCLAVE_FENCING_TOKEN, and gets SIGTERM if the "
-             "lock is lost.",
+             {"conclave lock -t 0 /locks/backup -- backup.sh --full",
+              "conclave lock -kv deploy -- deploy.sh"},
              {{"-t MS", "wait at most this long for the lock; 0: do not wait"},
               {"-id NAME", "the name that others see as the holder"},
               {"-kazoo", "use the node names of kazoo, not those of Curator"},
               {"-kv", "PATH is the name of a lock of etcd clients, as for etcdctl lock"}},
-             {"conclave lock -t 0 /locks/backup -- backup.sh --full",
-              "conclave lock -kv deploy -- deploy.sh"}},
-            {running(own("elect", "id: kazoo kv", 2, any, 1, commands::elect)),
+             "The exit code is that of the program, or 5 if another program holds the lock. The "
+             "program finds a fencing token in $CONCLAVE_FENCING_TOKEN, and gets SIGTERM if the "
+             "lock is lost."},
+            {running(own("elect", 2, any, 1, commands::elect)),
              "[-id NAME] [-kazoo|-kv] PATH -- PROGRAM [ARGUMENT]...",
              "run a program while leading an election",
-             "",
+             {"conclave elect /scheduler -- scheduler --config scheduler.json"},
              {{"-id NAME", "the name that others see as the leader"},
               {"-kazoo", "use the node names of kazoo, not those of Curator"},
-              {"-kv", "PATH is the name of an election of etcd clients, as for etcdctl elect"}},
-             {"conclave elect /scheduler -- scheduler --config scheduler.json"}},
-            {known("addWatch", add_watch_usage, "m:", 1, 1, 1, commands::add_watch),
+              {"-kv", "PATH is the name of an election of etcd clients, as for etcdctl elect"}}},
+            {known("addWatch", add_watch_usage, 1, 1, 1, commands::add_watch),
              "[-m MODE] PATH",
              "report changes at the prompt while you work",
-             "Set by a single command, it ends with the command: use watch there.",
+             {"conclave addWatch /apps"},
              {{"-m MODE",
                "PERSISTENT: the node and its children; PERSISTENT_RECURSIVE (default): "
                "the node and all descendants"}},
-             {"conclave addWatch /apps"}},
-            {known(
-                 "removewatches",
-                 "path [-c|-d|-a] [-l]",
-                 "c d a p r l",
-                 1,
-                 1,
-                 1,
-                 commands::remove_watches
-             ),
+             "Set by a single command, it ends with the command: use watch there."},
+            {known("removewatches", "path [-c|-d|-a] [-l]", 1, 1, 1, commands::remove_watches),
              "[-c|-d|-p|-r|-a] [-l] PATH",
              "remove watches of a node",
-             "",
+             {"conclave removewatches /apps"},
              {{"-c", "of its children"},
               {"-d", "of its data"},
               {"-p", "persistent ones"},
               {"-r", "persistent, recursive ones"},
               {"-a", "all (default)"},
-              {"-l", "also if no server can be reached"}},
-             {"conclave removewatches /apps"}},
-            {local(known("printwatches", "on|off", "", 0, 1, 0, commands::print_watches)),
+              {"-l", "also if no server can be reached"}}},
+            {local(known("printwatches", "on|off", 0, 1, 0, commands::print_watches)),
              "[on|off]",
              "show whether watch events are printed, or change it",
-             "",
-             {},
              {"conclave printwatches off"}},
         }};
 }
@@ -382,59 +339,50 @@ manual_section access_commands() {
     return {
         "Access and quotas",
         {
-            {known("getAcl", "[-s] path", "s", 1, 1, 1, commands::get_acl),
+            {known("getAcl", "[-s] path", 1, 1, 1, commands::get_acl),
              "[-s] PATH",
              "show the access control list (ACL) of a node",
-             "",
-             {{"-s", "also show the metadata"}},
-             {"conclave getAcl /secret"}},
-            {known(
-                 "setAcl", "[-s] [-v version] [-R] path acl", "s v: R", 2, 2, 1, commands::set_acl
-             ),
+             {"conclave getAcl /secret"},
+             {{"-s", "also show the metadata"}}},
+            {known("setAcl", "[-s] [-v version] [-R] path acl", 2, 2, 1, commands::set_acl),
              "[-s] [-v VERSION] [-R] PATH ACL",
              "set the access control list (ACL) of a node",
-             "ACL is SCHEME:ID:PERMISSIONS,... with the permissions create, delete, read, write "
-             "and admin: cdrwa.",
+             {"conclave setAcl /secret auth::cdrwa,world:anyone:r"},
              {{"-s", "show the new metadata"},
               {"-v VERSION", "only if the ACL has this version"},
               {"-R", "also of all descendants"}},
-             {"conclave setAcl /secret auth::cdrwa,world:anyone:r"}},
-            {known("addauth", "scheme auth", "", 1, 2, 0, commands::add_auth),
+             "ACL is SCHEME:ID:PERMISSIONS,... with the permissions create, delete, read, write "
+             "and admin: cdrwa."},
+            {known("addauth", "scheme auth", 1, 2, 0, commands::add_auth),
              "SCHEME CREDENTIALS",
              "authenticate the session",
-             "For single commands, use the option --auth.",
+             {"conclave addauth digest bob:secret"},
              {},
-             {"conclave addauth digest bob:secret"}},
-            {known("whoami", "", "", 0, 0, 0, commands::who_am_i),
+             "For single commands, use the option --auth."},
+            {known("whoami", "", 0, 0, 0, commands::who_am_i),
              "",
              "show the identities of this session",
-             "",
-             {},
              {"conclave whoami"}},
-            {known("listquota", "path", "", 1, 1, 1, commands::list_quota),
+            {known("listquota", "path", 1, 1, 1, commands::list_quota),
              "PATH",
              "show the quota of a node and its use",
-             "",
-             {},
              {"conclave listquota /apps"}},
-            {known("setquota", "-n|-b|-N|-B val path", "n: b: N: B:", 1, 1, 1, commands::set_quota),
+            {known("setquota", "-n|-b|-N|-B val path", 1, 1, 1, commands::set_quota),
              "-n COUNT|-b BYTES|-N COUNT|-B BYTES PATH",
              "limit the number of nodes or bytes of a subtree",
-             "",
+             {"conclave setquota -n 10000 /apps"},
              {{"-n COUNT", "warn above this number of nodes"},
               {"-b BYTES", "warn above this number of bytes"},
               {"-N COUNT", "refuse more nodes"},
-              {"-B BYTES", "refuse more bytes"}},
-             {"conclave setquota -n 10000 /apps"}},
-            {known("delquota", "[-n|-b|-N|-B] path", "n b N B", 1, 1, 1, commands::remove_quota),
+              {"-B BYTES", "refuse more bytes"}}},
+            {known("delquota", "[-n|-b|-N|-B] path", 1, 1, 1, commands::remove_quota),
              "[-n|-b|-N|-B] PATH",
              "remove a quota, or one of its limits",
-             "",
+             {"conclave delquota /apps"},
              {{"-n", "the limit of setquota -n"},
               {"-b", "the limit of setquota -b"},
               {"-N", "the limit of setquota -N"},
-              {"-B", "the limit of setquota -B"}},
-             {"conclave delquota /apps"}},
+              {"-B", "the limit of setquota -B"}}},
         }};
 }
 
@@ -442,59 +390,50 @@ manual_section ensemble_commands() {
     return {
         "Ensemble",
         {
-            {using_session(own("status", "", 0, 0, 0, commands::status)),
+            {using_session(own("status", 0, 0, 0, commands::status)),
              "",
              "show each server of the ensemble",
-             "The exit code is 3 if one of them does not serve requests.",
+             {"conclave status"},
              {},
-             {"conclave status"}},
-            {local(own("why", "a: k: kv", 1, 2, 0, commands::why)),
+             "The exit code is 3 if one of them does not serve requests."},
+            {local(own("why", 1, 2, 0, commands::why)),
              "[-a HOST:PORT] [-k FILE] no-leader|sessions|session ID|leases|lock [-kv] "
              "PATH|slow|disk",
              "explain a missing leader, lost sessions, a lock, or slowness",
-             "no-leader: why there is no leader. sessions: why sessions expired. session ID: what "
-             "happened to this one. lock PATH: who holds a lock and who waits for it. slow: the "
-             "latest slow requests. disk: how long the servers wait for their disks. leases: which "
-             "leases of etcd clients expired, and their keys.",
+             {"conclave why no-leader", "conclave why lock /locks/backup"},
              {{"-a HOST:PORT", "the admin endpoint, if the servers do not name it"},
               {"-k FILE", "a file with the token for the endpoint in its first line"},
               {"-kv", "lock: PATH is the name of a lock or election of etcd clients"}},
-             {"conclave why no-leader", "conclave why lock /locks/backup"}},
-            {known("config", "[-c] [-w] [-s]", "c w s", 0, 0, 0, commands::config),
+             "no-leader: why there is no leader. sessions: why sessions expired. session ID: what "
+             "happened to this one. lock PATH: who holds a lock and who waits for it. slow: the "
+             "latest slow requests. disk: how long the servers wait for their disks. leases: which "
+             "leases of etcd clients expired, and their keys."},
+            {known("config", "[-c] [-w] [-s]", 0, 0, 0, commands::config),
              "[-c] [-w] [-s]",
              "show the members of the ensemble",
-             "",
+             {"conclave config"},
              {{"-c", "only the version and the addresses for clients"},
               {"-w", "report the next change"},
-              {"-s", "also show the metadata"}},
-             {"conclave config"}},
-            {known(
-                 "reconfig",
-                 reconfig_usage,
-                 "s v: file: members: add: remove:",
-                 0,
-                 0,
-                 0,
-                 commands::reconfig
-             ),
+              {"-s", "also show the metadata"}}},
+            {known("reconfig", reconfig_usage, 0, 0, 0, commands::reconfig),
              "[-s] [-v VERSION] [-add SERVER]... [-remove ID]... | -members SERVERS | -file FILE",
              "change the members of the ensemble",
-             "SERVER has the form ID=HOST:PORT:PORT;CLIENTPORT.",
+             {"conclave reconfig -add 'server.4=zk4:2888:3888;2181'"},
              {{"-add SERVER", "add a server, or change its addresses"},
               {"-remove ID", "remove a server"},
               {"-members SERVERS", "replace the whole list"},
               {"-file FILE", "replace the list by the server lines of a configuration file"},
               {"-v VERSION", "only if the configuration has this version (see config)"},
               {"-s", "also show the metadata"}},
-             {"conclave reconfig -add 'server.4=zk4:2888:3888;2181'"}},
-            {own("bench", "n: c: s:", 0, 1, 1, commands::bench),
+             "SERVER has the form ID=HOST:PORT:PORT;CLIENTPORT."},
+            {own("bench", 0, 1, 1, commands::bench),
              "[-n COUNT] [-c COUNT] [-s BYTES] [PATH]",
              "measure create, set, get and delete below a node",
-             "The nodes are deleted afterwards.",
+             {"conclave bench -n 10000 /"},
              {{"-n COUNT", "requests of each kind"},
               {"-c COUNT", "concurrent requests"},
               {"-s BYTES", "size of the data"}},
-             {"conclave bench -n 10000 /"}},
+             "The nodes are deleted afterwards."},
         }};
 }
 
@@ -505,34 +444,34 @@ manual_section maintenance_commands() {
             {passed_on("backup", commands::backup),
              "[OPTION]... DIRECTORY",
              "back up a running ensemble",
-             "Runs conclaved backup, and tells it where the ensemble is. conclave backup --help "
-             "lists the options.",
+             {"conclave backup /var/backups/conclave"},
              {},
-             {"conclave backup /var/backups/conclave"}},
+             "Runs conclaved backup, and tells it where the ensemble is. conclave backup --help "
+             "lists the options."},
             {passed_on("restore", commands::restore),
              "[OPTION]... DIRECTORY...",
              "create data directories from a backup",
-             "Runs conclaved restore. conclave restore --help lists the options.",
+             {"conclave restore --help"},
              {},
-             {"conclave restore --help"}},
+             "Runs conclaved restore. conclave restore --help lists the options."},
             {passed_on("doctor", commands::doctor),
              "[OPTION]... DIRECTORY...",
              "check the data directory of a stopped server",
-             "Runs conclaved doctor. conclave doctor --help lists the options.",
+             {"conclave doctor /var/lib/conclave"},
              {},
-             {"conclave doctor /var/lib/conclave"}},
+             "Runs conclaved doctor. conclave doctor --help lists the options."},
             {passed_on("mirror", commands::mirror),
              "[OPTION]... ENDPOINTS DIRECTORY",
              "copy a running etcd into a data directory",
-             "Runs conclaved mirror. conclave mirror --help lists the options.",
+             {"conclave mirror --help"},
              {},
-             {"conclave mirror --help"}},
+             "Runs conclaved mirror. conclave mirror --help lists the options."},
             {passed_on("import-zookeeper", commands::import_zookeeper),
              "[OPTION]... DIRECTORY...",
              "create a data directory from that of a ZooKeeper server",
-             "Runs conclaved import. conclave import-zookeeper --help lists the options.",
+             {"conclave import-zookeeper --help"},
              {},
-             {"conclave import-zookeeper --help"}},
+             "Runs conclaved import. conclave import-zookeeper --help lists the options."},
         }};
 }
 
@@ -540,89 +479,92 @@ manual_section shell_commands() {
     return {
         "This shell",
         {
-            {paged(local(own("help", "", 0, 1, 0, commands::help))),
+            {paged(local(own("help", 0, 1, 0, commands::help))),
              "[COMMAND]",
              "list the commands, or explain one",
-             "COMMAND --help does the same.",
+             {"conclave help create"},
              {},
-             {"conclave help create"}},
-            {own("cd", "", 0, 1, 1, commands::change_node),
+             "COMMAND --help does the same."},
+            {own("cd", 0, 1, 1, commands::change_node),
              "[PATH]",
              "go to a node: later commands take paths from there",
-             "cd .. goes to the parent, cd alone to the root.",
+             {"conclave cd /apps"},
              {},
-             {"conclave cd /apps"}},
-            {local(own("pwd", "", 0, 0, 0, commands::print_node)),
+             "cd .. goes to the parent, cd alone to the root."},
+            {local(own("pwd", 0, 0, 0, commands::print_node)),
              "",
              "show the node that you are at",
-             "",
-             {},
              {"conclave pwd"}},
-            {local(known("connect", "host:port", "", 0, 1, 0, commands::connect)),
+            {local(known("connect", "host:port", 0, 1, 0, commands::connect)),
              "[HOST:PORT,...]",
              "open a new session, with the same servers or with others",
-             "",
-             {},
              {"conclave connect zk2:2181"}},
-            {local(known("close", "", "", 0, 0, 0, commands::close)),
+            {local(known("close", "", 0, 0, 0, commands::close)),
              "",
              "close the session",
-             "",
-             {},
              {"conclave close"}},
-            {known("getEphemerals", "path", "", 0, 1, 1, commands::get_ephemerals),
+            {known("getEphemerals", "path", 0, 1, 1, commands::get_ephemerals),
              "[PATH]",
              "list the ephemeral nodes of this session, at or below a path",
-             "",
-             {},
              {"conclave getEphemerals /locks"}},
-            {local(known("history", "", "", 0, 0, 0, commands::history)),
+            {local(known("history", "", 0, 0, 0, commands::history)),
              "",
              "list the last commands",
-             "",
-             {},
              {"conclave history"}},
-            {local(known("redo", "cmdno", "", 1, 1, 0, commands::redo)),
+            {local(known("redo", "cmdno", 1, 1, 0, commands::redo)),
              "NUMBER",
              "repeat a command of the history",
-             "",
-             {},
              {"conclave redo 3"}},
-            {local(own("completion", "", 1, 1, 0, commands::completion_script)),
+            {local(own("completion", 1, 1, 0, commands::completion_script)),
              "bash|zsh|fish",
              "print the completion script for a shell",
-             "It completes commands, options, named ensembles and the paths of nodes.",
-             {},
              {"source <(conclave completion bash)",
               "conclave completion zsh > \"${fpath[1]}/_conclave\"",
-              "conclave completion fish > ~/.config/fish/completions/conclave.fish"}},
-            {local(known("version", "", "", 0, 0, 0, commands::version)),
+              "conclave completion fish > ~/.config/fish/completions/conclave.fish"},
+             {},
+             "It completes commands, options, named ensembles and the paths of nodes."},
+            {local(known("version", "", 0, 0, 0, commands::version)),
              "",
              "show the version of this program",
-             "",
-             {},
              {"conclave version"}},
-            {local(known("quit", "", "", 0, 0, 0, commands::quit)),
+            {local(known("quit", "", 0, 0, 0, commands::quit)),
              "",
              "close the session and leave the shell",
-             "exit, \\q and Ctrl-D do the same.",
+             {"conclave quit"},
              {},
-             {"conclave quit"}},
+             "exit, \\q and Ctrl-D do the same."},
         }};
+}
+
+/// A command accepts the options that its page explains: "-v VERSION" makes the rule "v:".
+std::vector<manual_section> with_option_rules(std::vector<manual_section> sections) {
+    for (manual_section& section : sections) {
+        for (manual_page& page : section.pages) {
+            for (const manual_option& each : page.options) {
+                const std::size_t space = each.name.find(' ');
+                std::string& rules = each.is_in_zkcli ? page.what.options : page.what.own_options;
+                rules += rules.empty() ? "" : " ";
+                rules += each.name.substr(1, space - 1);
+                rules += space == std::string_view::npos ? "" : ":";
+            }
+        }
+    }
+    return sections;
 }
 
 } // namespace
 
 std::span<const manual_section> manual() {
-    static const std::vector<manual_section> sections{
-        node_commands(),
-        subtree_commands(),
-        key_commands(),
-        watch_commands(),
-        access_commands(),
-        ensemble_commands(),
-        maintenance_commands(),
-        shell_commands()};
+    static const std::vector<manual_section> sections = with_option_rules(
+        {node_commands(),
+         subtree_commands(),
+         key_commands(),
+         watch_commands(),
+         access_commands(),
+         ensemble_commands(),
+         maintenance_commands(),
+         shell_commands()}
+    );
     return sections;
 }
 

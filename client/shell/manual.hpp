@@ -14,15 +14,16 @@ namespace conclave::shell {
 struct manual_option {
     std::string_view name; ///< with its dash and its value: "-v VERSION"
     std::string_view meaning;
+    bool is_in_zkcli = true; ///< if its command is
 };
 
 struct manual_page {
     command what;
-    std::string_view usage;   ///< follows the name
-    std::string_view summary; ///< one line, without a full stop
-    std::string_view details; ///< whole sentences; may be empty
-    std::vector<manual_option> options;
-    std::vector<std::string_view> examples;  ///< whole command lines
+    std::string_view usage;                 ///< follows the name
+    std::string_view summary;               ///< one line, without a full stop
+    std::vector<std::string_view> examples; ///< whole command lines
+    std::vector<manual_option> options = {};
+    std::string_view details = {};           ///< whole sentences
     std::vector<manual_option> actions = {}; ///< of a command that has several
 };
 

@@ -1,5 +1,6 @@
 #include "client/shell/keys/command.hpp"
 
+#include "client/shell/command.hpp"
 #include "client/shell/keys/actions.hpp"
 
 #include <conclave/identity.hpp>
@@ -18,6 +19,11 @@
 namespace conclave::shell::keys {
 
 namespace {
+
+/// The rules for the options of all actions. They have two dashes, as those of etcdctl.
+std::string_view key_options() {
+    return find_command("kv", false)->options;
+}
 
 struct action {
     std::string_view name;
@@ -98,7 +104,7 @@ take_number(std::int64_t& to, std::string_view name, const std::optional<std::st
 /// Checks that the options and the number of operands are those of the action.
 outcome<>
 check_form(const action& chosen, const arguments& given, const std::vector<std::string>& operands) {
-    for (const std::string_view rule : text::split(options, ' ')) {
+    for (const std::string_view rule : text::split(key_options(), ' ')) {
         const std::string_view name = rule.substr(0, rule.find(':'));
         if (given.has(name) && chosen.allowed.find(name) == std::string_view::npos) {
             return misused(fmt::format("kv {} has no option -{}", chosen.name, name));
@@ -234,7 +240,7 @@ outcome<> run(shell& in, const arguments& given) {
 
 std::vector<std::string>
 next_words(shell& in, const std::vector<std::string>& words, const std::string& typed) {
-    const auto given = parse_arguments(options, words);
+    const auto given = parse_arguments(key_options(), words);
     if (!given || given->count() > 1) {
         return {};
     }

@@ -13,10 +13,6 @@ class shell;
 
 namespace conclave::shell::keys {
 
-/// The options of all actions. They have two dashes, as those of etcdctl.
-inline constexpr std::string_view options =
-    "-prefix -keys-only -count-only -raw -rev: -limit: -lease: -file:";
-
 outcome<> run(shell& in, const arguments& given);
 
 /// Actions or keys that begin with `typed` and may follow these words of the command. Keys end
