@@ -40,10 +40,4 @@ outcome<client::acl> parse_acl(std::string_view text) {
     return entries;
 }
 
-std::string acl_entry_text(const client::acl_entry& entry) {
-    return fmt::format(
-        "{}:{}:{}", entry.who.scheme, entry.who.id, permissions_text(entry.permissions)
-    );
-}
-
 } // namespace conclave::shell

@@ -15,7 +15,4 @@ namespace conclave::shell {
 /// The failure says which entry is wrong, in zkCli.sh's words.
 [[nodiscard]] outcome<client::acl> parse_acl(std::string_view text);
 
-/// "scheme:id:permissions", as `parse_acl` takes it.
-[[nodiscard]] std::string acl_entry_text(const client::acl_entry& entry);
-
 } // namespace conclave::shell

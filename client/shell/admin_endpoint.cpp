@@ -1,20 +1,18 @@
 #include "client/shell/admin_endpoint.hpp"
 
+#include "client/shell/stat_json.hpp"
 #include "client/shell/text_input.hpp"
 #include "client/shell/word_probe.hpp"
 
 #include <conclave/text.hpp>
 
 #include <fmt/format.h>
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 
 namespace conclave::shell {
 
 namespace {
-
-using answer_json = nlohmann::ordered_json;
 
 constexpr std::string_view encrypted_scheme = "https://";
 constexpr std::chrono::seconds identity_limit{2};
@@ -113,8 +111,8 @@ outcome<std::string> proof_in(const std::string& token_file) {
     return fmt::format("Authorization: Bearer {}\r\n", token);
 }
 
-outcome<answer_json> body_of(const http_response& response) {
-    answer_json body = answer_json::parse(response.body, nullptr, false);
+outcome<json> body_of(const http_response& response) {
+    json body = json::parse(response.body, nullptr, false);
     if (!body.is_object()) {
         return failed_because(
             "there is no admin endpoint of Conclave at this address, or it needs https:// before it"
@@ -128,9 +126,8 @@ outcome<answer_json> body_of(const http_response& response) {
         );
     }
     if (response.status != "200") {
-        const auto detail = body.find("detail");
-        const bool is_text = detail != body.end() && detail->is_string();
-        return failed_because(is_text ? detail->get<std::string>() : "it was refused");
+        const bool is_text = member_of(body, "detail").is_string();
+        return failed_because(is_text ? text_of(body, "detail") : "it was refused");
     }
     return body;
 }
@@ -188,11 +185,9 @@ outcome<http_address> find_admin_endpoint(shell& in) {
         return all.found.front();
     }
     if (!all.obstacle.empty()) {
-        return unexpected{failure{
-            exit_code::not_connected,
-            all.obstacle + "; --admin HOST:PORT names another endpoint",
-            {},
-            {}}};
+        return failed_as(
+            exit_code::not_connected, all.obstacle + "; --admin HOST:PORT names another endpoint"
+        );
     }
     const std::vector<client::server_address> servers = named_servers(in);
     return http_address{{servers.empty() ? "127.0.0.1" : servers.front().host, usual_admin_port}};
@@ -206,7 +201,7 @@ std::vector<http_address> find_admin_endpoints(shell& in) {
     return search_endpoints(in).found;
 }
 
-outcome<answer_json> ask_admin(
+outcome<json> ask_admin(
     shell& in, const http_address& at, std::string_view target, const std::string& token_file
 ) {
     const auto proof = proof_in(token_file);
@@ -219,7 +214,7 @@ outcome<answer_json> ask_admin(
         send_http(in.loop(), at, security, {"GET", std::string{target}, *proof}, reading::whole)
             .take_answer({clock::now() + answer_limit});
     if (said.failed) {
-        return unexpected{failure{
+        return failed_as(
             said.failed == std::errc::interrupted ? exit_code::interrupted
                                                   : exit_code::not_connected,
             fmt::format(
@@ -227,9 +222,8 @@ outcome<answer_json> ask_admin(
                 to_string(at),
                 said.failed.message(),
                 remedy_for(said)
-            ),
-            {},
-            {}}};
+            )
+        );
     }
     return body_of(split_response(said.text));
 }

@@ -1,6 +1,7 @@
 #include "client/shell/ensemble_members.hpp"
 
 #include "client/shell/admin_endpoint.hpp"
+#include "client/shell/stat_json.hpp"
 
 #include <conclave/server_list.hpp>
 #include <conclave/text.hpp>
@@ -50,13 +51,11 @@ void add_links(shell& in, std::vector<ensemble_member>& members) {
         return;
     }
     const auto told = ask_admin(in, endpoints.front(), "/v1/why/no-leader", in.chosen().token_file);
-    if (!told || !told->contains("members") || !(*told)["members"].is_array()) {
+    if (!told || !member_of(*told, "members").is_array()) {
         return;
     }
     for (const nlohmann::ordered_json& each : (*told)["members"]) {
-        const bool has_all = each.is_object() && each.contains("server_id") &&
-                             each.contains("address") && each["address"].is_string();
-        if (!has_all) {
+        if (!each.contains("server_id") || !member_of(each, "address").is_string()) {
             continue;
         }
         const std::string id = each["server_id"].dump();
@@ -72,10 +71,7 @@ void add_links(shell& in, std::vector<ensemble_member>& members) {
             member = members.end() - 1;
         }
         member->is_linked = each.value("is_self", false) || each.value("is_linked", false);
-        const auto error = each.find("last_error");
-        if (error != each.end() && error->is_string()) {
-            member->last_error = error->get<std::string>();
-        }
+        member->last_error = text_of(each, "last_error");
     }
 }
 

@@ -45,12 +45,16 @@ unexpected<failure> failed_with(const std::error_code& error, std::string path) 
     return unexpected{failure{exit_code_of(error), {}, error, std::move(path)}};
 }
 
+unexpected<failure> failed_as(exit_code code, std::string text) {
+    return unexpected{failure{code, std::move(text), {}, {}}};
+}
+
 unexpected<failure> failed_because(std::string text) {
-    return unexpected{failure{exit_code::failed, std::move(text), {}, {}}};
+    return failed_as(exit_code::failed, std::move(text));
 }
 
 unexpected<failure> misused(std::string text) {
-    return unexpected{failure{exit_code::usage, std::move(text), {}, {}}};
+    return failed_as(exit_code::usage, std::move(text));
 }
 
 } // namespace conclave::shell

@@ -42,6 +42,7 @@ using outcome = result<Value, failure>;
 [[nodiscard]] int zkcli_exit_code(exit_code code);
 
 [[nodiscard]] unexpected<failure> failed_with(const std::error_code& error, std::string path);
+[[nodiscard]] unexpected<failure> failed_as(exit_code code, std::string text);
 [[nodiscard]] unexpected<failure> failed_because(std::string text);
 [[nodiscard]] unexpected<failure> misused(std::string text);
 

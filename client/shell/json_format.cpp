@@ -4,7 +4,8 @@
 #include "client/shell/format.hpp"
 #include "client/shell/quota_text.hpp"
 #include "client/shell/stat_json.hpp"
-#include "client/shell/stat_text.hpp"
+
+#include <conclave/text.hpp>
 
 #include <fmt/format.h>
 
@@ -116,7 +117,7 @@ struct json_renderer {
     json operator()(const answer::event& told) const {
         json text{{"event", client::name(told.what.what)}, {"path", told.what.path}};
         if (told.what.at.value != 0) {
-            text["zxid"] = hex_text(told.what.at.value);
+            text["zxid"] = text::hex(told.what.at.value);
         }
         return text;
     }

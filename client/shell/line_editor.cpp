@@ -1,5 +1,6 @@
 #include "client/shell/line_editor.hpp"
 
+#include "client/shell/ensemble_file.hpp"
 #include "client/shell/script_reader.hpp"
 #include "client/shell/table.hpp"
 
@@ -11,7 +12,6 @@
 #include <cwchar>
 #include <filesystem>
 #include <histedit.h>
-#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -26,13 +26,6 @@ constexpr char prompt_escape = '\1';
 /// Lines that nobody wants to find in a file: secrets, and what was marked by a leading space.
 bool is_private(std::string_view line) {
     return line.starts_with(' ') || line.starts_with("addauth");
-}
-
-std::size_t columns_of_terminal() {
-    constexpr std::size_t usual_width = 80;
-    winsize size{};
-    return ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0 ? size.ws_col
-                                                                           : usual_width;
 }
 
 /// Without the escape sequences.
@@ -284,17 +277,12 @@ std::optional<std::string> line_editor::next() {
 }
 
 std::string usual_history_file() {
-    const char* const state_home = std::getenv("XDG_STATE_HOME");
-    const char* const home = std::getenv("HOME");
-    std::filesystem::path folder;
-    if (state_home != nullptr && *state_home != '\0') {
-        folder = state_home;
-    } else if (home != nullptr && *home != '\0') {
-        folder = std::filesystem::path{home} / ".local" / "state";
-    } else {
+    const std::filesystem::path state_home = environment_variable("XDG_STATE_HOME");
+    const std::filesystem::path home = environment_variable("HOME");
+    if (state_home.empty() && home.empty()) {
         return {};
     }
-    folder /= "conclave";
+    const auto folder = (state_home.empty() ? home / ".local" / "state" : state_home) / "conclave";
     std::error_code failed;
     std::filesystem::create_directories(folder, failed);
     return failed ? std::string{} : (folder / "history").string();

@@ -1,12 +1,12 @@
 #include "client/shell/program_session.hpp"
 
 #include "client/shell/client_configuration.hpp"
+#include "client/shell/ensemble_file.hpp"
 
 #include <conclave/client/tls.hpp>
 
 #include <cstdlib>
 #include <stdexcept>
-#include <sys/ioctl.h>
 #include <unistd.h>
 
 namespace conclave::shell {
@@ -21,18 +21,7 @@ bool wants_colour(colour_choice chosen, int descriptor) {
     if (chosen != colour_choice::automatic) {
         return chosen == colour_choice::always;
     }
-    const char* const refused = std::getenv("NO_COLOR");
-    return isatty(descriptor) == 1 && (refused == nullptr || *refused == '\0');
-}
-
-std::size_t terminal_width() {
-    constexpr std::size_t usual_width = 80;
-    winsize size{};
-    if (isatty(STDOUT_FILENO) != 1) {
-        return 0;
-    }
-    return ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0 ? size.ws_col
-                                                                           : usual_width;
+    return isatty(descriptor) == 1 && environment_variable("NO_COLOR").empty();
 }
 
 outcome<client::settings> session_settings(const invocation& called) {
@@ -75,7 +64,9 @@ outcome<client::settings> session_settings(const invocation& called) {
 program_session::program_session(const invocation& called)
     : output(
           called.output,
-          page{style{wants_colour(called.colour, STDOUT_FILENO)}, terminal_width()},
+          page{
+              style{wants_colour(called.colour, STDOUT_FILENO)},
+              isatty(STDOUT_FILENO) == 1 ? columns_of_terminal() : 0},
           style{wants_colour(called.colour, STDERR_FILENO)}
       ) {}
 

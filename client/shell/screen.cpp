@@ -3,6 +3,7 @@
 #include <conclave/control_characters.hpp>
 
 #include <cstdio>
+#include <sys/ioctl.h>
 #include <unistd.h>
 #include <utility>
 
@@ -46,6 +47,13 @@ written rendered(const any_answer& told, look chosen, const page& on) {
 }
 
 } // namespace
+
+std::size_t columns_of_terminal() {
+    constexpr std::size_t usual_width = 80;
+    winsize size{};
+    return ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0 ? size.ws_col
+                                                                           : usual_width;
+}
 
 void screen::write(const written& text) {
     if (!text.errors.empty()) {

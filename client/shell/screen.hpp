@@ -80,4 +80,7 @@ private:
     bool shows_progress_ = false;
 };
 
+/// Returns 80 if the output does not report its width.
+[[nodiscard]] std::size_t columns_of_terminal();
+
 } // namespace conclave::shell

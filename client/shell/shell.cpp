@@ -1,5 +1,6 @@
 #include "client/shell/shell.hpp"
 
+#include "client/shell/child_process.hpp"
 #include "client/shell/path_text.hpp"
 
 #include <fmt/format.h>
@@ -89,8 +90,7 @@ outcome<> shell::await_connected(std::chrono::milliseconds limit) {
 
 outcome<> shell::must_be_connected() {
     if (!connection_) {
-        return unexpected{
-            failure{exit_code::not_connected, "not connected; use connect HOST:PORT", {}, {}}};
+        return failed_as(exit_code::not_connected, "not connected; use connect HOST:PORT");
     }
     const bool is_lost = connection_->state() == client::session_state::lost;
     // A failed login is tried again: the user may have run kinit since then.
@@ -104,6 +104,19 @@ outcome<> shell::must_be_connected() {
         }
     }
     return was_open_ ? outcome<>{} : await_connected(chosen_.open_limit);
+}
+
+outcome<int>
+shell::run_other(const std::vector<std::string>& words, const std::function<bool()>& must_end) {
+    output_.flush();
+    output_.hold();
+    const auto ended = run_in_foreground(loop_, words, must_end);
+    output_.release();
+    if (!ended) {
+        return unexpected{ended.error()};
+    }
+    has_quit_ = has_quit_ || ended->must_quit;
+    return ended->code;
 }
 
 void shell::go_to(std::string path) {

@@ -92,6 +92,13 @@ public:
 
     void quit() { has_quit_ = true; }
 
+    /// Leaves the terminal to another program (`run_in_foreground`), and holds events back until it
+    /// has ended. @return its exit code
+    outcome<int> run_other(
+        const std::vector<std::string>& words,
+        const std::function<bool()>& must_end = [] { return false; }
+    );
+
     /// The node that relative paths begin at.
     [[nodiscard]] const std::string& here() const { return here_; }
 

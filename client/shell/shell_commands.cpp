@@ -44,7 +44,7 @@ unexpected<failure> unknown_command(std::string_view name, bool is_zkcli) {
             hint.empty() ? "; use help to list the commands" : hint
         );
     }
-    return unexpected{failure{exit_code::unknown_command, text, {}, {}}};
+    return failed_as(exit_code::unknown_command, text);
 }
 
 std::string usage_of(const command& of) {

@@ -10,15 +10,16 @@
 
 namespace conclave::shell {
 
-namespace {
-
-/// A member that is a text; "" if there is none.
-std::string text_of(const json& object, const char* name) {
-    const auto found = object.find(name);
-    return found != object.end() && found->is_string() ? found->get<std::string>() : std::string{};
+const json& member_of(const json& object, std::string_view name) {
+    static const json nothing;
+    const auto found = object.find(std::string{name});
+    return found == object.end() ? nothing : *found;
 }
 
-} // namespace
+std::string text_of(const json& object, std::string_view name) {
+    const json& value = member_of(object, name);
+    return value.is_string() ? value.get<std::string>() : std::string{};
+}
 
 json stat_json(const client::node_stat& of) {
     const stat plain{
@@ -88,7 +89,7 @@ outcome<client::acl> parse_acl_json(const json& written) {
         return failed_because("acl is no array");
     }
     for (const json& line : written) {
-        const bool has_letters = line.contains("permissions") && line["permissions"].is_string();
+        const bool has_letters = member_of(line, "permissions").is_string();
         const auto permissions =
             has_letters ? parse_permissions(text_of(line, "permissions")) : std::nullopt;
         if (!permissions) {

@@ -12,6 +12,12 @@ namespace conclave::shell {
 /// Fields in the order in which they are written.
 using json = nlohmann::ordered_json;
 
+/// Returns null if there is no such member.
+[[nodiscard]] const json& member_of(const json& object, std::string_view name);
+
+/// Returns "" if the member is missing or no text.
+[[nodiscard]] std::string text_of(const json& object, std::string_view name);
+
 [[nodiscard]] json stat_json(const client::node_stat& stat);
 
 /// {"encoding": "utf-8", "value": "..."}, or "base64" for data that is no text.

@@ -1,5 +1,7 @@
 #include "client/shell/stat_text.hpp"
 
+#include <conclave/text.hpp>
+
 #include <fmt/format.h>
 
 #include <array>
@@ -21,10 +23,6 @@ std::string formatted(client::server_time at, const char* pattern) {
 
 } // namespace
 
-std::string hex_text(std::int64_t number) {
-    return fmt::format("{:#x}", static_cast<std::uint64_t>(number));
-}
-
 std::string java_time_text(client::server_time at) {
     return formatted(at, "%a %b %d %H:%M:%S %Z %Y");
 }
@@ -38,15 +36,15 @@ std::string zkcli_stat_text(const client::node_stat& stat) {
         "cZxid = {}\nctime = {}\nmZxid = {}\nmtime = {}\npZxid = {}\ncversion = {}\n"
         "dataVersion = {}\naclVersion = {}\nephemeralOwner = {}\ndataLength = {}\nnumChildren = "
         "{}\n",
-        hex_text(stat.czxid.value),
+        text::hex(stat.czxid.value),
         java_time_text(stat.ctime),
-        hex_text(stat.mzxid.value),
+        text::hex(stat.mzxid.value),
         java_time_text(stat.mtime),
-        hex_text(stat.pzxid.value),
+        text::hex(stat.pzxid.value),
         stat.cversion.value,
         stat.version.value,
         stat.aversion.value,
-        hex_text(stat.ephemeral_owner.value),
+        text::hex(stat.ephemeral_owner.value),
         stat.data_length,
         stat.num_children
     );

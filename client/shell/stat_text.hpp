@@ -7,9 +7,6 @@
 
 namespace conclave::shell {
 
-/// "0x4e", as unsigned.
-[[nodiscard]] std::string hex_text(std::int64_t number);
-
 /// "Sat Nov 21 07:10:45 UTC 2026", in the time zone of this process: how Java writes a time.
 [[nodiscard]] std::string java_time_text(client::server_time at);
 

@@ -37,15 +37,14 @@ add_access(node_contents& to, const std::string& path, reply_to<operation::get_a
         return failed_with(read.error(), path);
     }
     if (hides_a_hash(read->entries)) {
-        return unexpected{failure{
+        return failed_as(
             exit_code::not_permitted,
             fmt::format(
                 "{}: the ACL contains password hashes that are visible only with the ADMIN "
                 "permission; authenticate with addauth or --auth",
                 path
-            ),
-            {},
-            {}}};
+            )
+        );
     }
     to.access = std::move(read->entries);
     return {};

@@ -135,15 +135,14 @@ private:
 
     [[nodiscard]] outcome<> check(const question& asked, bool is_there) const {
         if (is_there && asked.child.empty()) {
-            return unexpected{failure{
+            return failed_as(
                 exit_code::conflict,
                 fmt::format(
                     "{} is there already: nothing was written. Use -f to overwrite existing nodes, "
                     "or -r to also delete nodes that are not in the file",
                     asked.path
-                ),
-                {},
-                {}}};
+                )
+            );
         }
         if (!is_there && !asked.child.empty()) {
             return unexpected{failure{
@@ -194,16 +193,15 @@ find_surplus(connection& at, const std::string& root, const file_survey& file, i
         const bool is_filed = file.needs(node.path);
         const bool is_of_session = node.stat.ephemeral_owner != session_id{};
         if (is_of_session && is_filed) {
-            return unexpected{failure{
+            return failed_as(
                 exit_code::conflict,
                 fmt::format(
                     "{} is an ephemeral node of session 0x{:x}: nothing was changed. It is deleted "
                     "when that session ends",
                     node.path,
                     node.stat.ephemeral_owner.value
-                ),
-                {},
-                {}}};
+                )
+            );
         }
         const bool is_expected = is_filed || is_there_always(node.path);
         stays.resize(std::max(stays.size(), node.depth + 2));

@@ -24,10 +24,10 @@ std::string stat_lines(const client::node_stat& stat, const style& with) {
         return with.paint(padded(label, 10), emphasis::faint) + text + '\n';
     };
     std::string text = line(
-        "created", fmt::format("{}  zxid {}", time_text(stat.ctime), hex_text(stat.czxid.value))
+        "created", fmt::format("{}  zxid {}", time_text(stat.ctime), text::hex(stat.czxid.value))
     );
     text += line(
-        "modified", fmt::format("{}  zxid {}", time_text(stat.mtime), hex_text(stat.mzxid.value))
+        "modified", fmt::format("{}  zxid {}", time_text(stat.mtime), text::hex(stat.mzxid.value))
     );
     text += line(
         "data",
@@ -39,12 +39,12 @@ std::string stat_lines(const client::node_stat& stat, const style& with) {
             "{}, version {}  zxid {}",
             stat.num_children,
             stat.cversion.value,
-            hex_text(stat.pzxid.value)
+            text::hex(stat.pzxid.value)
         )
     );
     text += line("acl", fmt::format("version {}", stat.aversion.value));
     if (stat.ephemeral_owner != session_id{}) {
-        text += line("ephemeral", fmt::format("session {}", hex_text(stat.ephemeral_owner.value)));
+        text += line("ephemeral", fmt::format("session {}", text::hex(stat.ephemeral_owner.value)));
     }
     return text;
 }
@@ -183,9 +183,10 @@ public:
         std::string text =
             on_.colours.paint(padded(words, 8), colour_of(told.what.what)) + "  " + told.what.path;
         if (told.what.at.value != 0) {
-            text += "  " + on_.colours.paint(
-                               fmt::format("zxid {}", hex_text(told.what.at.value)), emphasis::faint
-                           );
+            text +=
+                "  " + on_.colours.paint(
+                           fmt::format("zxid {}", text::hex(told.what.at.value)), emphasis::faint
+                       );
         }
         return text + (told.remark.empty() ? "" : "  ") + told.remark + '\n';
     }

@@ -1,5 +1,7 @@
 #include "client/shell/text_input.hpp"
 
+#include "client/shell/style.hpp"
+
 #include <conclave/text.hpp>
 
 #include <fmt/format.h>
@@ -25,13 +27,7 @@ text_place after(std::string_view text, text_place from) {
         from.column = 1;
         text.remove_prefix(last_break + 1);
     }
-    const auto begins_a_character = [](char octet) {
-        constexpr unsigned mask = 0xc0;
-        constexpr unsigned continuation = 0x80;
-        return (static_cast<unsigned char>(octet) & mask) != continuation;
-    };
-    from.column +=
-        static_cast<std::size_t>(std::count_if(text.begin(), text.end(), begins_a_character));
+    from.column += width_of(text);
     return from;
 }
 

@@ -151,10 +151,6 @@ void watch_board::clear() {
     state_->by_age.clear();
 }
 
-std::size_t watch_board::size() const {
-    return state_->watches.size();
-}
-
 bool is_meant(watch_target target, client::watch_type type) {
     switch (type) {
     case client::watch_type::any:

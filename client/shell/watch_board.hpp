@@ -45,8 +45,6 @@ public:
     /// Gives up all of them.
     void clear();
 
-    [[nodiscard]] std::size_t size() const;
-
 private:
     struct state;
     std::shared_ptr<state> state_;

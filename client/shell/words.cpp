@@ -44,17 +44,7 @@ std::vector<std::string> split_words(std::string_view line) {
 }
 
 bool has_open_quotation(std::string_view line) {
-    std::size_t at = skip_white_space(line, 0);
-    while (at < line.size()) {
-        const bool is_quoted = is_quotation_mark(line[at]);
-        const std::size_t end =
-            is_quoted ? line.find(line[at], at + 1) : end_of_plain_word(line, at);
-        if (end == std::string_view::npos) {
-            return true;
-        }
-        at = skip_white_space(line, is_quoted ? end + 1 : end);
-    }
-    return false;
+    return last_word(line).is_quoted;
 }
 
 unfinished_word last_word(std::string_view line) {
@@ -67,6 +57,7 @@ unfinished_word last_word(std::string_view line) {
             is_quoted ? line.find(line[at], begin) : end_of_plain_word(line, begin);
         if (end == std::string_view::npos || end == line.size()) {
             last.text = line.substr(begin);
+            last.is_quoted = is_quoted;
             return last;
         }
         ++last.index;

@@ -20,6 +20,7 @@ namespace conclave::shell {
 struct unfinished_word {
     std::size_t index = 0; ///< how many words stand before it
     std::string_view text;
+    bool is_quoted = false; ///< its quotation is still open
 };
 
 [[nodiscard]] unfinished_word last_word(std::string_view line);

@@ -18,14 +18,6 @@ std::string stat_behind(const std::optional<client::node_stat>& stat) {
     return stat ? zkcli_stat_text(*stat) : std::string{};
 }
 
-std::string joined(const std::vector<std::string>& names) {
-    std::string text;
-    for (const std::string& name : names) {
-        text += (text.empty() ? "" : ", ") + name;
-    }
-    return text;
-}
-
 std::string data_line(const answer::node_value& node) {
     if (node.is_null) {
         return "null\n";
@@ -60,6 +52,9 @@ std::string_view event_word(client::watch_event::kind kind) {
 }
 
 struct zkcli_renderer {
+    /// All other answers look as they do in a pipe.
+    written operator()(const auto& told) const { return {render_as_text(told, page{}), {}}; }
+
     written operator()(const answer::created& told) const {
         return {{}, fmt::format("Created {}\n", told.path)};
     }
@@ -73,10 +68,8 @@ struct zkcli_renderer {
     }
 
     written operator()(const answer::name_list& told) const {
-        return {fmt::format("[{}]\n", joined(told.names)) + stat_behind(told.stat), {}};
+        return {fmt::format("[{}]\n", fmt::join(told.names, ", ")) + stat_behind(told.stat), {}};
     }
-
-    written operator()(const answer::found_path& told) const { return {told.path + '\n', {}}; }
 
     written operator()(const answer::tree_node& told) const { return {told.path + '\n', {}}; }
 
@@ -91,10 +84,6 @@ struct zkcli_renderer {
             );
         }
         return {text + stat_behind(told.stat), {}};
-    }
-
-    written operator()(const answer::number& told) const {
-        return {fmt::format("{}\n", told.value), {}};
     }
 
     written operator()(const answer::identities& told) const {
@@ -122,20 +111,6 @@ struct zkcli_renderer {
 
     written operator()(const answer::named_text& told) const {
         return {told.text + '\n' + stat_behind(told.stat), {}};
-    }
-
-    written operator()(const answer::done& told) const {
-        return {told.sentence.empty() ? std::string{} : told.sentence + '\n', {}};
-    }
-
-    written operator()(const answer::table& told) const {
-        return {render_as_text(told, page{}), {}};
-    }
-
-    written operator()(const answer::document& told) const { return {told.json + '\n', {}}; }
-
-    written operator()(const answer::difference& told) const {
-        return {render_as_text(told, page{}), {}};
     }
 
     written operator()(const answer::event& told) const {

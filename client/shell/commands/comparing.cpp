@@ -207,8 +207,7 @@ outcome<> diff(shell& in, const arguments& given) {
         return unexpected{count.error()};
     }
     if (*count > 0) {
-        return unexpected{
-            failure{exit_code::different, fmt::format("{} differences", *count), {}, {}}};
+        return failed_as(exit_code::different, fmt::format("{} differences", *count));
     }
     in.print(answer::done{"no differences"});
     return {};

@@ -1,6 +1,6 @@
 /// The data of a node in an editor.
 #include "client/shell/arguments.hpp"
-#include "client/shell/child_process.hpp"
+#include "client/shell/ensemble_file.hpp"
 #include "client/shell/shell.hpp"
 
 #include <conclave/text.hpp>
@@ -22,8 +22,7 @@ namespace {
 /// $VISUAL or $EDITOR, which may have arguments of its own.
 std::vector<std::string> editor_words() {
     for (const char* const variable : {"VISUAL", "EDITOR"}) {
-        const char* const value = std::getenv(variable);
-        if (value != nullptr && *value != '\0') {
+        if (const std::string value = environment_variable(variable); !value.empty()) {
             std::vector<std::string> words;
             for (const std::string_view word : text::split(value, ' ')) {
                 if (!word.empty()) {
@@ -66,21 +65,13 @@ outcome<bytes> read_file(const std::string& name) {
 outcome<bytes> edited(shell& in, const std::string& name) {
     std::vector<std::string> words = editor_words();
     words.push_back(name);
-    in.output().flush();
-    in.output().hold();
-    const auto ended = run_in_foreground(in.loop(), words);
-    in.output().release();
+    const auto ended = in.run_other(words);
     if (!ended) {
         return unexpected{ended.error()};
     }
-    if (ended->must_quit) {
-        in.quit();
-    }
-    if (ended->code != 0) {
+    if (*ended != 0) {
         return failed_because(fmt::format(
-            "the editor {} failed with exit code {}; nothing was written",
-            words.front(),
-            ended->code
+            "the editor {} failed with exit code {}; nothing was written", words.front(), *ended
         ));
     }
     return read_file(name);

@@ -48,24 +48,15 @@ outcome<> ls(shell& in, const arguments& given) {
     if (given.has("R")) {
         return ls_recursively(in, path);
     }
-    client::node_children found;
-    if (wants_watch(in, given, "ls [-w] path")) {
-        auto seen = in.server().ask(operation::get_children_and_watch{path});
-        if (!seen) {
-            return failed_with(seen.error(), path);
-        }
-        in.watches().add(path, watch_target::children, std::move(seen->next));
-        found = std::move(seen->result);
-    } else {
-        auto seen = in.server().ask(operation::get_children{path});
-        if (!seen) {
-            return failed_with(seen.error(), path);
-        }
-        found = *std::move(seen);
+    auto found = read_node<operation::get_children, operation::get_children_and_watch>(
+        in, path, watch_target::children, wants_watch(in, given, "ls [-w] path")
+    );
+    if (!found) {
+        return unexpected{found.error()};
     }
-    std::sort(found.names.begin(), found.names.end());
+    std::sort(found->names.begin(), found->names.end());
     in.print(answer::name_list{
-        std::move(found.names), given.has("s") ? std::optional{found.stat} : std::nullopt});
+        std::move(found->names), given.has("s") ? std::optional{found->stat} : std::nullopt});
     return {};
 }
 

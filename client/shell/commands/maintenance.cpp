@@ -2,7 +2,6 @@
 /// `conclaved doctor DIR`.
 #include "client/shell/admin_endpoint.hpp"
 #include "client/shell/arguments.hpp"
-#include "client/shell/child_process.hpp"
 #include "client/shell/shell.hpp"
 
 #include <algorithm>
@@ -24,21 +23,13 @@ std::string server_program() {
 outcome<> run_server_program(shell& in, std::string name, const std::vector<std::string>& words) {
     std::vector<std::string> whole{server_program(), std::move(name)};
     whole.insert(whole.end(), words.begin(), words.end());
-    in.output().flush();
-    in.output().hold();
-    const auto ended = run_in_foreground(in.loop(), whole);
-    in.output().release();
+    const auto ended = in.run_other(whole);
     if (!ended) {
         return failed_because(
             ended.error().text + "; install the server's package, or add its folder to PATH"
         );
     }
-    if (ended->must_quit) {
-        in.quit();
-    }
-    return ended->code == 0
-               ? outcome<>{}
-               : outcome<>{unexpected{failure{static_cast<exit_code>(ended->code), {}, {}, {}}}};
+    return *ended == 0 ? outcome<>{} : failed_as(static_cast<exit_code>(*ended), {});
 }
 
 bool has_option(

@@ -137,21 +137,6 @@ answer::data_form form_of(const arguments& given) {
                             : answer::data_form::text;
 }
 
-/// Reads the node, with a watch if that is wanted.
-outcome<client::node_data> read_node(shell& in, const std::string& path, bool watches) {
-    if (!watches) {
-        auto node = in.server().ask(operation::get{path});
-        return node ? outcome<client::node_data>{*std::move(node)}
-                    : outcome<client::node_data>{failed_with(node.error(), path)};
-    }
-    auto seen = in.server().ask(operation::get_and_watch{path});
-    if (!seen) {
-        return failed_with(seen.error(), path);
-    }
-    in.watches().add(path, watch_target::data, std::move(seen->next));
-    return std::move(seen->result);
-}
-
 } // namespace
 
 outcome<> create(shell& in, const arguments& given) {
@@ -182,7 +167,9 @@ outcome<> create(shell& in, const arguments& given) {
 
 outcome<> get(shell& in, const arguments& given) {
     const std::string& path = given.word(0);
-    auto node = read_node(in, path, wants_watch(in, given, "get [-s] [-w] path"));
+    auto node = read_node<operation::get, operation::get_and_watch>(
+        in, path, watch_target::data, wants_watch(in, given, "get [-s] [-w] path")
+    );
     if (!node) {
         return unexpected{node.error()};
     }
@@ -236,25 +223,16 @@ outcome<> remove(shell& in, const arguments& given) {
 
 outcome<> stat(shell& in, const arguments& given) {
     const std::string& path = given.word(0);
-    std::optional<client::node_stat> found;
-    if (wants_watch(in, given, "stat [-w] path")) {
-        auto seen = in.server().ask(operation::exists_and_watch{path});
-        if (!seen) {
-            return failed_with(seen.error(), path);
-        }
-        in.watches().add(path, watch_target::data, std::move(seen->next));
-        found = seen->result;
-    } else {
-        const auto seen = in.server().ask(operation::exists{path});
-        if (!seen) {
-            return failed_with(seen.error(), path);
-        }
-        found = *seen;
-    }
+    const auto found = read_node<operation::exists, operation::exists_and_watch>(
+        in, path, watch_target::data, wants_watch(in, given, "stat [-w] path")
+    );
     if (!found) {
+        return unexpected{found.error()};
+    }
+    if (!*found) {
         return failed_with(make_error_code(errc::no_node), path);
     }
-    in.print(answer::node_status{path, *found});
+    in.print(answer::node_status{path, **found});
     return {};
 }
 

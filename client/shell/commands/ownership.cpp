@@ -1,13 +1,12 @@
 /// Running a program while something is owned.
 #include "client/shell/arguments.hpp"
-#include "client/shell/child_process.hpp"
 #include "client/shell/keys/contender.hpp"
 #include "client/shell/shell.hpp"
 #include "client/shell/signal_reader.hpp"
-#include "client/shell/stat_text.hpp"
 
 #include <conclave/recipes/leader_election.hpp>
 #include <conclave/recipes/lock.hpp>
+#include <conclave/text.hpp>
 
 #include <boost/asio/bind_cancellation_slot.hpp>
 #include <boost/asio/cancellation_signal.hpp>
@@ -37,7 +36,7 @@ struct acquisition {
 /// The program ends as shells say it of one that a signal has ended.
 unexpected<failure> ended_by(int signal) {
     constexpr int signal_base = 128;
-    return unexpected{failure{static_cast<exit_code>(signal_base + signal), {}, {}, {}}};
+    return failed_as(static_cast<exit_code>(signal_base + signal), {});
 }
 
 /// Starts with a handler, and waits until it has been called.
@@ -98,20 +97,14 @@ outcome<> run_as_owner(
     const std::size_t first = given.word(1) == "--" ? 2 : 1;
     const std::vector<std::string> words{
         given.words().begin() + static_cast<std::ptrdiff_t>(first), given.words().end()};
-    setenv("CONCLAVE_FENCING_TOKEN", hex_text(fencing_token).c_str(), 1);
-    in.output().flush();
-    in.output().hold();
+    setenv("CONCLAVE_FENCING_TOKEN", text::hex(fencing_token).c_str(), 1);
     bool was_lost = false;
-    const auto ended = run_in_foreground(in.loop(), words, [&] {
+    const auto ended = in.run_other(words, [&] {
         was_lost = is_lost();
         return was_lost;
     });
-    in.output().release();
     if (!ended) {
         return unexpected{ended.error()};
-    }
-    if (ended->must_quit) {
-        in.quit();
     }
     if (was_lost) {
         return failed_because(fmt::format(
@@ -120,9 +113,7 @@ outcome<> run_as_owner(
             words.front()
         ));
     }
-    return ended->code == 0
-               ? outcome<>{}
-               : outcome<>{unexpected{failure{static_cast<exit_code>(ended->code), {}, {}, {}}}};
+    return *ended == 0 ? outcome<>{} : failed_as(static_cast<exit_code>(*ended), {});
 }
 
 outcome<> run_while_owned(shell& in, const arguments& given, recipes::ownership held) {

@@ -257,11 +257,10 @@ outcome<> status(shell& in, const arguments&) {
     add_takeovers(in, servers, table);
     in.print(table);
     if (down_count > 0) {
-        return unexpected{failure{
+        return failed_as(
             exit_code::not_connected,
-            fmt::format("{} of {} servers are not serving requests", down_count, server_count),
-            {},
-            {}}};
+            fmt::format("{} of {} servers are not serving requests", down_count, server_count)
+        );
     }
     return {};
 }

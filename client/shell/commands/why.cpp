@@ -15,8 +15,6 @@ namespace conclave::shell::commands {
 
 namespace {
 
-using answer_json = nlohmann::ordered_json;
-
 constexpr std::string_view why_usage =
     "usage: why no-leader | sessions | session ID | leases | lock [-kv] PATH | slow | disk";
 
@@ -79,23 +77,11 @@ std::string url_text(std::string_view path) {
     return encoded;
 }
 
-/// A member that is a text; "" if there is none.
-std::string text_member(const answer_json& object, const char* name) {
-    const auto found = object.find(name);
-    return found != object.end() && found->is_string() ? found->get<std::string>() : std::string{};
-}
-
-const answer_json& member(const answer_json& object, std::string_view name) {
-    static const answer_json nothing;
-    const auto found = object.find(std::string{name});
-    return found == object.end() ? nothing : *found;
-}
-
 /// Text, a number, a key or a value, or a list of them.
-std::string value_text(const answer_json& value) {
+std::string value_text(const json& value) {
     if (value.is_array()) {
         std::string list;
-        for (const answer_json& each : value) {
+        for (const json& each : value) {
             list += (list.empty() ? "" : " ") + value_text(each);
         }
         return list;
@@ -107,28 +93,28 @@ std::string value_text(const answer_json& value) {
     return value.is_string() ? text::without_controls(value.get<std::string>()) : value.dump();
 }
 
-std::string cell_of(const answer_json& row, const std::string& column) {
-    const answer_json& value = member(row, column);
-    const bool is_over = column == "last_error" && member(row, "is_linked") == true;
+std::string cell_of(const json& row, const std::string& column) {
+    const json& value = member_of(row, column);
+    const bool is_over = column == "last_error" && member_of(row, "is_linked") == true;
     if (value.is_null() || is_over) { // an error of the time before the link
         return "-";
     }
     return value_text(value);
 }
 
-void print_sentences(shell& in, const answer_json& told) {
-    const std::string answer = text_member(told, "answer");
+void print_sentences(shell& in, const json& told) {
+    const std::string answer = text_of(told, "answer");
     std::string sentences = answer;
-    for (const answer_json& each : member(told, "reasons")) {
+    for (const json& each : member_of(told, "reasons")) {
         const std::string reason = each.is_string() ? each.get<std::string>() : each.dump();
         sentences += answer.ends_with(reason) ? "" : "\n" + reason; // it names the first one
     }
     in.print(answer::named_text{"answer", sentences, {}});
 }
 
-void print_rows(shell& in, const std::vector<std::string>& columns, const answer_json& list) {
+void print_rows(shell& in, const std::vector<std::string>& columns, const json& list) {
     answer::table rows{columns, {}};
-    for (const answer_json& each : list) {
+    for (const json& each : list) {
         std::vector<std::string>& row = rows.rows.emplace_back();
         for (const std::string& column : columns) {
             row.push_back(cell_of(each, column));
@@ -141,14 +127,15 @@ void print_rows(shell& in, const std::vector<std::string>& columns, const answer
 
 // ---- locks ----
 
-bool lacks_address(const answer_json& contender) {
-    return member(contender, "address").is_null() && member(contender, "session_id").is_string();
+bool lacks_address(const json& contender) {
+    return member_of(contender, "address").is_null() &&
+           member_of(contender, "session_id").is_string();
 }
 
 /// A server knows the hosts of its own clients only: the others are asked for theirs.
-void add_addresses(shell& in, const std::string& target, answer_json& told) {
+void add_addresses(shell& in, const std::string& target, json& told) {
     const auto lacks_one = [&told](const char* list) {
-        const answer_json& all = member(told, list);
+        const json& all = member_of(told, list);
         return std::any_of(all.begin(), all.end(), lacks_address);
     };
     if (!lacks_one("holders") && !lacks_one("waiters")) {
@@ -157,13 +144,13 @@ void add_addresses(shell& in, const std::string& target, answer_json& told) {
     for (const http_address& each : find_admin_endpoints(in)) {
         const auto other = ask_admin(in, each, target, in.chosen().token_file);
         for (const char* const list : {"holders", "waiters"}) {
-            const answer_json& known = other ? member(*other, list) : answer_json{};
-            for (answer_json& contender : told[list]) {
+            const json& known = other ? member_of(*other, list) : json{};
+            for (json& contender : told[list]) {
                 const auto same = std::find_if(known.begin(), known.end(), [&](const auto& one) {
-                    return member(one, "name") == member(contender, "name");
+                    return member_of(one, "name") == member_of(contender, "name");
                 });
                 if (lacks_address(contender) && same != known.end()) {
-                    contender["address"] = member(*same, "address");
+                    contender["address"] = member_of(*same, "address");
                 }
             }
         }
@@ -172,23 +159,22 @@ void add_addresses(shell& in, const std::string& target, answer_json& told) {
 
 /// The name that a program gives itself (`lock -id`, and the recipes of most libraries), else that
 /// of its node.
-std::string identifier_of(const answer_json& contender) {
-    const answer_json& data = member(contender, "data");
-    const std::string given = data.is_object() && text_member(data, "encoding") == "utf-8"
-                                  ? text_member(data, "value")
-                                  : "";
-    return given.empty() ? text_member(contender, "name") : text::printable(given);
+std::string identifier_of(const json& contender) {
+    const json& data = member_of(contender, "data");
+    const std::string given =
+        data.is_object() && text_of(data, "encoding") == "utf-8" ? text_of(data, "value") : "";
+    return given.empty() ? text_of(contender, "name") : text::printable(given);
 }
 
-std::string age_text(const answer_json& contender) {
+std::string age_text(const json& contender) {
     constexpr std::int64_t ms_per_second = 1000;
-    const answer_json& age = member(contender, "age_ms");
+    const json& age = member_of(contender, "age_ms");
     return age.is_number_integer() ? fmt::format("{} s", age.get<std::int64_t>() / ms_per_second)
                                    : "-";
 }
 
-void print_lock(shell& in, const answer_json& told) {
-    const answer_json& holders = member(told, "holders");
+void print_lock(shell& in, const json& told) {
+    const json& holders = member_of(told, "holders");
     if (!holders.is_array() || holders.empty()) {
         return print_sentences(in, told);
     }
@@ -196,23 +182,23 @@ void print_lock(shell& in, const answer_json& told) {
         "answer",
         fmt::format(
             "lock {} is held by {}{}; waiting: {}",
-            text_member(told, "path"),
+            text_of(told, "path"),
             identifier_of(holders[0]),
             holders.size() == 1 ? "" : fmt::format(" and {} more readers", holders.size() - 1),
-            member(told, "waiters").size()
+            member_of(told, "waiters").size()
         ),
         {}});
     answer::table rows{{"who", "host", "state", "for", "session", "node"}, {}};
     for (const auto& [list, state] :
          {std::pair{"holders", "holds it"}, std::pair{"waiters", "waits"}}) {
-        for (const answer_json& each : member(told, list)) {
+        for (const json& each : member_of(told, list)) {
             rows.rows.push_back(
                 {identifier_of(each),
                  cell_of(each, "address"),
                  state,
                  age_text(each),
                  cell_of(each, "session_id"),
-                 text_member(each, "name")}
+                 text_of(each, "name")}
             );
         }
     }
@@ -260,15 +246,14 @@ outcome<> why(shell& in, const arguments& given) {
         add_addresses(in, *target, *told);
     }
     if (in.output().chosen_look() == look::json) {
-        in.print(answer::document{told->dump(-1, ' ', false, answer_json::error_handler_t::replace)}
-        );
+        in.print(answer::document{told->dump(-1, ' ', false, json::error_handler_t::replace)});
     } else if (is_lock) {
         print_lock(in, *told);
     } else {
         print_sentences(in, *told);
-        print_rows(in, asked->columns, member(*told, asked->list));
+        print_rows(in, asked->columns, member_of(*told, asked->list));
         print_rows(
-            in, {"method", "key", "total_ms", "error", "address"}, member(*told, "etcd_calls")
+            in, {"method", "key", "total_ms", "error", "address"}, member_of(*told, "etcd_calls")
         );
     }
     return {};

@@ -210,11 +210,14 @@ outcome<> history(shell& in, gateway& server, const action_request& asked) {
         return read;
     }
     if (found.changes().empty()) {
-        return missing(fmt::format(
-            "{}: there is no such key, and no history of one{}",
-            shown(asked.key),
-            found.is_compacted() ? " since the last compaction" : ""
-        ));
+        return failed_as(
+            exit_code::no_node,
+            fmt::format(
+                "{}: there is no such key, and no history of one{}",
+                shown(asked.key),
+                found.is_compacted() ? " since the last compaction" : ""
+            )
+        );
     }
     if (in.output().is_terminal() &&
         (found.is_compacted() || found.changes().front().version != 1)) {

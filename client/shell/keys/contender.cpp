@@ -82,11 +82,9 @@ outcome<> contender::await_turn(clock::time_point deadline) {
             return renew_if_due(); // this process may have been suspended since the read
         }
         if (clock::now() >= deadline) {
-            return unexpected{failure{
-                exit_code::conflict,
-                fmt::format("{}: another program holds it", shown(name_)),
-                {},
-                {}}};
+            return failed_as(
+                exit_code::conflict, fmt::format("{}: another program holds it", shown(name_))
+            );
         }
         auto waited = await_deletion(
             record_of(queue.back()).key, revision_of(*place), std::min(deadline, renewal_due_)

@@ -46,15 +46,13 @@ unexpected<failure> refusal_of(std::string message, std::int64_t grpc_code) {
     message = text::printable(message);
     for (const known_refusal& each : known_refusals) {
         if (mentions(message, each.text)) {
-            return unexpected{
-                failure{each.code, fmt::format("{}: {}", message, each.remedy), {}, {}}};
+            return failed_as(each.code, fmt::format("{}: {}", message, each.remedy));
         }
     }
-    return unexpected{failure{
+    return failed_as(
         grpc_code == unavailable ? exit_code::not_connected : exit_code::failed,
-        "the server answers: " + message,
-        {},
-        {}}};
+        "the server answers: " + message
+    );
 }
 
 outcome<json> first_of(outcome<gateway::stream> opened) {
@@ -208,7 +206,7 @@ unexpected<failure> gateway::broken(std::string_view what, const std::error_code
     if (why == std::errc::interrupted) {
         return failed_with(why, {});
     }
-    return unexpected{failure{
+    return failed_as(
         exit_code::not_connected,
         fmt::format(
             "{} {}: {}{}",
@@ -216,9 +214,8 @@ unexpected<failure> gateway::broken(std::string_view what, const std::error_code
             host_and_port(ports_.front().at),
             why.message(),
             was_answered_ ? "" : "; check that it serves etcd clients, and the options for TLS"
-        ),
-        {},
-        {}}};
+        )
+    );
 }
 
 } // namespace conclave::shell::keys

@@ -8,7 +8,10 @@ namespace conclave::shell::keys {
 namespace {
 
 unexpected<failure> no_such_lease(std::int64_t id) {
-    return missing(fmt::format("{}: there is no such lease; it may have expired", lease_text(id)));
+    return failed_as(
+        exit_code::no_node,
+        fmt::format("{}: there is no such lease; it may have expired", lease_text(id))
+    );
 }
 
 json lease_json(const json& response) {

@@ -129,8 +129,9 @@ outcome<std::vector<http_address>> find_ports(shell& in) {
         return failed_with(std::make_error_code(std::errc::interrupted), {});
     }
     if (ports.empty()) {
-        return unexpected{failure{
-            exit_code::not_connected, obstacle + "; --etcd HOST:PORT names another port", {}, {}}};
+        return failed_as(
+            exit_code::not_connected, obstacle + "; --etcd HOST:PORT names another port"
+        );
     }
     return ports;
 }

@@ -9,17 +9,6 @@
 
 namespace conclave::shell::keys {
 
-const json& member_of(const json& object, const char* name) {
-    static const json nothing;
-    const auto found = object.find(name);
-    return found == object.end() ? nothing : *found;
-}
-
-std::string text_of(const json& object, const char* name) {
-    const json& value = member_of(object, name);
-    return value.is_string() ? value.get<std::string>() : std::string{};
-}
-
 std::int64_t number_of(const json& object, const char* name) {
     const json& value = member_of(object, name);
     return value.is_number_integer()
@@ -108,10 +97,6 @@ void print_result(shell& in, const json& for_programs, std::string for_people) {
     } else {
         in.print(answer::done{std::move(for_people)});
     }
-}
-
-unexpected<failure> missing(std::string text) {
-    return unexpected{failure{exit_code::no_node, std::move(text), {}, {}}};
 }
 
 } // namespace conclave::shell::keys

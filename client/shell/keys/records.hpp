@@ -10,8 +10,6 @@
 namespace conclave::shell::keys {
 
 // The gateway omits members with default values, and writes numbers as text and bytes in base64.
-[[nodiscard]] const json& member_of(const json& object, const char* name);
-[[nodiscard]] std::string text_of(const json& object, const char* name);
 [[nodiscard]] std::int64_t number_of(const json& object, const char* name);
 [[nodiscard]] bytes bytes_of(const json& value);
 [[nodiscard]] std::int64_t revision_of(const json& response);
@@ -46,8 +44,5 @@ struct record {
 
 /// Prints the one or the other, as `--output` says.
 void print_result(shell& in, const json& for_programs, std::string for_people);
-
-/// The failure with the exit code for things that do not exist.
-[[nodiscard]] unexpected<failure> missing(std::string text);
 
 } // namespace conclave::shell::keys

@@ -13,7 +13,8 @@ namespace conclave::shell::keys {
 namespace {
 
 unexpected<failure> no_such_key(bytes_view key) {
-    return missing(
+    return failed_as(
+        exit_code::no_node,
         fmt::format("{}: there is no such key; --prefix selects all keys that begin so", shown(key))
     );
 }

@@ -9,13 +9,16 @@
 using namespace conclave;
 using namespace conclave::shell;
 
-TEST_CASE("acl: entries are read and written alike", "[shell][acl]") {
+TEST_CASE("acl: entries are read with their permissions", "[shell][acl]") {
     const auto entries = parse_acl("world:anyone:cdrwa,digest:u:ha:sh=:r,ip:10.0.0.0/8:cw");
     REQUIRE(entries);
     REQUIRE(entries->size() == 3);
     CHECK((*entries)[0] == client::acl_entry{permission::all, "world", "anyone"});
     CHECK((*entries)[1] == client::acl_entry{permission::read, "digest", "u:ha:sh="});
-    CHECK(acl_entry_text((*entries)[2]) == "ip:10.0.0.0/8:cw");
+    CHECK(
+        (*entries)[2] ==
+        client::acl_entry{permission::create | permission::write, "ip", "10.0.0.0/8"}
+    );
 }
 
 TEST_CASE("acl: an empty id is one", "[shell][acl]") {
