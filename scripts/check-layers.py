@@ -30,6 +30,7 @@ MODULES = {
     "common": ("common", "", "fmt openssl xxhash"),
     "common/kerberos": ("kerberos", "common", "fmt gssapi os"),
     "common/files": ("files", "common", "os"),
+    "common/znode_json": ("znode-json", "common", "json"),
     "server/core/zab": ("zab", "common", "fmt xxhash"),
     "server/core/rows": ("rows", "common", "fmt xxhash"),
     "server/core/replica": ("replica", "common zab rows", "fmt"),
@@ -51,13 +52,13 @@ MODULES = {
     "server/ports/net": ("net", "common rows replica session zookeeper-service core tls addresses",
                          "fmt boost liburing os threads"),
     "server/ports/etcd": ("etcd", "common replica kv net tls prometheus", "fmt boost json nghttp2 crypt os threads"),
-    "server/ports/admin": ("admin", "common replica session kv entries zookeeper-service core tls addresses prometheus",
+    "server/ports/admin": ("admin", "common replica session kv entries zookeeper-service core tls addresses prometheus znode-json",
                            "fmt boost json os threads"),
     "server/ports/sasl": ("sasl", "common kerberos replica zookeeper-service configuration ownership",
                           "fmt openssl os threads"),
     "server/configuration": ("configuration", "common files core tls net admin", "fmt os"),
     "server/testing": ("testing", "common replica tree session kv core", "fmt boost threads"),
-    "server/tools/maintenance": ("maintenance", "common files zab rows replica tree kv core log store archive ownership",
+    "server/tools/maintenance": ("maintenance", "common files zab rows replica tree kv core log store archive ownership znode-json",
                                  "fmt json snappy zlib os"),
     "server/tools/from_zookeeper/import": ("zookeeper-import", "common rows replica tree session log archive maintenance",
                                            "fmt zlib os"),
@@ -84,7 +85,7 @@ MODULES = {
     "client": ("client", "common kerberos", "fmt boost openssl os threads"),
     "client/recipes": ("recipes", "common client", "fmt boost json"),
     "client/examples": ("examples", "common client recipes testing", "boost os"),
-    "client/shell": ("shell", "common files client recipes", "fmt boost json cli11 libedit os"),
+    "client/shell": ("shell", "common files client recipes znode-json", "fmt boost json cli11 libedit os"),
 }
 
 # The folders inside a module of the server. Each may include only those before it; "." is the module's own folder.

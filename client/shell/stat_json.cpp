@@ -3,7 +3,6 @@
 #include "client/shell/access_text.hpp"
 #include "client/shell/data_text.hpp"
 
-#include <conclave/path.hpp>
 #include <conclave/znode_text.hpp>
 
 #include <fmt/format.h>
@@ -34,29 +33,13 @@ json stat_json(const client::node_stat& of) {
         of.data_length,
         of.num_children,
         of.pzxid};
-    json text;
-    for (const named_value& each : stat_members(plain)) {
-        std::visit([&](const auto& value) { text[std::string{each.name}] = value; }, each.value);
-    }
-    return text;
-}
-
-json data_json(bytes_view data) {
-    const bool is_text = utf8::is_valid(data);
-    json text;
-    text["encoding"] = is_text ? "utf-8" : "base64";
-    text["value"] = is_text ? std::string{data} : base64(data);
-    return text;
+    return conclave::stat_json(plain);
 }
 
 json acl_json(const client::acl& entries) {
     json text = json::array();
     for (const client::acl_entry& entry : entries) {
-        json line;
-        line["scheme"] = entry.who.scheme;
-        line["id"] = entry.who.id;
-        line["permissions"] = permissions_text(entry.permissions);
-        text.push_back(std::move(line));
+        text.push_back(acl_entry_json(entry.who.scheme, entry.who.id, entry.permissions));
     }
     return text;
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "client/shell/failure.hpp"
+#include "common/znode_json/znode_json.hpp"
 
 #include <conclave/client/node.hpp>
 
@@ -19,9 +20,6 @@ using json = nlohmann::ordered_json;
 [[nodiscard]] std::string text_of(const json& object, std::string_view name);
 
 [[nodiscard]] json stat_json(const client::node_stat& stat);
-
-/// {"encoding": "utf-8", "value": "..."}, or "base64" for data that is no text.
-[[nodiscard]] json data_json(bytes_view data);
 
 /// [{"scheme": ..., "id": ..., "permissions": "cdrwa"}]
 [[nodiscard]] json acl_json(const client::acl& entries);

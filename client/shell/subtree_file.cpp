@@ -14,8 +14,8 @@ namespace conclave::shell {
 
 namespace {
 
-constexpr std::string_view format_name = "conclave-subtree";
-constexpr int format_version = 1;
+constexpr std::string_view format_name = subtree_file_writer::format_name;
+constexpr int format_version = subtree_file_writer::format_version;
 
 outcome<node_mode> parse_node_mode(const json& node) {
     const auto written = node.find("mode");
@@ -82,7 +82,7 @@ outcome<filed_node> parse_node(const json& written) {
 
 } // namespace
 
-outcome<json> node_json(const filed_node& node) {
+outcome<> write_node(subtree_file_writer& to, const filed_node& node) {
     for (const client::acl_entry& entry : node.contents.access) {
         if (!utf8::is_valid(entry.who.id) || !utf8::is_valid(entry.who.scheme)) {
             return failed_because(fmt::format(
@@ -93,38 +93,15 @@ outcome<json> node_json(const filed_node& node) {
             ));
         }
     }
-    json line;
-    line["path"] = node.path;
-    line["mode"] = name(node.contents.mode.what);
-    if (node.contents.mode.what == node_mode::kind::ttl) {
-        line["ttl_ms"] = node.contents.mode.ttl.count();
-    }
-    line["acl"] = acl_json(node.contents.access);
-    line["data"] = node.contents.is_null ? json(nullptr) : data_json(node.contents.data);
-    return line;
-}
-
-subtree_file_writer::subtree_file_writer(std::ostream& to, std::string_view root) : to_(to) {
-    to_ << fmt::format(
-        "{{\"format\": \"{}\", \"version\": {}, \"root\": {}, \"nodes\": [\n",
-        format_name,
-        format_version,
-        json(std::string{root}).dump()
+    const node_contents& all = node.contents;
+    to.add(
+        node.path,
+        name(all.mode.what),
+        all.mode.ttl.count(),
+        acl_json(all.access),
+        all.is_null ? std::nullopt : std::optional<bytes_view>{all.data}
     );
-}
-
-outcome<> subtree_file_writer::add(const filed_node& node) {
-    const auto line = node_json(node);
-    if (!line) {
-        return unexpected{line.error()};
-    }
-    to_ << (is_first_ ? "" : ",\n") << line->dump();
-    is_first_ = false;
     return {};
-}
-
-void subtree_file_writer::finish() {
-    to_ << "\n]}\n";
 }
 
 namespace {

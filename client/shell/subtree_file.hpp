@@ -6,7 +6,6 @@
 
 #include <functional>
 #include <istream>
-#include <ostream>
 #include <string>
 #include <string_view>
 
@@ -18,24 +17,9 @@ struct filed_node {
     node_contents contents;
 };
 
-/// Writes the file as the nodes come.
-class subtree_file_writer {
-public:
-    /// @param root  where the nodes come from, for people
-    subtree_file_writer(std::ostream& to, std::string_view root);
-
-    /// The failure is that of `node_json`.
-    [[nodiscard]] outcome<> add(const filed_node& node);
-    void finish();
-
-private:
-    std::ostream& to_;
-    bool is_first_ = true;
-};
-
-/// As it stands in a file. The failure names an entry of the access control list that no file can
-/// hold: its id is not UTF-8.
-[[nodiscard]] outcome<json> node_json(const filed_node& node);
+/// The failure names an entry of the access control list that no file can hold: its id is not
+/// UTF-8.
+[[nodiscard]] outcome<> write_node(subtree_file_writer& to, const filed_node& node);
 
 /// Takes the nodes of a file one after the other; a failure ends the reading.
 using filed_node_callback = std::function<outcome<>(filed_node node)>;

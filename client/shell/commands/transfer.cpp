@@ -52,7 +52,8 @@ public:
             [this] { return next(); },
             true,
             [&](const listed_node& node, std::optional<node_contents> contents) -> outcome<> {
-                auto added = file.add({relative_path(node.path, root_), *std::move(contents)});
+                auto added =
+                    write_node(file, {relative_path(node.path, root_), *std::move(contents)});
                 exported.show(++count);
                 return added;
             }

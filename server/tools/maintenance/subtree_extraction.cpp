@@ -1,5 +1,6 @@
 #include "server/tools/maintenance/subtree_extraction.hpp"
 
+#include "common/znode_json/znode_json.hpp"
 #include "server/core/rows/corrupt_state.hpp"
 #include "server/core/zookeeper/tree/reserved.hpp"
 #include "server/tools/maintenance/temporary_directory.hpp"
@@ -7,7 +8,6 @@
 
 #include <conclave/identity.hpp>
 #include <conclave/path.hpp>
-#include <conclave/znode_text.hpp>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -30,45 +30,24 @@ json acl_json(bytes_view encoded) {
     }
     json told = json::array();
     for (const acl_record& each : entries) {
-        json entry{{"scheme", each.scheme.value_or("")}, {"id", each.id.value_or("")}};
-        entry["permissions"] = permissions_text(each.permissions);
-        told.push_back(std::move(entry));
+        told.push_back(
+            acl_entry_json(each.scheme.value_or(""), each.id.value_or(""), each.permissions)
+        );
     }
     return told;
 }
 
-json data_json(const std::optional<bytes_view>& data) {
-    if (!data) {
-        return nullptr;
-    }
-    if (utf8::is_valid(*data)) {
-        return {{"encoding", "utf-8"}, {"value", *data}};
-    }
-    return {{"encoding", "base64"}, {"value", base64(*data)}};
-}
-
-json node_json(bytes_view relative_path, const tree::node_view& node) {
-    json told{{"path", relative_path}};
-    switch (node.head.kind()) {
-    case tree::node_kind::container:
-        told["mode"] = "container";
-        break;
-    case tree::node_kind::ttl:
-        told["mode"] = "ttl";
-        told["ttl_ms"] = node.head.ttl_ms();
-        break;
-    default:
-        told["mode"] = "persistent";
-    }
-    told["acl"] = acl_json(node.acl);
-    told["data"] = data_json(node.data);
-    return told;
+bytes_view mode_of(const tree::node_view& node) {
+    const tree::node_kind kind = node.head.kind();
+    return kind == tree::node_kind::container ? "container"
+           : kind == tree::node_kind::ttl     ? "ttl"
+                                              : "persistent";
 }
 
 /// Writes nodes, parents before their children. Holds the names of one family for each level.
 class subtree_walk {
 public:
-    subtree_walk(const tree::tree& nodes, bytes_view root, std::ostream& to)
+    subtree_walk(const tree::tree& nodes, bytes_view root, subtree_file_writer& to)
         : nodes_(nodes), to_(to), relative_begin_(root == "/" ? 1 : root.size() + 1) {
         enter(bytes{root});
         while (!families_.empty()) {
@@ -100,7 +79,10 @@ private:
             return; // it has no children
         }
         const bytes_view relative = bytes_view{path}.substr(std::min(relative_begin_, path.size()));
-        to_ << (report_.node_count++ == 0 ? "" : ",\n") << node_json(relative, *node).dump();
+        const std::int64_t ttl_ms =
+            node->head.kind() == tree::node_kind::ttl ? node->head.ttl_ms() : 0;
+        to_.add(relative, mode_of(*node), ttl_ms, acl_json(node->acl), node->data);
+        ++report_.node_count;
         family entered{std::move(path), {}};
         nodes_.for_each_child(entered.path, [&](bytes_view name) {
             entered.names.emplace_back(name);
@@ -110,7 +92,7 @@ private:
     }
 
     const tree::tree& nodes_;
-    std::ostream& to_;
+    subtree_file_writer& to_;
     std::size_t relative_begin_;
     std::vector<family> families_;
     extraction_report report_;
@@ -124,12 +106,9 @@ write_subtree(const backup_state& from, const bytes& root, std::ostream& to) {
             "the backup holds no node {} as of zxid 0x{:x}", root, state.last_applied().at.value
         )};
     }
-    to << fmt::format(
-        "{{\"format\": \"conclave-subtree\", \"version\": 1, \"root\": {}, \"nodes\": [\n",
-        json(root).dump()
-    );
-    const subtree_walk written{state.nodes(), root, to};
-    to << "\n]}\n";
+    subtree_file_writer file{to, root};
+    const subtree_walk written{state.nodes(), root, file};
+    file.finish();
     to.flush();
     if (!to) {
         return unexpected{std::string{"cannot write the subtree: the disk may be full"}};

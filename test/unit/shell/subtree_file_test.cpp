@@ -60,8 +60,8 @@ TEST_CASE("subtree file: what is written is read again", "[shell][subtree-file]"
     node.contents.access = {client::acl_entry{31, "digest", "bob:hash"}};
     std::ostringstream file;
     subtree_file_writer writer{file, "/root"};
-    REQUIRE(writer.add(node));
-    REQUIRE(writer.add(node));
+    REQUIRE(write_node(writer, node));
+    REQUIRE(write_node(writer, node));
     writer.finish();
     const auto made = read(file.str());
     REQUIRE(made.done);
@@ -219,7 +219,7 @@ TEST_CASE("subtree file: a list that JSON cannot hold is named", "[shell][subtre
     node.contents.access = {client::acl_entry{31, "digest", "\xff:hash"}};
     std::ostringstream file;
     subtree_file_writer writer{file, "/root"};
-    const auto added = writer.add(node);
+    const auto added = write_node(writer, node);
     REQUIRE_FALSE(added);
     CHECK(added.error().text.find("/a: ") == 0);
 }

@@ -5,6 +5,7 @@
 #include "server/ports/admin/routing/route_context.hpp"
 
 #include <conclave/identity.hpp>
+#include <conclave/znode_text.hpp>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -168,21 +169,6 @@ void delete_node(local_clients& clients, const routed_request& asked) {
 
 // ---- ACLs ----
 
-std::optional<std::int32_t> permissions_of(const body_json& letters) {
-    if (!letters.is_string()) {
-        return std::nullopt;
-    }
-    std::int32_t permissions = 0;
-    for (const char letter : letters.get_ref<const std::string&>()) {
-        const std::size_t at = bytes_view{"rwcda"}.find(letter);
-        if (at == bytes_view::npos) {
-            return std::nullopt;
-        }
-        permissions |= 1 << at;
-    }
-    return permissions;
-}
-
 /// Views into `body`.
 std::optional<std::vector<acl_record>> acl_of(const body_json& body) {
     if (!body.is_object() || !body.contains("acl") || !body["acl"].is_array()) {
@@ -192,8 +178,10 @@ std::optional<std::vector<acl_record>> acl_of(const body_json& body) {
     for (const body_json& each : body["acl"]) {
         const bool is_whole = each.is_object() && each.contains("scheme") &&
                               each["scheme"].is_string() && each.contains("id") &&
-                              each["id"].is_string() && each.contains("permissions");
-        const auto permissions = is_whole ? permissions_of(each["permissions"]) : std::nullopt;
+                              each["id"].is_string() && each.contains("permissions") &&
+                              each["permissions"].is_string();
+        const auto permissions =
+            is_whole ? parse_permissions(each["permissions"].get<std::string>()) : std::nullopt;
         if (!permissions) {
             return std::nullopt;
         }

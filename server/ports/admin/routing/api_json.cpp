@@ -3,10 +3,7 @@
 #include "server/ports/admin/facts/values.hpp"
 #include "server/ports/admin/routing/key_json.hpp"
 
-#include <conclave/identity.hpp>
-#include <conclave/path.hpp>
 #include <conclave/text.hpp>
-#include <conclave/znode_text.hpp>
 
 #include <nlohmann/json.hpp>
 
@@ -117,20 +114,8 @@ std::optional<std::int64_t> parse_hex(bytes_view text) {
     return value ? std::optional{static_cast<std::int64_t>(*value)} : std::nullopt;
 }
 
-json stat_json(const stat& of) {
-    json told;
-    for (const named_value& each : stat_members(of)) {
-        std::visit([&](const auto& value) { told[bytes{each.name}] = value; }, each.value);
-    }
-    return told;
-}
-
 json data_json(const std::optional<bytes>& data) {
-    if (!data) {
-        return nullptr;
-    }
-    const bool is_text = utf8::is_valid(*data) && !is_mostly_escapes(*data);
-    return {{"encoding", is_text ? "utf-8" : "base64"}, {"value", is_text ? *data : base64(*data)}};
+    return conclave::data_json(data, data && is_mostly_escapes(*data));
 }
 
 json quota_json(const quota_facts& quota) {
@@ -148,11 +133,7 @@ json quota_json(const quota_facts& quota) {
 json acl_json(const zookeeper::acl_copy& acl) {
     json entries = json::array();
     for (const zookeeper::acl_entry& each : acl.entries) {
-        entries.push_back(
-            {{"scheme", each.scheme},
-             {"id", each.id},
-             {"permissions", permissions_text(each.permissions)}}
-        );
+        entries.push_back(acl_entry_json(each.scheme, each.id, each.permissions));
     }
     return {{"acl", entries}, {"aversion", acl.version}};
 }

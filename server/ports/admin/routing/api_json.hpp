@@ -2,6 +2,7 @@
 /// hexadecimal; durations and times have `_ms` in their names, sizes `_bytes`.
 #pragma once
 
+#include "common/znode_json/znode_json.hpp"
 #include "server/core/zookeeper/service/node_reading.hpp"
 #include "server/ports/admin/facts/facts.hpp"
 #include "server/ports/admin/view/listings.hpp"
@@ -12,10 +13,7 @@
 
 namespace conclave::admin {
 
-[[nodiscard]] nlohmann::ordered_json stat_json(const stat& of);
-
-/// {"encoding": "utf-8" or "base64", "value": text}, or null for null data. What is text but
-/// consists of control characters to a large part is told in base64 too.
+/// As `conclave::data_json`, but text that consists largely of control characters is in base64 too.
 [[nodiscard]] nlohmann::ordered_json data_json(const std::optional<bytes>& data);
 
 [[nodiscard]] nlohmann::ordered_json quota_json(const quota_facts& quota);
