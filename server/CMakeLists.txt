@@ -11,6 +11,7 @@ if(NOT CONCLAVE_SERVER)
     return()
 endif()
 
+add_subdirectory(ports/http)
 add_subdirectory(ports/admin)
 add_subdirectory(daemon)
 add_subdirectory(ports/net)

@@ -174,7 +174,7 @@ void h2_session::refuse_call(h2_stream& of) {
                   settings_.web,
                   405,
                   "a gRPC call needs the method POST",
-                  web_fields{{"allow", "POST"}}
+                  name_values{{"allow", "POST"}}
               )
             : std::make_unique<web_refusal>(
                   of.id, settings_.web, 415, "a gRPC call needs the content-type application/grpc"

@@ -1,7 +1,5 @@
 #include "server/ports/etcd/http1_session.hpp"
 
-#include "server/ports/etcd/web_status.hpp"
-
 #include <fmt/format.h>
 
 #include <algorithm>

@@ -51,7 +51,7 @@ std::unique_ptr<web_exchange> begin_plain_exchange(
     }
     if (request.method != "GET") {
         return std::make_unique<web_refusal>(
-            stream, settings, 405, "Method Not Allowed", web_fields{{"allow", "GET"}}
+            stream, settings, 405, "Method Not Allowed", name_values{{"allow", "GET"}}
         );
     }
     if (path == "/version") {

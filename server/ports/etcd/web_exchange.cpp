@@ -17,11 +17,6 @@ constexpr std::size_t kept_capacity_max = std::size_t{1} << 10U;
 
 } // namespace
 
-bytes_view web_request::field(bytes_view name) const {
-    const auto found = std::ranges::find(fields, name, &std::pair<bytes, bytes>::first);
-    return found == fields.end() ? bytes_view{} : bytes_view{found->second};
-}
-
 bytes_view web_request::path() const {
     return bytes_view{target}.substr(0, target.find('?'));
 }
@@ -79,7 +74,7 @@ bool web_exchange::wants_body() const {
     return body_.size() - sent_size_ < unsent_size_max;
 }
 
-void web_exchange::begin_response(unsigned status, bytes_view content_type, web_fields more) {
+void web_exchange::begin_response(unsigned status, bytes_view content_type, name_values more) {
     response_ = {status, std::move(more), std::nullopt};
     response_->fields.emplace_back("content-type", content_type);
     response_->fields.emplace_back("server", settings_.server);
@@ -93,14 +88,14 @@ void web_exchange::append_body(bytes_view text, std::size_t message_size) {
     unsent_message_size_ += message_size;
 }
 
-void web_exchange::respond(unsigned status, bytes_view content_type, bytes body, web_fields more) {
+void web_exchange::respond(unsigned status, bytes_view content_type, bytes body, name_values more) {
     begin_response(status, content_type, std::move(more));
     response_->length = body.size();
     body_ = std::move(body);
     complete_response();
 }
 
-void web_exchange::respond(unsigned status, bytes_view line, web_fields more) {
+void web_exchange::respond(unsigned status, bytes_view line, name_values more) {
     more.emplace_back("x-content-type-options", "nosniff");
     respond(status, "text/plain; charset=utf-8", bytes{line} + "\n", std::move(more));
 }

@@ -8,6 +8,7 @@
 
 #include "server/ports/etcd/call_statistics.hpp"
 #include "server/ports/etcd/session.hpp"
+#include "server/ports/http/message_parts.hpp"
 
 #include <atomic>
 #include <chrono>
@@ -15,19 +16,18 @@
 
 namespace conclave::etcd {
 
-/// Header fields in the order in which they came. Names are in lower case.
-using web_fields = std::vector<std::pair<bytes, bytes>>;
-
 struct web_request {
-    bytes method; ///< as it came: "POST"
-    bytes target; ///< path and query as they came: "/health?serializable=true"
-    web_fields fields;
+    bytes method;       ///< as it came: "POST"
+    bytes target;       ///< path and query as they came: "/health?serializable=true"
+    name_values fields; ///< names in lower case
 
     /// About the memory that a field takes apart from its text.
     static constexpr std::size_t field_size = 64;
 
     /// The first field of that name (lower case); empty if there is none.
-    [[nodiscard]] bytes_view field(bytes_view name) const;
+    [[nodiscard]] bytes_view field(bytes_view name) const {
+        return first_value(fields, name).value_or(bytes_view{});
+    }
 
     /// The target without its query.
     [[nodiscard]] bytes_view path() const;
@@ -38,7 +38,7 @@ struct web_request {
 
 struct web_response {
     unsigned status = 200;
-    web_fields fields; ///< without those of the framing: content-length, transfer-encoding
+    name_values fields; ///< without those of the framing: content-length, transfer-encoding
     std::optional<std::size_t> length; ///< of the body; nothing while its end is not known
 };
 
@@ -155,7 +155,7 @@ protected:
     /// Gives up the calls that have not ended, as if the replica had ended them with `why`.
     void end_calls(kv::error why, session_requests& into);
 
-    void begin_response(unsigned status, bytes_view content_type, web_fields more = {});
+    void begin_response(unsigned status, bytes_view content_type, name_values more = {});
 
     /// Continues the body of the response. `message_size`: see `take_sent`.
     void append_body(bytes_view text, std::size_t message_size = 0);
@@ -163,10 +163,10 @@ protected:
     void complete_response() { is_complete_ = true; }
 
     /// The whole response at once.
-    void respond(unsigned status, bytes_view content_type, bytes body, web_fields more = {});
+    void respond(unsigned status, bytes_view content_type, bytes body, name_values more = {});
 
     /// The same with a line of text, as a Go server does it.
-    void respond(unsigned status, bytes_view line, web_fields more = {});
+    void respond(unsigned status, bytes_view line, name_values more = {});
 
 private:
     const web_settings& settings_;

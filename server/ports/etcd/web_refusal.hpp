@@ -13,7 +13,7 @@ public:
         const web_settings& settings,
         unsigned status,
         bytes_view line,
-        web_fields more = {}
+        name_values more = {}
     )
         : web_exchange(stream, settings) {
         respond(status, line, std::move(more));

@@ -5,9 +5,6 @@
 
 namespace conclave::etcd {
 
-/// The phrase after a status code, such as "Not Found".
-[[nodiscard]] bytes_view reason_phrase(unsigned status);
-
 /// The status of a response whose call ended so.
 [[nodiscard]] unsigned web_status_of(kv::grpc_code code);
 

@@ -9,7 +9,7 @@ namespace conclave::etcd {
 
 namespace {
 
-web_client post(bytes path, bytes_view body, web_fields fields = {}) {
+web_client post(bytes path, bytes_view body, name_values fields = {}) {
     return {"POST", std::move(path), std::move(fields), body};
 }
 

@@ -91,7 +91,7 @@ TEST_CASE("h2: paths and header fields count while their stream is open", "[h2]"
     head.insert(head.end(), 500, {"a", ""});
     const std::uint32_t stream = pair.client.request(head, {});
     pair.run();
-    CHECK(pair.server.input_size() > 10'000 + 500 * sizeof(etcd::web_fields::value_type));
+    CHECK(pair.server.input_size() > 10'000 + 500 * sizeof(name_values::value_type));
     pair.client.reset(stream);
     pair.run();
     CHECK(pair.server.input_size() == 0);

@@ -31,7 +31,7 @@ TEST_CASE("plain_routes: /version announces the API that clients know", "[etcd][
     CHECK(client.response() == R"(200 {"etcdserver":"3.5.21","etcdcluster":"3.5.0"})");
     CHECK(
         client.exchange->response()->fields ==
-        web_fields{{"content-type", "application/json"}, {"server", "Conclave"}}
+        name_values{{"content-type", "application/json"}, {"server", "Conclave"}}
     );
 }
 

@@ -15,13 +15,13 @@ public:
     static constexpr std::uint32_t stream = 7;
 
     /// Sends the head of a request.
-    web_client(bytes method, bytes target, web_fields fields = {})
+    web_client(bytes method, bytes target, name_values fields = {})
         : exchange(begin_exchange(
               stream, {std::move(method), std::move(target), std::move(fields)}, settings, asked
           )) {}
 
     /// Sends a whole request.
-    web_client(bytes method, bytes target, web_fields fields, bytes_view body)
+    web_client(bytes method, bytes target, name_values fields, bytes_view body)
         : web_client(std::move(method), std::move(target), std::move(fields)) {
         exchange->receive(body, asked);
         exchange->end_request(asked);

@@ -1,49 +1,16 @@
 #include "server/ports/admin/http/http_message.hpp"
 
+#include <conclave/text.hpp>
+
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
-#include <array>
 #include <iterator>
 
 namespace conclave::admin {
 
 namespace {
-
-constexpr std::array<std::pair<unsigned, bytes_view>, 23> phrases{{
-    {200, "OK"},
-    {201, "Created"},
-    {202, "Accepted"},
-    {204, "No Content"},
-    {400, "Bad Request"},
-    {401, "Unauthorized"},
-    {403, "Forbidden"},
-    {404, "Not Found"},
-    {405, "Method Not Allowed"},
-    {408, "Request Timeout"},
-    {409, "Conflict"},
-    {410, "Gone"},
-    {412, "Precondition Failed"},
-    {413, "Content Too Large"},
-    {415, "Unsupported Media Type"},
-    {421, "Misdirected Request"},
-    {422, "Unprocessable Content"},
-    {429, "Too Many Requests"},
-    {431, "Request Header Fields Too Large"},
-    {500, "Internal Server Error"},
-    {501, "Not Implemented"},
-    {503, "Service Unavailable"},
-    {507, "Insufficient Storage"},
-}};
-
-int hex_digit(char digit) {
-    if (digit >= '0' && digit <= '9') {
-        return digit - '0';
-    }
-    const char lower = static_cast<char>(digit | 0x20);
-    return lower >= 'a' && lower <= 'f' ? lower - 'a' + 10 : -1;
-}
 
 bool is_plain_in_path(char each) {
     return (each >= 'a' && each <= 'z') || (each >= 'A' && each <= 'Z') ||
@@ -87,25 +54,9 @@ result<void, bytes> parse_query(bytes_view text, name_values& into) {
 
 } // namespace
 
-bytes_view http_request::field(bytes_view name) const {
-    const auto found = std::ranges::find(fields, name, &std::pair<bytes, bytes>::first);
-    return found == fields.end() ? bytes_view{} : bytes_view{found->second};
-}
-
-std::optional<bytes_view> http_request::parameter(bytes_view name) const {
-    const auto found = std::ranges::find(query, name, &std::pair<bytes, bytes>::first);
-    return found == query.end() ? std::nullopt : std::optional<bytes_view>{found->second};
-}
-
 bool http_request::has_flag(bytes_view name) const {
     const std::optional<bytes_view> value = parameter(name);
     return value && (value->empty() || *value == "true" || *value == "1");
-}
-
-bytes_view reason_phrase(unsigned status) {
-    const auto* const found =
-        std::ranges::find(phrases, status, &decltype(phrases)::value_type::first);
-    return found == phrases.end() ? "Unknown" : found->second;
 }
 
 http_response problem(unsigned status, bytes_view detail) {
@@ -131,13 +82,12 @@ result<bytes, bytes> percent_decoded(bytes_view text, bool plus_is_space) {
         } else if (text[at] != '%') {
             decoded += text[at];
         } else {
-            const int high = at + 1 < text.size() ? hex_digit(text[at + 1]) : -1;
-            const int low = at + 2 < text.size() ? hex_digit(text[at + 2]) : -1;
-            if (high < 0 || low < 0) {
+            const auto value = text::to_number<std::uint8_t>(text.substr(at + 1, 2), 16);
+            if (!value || at + 2 >= text.size()) {
                 return unexpected{
                     bytes{"invalid URL: % must be followed by two hexadecimal digits"}};
             }
-            decoded += static_cast<char>(high * 16 + low);
+            decoded += static_cast<char>(*value);
             at += 2;
         }
     }

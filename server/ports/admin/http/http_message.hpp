@@ -2,18 +2,15 @@
 /// against. Knows no socket.
 #pragma once
 
+#include "server/ports/http/message_parts.hpp"
+
 #include <conclave/result.hpp>
 #include <conclave/types.hpp>
 
 #include <optional>
 #include <string>
-#include <utility>
-#include <vector>
 
 namespace conclave::admin {
-
-/// Names and values, in the order in which they came.
-using name_values = std::vector<std::pair<bytes, bytes>>;
 
 /// The path of "OPTIONS *", which is about the server and no path of it (RFC 9110 9.3.7).
 inline constexpr bytes_view every_path = "*";
@@ -30,10 +27,14 @@ struct http_request {
     bool is_local = false; ///< that listener is on a loopback address
 
     /// The first field of that name (lower case); empty if there is none.
-    [[nodiscard]] bytes_view field(bytes_view name) const;
+    [[nodiscard]] bytes_view field(bytes_view name) const {
+        return first_value(fields, name).value_or(bytes_view{});
+    }
 
     /// The first parameter of that name; nothing if there is none.
-    [[nodiscard]] std::optional<bytes_view> parameter(bytes_view name) const;
+    [[nodiscard]] std::optional<bytes_view> parameter(bytes_view name) const {
+        return first_value(query, name);
+    }
 
     /// True for "?name", "?name=true" and "?name=1".
     [[nodiscard]] bool has_flag(bytes_view name) const;
@@ -45,9 +46,6 @@ struct http_response {
     bytes body;
     name_values fields; ///< besides Content-Type and those that the connection adds
 };
-
-/// The phrase behind a status code, such as "Not Found".
-[[nodiscard]] bytes_view reason_phrase(unsigned status);
 
 /// A problem as RFC 9457 wants it. `detail` is a sentence for a person: what is wrong, and what to
 /// do about it.
