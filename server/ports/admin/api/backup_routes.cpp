@@ -51,11 +51,7 @@ struct permission_facts {
 };
 
 bytes text_of(const std::optional<cluster_id>& of) {
-    bytes text;
-    for (const std::uint8_t octet : of.value_or(cluster_id{})) {
-        text += fmt::format("{:02x}", octet);
-    }
-    return of ? text : bytes{};
+    return of ? fmt::format("{:02x}", fmt::join(*of, "")) : bytes{};
 }
 
 /// One backup on its way to one reader. Kept by the functions that wait for something of it.

@@ -106,9 +106,7 @@ void get_history(const route_context& context, const routed_request& asked) {
 } // namespace
 
 void add_history_route(route_table& to, const route_context& context) {
-    to.add({"GET", "/v1/history", operation::read_status, [&context](const routed_request& asked) {
-                get_history(context, asked);
-            }});
+    to.add({"GET", "/v1/history", operation::read_status, context.serving(get_history)});
 }
 
 } // namespace conclave::admin

@@ -168,7 +168,7 @@ json witness_json(const replica::member_status& member, const leadership_facts& 
              peer->status->leader == server_id{} ? json(nullptr)
                                                  : json(peer->status->leader.value)},
             {"promised_epoch", peer->status->promised.value},
-            {"last_zxid", hex_text(peer->status->last.value)},
+            {"last_zxid", hex(peer->status->last.value)},
             {"must_not_lead", peer->status->is_impaired},
             {"age_ms", in_ms(peer->status->age)}};
     }
@@ -180,7 +180,7 @@ json witness_json(const replica::member_status& member, const leadership_facts& 
             {"role", replica::name(last.role)},
             {"leader_id", last.leader == server_id{} ? json(nullptr) : json(last.leader.value)},
             {"promised_epoch", last.promised.value},
-            {"last_zxid", hex_text(last.logged.value)},
+            {"last_zxid", hex(last.logged.value)},
             {"must_not_lead", last.is_impaired},
             {"age_ms", in_ms(facts.now - *contact->second.heard)}};
     }

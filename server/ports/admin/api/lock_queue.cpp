@@ -13,15 +13,8 @@ std::optional<std::int64_t> sequence_of(bytes_view name) {
     if (name.size() < digit_count) {
         return std::nullopt;
     }
-    const bytes_view digits = name.substr(name.size() - digit_count);
-    std::int64_t number = 0;
-    for (const char digit : digits) {
-        if (digit < '0' || digit > '9') {
-            return std::nullopt;
-        }
-        number = number * 10 + (digit - '0');
-    }
-    return number;
+    const auto number = text::to_number<std::uint64_t>(name.substr(name.size() - digit_count));
+    return number ? std::optional{static_cast<std::int64_t>(*number)} : std::nullopt;
 }
 
 bool wants_to_share(bytes_view name) {

@@ -105,7 +105,7 @@ json locks_json(const lock_page& page, bool has_details) {
         json told{
             {"path", each.path},
             {"holder", each.found.holder},
-            {"session_id", hex_text(each.found.session.value)},
+            {"session_id", hex(each.found.session.value)},
             {"waiter_count", each.found.contender_count - 1}};
         if (has_details) {
             told["is_lock"] = looks_like_lock(each.path, each.found.holder);
@@ -191,7 +191,7 @@ json contender_json(const contender& of, const lock_facts& facts) {
     const auto place = facts.places.find(id);
     const bool is_placed = place != facts.places.end();
     told["readable"] = true;
-    told["session_id"] = id == session_id{} ? json(nullptr) : json(hex_text(id.value));
+    told["session_id"] = id == session_id{} ? json(nullptr) : json(hex(id.value));
     told["address"] = is_placed ? json(place->second.address) : json(nullptr);
     told["server_id"] = is_placed ? json(place->second.server.value) : json(nullptr);
     told["identifier"] = text_or_null(identifier_in(of.node->data));
@@ -224,7 +224,7 @@ bytes answer_of(const lock_facts& facts) {
             " ({}{}session {}, for {:.1f} s)",
             identifier ? *identifier + ", " : bytes{},
             place == facts.places.end() ? bytes{} : "client " + place->second.address + ", ",
-            hex_text(first.node->about.ephemeral_owner.value),
+            hex(first.node->about.ephemeral_owner.value),
             static_cast<double>(age_ms(*first.node, facts)) / ms_per_second
         );
     }
@@ -288,12 +288,8 @@ void why_lock(const route_context& context, const routed_request& asked) {
 } // namespace
 
 void add_lock_routes(route_table& to, const route_context& context) {
-    to.add({"GET", "/v1/locks", operation::read_status, [&context](const routed_request& asked) {
-                get_locks(context, asked);
-            }});
-    to.add({"GET", "/v1/why/lock/*", operation::read_node, [&context](const routed_request& asked) {
-                why_lock(context, asked);
-            }});
+    to.add({"GET", "/v1/locks", operation::read_status, context.serving(get_locks)});
+    to.add({"GET", "/v1/why/lock/*", operation::read_node, context.serving(why_lock)});
 }
 
 } // namespace conclave::admin

@@ -129,9 +129,7 @@ void get_acl(const route_context& context, const routed_request& asked) {
 
 void add_node_routes(route_table& to, const route_context& context) {
     const auto add = [&](bytes_view path, auto serve) {
-        to.add({"GET", bytes{path}, operation::read_node, [&context, serve](const auto& asked) {
-                    serve(context, asked);
-                }});
+        to.add({"GET", bytes{path}, operation::read_node, context.serving(serve)});
     };
     add("/v1/znodes/*", get_node);
     add("/v1/children/*", get_children);

@@ -40,14 +40,12 @@ void refuse(const routed_request& asked, const outcome& told, bytes_view otherwi
 // ---- sessions ----
 
 void end_session(const route_context& context, const routed_request& asked) {
-    const std::optional<std::int64_t> number = parse_hex(bytes_view{asked.tail}.substr(1));
-    if (!number) {
-        return asked.exchange->respond(
-            problem(400, "invalid session id; it must be hexadecimal, such as 0x1f")
-        );
+    const std::optional<session_id> id = session_id_of(asked);
+    if (!id) {
+        return;
     }
     context.core.command(
-        [id = session_id{*number}](server_view& view, replica::instant now) {
+        [id = *id](server_view& view, replica::instant now) {
             const replica::ensemble_status known = view.server().current_ensemble_status();
             const bool exists = view.server().zookeeper().sessions().find(id) != nullptr;
             return outcome{view.end_session(id, now), exists, known.self, known.leader};
@@ -179,20 +177,8 @@ void change_members(local_clients& clients, const routed_request& asked) {
 } // namespace
 
 void add_operator_routes(route_table& to, const route_context& context, local_clients& clients) {
-    to.add(
-        {"DELETE",
-         "/v1/sessions/*",
-         operation::operate,
-         [&context](const routed_request& asked) {
-             end_session(context, asked);
-         }}
-    );
-    to.add(
-        {"POST",
-         "/v1/leadership",
-         operation::operate,
-         [&context](const routed_request& asked) { hand_over(context, asked); },
-         body_size_max}
+    to.add({"DELETE", "/v1/sessions/*", operation::operate, context.serving(end_session)});
+    to.add({"POST", "/v1/leadership", operation::operate, context.serving(hand_over), body_size_max}
     );
     to.add(
         {"POST",

@@ -106,21 +106,10 @@ void add_server_routes(route_table& to, const route_context& context) {
              respond_json(asked, configuration_json(context));
          }}
     );
-    to.add(
-        {"GET",
-         "/v1/log-level",
-         operation::read_status,
-         [&context](const routed_request& asked) {
-             answer_log_level(context, asked);
-         }}
-    );
+    to.add({"GET", "/v1/log-level", operation::read_status, context.serving(answer_log_level)});
     constexpr std::size_t body_size_max = 256;
     to.add(
-        {"PUT",
-         "/v1/log-level",
-         operation::operate,
-         [&context](const routed_request& asked) { set_log_level(context, asked); },
-         body_size_max}
+        {"PUT", "/v1/log-level", operation::operate, context.serving(set_log_level), body_size_max}
     );
 }
 

@@ -24,7 +24,7 @@ json connection_json(const connection_facts& of, std::int64_t now_ms) {
         {"received_count", counted.received},
         {"sent_count", counted.sent},
         {"outstanding_count", of.outstanding},
-        {"last_zxid", hex_text(counted.last_zxid.value)},
+        {"last_zxid", hex(counted.last_zxid.value)},
         {"latency_ms_max", counted.latency_ms_max}};
 }
 
@@ -130,7 +130,7 @@ void keep_asked(
             const bool is_at = place != page.places.end() &&
                                place->second.address.find(asked.match) != bytes::npos;
             return !is_at && !owners.contains(each.id) &&
-                   hex_text(each.id.value).find(asked.match) == bytes::npos;
+                   hex(each.id.value).find(asked.match) == bytes::npos;
         });
     }
     page.matching_count = page.sessions.size();
@@ -159,7 +159,7 @@ json session_json(const session_facts& of, const session_page& page) {
     const std::int64_t left_ms =
         std::clamp<std::int64_t>(of.deadline_wall_ms - page.now_wall_ms, 0, of.timeout.count());
     json told{
-        {"session_id", hex_text(of.id.value)},
+        {"session_id", hex(of.id.value)},
         {"timeout_ms", of.timeout.count()},
         {"expires_in_ms", knows_deadline ? json(left_ms) : json(nullptr)}};
     const auto owned = page.ephemeral_counts.find(of.id);
@@ -183,7 +183,7 @@ json sessions_json(const session_page& page) {
     for (const host_count& each : page.hosts) {
         hosts.push_back({{"host", each.host}, {"session_count", each.session_count}});
     }
-    const json next = page.next_after ? json(hex_text(page.next_after->value)) : json(nullptr);
+    const json next = page.next_after ? json(hex(page.next_after->value)) : json(nullptr);
     return {
         {"sessions", std::move(sessions)},
         {"next_after", next},

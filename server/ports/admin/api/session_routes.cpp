@@ -154,14 +154,12 @@ bool session_detail::step(server_view& view, replica::instant now) {
 }
 
 void get_session(const route_context& context, const routed_request& asked) {
-    const std::optional<std::int64_t> id = parse_hex(bytes_view{asked.tail}.substr(1));
+    const std::optional<session_id> id = session_id_of(asked);
     if (!id) {
-        return asked.exchange->respond(
-            problem(400, "invalid session id; it must be hexadecimal, such as 0x1f")
-        );
+        return;
     }
     session_detail detail;
-    detail.id = session_id{*id};
+    detail.id = *id;
     context.core.ask_in_slices(
         std::move(detail),
         &session_detail::step,
@@ -196,17 +194,8 @@ void get_session(const route_context& context, const routed_request& asked) {
 } // namespace
 
 void add_session_routes(route_table& to, const route_context& context) {
-    to.add({"GET", "/v1/sessions", operation::read_status, [&context](const routed_request& asked) {
-                get_sessions(context, asked);
-            }});
-    to.add(
-        {"GET",
-         "/v1/sessions/*",
-         operation::read_status,
-         [&context](const routed_request& asked) {
-             get_session(context, asked);
-         }}
-    );
+    to.add({"GET", "/v1/sessions", operation::read_status, context.serving(get_sessions)});
+    to.add({"GET", "/v1/sessions/*", operation::read_status, context.serving(get_session)});
 }
 
 } // namespace conclave::admin

@@ -39,7 +39,7 @@ void why_no_leader(const route_context& context, const routed_request& asked) {
 // ---- sessions that ended ----
 
 bytes answer_of(const zookeeper::ended_session& ended) {
-    const bytes id = hex_text(ended.id.value);
+    const bytes id = hex(ended.id.value);
     if (ended.how == zookeeper::session_end::closed) {
         return fmt::format("session {} was closed by its client", id);
     }
@@ -60,10 +60,10 @@ bytes answer_of(const zookeeper::ended_session& ended) {
 json ended_json(const zookeeper::ended_session& ended) {
     return {
         {"answer", answer_of(ended)},
-        {"session_id", hex_text(ended.id.value)},
+        {"session_id", hex(ended.id.value)},
         {"how", ended.how == zookeeper::session_end::expired ? "expired" : "closed"},
         {"at_ms", ended.wall_ms},
-        {"zxid", hex_text(ended.at.value)},
+        {"zxid", hex(ended.at.value)},
         {"timeout_ms", ended.timeout.count()},
         {"silent_ms", ended.silent.count()},
         {"address", ended.peer.empty() ? json(nullptr) : json(ended.peer)},
@@ -106,14 +106,12 @@ struct session_fate {
 };
 
 void why_session(const route_context& context, const routed_request& asked) {
-    const std::optional<std::int64_t> number = parse_hex(bytes_view{asked.tail}.substr(1));
-    if (!number) {
-        return asked.exchange->respond(
-            problem(400, "invalid session id; it must be hexadecimal, such as 0x1f")
-        );
+    const std::optional<session_id> id = session_id_of(asked);
+    if (!id) {
+        return;
     }
     context.core.ask(
-        [id = session_id{*number}](server_view& view, replica::instant now) {
+        [id = *id](server_view& view, replica::instant now) {
             session_fate fate{view.server().zookeeper().sessions().find(id) != nullptr, {}};
             const auto ended = ended_sessions(view, now);
             const auto found = std::ranges::find(ended, id, &zookeeper::ended_session::id);
@@ -150,9 +148,9 @@ json slow_json(const zookeeper::slow_request& slow) {
         {"at_ms", slow.wall_ms},
         {"operation", info_of(slow.type).name},
         {"path", slow.path.empty() ? json(nullptr) : json(slow.path)},
-        {"session_id", hex_text(slow.session.value)},
+        {"session_id", hex(slow.session.value)},
         {"address", slow.peer.empty() ? json(nullptr) : json(slow.peer)},
-        {"zxid", slow.at == zxid{} ? json(nullptr) : json(hex_text(slow.at.value))},
+        {"zxid", slow.at == zxid{} ? json(nullptr) : json(hex(slow.at.value))},
         {"total_ms", in_ms(slow.total)},
         {"slowest_stage", zookeeper::stage_names[worst]},
         {"stages_ms", std::move(stages)}};
@@ -282,7 +280,7 @@ json busiest(std::vector<connection_facts> connections) {
     for (std::size_t index = 0; index < count; ++index) {
         const connection_facts& each = connections[index];
         told.push_back(
-            {{"session_id", hex_text(each.session.value)},
+            {{"session_id", hex(each.session.value)},
              {"address", address(each.peer).substr(1)},
              {"received_count", each.statistics.received},
              {"sent_count", each.statistics.sent},
@@ -319,9 +317,7 @@ void get_top(const route_context& context, const routed_request& asked) {
 
 void add_why_routes(route_table& to, const route_context& context) {
     const auto add = [&](bytes_view path, auto serve) {
-        to.add({"GET", bytes{path}, operation::read_status, [&context, serve](const auto& asked) {
-                    serve(context, asked);
-                }});
+        to.add({"GET", bytes{path}, operation::read_status, context.serving(serve)});
     };
     add("/v1/why/no-leader", why_no_leader);
     add("/v1/why/sessions", why_sessions);

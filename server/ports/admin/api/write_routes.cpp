@@ -96,34 +96,24 @@ std::optional<node_write> creation(const routed_request& asked, const bytes& pat
         return std::nullopt;
     }
     const bytes_view data = asked.asked().body;
-    const auto made = [&](opcode type, bytes record) {
+    const auto made = [&](opcode type, create_mode kind) {
+        const auto flags = static_cast<std::int32_t>(kind);
+        bytes record =
+            type == opcode::create_ttl
+                ? encoded(create_ttl_request{path, data, open_to_everybody(), flags, *ttl})
+                : encoded(create_request{path, data, open_to_everybody(), flags});
         return node_write{type, std::move(record), path, tell_created};
     };
-    const bool is_sequential = mode == "persistent_sequential";
-    if ((mode == "persistent" || is_sequential) && *ttl != 0) {
-        const auto flags =
-            is_sequential ? create_mode::persistent_sequential_ttl : create_mode::persistent_ttl;
-        return made(
-            opcode::create_ttl,
-            encoded(create_ttl_request{
-                path, data, open_to_everybody(), static_cast<std::int32_t>(flags), *ttl})
-        );
+    if (mode == "persistent") {
+        return *ttl == 0 ? made(opcode::create2, create_mode::persistent)
+                         : made(opcode::create_ttl, create_mode::persistent_ttl);
     }
-    if (mode == "persistent" || is_sequential) {
-        const auto flags =
-            is_sequential ? create_mode::persistent_sequential : create_mode::persistent;
-        return made(
-            opcode::create2,
-            encoded(create_request{
-                path, data, open_to_everybody(), static_cast<std::int32_t>(flags)})
-        );
+    if (mode == "persistent_sequential") {
+        return *ttl == 0 ? made(opcode::create2, create_mode::persistent_sequential)
+                         : made(opcode::create_ttl, create_mode::persistent_sequential_ttl);
     }
     if (mode == "container" && *ttl == 0) {
-        return made(
-            opcode::create_container,
-            encoded(create_request{
-                path, data, open_to_everybody(), static_cast<std::int32_t>(create_mode::container)})
-        );
+        return made(opcode::create_container, create_mode::container);
     }
     asked.exchange->respond(problem(
         400,

@@ -6,6 +6,7 @@
 #include <boost/asio/post.hpp>
 #include <boost/asio/write.hpp>
 #include <boost/beast/http/read.hpp>
+#include <fmt/chrono.h>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -26,13 +27,7 @@ constexpr std::chrono::seconds drain_time{2};
 constexpr std::chrono::seconds grace_time{1};
 
 bytes date_now() {
-    const std::time_t now = std::time(nullptr);
-    std::tm fields{};
-    ::gmtime_r(&now, &fields);
-    std::array<char, 40> text{};
-    const std::size_t size =
-        std::strftime(text.data(), text.size(), "%a, %d %b %Y %H:%M:%S GMT", &fields);
-    return {text.data(), size};
+    return fmt::format("{:%a, %d %b %Y %H:%M:%S} GMT", fmt::gmtime(std::time(nullptr)));
 }
 
 bytes in_lower_case(bytes text) {

@@ -70,9 +70,13 @@ void http_stream::shake_hands(completed then) {
     );
 }
 
-/// Tries again once the socket is ready, or reports what is final.
+/// Reports a transfer over TLS, or tries again once the socket is ready.
 template <class Again>
-void http_stream::when_ready(tls::progress wanted, transferred then, Again again) {
+void http_stream::conclude(tls::transfer tried, transferred then, Again again) {
+    const tls::progress wanted = tried.is;
+    if (wanted == tls::progress::done) {
+        return complete(std::move(then), {}, tried.size);
+    }
     if (wanted == tls::progress::wants_read || wanted == tls::progress::wants_write) {
         return socket_.async_wait(
             wanted == tls::progress::wants_read ? socket::wait_read : socket::wait_write,
@@ -87,9 +91,9 @@ void http_stream::when_ready(tls::progress wanted, transferred then, Again again
     complete(std::move(then), failure);
 }
 
-void http_stream::complete(transferred then, error_code failure) {
-    asio::post(get_executor(), [then = std::move(then), failure]() mutable {
-        std::move(then)(failure, 0);
+void http_stream::complete(transferred then, error_code failure, std::size_t size) {
+    asio::post(get_executor(), [then = std::move(then), failure, size]() mutable {
+        std::move(then)(failure, size);
     });
 }
 
@@ -101,14 +105,7 @@ void http_stream::read(asio::mutable_buffer into, transferred then) {
         return complete(std::move(then), asio::error::operation_aborted);
     }
     const tls::transfer got = tls_->read_some({static_cast<char*>(into.data()), into.size()});
-    if (got.is == tls::progress::done) {
-        return asio::post(get_executor(), [then = std::move(then), got]() mutable {
-            std::move(then)(error_code{}, got.size);
-        });
-    }
-    when_ready(got.is, std::move(then), [this, into](transferred next) {
-        read(into, std::move(next));
-    });
+    conclude(got, std::move(then), [this, into](transferred next) { read(into, std::move(next)); });
 }
 
 void http_stream::write(asio::const_buffer from, transferred then) {
@@ -120,12 +117,7 @@ void http_stream::write(asio::const_buffer from, transferred then) {
     }
     const tls::transfer sent =
         tls_->write_some({static_cast<const char*>(from.data()), from.size()});
-    if (sent.is == tls::progress::done) {
-        return asio::post(get_executor(), [then = std::move(then), sent]() mutable {
-            std::move(then)(error_code{}, sent.size);
-        });
-    }
-    when_ready(sent.is, std::move(then), [this, from](transferred next) {
+    conclude(sent, std::move(then), [this, from](transferred next) {
         write(from, std::move(next));
     });
 }

@@ -71,14 +71,14 @@ public:
 
 private:
     [[nodiscard]] bool is_over() const;
-    void complete(transferred then, error_code failure);
+    void complete(transferred then, error_code failure, std::size_t size = 0);
     void wait_for_turn(completed then);
     void shake_hands(completed then);
     void read(asio::mutable_buffer into, transferred then);
     void write(asio::const_buffer from, transferred then);
 
     template <class Again>
-    void when_ready(tls::progress wanted, transferred then, Again again);
+    void conclude(tls::transfer tried, transferred then, Again again);
 
     socket socket_;
     std::optional<tls::session> tls_;

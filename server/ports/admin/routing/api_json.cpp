@@ -40,8 +40,8 @@ bytes_view name_of(zab::feeding mode) {
 
 json follower_json(const replica::follower_status& follower, zxid logged, zxid committed) {
     return {
-        {"acknowledged_zxid", hex_text(follower.acknowledged.value)},
-        {"applied_zxid", hex_text(follower.applied.value)},
+        {"acknowledged_zxid", hex(follower.acknowledged.value)},
+        {"applied_zxid", hex(follower.applied.value)},
         {"lag_transactions", lag_of(follower.acknowledged, logged)},
         {"is_in_sync", follower.acknowledged >= committed},
         {"fed_from", name_of(follower.fed_by)},
@@ -100,10 +100,6 @@ std::optional<nlohmann::json> parse_body(bytes_view text) {
         return std::nullopt;
     }
     return parsed;
-}
-
-bytes hex_text(std::int64_t number) {
-    return hex(number);
 }
 
 std::optional<std::int64_t> parse_hex(bytes_view text) {
@@ -200,7 +196,7 @@ json status_json(const measured_facts& measured) {
         {"server_id", measured.ensemble.self.value},
         {"leader_id", measured.ensemble.leader == server_id{} ? 0 : measured.ensemble.leader.value},
         {"epoch", measured.ensemble.current_epoch.value},
-        {"last_applied_zxid", hex_text(status.last_applied.value)},
+        {"last_applied_zxid", hex(status.last_applied.value)},
         {"uptime_ms", status.uptime_ms},
         {"node_count", status.node_count},
         {"ephemeral_count", status.ephemeral_count},
@@ -259,10 +255,10 @@ json ensemble_json(const ensemble_view& seen) {
         {"leaderless_ms", ensemble.leaderless_ms},
         {"epoch", ensemble.current_epoch.value},
         {"promised_epoch", ensemble.promised_epoch.value},
-        {"last_logged_zxid", hex_text(ensemble.last_logged.value)},
-        {"committed_zxid", hex_text(ensemble.committed.value)},
-        {"last_applied_zxid", hex_text(seen.applied.value)},
-        {"membership_version", hex_text(ensemble.membership_version.value)},
+        {"last_logged_zxid", hex(ensemble.last_logged.value)},
+        {"committed_zxid", hex(ensemble.committed.value)},
+        {"last_applied_zxid", hex(seen.applied.value)},
+        {"membership_version", hex(ensemble.membership_version.value)},
         {"membership_is_changing", ensemble.is_joint},
         {"quarantine", ensemble.quarantine.empty() ? json(nullptr) : json(ensemble.quarantine)},
         {"in_flight_count", ensemble.in_flight_count},

@@ -5,6 +5,7 @@
 #include "common/znode_json/znode_json.hpp"
 #include "server/core/zookeeper/service/node_reading.hpp"
 #include "server/ports/admin/facts/facts.hpp"
+#include "server/ports/admin/facts/values.hpp"
 #include "server/ports/admin/view/listings.hpp"
 
 #include <nlohmann/json_fwd.hpp>
@@ -30,10 +31,7 @@ namespace conclave::admin {
 /// members are found in logarithmic time: others decide how many there are.
 [[nodiscard]] std::optional<nlohmann::json> parse_body(bytes_view text);
 
-/// "0x10002"; how sessions and zxids are written.
-[[nodiscard]] bytes hex_text(std::int64_t number);
-
-/// The other way round; nothing if it is none.
+/// Reads a session or zxid such as "0x10002"; nothing if it is none.
 [[nodiscard]] std::optional<std::int64_t> parse_hex(bytes_view text);
 
 } // namespace conclave::admin

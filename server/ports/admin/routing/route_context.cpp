@@ -1,5 +1,6 @@
 #include "server/ports/admin/routing/route_context.hpp"
 
+#include "server/ports/admin/routing/api_json.hpp"
 #include "server/ports/admin/routing/pretty_json.hpp"
 
 #include <conclave/path.hpp>
@@ -120,6 +121,15 @@ std::optional<bytes> node_path_of(const routed_request& asked) {
         return std::nullopt;
     }
     return asked.tail;
+}
+
+std::optional<session_id> session_id_of(const routed_request& asked) {
+    if (const std::optional<std::int64_t> number = parse_hex(bytes_view{asked.tail}.substr(1))) {
+        return session_id{*number};
+    }
+    asked.exchange->respond(problem(400, "invalid session id; it must be hexadecimal, such as 0x1f")
+    );
+    return std::nullopt;
 }
 
 } // namespace conclave::admin

@@ -36,6 +36,11 @@ struct route_context {
     audit_port audit{};
     std::vector<std::string> default_configuration{}; ///< as the effective one, of an empty file
     access_policy policy{};
+
+    /// Returns a `route::serve` that calls `answer` with this context.
+    [[nodiscard]] auto serving(void (*answer)(const route_context&, const routed_request&)) const {
+        return std::bind_front(answer, std::cref(*this));
+    }
 };
 
 /// Puts into the audit log what was asked, by whom, and whether it was done. `operation` is a
@@ -75,6 +80,9 @@ void respond_error(const routed_request& to, errc failed, bytes_view path);
 /// The znode that stands behind the route's own path: "/" or "/a/b". Answers with a problem and
 /// returns nothing if it is none.
 [[nodiscard]] std::optional<bytes> node_path_of(const routed_request& asked);
+
+/// The same for the id of a session.
+[[nodiscard]] std::optional<session_id> session_id_of(const routed_request& asked);
 
 // Each adds the routes of one topic. The context must outlive the table.
 void add_metrics_route(route_table& to, const route_context& context);

@@ -32,7 +32,7 @@ bytes notice_message(bytes_view name, bytes_view path, std::optional<event_id> i
     json data{{"path", path}};
     bytes told;
     if (id) {
-        data["zxid"] = hex_text(id->at.value);
+        data["zxid"] = hex(id->at.value);
         told = "id: " + text_of(*id) + "\n";
     }
     return told + fmt::format("event: {}\ndata: {}\n\n", name, compact(data));
@@ -41,7 +41,7 @@ bytes notice_message(bytes_view name, bytes_view path, std::optional<event_id> i
 bytes change_message(
     event_id id, event_type type, bytes_view path, const std::optional<zookeeper::node_copy>& node
 ) {
-    json data{{"path", path}, {"zxid", hex_text(id.at.value)}};
+    json data{{"path", path}, {"zxid", hex(id.at.value)}};
     if (node) {
         data["data"] = data_json(node->data);
         data["stat"] = stat_json(node->about);
