@@ -4,11 +4,12 @@
 #include <cerrno>
 #include <condition_variable>
 #include <cstring>
+#include <fcntl.h>
 #include <mutex>
 #include <netdb.h>
 #include <netinet/tcp.h>
 #include <poll.h>
-#include <sys/socket.h>
+#include <sys/un.h>
 #include <unistd.h>
 #include <vector>
 
@@ -133,6 +134,25 @@ result<descriptor, std::errc> hold_port(const endpoint& address) {
         }
     }
     return unexpected{std::errc::address_not_available};
+}
+
+result<descriptor, std::error_code> open_local(
+    const std::filesystem::path& folder,
+    const std::string& name,
+    int type,
+    int (*use)(int, const sockaddr*, socklen_t)
+) {
+    descriptor socket{::socket(AF_UNIX, type | SOCK_CLOEXEC, 0)};
+    // An address holds 107 bytes only, so it names the folder by a descriptor.
+    const descriptor parent{::open(folder.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC)};
+    const std::string path = "/proc/self/fd/" + std::to_string(parent.get()) + '/' + name;
+    sockaddr_un address{AF_UNIX, {}};
+    path.copy(address.sun_path, sizeof address.sun_path - 1);
+    if (!parent.is_open() ||
+        use(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0) {
+        return unexpected{std::error_code{errno, std::generic_category()}};
+    }
+    return socket;
 }
 
 bool is_same_endpoint(const endpoint& left, const endpoint& right) {

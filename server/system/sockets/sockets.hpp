@@ -1,13 +1,15 @@
-/// Dials and reserves TCP ports with blocking calls.
+/// Dials and reserves TCP ports, and opens Unix sockets, with blocking calls.
 #pragma once
 
 #include <conclave/result.hpp>
 #include <conclave/server_list.hpp>
 
 #include <chrono>
+#include <filesystem>
 #include <stop_token>
 #include <string>
 #include <string_view>
+#include <sys/socket.h>
 #include <system_error>
 #include <utility>
 
@@ -48,6 +50,15 @@ struct dial_error {
 
 /// Binds a port without listening on it: connections are refused, and no other program can listen.
 [[nodiscard]] result<descriptor, std::errc> hold_port(const endpoint& address);
+
+/// Creates a Unix socket of this `type` of socket(2), and calls `use` (`::bind` or `::connect`)
+/// with the file `name` in `folder`, whose path may have any length.
+[[nodiscard]] result<descriptor, std::error_code> open_local(
+    const std::filesystem::path& folder,
+    const std::string& name,
+    int type,
+    int (*use)(int, const sockaddr*, socklen_t)
+);
 
 /// True if the ports are equal, and the hosts have the same name or share an address.
 [[nodiscard]] bool is_same_endpoint(const endpoint& left, const endpoint& right);

@@ -5,11 +5,9 @@
 #include <array>
 #include <cerrno>
 #include <cstring>
-#include <fcntl.h>
 #include <poll.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/un.h>
 
 namespace conclave::migration {
 
@@ -21,27 +19,23 @@ constexpr const char* control_folder = "etcd-mirror";
 constexpr char success_mark = '+';
 constexpr char failure_mark = '-';
 
-/// Calls `bind` or `connect`. An address holds 107 bytes only, so it names the folder by a
-/// descriptor. @return false on failure, with `errno` set
-bool use_address(const fence::descriptor& socket, const std::filesystem::path& folder, auto call) {
-    const fence::descriptor opened{::open(folder.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC)};
-    sockaddr_un address{};
-    address.sun_family = AF_UNIX;
-    fmt::format_to(address.sun_path, "/proc/self/fd/{}/socket", opened.get());
-    return opened.is_open() &&
-           call(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0;
-}
-
 } // namespace
 
 mirror_control::mirror_control(const std::filesystem::path& data_directory)
-    : folder_(data_directory / control_folder)
-    , listener_(::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0)) {
+    : folder_(data_directory / control_folder) {
     std::filesystem::remove_all(folder_); // left by a mirror that was killed
-    if (::mkdir(folder_.c_str(), S_IRWXU) != 0 || !use_address(listener_, folder_, ::bind) ||
-        ::listen(listener_.get(), 1) != 0) {
+    if (::mkdir(folder_.c_str(), S_IRWXU) != 0) {
         refuse("cannot create a socket in {}: {}", folder_.string(), std::strerror(errno));
     }
+    auto bound = fence::open_local(folder_, "socket", SOCK_STREAM | SOCK_NONBLOCK, ::bind);
+    if (!bound || ::listen(bound->get(), 1) != 0) {
+        refuse(
+            "cannot create a socket in {}: {}",
+            folder_.string(),
+            std::strerror(bound ? errno : bound.error().value())
+        );
+    }
+    listener_ = *std::move(bound);
 }
 
 mirror_control::~mirror_control() {
@@ -75,19 +69,19 @@ void mirror_control::answer(const finish_answer& what) {
 }
 
 finish_answer request_finish(const std::filesystem::path& data_directory, finish_mode how) {
-    const fence::descriptor socket{::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0)};
-    if (!use_address(socket, data_directory / control_folder, ::connect) ||
-        ::send(socket.get(), &how, 1, MSG_NOSIGNAL) != 1) {
+    const auto socket =
+        fence::open_local(data_directory / control_folder, "socket", SOCK_STREAM, ::connect);
+    if (!socket || ::send(socket->get(), &how, 1, MSG_NOSIGNAL) != 1) {
         return unexpected{fmt::format(
             "cannot reach a mirror in {}: {}. Start conclaved mirror ENDPOINTS DATADIR first, as "
             "the same user. If it was killed, remove the folder conclave there before that",
             data_directory.string(),
-            std::strerror(errno)
+            std::strerror(socket ? errno : socket.error().value())
         )};
     }
     std::string text;
     std::array<char, 4096> part{};
-    for (ssize_t size = 0; (size = ::recv(socket.get(), part.data(), part.size(), 0)) > 0;) {
+    for (ssize_t size = 0; (size = ::recv(socket->get(), part.data(), part.size(), 0)) > 0;) {
         text.append(part.data(), static_cast<std::size_t>(size));
     }
     if (text.starts_with(success_mark)) {

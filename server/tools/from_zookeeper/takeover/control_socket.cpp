@@ -3,11 +3,8 @@
 #include "server/tools/from_zookeeper/takeover/finishing.hpp"
 #include "server/tools/from_zookeeper/takeover/refusal.hpp"
 
-#include <cerrno>
-#include <fcntl.h>
 #include <poll.h>
 #include <sys/socket.h>
-#include <sys/un.h>
 
 namespace conclave::takeover {
 
@@ -17,20 +14,9 @@ using namespace std::chrono_literals;
 
 constexpr bytes_view status_request = "status";
 
-/// Creates a socket and calls `bind` or `connect`. The address goes through a descriptor of the
-/// folder, because its path may be longer than an address can be.
 result<fence::descriptor, std::error_code>
 open_control(const fence::takeover_folder& folder, int (*use)(int, const sockaddr*, socklen_t)) {
-    fence::descriptor socket{::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0)};
-    const fence::descriptor parent{::open(folder.path().c_str(), O_PATH | O_CLOEXEC)};
-    sockaddr_un address{};
-    address.sun_family = AF_UNIX;
-    fmt::format_to(address.sun_path, "/proc/self/fd/{}/control", parent.get());
-    if (!parent.is_open() ||
-        use(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0) {
-        return unexpected{std::error_code{errno, std::generic_category()}};
-    }
-    return socket;
+    return fence::open_local(folder.path(), "control", SOCK_SEQPACKET, use);
 }
 
 /// An error is dropped: the other side has ended then, or notices that no message arrives.
