@@ -53,14 +53,18 @@ MODULES = {
                          "fmt boost liburing os threads"),
     "server/ports/http": ("http", "common", ""),
     "server/ports/etcd": ("etcd", "common replica kv net tls prometheus http", "fmt boost json nghttp2 crypt os threads"),
-    "server/ports/admin": ("admin", "common replica session kv entries zookeeper-service core tls addresses prometheus znode-json http",
-                           "fmt boost json os threads"),
+    "server/ports/admin": (
+        "admin",
+        "common replica session kv entries zookeeper-service core tls addresses prometheus znode-json http",
+        "fmt boost json os threads"),
     "server/ports/sasl": ("sasl", "common kerberos replica zookeeper-service configuration ownership",
                           "fmt openssl os threads"),
     "server/configuration": ("configuration", "common files core tls net admin", "fmt os"),
     "server/testing": ("testing", "common replica tree session kv core", "fmt boost threads"),
-    "server/tools/maintenance": ("maintenance", "common files zab rows replica tree kv core log store archive ownership znode-json",
-                                 "fmt json snappy zlib os"),
+    "server/tools/maintenance": (
+        "maintenance",
+        "common files zab rows replica tree kv core log store archive ownership znode-json sockets",
+        "fmt json snappy zlib os"),
     "server/tools/from_zookeeper/import": ("zookeeper-import", "common rows replica tree session log archive maintenance",
                                            "fmt zlib os"),
     "server/tools/from_zookeeper/takeover": (

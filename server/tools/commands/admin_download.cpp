@@ -73,16 +73,8 @@ private:
     }
 
     void set_request(const std::string& target) {
-        const bool is_v6 = from_.host.find(':') != std::string::npos;
-        const std::string url = fmt::format(
-            "{}://{}{}{}:{}{}",
-            from_.is_secure ? "https" : "http",
-            is_v6 ? "[" : "",
-            from_.host,
-            is_v6 ? "]" : "",
-            from_.port,
-            target
-        );
+        const std::string url =
+            (from_.is_secure ? "https://" : "http://") + to_string(from_) + target;
         const auto patience = static_cast<long>(from_.patience.count());
         set(CURLOPT_URL, url.c_str());
         set(CURLOPT_PROXY, ""); // the proxy of the environment is for the web

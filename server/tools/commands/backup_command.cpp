@@ -5,6 +5,8 @@
 #include "server/tools/maintenance/snapshot_file.hpp"
 #include "server/tools/maintenance/times.hpp"
 
+#include <conclave/output.hpp>
+
 #include <fmt/format.h>
 
 #include <chrono>
@@ -21,10 +23,6 @@ using answer = result<std::string, std::string>;
 
 constexpr unsigned status_ok = 200;
 constexpr unsigned status_gone = 410;
-
-std::string hex_of(zxid at) {
-    return fmt::format("0x{:x}", at.value);
-}
 
 /// The time in milliseconds. It ends the names of files, so that each backup has its own file and a
 /// listing shows them in order.
@@ -88,7 +86,7 @@ answer take_snapshot(backup_directory& into, admin_client& from) {
         "snapshot {}: {} as of zxid {}, {}, {} bytes, digest {} verified\n",
         added->file,
         maintenance::count_text(added->node_count, added->key_count),
-        hex_of(added->at.at),
+        to_string(added->at.at),
         maintenance::iso_time(added->time_ms),
         added->size_bytes,
         added->digest
@@ -100,7 +98,7 @@ answer take_snapshot(backup_directory& into, admin_client& from) {
 result<std::optional<std::string>, std::string>
 take_increment(backup_directory& into, admin_client& from) {
     const zxid end = into.manifest().series.back().end().at;
-    const std::string target = "/v1/backup/log?from=" + hex_of(end);
+    const std::string target = "/v1/backup/log?from=" + to_string(end);
     auto got = fetch(into, from, target, "log-" + stamp());
     if (!got && from.was_aborted()) {
         // The server may have purged its log during the transfer. A new request gets that answer.
@@ -124,14 +122,14 @@ take_increment(backup_directory& into, admin_client& from) {
         return unexpected{added.error()};
     }
     if (added->transaction_count == 0) {
-        return std::optional{fmt::format("nothing new after zxid {}\n", hex_of(end))};
+        return std::optional{fmt::format("nothing new after zxid {}\n", to_string(end))};
     }
     return std::optional{fmt::format(
         "log {}: {} transactions after zxid {} up to {}, {}, {} bytes, verified\n",
         added->file,
         added->transaction_count,
-        hex_of(added->behind),
-        hex_of(added->last.at),
+        to_string(added->behind),
+        to_string(added->last.at),
         maintenance::iso_time(added->time_ms),
         added->size_bytes
     )};

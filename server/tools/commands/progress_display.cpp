@@ -1,5 +1,6 @@
 #include "server/tools/commands/progress_display.hpp"
 
+#include "server/system/sockets/sockets.hpp"
 #include "server/tools/maintenance/progress.hpp"
 
 #include <fmt/format.h>
@@ -76,6 +77,29 @@ void write(std::string_view text) {
     static_cast<void>(::write(STDERR_FILENO, text.data(), text.size()) >= 0);
 }
 
+void show_until(const std::stop_token& stop) {
+    const progress& shown = progress::current();
+    const char* step = nullptr;
+    steady_clock::time_point begun;
+    bool is_visible = false;
+    for (auto wait = silence; fence::pause_for(wait, stop); wait = interval) {
+        if (shown.name() == nullptr) {
+            continue;
+        }
+        if (shown.name() != step) {
+            step = shown.name();
+            begun = steady_clock::now();
+        }
+        const auto elapsed =
+            std::chrono::duration_cast<std::chrono::seconds>(steady_clock::now() - begun);
+        write("\r\x1b[K" + line_of(shown, elapsed));
+        is_visible = true;
+    }
+    if (is_visible) {
+        write("\r\x1b[K");
+    }
+}
+
 } // namespace
 
 void catch_stop_signals() {
@@ -91,45 +115,7 @@ void catch_stop_signals() {
 progress_display::progress_display() {
     catch_stop_signals();
     if (::isatty(STDERR_FILENO) == 1) {
-        thread_ = std::thread{[this] {
-            run();
-        }};
-    }
-}
-
-progress_display::~progress_display() {
-    if (thread_.joinable()) {
-        {
-            const std::lock_guard held{mutex_};
-            is_over_ = true;
-        }
-        ended_.notify_one();
-        thread_.join();
-    }
-}
-
-void progress_display::run() {
-    const progress& shown = progress::current();
-    const char* step = nullptr;
-    steady_clock::time_point begun;
-    bool is_visible = false;
-    std::unique_lock held{mutex_};
-    for (auto wait = silence; !ended_.wait_for(held, wait, [this] { return is_over_; });
-         wait = interval) {
-        if (shown.name() == nullptr) {
-            continue;
-        }
-        if (shown.name() != step) {
-            step = shown.name();
-            begun = steady_clock::now();
-        }
-        const auto elapsed =
-            std::chrono::duration_cast<std::chrono::seconds>(steady_clock::now() - begun);
-        write("\r\x1b[K" + line_of(shown, elapsed));
-        is_visible = true;
-    }
-    if (is_visible) {
-        write("\r\x1b[K");
+        thread_ = std::jthread{show_until};
     }
 }
 

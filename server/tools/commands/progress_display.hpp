@@ -1,8 +1,6 @@
 /// Shows on a terminal how far a command is.
 #pragma once
 
-#include <condition_variable>
-#include <mutex>
 #include <thread>
 
 namespace conclave {
@@ -16,17 +14,9 @@ void catch_stop_signals();
 class progress_display {
 public:
     progress_display();
-    ~progress_display();
-    progress_display(const progress_display&) = delete;
-    progress_display& operator=(const progress_display&) = delete;
 
 private:
-    void run();
-
-    std::mutex mutex_;
-    std::condition_variable ended_;
-    bool is_over_ = false;
-    std::thread thread_;
+    std::jthread thread_;
 };
 
 } // namespace conclave

@@ -38,11 +38,7 @@ std::string cluster_text(const bytes& password_key) {
         return {};
     }
     std::copy(password_key.begin(), password_key.end(), key.begin());
-    std::string text;
-    for (const std::uint8_t octet : cluster_id_of(key)) {
-        text += fmt::format("{:02x}", octet);
-    }
-    return text;
+    return fmt::format("{:02x}", fmt::join(cluster_id_of(key), ""));
 }
 
 /// True for "snapshot-1764270903250" and "log-1764270963250". Files with other names do not belong
@@ -134,18 +130,9 @@ prove_log(const fs::path& file, const zab::position& behind, std::string_view ad
 
 backup_directory::backup_directory(fs::path path, int lock) : path_(std::move(path)), lock_(lock) {}
 
-backup_directory::backup_directory(backup_directory&& other) noexcept
-    : path_(std::move(other.path_))
-    , lock_(std::exchange(other.lock_, -1))
-    , is_begun_(other.is_begun_)
-    , is_prepared_(other.is_prepared_)
-    , created_(std::move(other.created_))
-    , manifest_(std::move(other.manifest_)) {}
-
 backup_directory::~backup_directory() {
-    if (lock_ >= 0) {
+    if (lock_.is_open()) {
         end_writing();
-        ::close(lock_);
     }
 }
 
@@ -179,7 +166,7 @@ result<backup_directory, std::string> backup_directory::open_locked(const fs::pa
     const std::string refused = failed ? failed.message() : std::string{};
     backup_directory opened{
         path, ownership::open_or_create((path / lock_name).string(), O_RDWR, 0600)};
-    if (opened.lock_ < 0) {
+    if (!opened.lock_.is_open()) {
         const std::string problem = fmt::format(
             "cannot write to {}: {}",
             path.string(),
@@ -196,7 +183,8 @@ result<backup_directory, std::string> backup_directory::open_locked(const fs::pa
     struct stat named {};
 
     // A process that ends without a backup removes the lock file, and another one may be there.
-    if (::flock(opened.lock_, LOCK_EX | LOCK_NB) != 0 || ::fstat(opened.lock_, &held) != 0 ||
+    if (::flock(opened.lock_.get(), LOCK_EX | LOCK_NB) != 0 ||
+        ::fstat(opened.lock_.get(), &held) != 0 ||
         ::stat((path / lock_name).c_str(), &named) != 0 || held.st_ino != named.st_ino) {
         return unexpected{fmt::format(
             "another process is writing a backup to {}: wait until it has finished", path.string()
@@ -263,11 +251,7 @@ result<void, std::string> backup_directory::read_manifest() {
 }
 
 result<void, std::string> backup_directory::write_manifest() {
-    const auto fill = [&](octet_sink sink) -> result<void, std::string> {
-        static_cast<void>(sink(to_json(manifest_))); // `write_durably` reports a failure
-        return {};
-    };
-    const auto written = write_durably(path_ / manifest_name, fill);
+    const auto written = write_text_durably(path_ / manifest_name, to_json(manifest_));
     return written ? result<void, std::string>{}
                    : result<void, std::string>{unexpected{written.error()}};
 }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "server/core/zab/entry.hpp"
+#include "server/system/sockets/sockets.hpp"
 #include "server/tools/maintenance/snapshot_file.hpp"
 
 #include <conclave/function_ref.hpp>
@@ -70,7 +71,7 @@ public:
     [[nodiscard]] static result<backup_directory, std::string>
     open(const std::filesystem::path& path, purpose of);
 
-    backup_directory(backup_directory&&) noexcept;
+    backup_directory(backup_directory&&) noexcept = default;
     backup_directory& operator=(backup_directory&&) = delete;
     ~backup_directory();
 
@@ -107,7 +108,7 @@ private:
     void end_writing();
 
     std::filesystem::path path_;
-    int lock_ = -1;
+    fence::descriptor lock_;
     bool is_begun_ = false;    ///< there is a manifest
     bool is_prepared_ = false; ///< for writing: all files but those in the manifest are leftovers
     /// The lock file and directories that did not exist, innermost first.

@@ -2,6 +2,7 @@
 #include "server/tools/maintenance/backup_directory.hpp"
 #include "server/tools/maintenance/later_version.hpp"
 
+#include <conclave/output.hpp>
 #include <conclave/text.hpp>
 
 #include <fmt/format.h>
@@ -36,10 +37,6 @@ zxid zxid_of(const json& text) {
     return zxid{static_cast<std::int64_t>(number_of(text))};
 }
 
-std::string text_of(zxid at) {
-    return hexadecimal(static_cast<std::uint64_t>(at.value));
-}
-
 json chain_json(const zab::chain_hash& chain) {
     return json::array({hexadecimal(chain.high), hexadecimal(chain.low)});
 }
@@ -61,7 +58,7 @@ std::string file_of(const json& told) {
 json snapshot_json(const backup_snapshot& of) {
     return {
         {"file", of.file},
-        {"zxid", text_of(of.at.at)},
+        {"zxid", to_string(of.at.at)},
         {"chain", chain_json(of.at.chain)},
         {"time_ms", of.time_ms},
         {"digest", of.digest},
@@ -73,8 +70,8 @@ json snapshot_json(const backup_snapshot& of) {
 json log_json(const backup_log& of) {
     return {
         {"file", of.file},
-        {"behind", text_of(of.behind)},
-        {"last", text_of(of.last.at)},
+        {"behind", to_string(of.behind)},
+        {"last", to_string(of.last.at)},
         {"chain", chain_json(of.last.chain)},
         {"time_ms", of.time_ms},
         {"size_bytes", of.size_bytes},
@@ -117,7 +114,7 @@ backup_manifest manifest_of(const json& told) {
             series.logs.push_back(log_of(log));
             if (series.logs.back().behind != end) {
                 throw std::invalid_argument{
-                    fmt::format("transactions after zxid {} are missing", text_of(end))};
+                    fmt::format("transactions after zxid {} are missing", to_string(end))};
             }
         }
     }

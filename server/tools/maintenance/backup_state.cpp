@@ -43,14 +43,14 @@ result<void, std::string> load(
     const std::filesystem::path& checkpoint
 ) {
     if (auto loaded = load_snapshot(file, checkpoint); !loaded) {
-        return loaded;
+        return unexpected{loaded.error().text};
     }
     const auto proved = prove_checkpoint(checkpoint);
     if (!proved || proved->digest != taken.digest) {
         return unexpected{fmt::format(
             "{}: {}",
             taken.file,
-            proved ? "its digest differs from the one in backup.json" : proved.error()
+            proved ? "its digest differs from the one in backup.json" : proved.error().text
         )};
     }
     return {};
@@ -117,10 +117,10 @@ result<std::unique_ptr<backup_state>, std::string> backup_state::load_file(
     const std::filesystem::path& file, const std::filesystem::path& checkpoint
 ) {
     if (auto loaded = load_snapshot(file, checkpoint); !loaded) {
-        return unexpected{loaded.error()};
+        return unexpected{loaded.error().text};
     }
     if (const auto proved = prove_checkpoint(checkpoint); !proved) {
-        return unexpected{fmt::format("{}: {}", file.string(), proved.error())};
+        return unexpected{fmt::format("{}: {}", file.string(), proved.error().text)};
     }
     auto opened = checkpoint_builder::open(checkpoint);
     if (!opened) {

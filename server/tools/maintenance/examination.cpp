@@ -33,14 +33,6 @@ std::optional<bytes> read_small(txnlog::file_system& files, const std::string& p
     return read ? std::optional{bytes{*read}} : std::nullopt;
 }
 
-std::string hexadecimal(const txnlog::unique_id& id) {
-    std::string text;
-    for (const std::uint8_t octet : id) {
-        text += fmt::format("{:02x}", octet);
-    }
-    return text;
-}
-
 std::string first_line(const bytes& text) {
     return text.substr(0, text.find('\n'));
 }
@@ -165,8 +157,8 @@ private:
             ));
         }
         identity_ = decoded->identity;
-        report_.cluster = hexadecimal(identity_->cluster);
-        report_.storage = hexadecimal(identity_->storage);
+        report_.cluster = fmt::format("{:02x}", fmt::join(identity_->cluster, ""));
+        report_.storage = fmt::format("{:02x}", fmt::join(identity_->storage, ""));
     }
 
     /// A received snapshot replaces the checkpoint if the log continues after it

@@ -1,7 +1,10 @@
 /// The report as text and as JSON.
 #include "server/core/replica/history_row.hpp"
 #include "server/tools/maintenance/examination.hpp"
+#include "server/tools/maintenance/snapshot_file.hpp"
 #include "server/tools/maintenance/times.hpp"
+
+#include <conclave/output.hpp>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -11,14 +14,6 @@ namespace conclave::maintenance {
 namespace {
 
 using json = nlohmann::ordered_json;
-
-std::string hexadecimal(zxid at) {
-    return fmt::format("0x{:x}", at.value);
-}
-
-std::string digest_of(const checkpoint_facts& facts) {
-    return fmt::format("{:016x}{:016x}", facts.digest_high, facts.digest_low);
-}
 
 /// `standalone`: shown for a member without an address.
 std::string member_text(const zab::member& each, std::string_view standalone) {
@@ -61,10 +56,10 @@ std::string checkpoint_text(const directory_report& report) {
     if (const auto row = replica::decode_history_row(facts.history_row)) {
         text += fmt::format(
             "              zxid {} of {}, epoch {}, digest {}\n",
-            hexadecimal(row->applied.at.at),
+            to_string(row->applied.at.at),
             iso_time(row->time_ms),
             row->applied.at.at.in_epoch().value,
-            digest_of(facts)
+            digest_text(facts.digest_high, facts.digest_low)
         );
         for (const zab::member& each : row->applied.members.stable.members) {
             text += fmt::format("              member {}\n", member_text(each, "(standalone)"));
@@ -84,8 +79,8 @@ std::string log_text(const log_facts& facts) {
         facts.size_bytes,
         facts.record_count,
         facts.entry_count,
-        hexadecimal(facts.first),
-        hexadecimal(facts.last),
+        to_string(facts.first),
+        to_string(facts.last),
         facts.promised.value,
         facts.uncertain_count,
         name(facts.whole.outcome)
@@ -112,10 +107,10 @@ json checkpoint_json(const directory_report& report) {
         {"session_count", facts.session_count},
         {"ephemeral_count", facts.ephemeral_count},
         {"etcd", facts.keys.exist() ? keys_json(facts.keys) : json{}},
-        {"digest", digest_of(facts)},
+        {"digest", digest_text(facts.digest_high, facts.digest_low)},
         {"damage", facts.damage.empty() ? json{} : json(facts.damage)}};
     if (const auto row = replica::decode_history_row(facts.history_row)) {
-        told["zxid"] = hexadecimal(row->applied.at.at);
+        told["zxid"] = to_string(row->applied.at.at);
         told["epoch"] = row->applied.at.at.in_epoch().value;
         told["time_ms"] = row->time_ms;
         told["members"] = json::array();
@@ -134,8 +129,8 @@ json log_json(const directory_report& report) {
         {"size_bytes", facts.size_bytes},
         {"record_count", facts.record_count},
         {"transaction_count", facts.entry_count},
-        {"first_zxid", hexadecimal(facts.first)},
-        {"last_zxid", hexadecimal(facts.last)},
+        {"first_zxid", to_string(facts.first)},
+        {"last_zxid", to_string(facts.last)},
         {"promised_epoch", facts.promised.value},
         {"uncertain_count", facts.uncertain_count},
         {"verdict", bytes{name(facts.whole.outcome)}}};

@@ -1,5 +1,7 @@
 #include "server/tools/maintenance/octet_source.hpp"
 
+#include "server/system/sockets/sockets.hpp"
+
 #include <fmt/format.h>
 
 #include <cerrno>
@@ -16,14 +18,9 @@ class file_source final : public octet_source {
 public:
     explicit file_source(int descriptor) : descriptor_(descriptor) {}
 
-    file_source(const file_source&) = delete;
-    file_source& operator=(const file_source&) = delete;
-
-    ~file_source() override { ::close(descriptor_); }
-
     result<std::size_t, std::string> read(std::span<char> into) override {
         for (;;) {
-            const ssize_t count = ::read(descriptor_, into.data(), into.size());
+            const ssize_t count = ::read(descriptor_.get(), into.data(), into.size());
             if (count >= 0) {
                 return static_cast<std::size_t>(count);
             }
@@ -34,7 +31,7 @@ public:
     }
 
 private:
-    int descriptor_;
+    fence::descriptor descriptor_;
 };
 
 class gzip_source final : public octet_source {

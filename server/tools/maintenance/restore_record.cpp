@@ -116,32 +116,18 @@ std::string data_directory_name(const fs::path& data_directory) {
     return fmt::format("{}:{}", host.data(), failed ? data_directory.string() : whole.string());
 }
 
-restore_record::restore_record(fs::path file, int lock) : file_(std::move(file)), lock_(lock) {}
-
-restore_record::restore_record(restore_record&& other) noexcept
-    : file_(std::move(other.file_))
-    , lock_(std::exchange(other.lock_, -1))
-    , all_(std::move(other.all_))
-    , before_(std::move(other.before_)) {}
-
-restore_record::~restore_record() {
-    if (lock_ >= 0) {
-        ::close(lock_);
-    }
-}
+restore_record::restore_record(fs::path file, fence::descriptor lock)
+    : file_(std::move(file)), lock_(std::move(lock)) {}
 
 result<restore_record, record_problem> restore_record::open(const fs::path& backup) {
     const fs::path lock_file = backup / record_lock_name;
-    const int lock = ownership::open_or_create(lock_file.string(), O_RDWR, 0600);
-    if (lock < 0 || ::flock(lock, LOCK_EX) != 0) {
+    fence::descriptor lock{ownership::open_or_create(lock_file.string(), O_RDWR, 0600)};
+    if (!lock.is_open() || ::flock(lock.get(), LOCK_EX) != 0) {
         const int why = errno;
-        if (lock >= 0) {
-            ::close(lock);
-        }
         return unexpected{
             record_problem{fmt::format("{}: {}", lock_file.string(), std::strerror(why))}};
     }
-    restore_record opened{backup / file_name, lock};
+    restore_record opened{backup / file_name, std::move(lock)};
     if (auto read = opened.read(); !read) {
         return unexpected{read.error()};
     }
@@ -170,11 +156,7 @@ result<void, record_problem> restore_record::read() {
 }
 
 result<void, std::string> restore_record::write() const {
-    const auto fill = [&](function_ref<bool(bytes_view)> sink) -> result<void, std::string> {
-        static_cast<void>(sink(to_json(all_))); // `write_durably` reports a failure
-        return {};
-    };
-    const auto written = write_durably(file_, fill);
+    const auto written = write_text_durably(file_, to_json(all_));
     return written ? result<void, std::string>{}
                    : result<void, std::string>{unexpected{written.error()}};
 }

@@ -1,6 +1,8 @@
 /// Records the restores from a backup, so that each restore uses higher zxids than the ones before.
 #pragma once
 
+#include "server/system/sockets/sockets.hpp"
+
 #include <conclave/result.hpp>
 #include <conclave/types.hpp>
 
@@ -58,10 +60,6 @@ public:
     [[nodiscard]] static result<restore_record, record_problem>
     open(const std::filesystem::path& backup);
 
-    restore_record(restore_record&& other) noexcept;
-    restore_record& operator=(restore_record&&) = delete;
-    ~restore_record();
-
     [[nodiscard]] const std::vector<restored_once>& all() const { return all_; }
 
     /// Adds the data directory to the last restore if its zxids are the same; otherwise adds a new
@@ -73,13 +71,13 @@ public:
     void take_back();
 
 private:
-    restore_record(std::filesystem::path file, int lock);
+    restore_record(std::filesystem::path file, fence::descriptor lock);
 
     [[nodiscard]] result<void, record_problem> read();
     [[nodiscard]] result<void, std::string> write() const;
 
     std::filesystem::path file_;
-    int lock_ = -1;
+    fence::descriptor lock_;
     std::vector<restored_once> all_;
     std::vector<restored_once> before_; ///< `all_` before the last `add`
 };

@@ -24,9 +24,7 @@ verification_failure failure_to_open(const fs::path& file, std::string text) {
     return {std::move(text), fs::status(file, ignored).type() == fs::file_type::not_found};
 }
 
-namespace {
-
-result<void, verification_failure> load_stream(const fs::path& file, const fs::path& directory) {
+result<void, verification_failure> load_snapshot(const fs::path& file, const fs::path& directory) {
     auto source = open_source(file.string());
     if (!source) {
         return unexpected{failure_to_open(file, source.error())};
@@ -56,7 +54,7 @@ result<void, verification_failure> load_stream(const fs::path& file, const fs::p
     return {};
 }
 
-result<snapshot_facts, verification_failure> verify_checkpoint(const fs::path& directory) {
+result<snapshot_facts, verification_failure> prove_checkpoint(const fs::path& directory) {
     progress::current().begin("verifying every node and the digest");
     const auto examined = examine_checkpoint(directory, directory.parent_path());
     if (!examined) {
@@ -81,29 +79,12 @@ result<snapshot_facts, verification_failure> verify_checkpoint(const fs::path& d
         examined->keys.key_count};
 }
 
-} // namespace
-
-result<void, std::string> load_snapshot(const fs::path& file, const fs::path& directory) {
-    if (const auto loaded = load_stream(file, directory); !loaded) {
-        return unexpected{loaded.error().text};
-    }
-    return {};
-}
-
-result<snapshot_facts, std::string> prove_checkpoint(const fs::path& directory) {
-    auto facts = verify_checkpoint(directory);
-    if (!facts) {
-        return unexpected{facts.error().text};
-    }
-    return *std::move(facts);
-}
-
 result<snapshot_facts, verification_failure>
 prove_snapshot(const fs::path& file, const fs::path& scratch) {
     std::error_code ignored;
     fs::remove_all(scratch, ignored);
-    const auto loaded = load_stream(file, scratch);
-    auto facts = loaded ? verify_checkpoint(scratch)
+    const auto loaded = load_snapshot(file, scratch);
+    auto facts = loaded ? prove_checkpoint(scratch)
                         : result<snapshot_facts, verification_failure>{unexpected{loaded.error()}};
     fs::remove_all(scratch, ignored);
     if (loaded && !facts) {

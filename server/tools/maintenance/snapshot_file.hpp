@@ -27,12 +27,11 @@ struct verification_failure {
 };
 
 /// Builds a checkpoint from `file` at `directory`, which must not exist.
-[[nodiscard]] result<void, std::string>
+[[nodiscard]] result<void, verification_failure>
 load_snapshot(const std::filesystem::path& file, const std::filesystem::path& directory);
 
 /// Verifies every row of a checkpoint and computes its digest again.
-/// @return an error message if the checkpoint is damaged
-[[nodiscard]] result<snapshot_facts, std::string>
+[[nodiscard]] result<snapshot_facts, verification_failure>
 prove_checkpoint(const std::filesystem::path& directory);
 
 /// Loads and verifies a snapshot in the directory `scratch`, which is removed afterwards.
