@@ -1,5 +1,6 @@
 #include "client/recipes/src/counter_text.hpp"
 
+#include <conclave/jute.hpp>
 #include <conclave/text.hpp>
 
 #include <limits>
@@ -13,19 +14,15 @@ std::optional<std::int64_t> parse_binary(bytes_view data) {
     if (data.size() != sizeof(Integer)) {
         return std::nullopt;
     }
-    std::make_unsigned_t<Integer> number = 0;
-    for (const char octet : data) {
-        number = (number << 8U) | static_cast<unsigned char>(octet);
-    }
-    return static_cast<Integer>(number);
+    Integer number = 0;
+    jute::reader{data}(number);
+    return number;
 }
 
-bytes format_binary(std::uint64_t number, std::size_t size) {
-    bytes data(size, '\0');
-    for (std::size_t index = size; index > 0; --index) {
-        data[index - 1] = static_cast<char>(number & 0xffU);
-        number >>= 8U;
-    }
+template <class Integer>
+bytes format_binary(Integer number) {
+    bytes data;
+    jute::writer{data}(number);
     return data;
 }
 
@@ -47,7 +44,6 @@ std::optional<std::int64_t> parse_number(bytes_view data, counter_format format)
 }
 
 std::optional<bytes> format_number(std::int64_t number, counter_format format) {
-    const auto bits = static_cast<std::uint64_t>(number);
     switch (format) {
     case counter_format::text:
         return std::to_string(number);
@@ -56,9 +52,9 @@ std::optional<bytes> format_number(std::int64_t number, counter_format format) {
             number > std::numeric_limits<std::int32_t>::max()) {
             return std::nullopt;
         }
-        return format_binary(bits, sizeof(std::int32_t));
+        return format_binary(static_cast<std::int32_t>(number));
     case counter_format::binary_64bit:
-        return format_binary(bits, sizeof(std::int64_t));
+        return format_binary(number);
     }
     return std::nullopt;
 }

@@ -1,5 +1,7 @@
 #include "client/recipes/src/queue_entries.hpp"
 
+#include <conclave/jute.hpp>
+
 #include <fmt/format.h>
 
 namespace conclave::recipes::detail {
@@ -15,41 +17,16 @@ constexpr std::uint32_t curator_version = 0x00010001;
 constexpr char item_mark = 1;
 constexpr char end_mark = 2;
 
-void append_number(bytes& to, std::uint32_t number) {
-    constexpr unsigned bits_per_octet = 8;
-    for (unsigned shift = 32; shift > 0; shift -= bits_per_octet) {
-        to.push_back(static_cast<char>(number >> (shift - bits_per_octet)));
-    }
-}
-
-/// Takes a number from the front; nothing if there is none.
-std::optional<std::uint32_t> take_number(bytes_view& from) {
-    if (from.size() < sizeof(std::uint32_t)) {
-        return std::nullopt;
-    }
-    std::uint32_t number = 0;
-    for (const char octet : from.substr(0, sizeof(number))) {
-        number = (number << 8U) | static_cast<unsigned char>(octet);
-    }
-    from.remove_prefix(sizeof(number));
-    return number;
-}
-
 std::optional<std::vector<bytes>> parse_curator(bytes_view data) {
-    if (take_number(data) != curator_version) {
-        return std::nullopt;
-    }
+    jute::reader in{data};
+    std::uint32_t version = 0;
+    char mark = 0;
+    in(version, mark);
     std::vector<bytes> items;
-    while (!data.empty() && data.front() == item_mark) {
-        data.remove_prefix(1);
-        const auto size = take_number(data);
-        if (!size || *size > data.size()) {
-            return std::nullopt;
-        }
-        items.emplace_back(data.substr(0, *size));
-        data.remove_prefix(*size);
+    while (version == curator_version && mark == item_mark) {
+        in(items.emplace_back(), mark);
     }
-    const bool is_whole = !data.empty() && data.front() == end_mark && !items.empty();
+    const bool is_whole = in.ok() && mark == end_mark && !items.empty();
     return is_whole ? std::optional{std::move(items)} : std::nullopt;
 }
 
@@ -84,11 +61,7 @@ bytes format_entry(layout names, bytes_view item) {
         return bytes{item};
     }
     bytes data;
-    append_number(data, curator_version);
-    data.push_back(item_mark);
-    append_number(data, static_cast<std::uint32_t>(item.size()));
-    data.append(item);
-    data.push_back(end_mark);
+    jute::writer{data}(curator_version, item_mark, item, end_mark);
     return data;
 }
 
