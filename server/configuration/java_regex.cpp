@@ -1,6 +1,7 @@
 #include "server/configuration/java_regex.hpp"
 
 #include <conclave/path.hpp>
+#include <conclave/text.hpp>
 
 #include <fmt/format.h>
 
@@ -8,12 +9,16 @@
 #include <cctype>
 #include <limits>
 #include <stdexcept>
+#include <utility>
 
 namespace conclave::configuration {
 
 namespace {
 
 constexpr std::size_t pattern_size_max = 1024; // std::regex recurses over its pattern
+/// Bounds the groups and counts of a pattern, with each repetition written out. std::regex takes
+/// quadratic time for a row of empty ones.
+constexpr std::size_t weight_max = 4096;
 constexpr unsigned continuation_bits = 6;
 constexpr unsigned continuation_mask = 0x3f;
 constexpr unsigned continuation_mark = 0x80;
@@ -68,14 +73,25 @@ bool is_one_of(char wanted, std::string_view all) {
     throw std::runtime_error{fmt::format("{} is not supported", what)};
 }
 
-/// Returns the size of the number at the front of `text`. std::regex computes numbers without a
-/// check for overflow.
-std::size_t checked_number_size(std::string_view text) {
-    const std::size_t size = std::min(text.find_first_not_of("0123456789"), text.size());
-    if (size > std::numeric_limits<int>::digits10) {
+/// Returns the digits at the front of `text`. std::regex computes numbers without a check for
+/// overflow.
+std::string_view checked_digits(std::string_view text) {
+    const std::string_view digits = text.substr(0, text.find_first_not_of("0123456789"));
+    if (digits.size() > std::numeric_limits<int>::digits10) {
         reject_syntax("a count or the number of a group with more than 9 digits");
     }
-    return size;
+    return digits;
+}
+
+/// Reads the larger number of `{n}`, `{n,}` or `{n,m}`.
+std::size_t highest_count(std::string_view quantifier) {
+    const std::string_view low = checked_digits(quantifier.substr(1));
+    const std::string_view rest = quantifier.substr(1 + low.size());
+    const std::string_view high = rest.starts_with(',') ? checked_digits(rest.substr(1)) : low;
+    return std::max(
+        text::to_number<std::size_t>(low).value_or(0),
+        text::to_number<std::size_t>(high).value_or(0)
+    );
 }
 
 /// Rewrites a pattern of Java for the grammar ECMAScript, one element after the other.
@@ -85,6 +101,7 @@ public:
 
     std::string run() {
         while (!rest_.empty()) {
+            const std::size_t closed_weight = std::exchange(closed_weight_, 0);
             if (rest_.starts_with("\\Q")) {
                 take_quotation();
             } else if (rest_.front() == '\\') {
@@ -92,7 +109,7 @@ public:
             } else if (is_in_class_) {
                 take_class_member();
             } else if (is_one_of(rest_.front(), "*+?{")) {
-                take_quantifier();
+                take_quantifier(closed_weight);
             } else {
                 take_other();
             }
@@ -127,7 +144,7 @@ private:
         }
         if (is_one_of(letter, "123456789")) {
             translated_ += "(?:"; // so that quoted digits after it do not continue the number
-            copy(1 + checked_number_size(rest_.substr(1)));
+            copy(1 + checked_digits(rest_.substr(1)).size());
             translated_ += ')';
             return;
         }
@@ -145,10 +162,13 @@ private:
         copy(1);
     }
 
-    void take_quantifier() {
+    /// `copied`: the weight of the group that it repeats; 0 for anything else.
+    void take_quantifier(std::size_t copied) {
         if (rest_.front() == '{') {
-            const std::string_view after = rest_.substr(1 + checked_number_size(rest_.substr(1)));
-            checked_number_size(after.substr(after.starts_with(',') ? 1 : 0));
+            weight_ += 1 + copied * std::max<std::size_t>(highest_count(rest_), 1) - copied;
+        }
+        if (weight_ > weight_max) {
+            reject_syntax(fmt::format("repeating groups more than {} times in all", weight_max));
         }
         copy(rest_.front() == '{' ? std::min(rest_.find('}'), rest_.size()) + 1 : 1);
         copy(rest_.starts_with('?') ? 1 : 0);
@@ -163,6 +183,12 @@ private:
         }
         if (rest_.front() == '^') {
             check_anchor();
+        }
+        if (rest_.front() == '(') {
+            weights_before_.push_back(weight_++);
+        } else if (rest_.front() == ')' && !weights_before_.empty()) {
+            closed_weight_ = weight_ - weights_before_.back();
+            weights_before_.pop_back();
         }
         has_lookahead_ = has_lookahead_ || rest_.starts_with("(?=") || rest_.starts_with("(?!");
         is_in_class_ = rest_.front() == '[';
@@ -180,6 +206,9 @@ private:
     std::string translated_;
     bool is_in_class_ = false;
     bool has_lookahead_ = false;
+    std::size_t weight_ = 0;                  ///< see `weight_max`
+    std::vector<std::size_t> weights_before_; ///< each open group
+    std::size_t closed_weight_ = 0;           ///< of the last element, if that was a group
 };
 
 std::wregex compile_pattern(std::string_view java) {

@@ -74,6 +74,10 @@ TEST_CASE("names: the search continues one character after an empty match", "[sa
     CHECK(mapped("aa@R", "RULE:[1:$1]s/^a/x/g") == "xa");
 }
 
+TEST_CASE("names: counts that follow each other do not multiply", "[sasl]") {
+    CHECK(mapped("ab.cd@R", R"(RULE:[1:$1]s/(\w){1,255}\.(\w){1,255}.{0,5000}/x/)") == "x");
+}
+
 TEST_CASE("names: line breaks separate rules", "[sasl]") {
     CHECK(mapped("a@R", "RULE:[2:$2]\r\n DEFAULT\n") == "a");
 }
@@ -101,6 +105,8 @@ TEST_CASE("names: an invalid rule is named", "[sasl]") {
         "RULE:[1:$1](.*+)",
         "RULE:[1:$1](a{2}+)",
         "RULE:[1:$1](a{4294967297})",
+        "RULE:[1:$1]s/(?:){40000}/b/",
+        "RULE:[1:$1]s/(?:(?:a{0}){100}){0,100}/b/",
         "RULE:[1:$1](a{1,18446744073709551618})",
         "RULE:[1:$1]s/(a)\\4294967297/b/",
         "RULE:[1:$1](\\0101)",
