@@ -7,7 +7,7 @@
 #include "server/configuration/takeover_options.hpp"
 #include "server/core/settings.hpp"
 #include "server/ports/admin/api/backup_port.hpp"
-#include "server/ports/admin/http/http_server.hpp"
+#include "server/ports/admin/http/http_limits.hpp"
 #include "server/ports/admin/routing/authorization.hpp"
 #include "server/ports/net/sockets/settings.hpp"
 

@@ -158,6 +158,8 @@ std::vector<key_row> unused_keys() {
 
         // etcd clients.
         missing("etcd.*", "its port for etcd clients has no such setting"),
+
+        // Operations.
         ignored("metricsProvider.exportJvmInfo", java_virtual_machine),
         ignored("metricsProvider.numWorkerThreads", metrics_at_once),
         ignored("metricsProvider.maxQueueSize", metrics_at_once),

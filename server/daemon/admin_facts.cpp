@@ -57,20 +57,14 @@ std::string etcd_addresses_text(const configuration::etcd_options& configured) {
 }
 
 std::vector<admin::link_facts> make_link_facts(const std::vector<net::peer_status>& peers) {
-    const auto now = std::chrono::steady_clock::now();
-    const auto age_ms = [now](std::chrono::steady_clock::time_point since) {
-        return std::int64_t{(now - since) / std::chrono::milliseconds{1}};
-    };
     std::vector<admin::link_facts> facts;
     for (const net::peer_status& each : peers) {
         admin::link_facts& made = facts.emplace_back();
         made.id = each.id;
         made.last_error = each.last_error;
-        made.last_error_age_ms = each.last_error.empty() ? 0 : age_ms(each.last_error_at);
         if (each.link) {
             made.is_up = true;
             made.address = each.link->address;
-            made.up_ms = age_ms(each.link->up_since);
             made.queued_size = each.link->queued_size;
         } else if (!each.endpoints.empty()) {
             made.address =

@@ -52,11 +52,12 @@ void add_ensemble(exposition& to, const admin::measured_facts& from) {
         has_leader && ensemble.leader == ensemble.self
     );
     to.gauge("etcd_server_is_learner", "1 if the server has no vote", !ensemble.is_voter);
+    // Each epoch has one leader.
     to.counter(
         "etcd_server_leader_changes_seen_total",
         "Leader changes that the server has seen",
         ensemble.current_epoch.value
-    ); // each epoch has one leader
+    );
     to.gauge(
         "etcd_server_proposals_committed_total", "Entries of the log that are committed", commits
     );
@@ -120,9 +121,10 @@ void add_keys(exposition& to, const admin::key_facts& keys, const kv::watch_stre
         "Watches that are behind the newest revision",
         watches.behind_count()
     );
+    // That is none: watches that are behind read them from the history.
     to.gauge(
         "etcd_debugging_mvcc_pending_events_total", "Events that wait in memory for slow watches", 0
-    ); // they are read from the history
+    );
 }
 
 void add_operations(exposition& to, const core::counters& from) {

@@ -29,7 +29,7 @@ measured_facts example() {
         std::chrono::milliseconds{4}
     );
     facts.server.counters.election_time.add(std::chrono::milliseconds{30});
-    facts.links.push_back({server_id{2}, "10.0.0.2:2888", false, 0, "refused", 5, 77});
+    facts.links.push_back({server_id{2}, "10.0.0.2:2888", false, "refused", 77});
     facts.talk.operations.push_back({opcode::get_data, 12, 340});
     facts.talk.prefixes.push_back({"/app", 9, 0, 1, 30});
     facts.talk.slow_count = 4;

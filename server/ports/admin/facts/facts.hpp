@@ -79,9 +79,7 @@ struct link_facts {
     server_id id;
     std::string address; ///< of the other side, or where it is dialed
     bool is_up = false;
-    std::int64_t up_ms = 0;
-    std::string last_error; ///< of dialing, or of the last link; empty: none yet
-    std::int64_t last_error_age_ms = 0;
+    std::string last_error;      ///< of dialing, or of the last link; empty: none yet
     std::size_t queued_size = 0; ///< octets that wait to be sent
 };
 
