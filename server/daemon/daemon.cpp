@@ -65,6 +65,16 @@ make_settings(const configuration::settings& configured, const storage& disk, bo
         made.may_found = false;
         made.bootstraps_at_once = true;
     }
+    const auto minority = fence::takeover_folder{configured.data_directory}.minority_file();
+    if (std::error_code ignored; std::filesystem::exists(minority, ignored)) {
+        made.has_all_data = false;
+        log(log_level::info,
+            "the takeover was finished with the logs of a minority of ZooKeeper's servers, so this "
+            "server needs a quorum of servers with a finished copy; empty ones do not count. If "
+            "the other copies are lost, remove {} and restart: acknowledged writes may be missing "
+            "then",
+            minority.string());
+    }
     made.authentication.has_sasl = has_sasl;
     made.preparation.access.sasl_enabled |= has_sasl;
     return made;
@@ -244,7 +254,7 @@ private:
         );
         const auto minority = fence::takeover_folder{configured.data_directory}.minority_file();
         loop_.join_ensemble(*links_, *history_, *snapshots_, [this, minority](const bytes& text) {
-            std::error_code ignored; // the file only prevents a start without other voters
+            std::error_code ignored; // the file has no effect once there is an ensemble
             std::filesystem::remove(minority, ignored); // a quorum has elected the newest copy
             membership_file_.keep(text);
         });

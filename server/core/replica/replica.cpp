@@ -69,6 +69,7 @@ void replica::start(instant now) {
     core.seed = settings_.boot;
     core.may_found = settings_.may_found;
     core.may_begin_empty = settings_.may_begin_empty;
+    core.has_all_data = settings_.has_all_data;
     if (settings_.bootstraps_at_once) {
         core.times.bootstrap = {};
     }

@@ -44,6 +44,7 @@ struct settings {
     /// It has no data because it never had any: it may help to found an ensemble.
     bool may_found = true;
     bool may_begin_empty = true; ///< see `zab::core_settings`
+    bool has_all_data = true;    ///< the same
     /// Every quorum has the data that the ensemble begins with, so its first election need not wait
     /// for the other voters.
     bool bootstraps_at_once = false;

@@ -103,6 +103,8 @@ struct core_settings {
     bool may_found = true;
     /// If false, it helps to bootstrap an ensemble only with a candidate that has data.
     bool may_begin_empty = true;
+    /// If false, its data may be incomplete, so it bootstraps only with voters that have data too.
+    bool has_all_data = true;
     timing times;
     core_limits limits;
 };

@@ -97,8 +97,13 @@ void core::announce_candidacy() {
     what.last = history_.last();
     what.members_version = members().version();
     what.is_transfer = candidate_.is_transfer;
+    const auto may_ask = [&](server_id id) {
+        const auto heard = last_statuses_.find(id);
+        return settings_.has_all_data || what.members_version != zxid{} ||
+               (heard != last_statuses_.end() && heard->second.what.last.at > zxid{});
+    };
     for (const server_id id : members().servers()) {
-        if (id != settings_.self && members().is_voter(id)) {
+        if (id != settings_.self && members().is_voter(id) && may_ask(id)) {
             what.voter_storage = members().find(id)->storage;
             send(id, what);
         }

@@ -184,7 +184,8 @@ bool core::quorum_is_looking() const {
             const status_message* status = recent_status(id);
             return status != nullptr && status->members_version == zxid{};
         });
-    const bool empty_ones_vote = history_.last().at == zxid{} || is_new_ensemble;
+    const bool empty_ones_vote =
+        history_.last().at == zxid{} || (is_new_ensemble && settings_.has_all_data);
     const auto has_quorum_in = [&](const membership& in) {
         return in.is_quorum([&](const member& each) {
             if (each.id == settings_.self) {

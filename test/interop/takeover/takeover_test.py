@@ -137,6 +137,8 @@ class SwitchTest(TakeoverCase):
             self.expect(1, finish, "may lack its last writes")
             self.expect(1, [new.configuration], "unfinished copy")
             self.expect(1, [*finish, "--old-data", self.scratch], "transaction log is not in")
+            other = next(each for each in move.old if each is not old)
+            self.expect(1, [*finish, "--old-data", other.configuration], "needs the log of another old one")
             self.expect(0, [*finish, "--old-data", old.configuration], "took over", "logs of a majority")
         for server in move.new:
             server.await_exit()

@@ -71,6 +71,24 @@ TEST_CASE(
     CHECK(servers.leader() == 1);
 }
 
+TEST_CASE("bootstrap: incomplete data needs the votes of servers with data", "[zab][bootstrap]") {
+    test::ensemble_options options;
+    options.incomplete = {1, 2};
+    ensemble servers{voters(3), options};
+    servers.import(1, imported);
+    SECTION("empty servers do not elect it") {
+        servers.start_all();
+        servers.run_for(2 * patience);
+        CHECK(servers.leader() == 0);
+    }
+    SECTION("the newer of two copies leads, and the empty server follows") {
+        servers.import(2, zxid{imported.value + 1});
+        servers.start_all();
+        CHECK(servers.elect().empty());
+        CHECK(servers.leader() == 2);
+    }
+}
+
 TEST_CASE(
     "bootstrap: an emptied disk does not elect a server that never joined", "[zab][bootstrap]"
 ) {

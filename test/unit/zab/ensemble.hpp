@@ -29,6 +29,8 @@ struct ensemble_options {
     std::uint32_t favourite = 1;
     /// These may not help to found the ensemble.
     std::set<std::uint32_t> joiners;
+    /// Their imported data may be incomplete.
+    std::set<std::uint32_t> incomplete;
 };
 
 /// Servers are named by their ids, 1 and up.

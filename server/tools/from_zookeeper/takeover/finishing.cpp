@@ -71,10 +71,41 @@ std::set<server_id> servers_of(const std::vector<maintenance::data_place>& place
     return found;
 }
 
-/// If the operator has named only the directory, a member of an ensemble shows by its id.
-bool is_for_one_server(const follower_settings& settings) {
-    return settings.server ? settings.server->members.servers.size() <= 1
-                           : !fs::exists(settings.folder.data_directory / "myid");
+/// Refuses the logs of a minority, unless the election of the new servers makes up for the others.
+void require_own_share(
+    const follower_settings& settings, const server_list& old, const std::set<server_id>& covered
+) {
+    // If the operator has named only the directory, its id stands for the old server that has it.
+    const std::set<server_id> ids = settings.server
+                                        ? std::set{settings.server->id}
+                                        : servers_of({{settings.folder.data_directory, {}}});
+    const server_list& members = settings.server ? settings.server->members : old;
+    const auto own = ids.empty() ? members.servers.end() : members.servers.find(*ids.begin());
+    const bool is_member = own != members.servers.end() && members.servers.size() > 1;
+    if (is_member && !is_voter(own->second)) {
+        return;
+    }
+    const auto assigned = is_member ? assign_old_logs(old, members) : std::nullopt;
+    const bool has_share = assigned && assigned->contains(own->first);
+    if (has_share && covered.contains(assigned->at(own->first))) {
+        return;
+    }
+    const std::string other_way = has_share ? fmt::format(
+                                                  ", or that of ZooKeeper's server {}: each new "
+                                                  "server needs the log of another old one",
+                                                  assigned->at(own->first).value
+                                              )
+                                  : settings.server ? ""
+                                                    : ". For a member of a new ensemble, name its "
+                                                      "configuration file instead of its directory";
+    refuse(
+        "cannot finish the takeover: --old-data names no majority of ZooKeeper's servers, so "
+        "acknowledged writes may be missing: the files myid in its directories show {} of {} "
+        "servers. Name the dataDir of each server of a majority{}. --force finishes all the same",
+        covered.size(),
+        old.servers.size(),
+        other_way
+    );
 }
 
 maintenance::data_place place_of(const follower_settings& settings) {
@@ -168,16 +199,8 @@ apply_old_logs(stored_copy& copy, const follower_settings& settings, const finis
     const std::set<server_id> covered = servers_of(order.old_data);
     const bool is_complete =
         !is_quorum(members, [&](server_id id) { return !covered.contains(id); });
-    if (!is_complete && is_for_one_server(settings) && !order.is_forced) {
-        refuse(
-            "cannot finish the takeover: --old-data names no majority of ZooKeeper's servers, so "
-            "acknowledged writes may be missing: the files myid in its directories show {} of {} "
-            "servers. Name the dataDir of each server of a majority. For a member of a new "
-            "ensemble, name its configuration file instead of its directory. --force finishes all "
-            "the same",
-            covered.size(),
-            members.servers.size()
-        );
+    if (!is_complete && !order.is_forced) {
+        require_own_share(settings, members, covered);
     }
     std::int64_t count = 0;
     if (newest != nullptr) {

@@ -5,6 +5,8 @@
 #include <conclave/result.hpp>
 #include <conclave/server_list.hpp>
 
+#include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -38,6 +40,13 @@ parse_members(std::string_view text, const std::string& sender);
 /// Applies ZooKeeper's rule: a majority of the voters, or, if there are groups, a majority of the
 /// weight in a majority of the groups that have any.
 [[nodiscard]] bool is_quorum(const server_list& members, function_ref<bool(server_id)> counts);
+
+/// Assigns an old voter to each new one: that on the same host if the hosts tell them apart, and
+/// otherwise by the order of their ids. If each new voter reads the log of its old one, each quorum
+/// of them has every acknowledged write.
+/// @return nothing if some quorum would not
+[[nodiscard]] std::optional<std::map<server_id, server_id>>
+assign_old_logs(const server_list& old, const server_list& replacement);
 
 /// True if both lists have a server with the same id at the same address. Resolves names.
 [[nodiscard]] bool share_a_server(const server_list& left, const server_list& right);
