@@ -117,12 +117,9 @@ int serve(const configuration::loaded& read, const arguments& given) {
         takeover.needs_review(takeover_source_text(read.values.takeover))) {
         return follow_zookeeper(read.values.configuration_file, given.properties);
     }
-    const auto voter_count =
-        std::ranges::count_if(read.values.members.servers, [](const auto& each) {
-            return each.second.role == server_role::participant;
-        });
-    if (const std::string refusal = takeover.objection_to_lone_start();
-        voter_count <= 1 && !refusal.empty()) {
+    if (const std::string refusal =
+            takeover.objection_to_members(read.values.members, read.values.server);
+        !refusal.empty()) {
         log(log_level::error, "not started: {}", refusal);
         return exit_bad_configuration;
     }

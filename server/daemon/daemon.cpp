@@ -68,7 +68,7 @@ make_settings(const configuration::settings& configured, const storage& disk, bo
     const auto minority = fence::takeover_folder{configured.data_directory}.minority_file();
     if (std::error_code ignored; std::filesystem::exists(minority, ignored)) {
         made.has_all_data = false;
-        log(log_level::info,
+        log(log_level::warning,
             "the takeover was finished with the logs of a minority of ZooKeeper's servers, so this "
             "server needs a quorum of servers with a finished copy; empty ones do not count. If "
             "the other copies are lost, remove {} and restart: acknowledged writes may be missing "
@@ -643,7 +643,11 @@ void daemon::run() {
         } catch (const rows::corrupt_state& problem) {
             reason = problem.what();
         }
-        parts_.reset(); // first of all: they own the data directory and the ports
+        parts_.reset();          // first of all: they own the data directory and the ports
+        std::error_code ignored; // the data of the others replaces the copy that the file is about
+        std::filesystem::remove(
+            fence::takeover_folder{configured_.data_directory}.minority_file(), ignored
+        );
         if (!reason.empty()) {
             set_aside(reason);
         }

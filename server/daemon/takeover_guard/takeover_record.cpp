@@ -1,5 +1,7 @@
 #include "server/daemon/takeover_guard/takeover_record.hpp"
 
+#include "server/daemon/takeover_guard/old_logs.hpp"
+
 #include <conclave/endpoint_text.hpp>
 #include <conclave/text.hpp>
 
@@ -103,7 +105,8 @@ bool takeover_folder::must_follow(bool is_configured) const {
     if (!is_configured && is_unfinished()) {
         throw std::runtime_error{fmt::format(
             "{0} holds an unfinished copy of a ZooKeeper ensemble. Complete the move with "
-            "\"conclaved switch {0}\", or remove {1} to start without data",
+            "\"conclaved switch {0}\", or after a crash of ZooKeeper with \"conclaved follow "
+            "--finish {0} --old-data ...\". Or remove {1} to start without data",
             data_directory.string(),
             path().string()
         )};
@@ -111,17 +114,34 @@ bool takeover_folder::must_follow(bool is_configured) const {
     return is_configured && !record;
 }
 
-std::string takeover_folder::objection_to_lone_start() const {
-    if (std::error_code ignored; !std::filesystem::exists(minority_file(), ignored)) {
+std::string takeover_folder::objection_to_members(const server_list& members, server_id own) const {
+    if (!is_present(minority_file())) {
         return {};
     }
-    return fmt::format(
-        "the takeover in {} was finished with the logs of a minority of ZooKeeper's servers, so "
-        "acknowledged writes may be missing. Start this server as a member of the new ensemble, or "
-        "import the newest old directory into an empty one. To start it all the same, remove {}",
-        data_directory.string(),
-        minority_file().string()
-    );
+    server_list old;
+    std::set<server_id> logs;
+    std::ifstream file{minority_file()};
+    for (std::string key, value; std::getline(file, key, '=') && std::getline(file, value);) {
+        if (const auto id = parse_server_id(value); key == "log" && id) {
+            logs.insert(*id);
+        } else if (!add_line(old, key, value)) {
+            old = {}; // no log is enough then
+            break;
+        }
+    }
+    const std::string objection = objection_to_minority(old, logs, members, own);
+    return objection.empty() ? ""
+                             : fmt::format(
+                                   "the takeover in {} was finished with the logs of a minority of "
+                                   "ZooKeeper's servers, so "
+                                   "acknowledged writes may be missing: {}. Restore the myid and "
+                                   "the server lines of that time, or "
+                                   "import the newest old directory into an empty one. To start it "
+                                   "all the same, remove {}",
+                                   data_directory.string(),
+                                   objection,
+                                   minority_file().string()
+                               );
 }
 
 bool takeover_folder::needs_review(const std::string& source) const {

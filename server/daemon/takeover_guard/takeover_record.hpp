@@ -70,8 +70,8 @@ struct takeover_folder {
     [[nodiscard]] bool must_follow(bool is_configured) const;
 
     /// A copy that was finished with the logs of a minority needs an election to become whole.
-    /// @return why the server must not start as the only voter; empty if it may
-    [[nodiscard]] std::string objection_to_lone_start() const;
+    /// @return why the server `own` must not start with these members; empty if it may
+    [[nodiscard]] std::string objection_to_members(const server_list& members, server_id own) const;
 
     /// Decides whether the follower must make sure that the data is not left from a rehearsal,
     /// before a server starts on a directory with a record.

@@ -142,13 +142,22 @@ class SwitchTest(TakeoverCase):
             self.expect(0, [*finish, "--old-data", old.configuration], "took over", "logs of a majority")
         for server in move.new:
             server.await_exit()
+        first = move.new[0]
+        lines = Path(first.configuration).read_text()
+        for file, slip, cause in ((Path(first.data_directory, "myid"), "2", "needs that of ZooKeeper's server 2"),
+                                  (Path(first.configuration), f"{lines}\ngroup.1=1:2:3\nweight.1=3\n", "lines and weights")):
+            right = file.read_text()
+            file.write_text(slip)
+            self.expect(2, [first.configuration], "logs of a minority", cause)
+            file.write_text(right)
+        for server in move.new:
             server.serve()
 
         move.await_new_serving()
         move.await_writes()
         self.assertEqual(move.losses(move.new[0]), [])
         marks = [Path(server.data_directory, "takeover/minority") for server in move.new]
-        self.assertLessEqual(sum(mark.exists() for mark in marks), 1)  # one may have got a snapshot instead
+        self.assertFalse(any(mark.exists() for mark in marks))
 
     def test_a_standalone_server_needs_the_old_logs_of_a_majority(self):
         move = self.move()

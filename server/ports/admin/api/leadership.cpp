@@ -113,7 +113,9 @@ void add_bootstrap_reasons(std::vector<bytes>& to, const leadership_facts& facts
     } else {
         to.push_back(fmt::format(
             "this ensemble is not bootstrapped yet: its data is on server {}. Start all voters: "
-            "they must run at the same time once, because an empty one may have lost its disk",
+            "they must run at the same time once, because an empty one may have lost its disk. "
+            "After a takeover with the logs of a minority, a quorum of them needs a finished copy "
+            "(conclaved follow --finish --old-data)",
             holder->id.value
         ));
     }

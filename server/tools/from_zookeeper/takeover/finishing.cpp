@@ -76,36 +76,27 @@ void require_own_share(
     const follower_settings& settings, const server_list& old, const std::set<server_id>& covered
 ) {
     // If the operator has named only the directory, its id stands for the old server that has it.
-    const std::set<server_id> ids = settings.server
-                                        ? std::set{settings.server->id}
-                                        : servers_of({{settings.folder.data_directory, {}}});
-    const server_list& members = settings.server ? settings.server->members : old;
-    const auto own = ids.empty() ? members.servers.end() : members.servers.find(*ids.begin());
-    const bool is_member = own != members.servers.end() && members.servers.size() > 1;
-    if (is_member && !is_voter(own->second)) {
-        return;
+    const std::set<server_id> ids = servers_of({{settings.folder.data_directory, {}}});
+    const std::string objection =
+        settings.server ? fence::objection_to_minority(
+                              old, covered, settings.server->members, settings.server->id
+                          )
+        : ids.empty() ? fence::objection_to_minority(old, covered, {}, {})
+                      : fence::objection_to_minority(old, covered, old, *ids.begin());
+    if (!objection.empty()) {
+        refuse(
+            "cannot finish the takeover: --old-data names no majority of ZooKeeper's servers, so "
+            "acknowledged writes may be missing: the files myid in its directories show {} of {} "
+            "servers, and {}. Name the dataDir of each server of a majority{}. --force finishes "
+            "all the same",
+            covered.size(),
+            old.servers.size(),
+            objection,
+            settings.server ? ""
+                            : ". For a member of a new ensemble, name its configuration file "
+                              "instead of its directory"
+        );
     }
-    const auto assigned = is_member ? assign_old_logs(old, members) : std::nullopt;
-    const bool has_share = assigned && assigned->contains(own->first);
-    if (has_share && covered.contains(assigned->at(own->first))) {
-        return;
-    }
-    const std::string other_way = has_share ? fmt::format(
-                                                  ", or that of ZooKeeper's server {}: each new "
-                                                  "server needs the log of another old one",
-                                                  assigned->at(own->first).value
-                                              )
-                                  : settings.server ? ""
-                                                    : ". For a member of a new ensemble, name its "
-                                                      "configuration file instead of its directory";
-    refuse(
-        "cannot finish the takeover: --old-data names no majority of ZooKeeper's servers, so "
-        "acknowledged writes may be missing: the files myid in its directories show {} of {} "
-        "servers. Name the dataDir of each server of a majority{}. --force finishes all the same",
-        covered.size(),
-        old.servers.size(),
-        other_way
-    );
 }
 
 maintenance::data_place place_of(const follower_settings& settings) {
@@ -222,7 +213,11 @@ apply_old_logs(stored_copy& copy, const follower_settings& settings, const finis
         }
     }
     if (!is_complete && !order.is_forced) {
-        or_refuse(maintenance::write_text_durably(settings.folder.minority_file(), ""));
+        std::string mark = members_text(members);
+        for (const server_id id : covered) {
+            mark += fmt::format("log={}\n", id.value);
+        }
+        or_refuse(maintenance::write_text_durably(settings.folder.minority_file(), mark));
     }
     return fmt::format(
         "read {} more transactions from ZooKeeper's log\n{}{}",

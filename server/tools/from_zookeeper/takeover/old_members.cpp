@@ -46,36 +46,6 @@ auto votes_of(const server_list& members) {
     return group_and_weight;
 }
 
-std::vector<server_id> voters_of(const server_list& members) {
-    std::vector<server_id> voters;
-    for (const auto& [id, server] : members.servers) {
-        if (is_voter(server)) {
-            voters.push_back(id);
-        }
-    }
-    return voters;
-}
-
-std::map<server_id, server_id> pair_voters(const server_list& old, const server_list& replacement) {
-    const std::vector<server_id> old_voters = voters_of(old);
-    const std::vector<server_id> new_voters = voters_of(replacement);
-    std::map<std::string, server_id> unpaired_hosts;
-    for (const server_id id : old_voters) {
-        unpaired_hosts.emplace(quorum_address(old.servers.at(id)).host, id);
-    }
-    std::map<server_id, server_id> by_host;
-    std::map<server_id, server_id> by_order;
-    for (std::size_t index = 0; index < std::min(old_voters.size(), new_voters.size()); ++index) {
-        const server_id id = new_voters[index];
-        by_order.emplace(id, old_voters[index]);
-        if (const auto same =
-                unpaired_hosts.extract(quorum_address(replacement.servers.at(id)).host)) {
-            by_host.emplace(id, same.mapped());
-        }
-    }
-    return by_host.size() == new_voters.size() ? by_host : by_order;
-}
-
 } // namespace
 
 std::string describe_difference(
@@ -179,59 +149,6 @@ std::vector<endpoint> election_addresses(const server_list& members) {
         found.push_back(election_address(server));
     }
     return found;
-}
-
-bool is_quorum(const server_list& members, function_ref<bool(server_id)> counts) {
-    auto groups = members.groups;
-    for (const auto& [id, server] : members.servers) {
-        if (members.groups.empty() && is_voter(server)) {
-            groups[0].push_back(id);
-        }
-    }
-    int group_count = 0;
-    int won_count = 0;
-    for (const auto& [group, ids] : groups) {
-        std::uint64_t total = 0;
-        std::uint64_t counted = 0;
-        for (const server_id id : ids) {
-            const auto given = members.weights.find(id);
-            const std::uint64_t weight = given == members.weights.end() ? 1 : given->second;
-            total += weight;
-            counted += counts(id) ? weight : 0;
-        }
-        group_count += total > 0 ? 1 : 0;
-        won_count += 2 * counted > total ? 1 : 0;
-    }
-    return 2 * won_count > group_count;
-}
-
-std::optional<std::map<server_id, server_id>>
-assign_old_logs(const server_list& old, const server_list& replacement) {
-    constexpr std::size_t voter_count_max = 15; // each subset of them is tried
-    const std::vector<server_id> voters = voters_of(replacement);
-    if (voters.size() > voter_count_max) {
-        return std::nullopt;
-    }
-    std::map<server_id, server_id> assigned = pair_voters(old, replacement);
-    for (std::size_t subset = 0; subset < std::size_t{1} << voters.size(); ++subset) {
-        std::set<server_id> electing;
-        std::set<server_id> read;
-        for (std::size_t index = 0; index < voters.size(); ++index) {
-            if ((subset >> index & 1U) != 0) {
-                electing.insert(voters[index]);
-            }
-        }
-        for (const auto& [reader, log] : assigned) {
-            if (electing.contains(reader)) {
-                read.insert(log);
-            }
-        }
-        if (is_quorum(replacement, [&](server_id id) { return electing.contains(id); }) &&
-            is_quorum(old, [&](server_id id) { return !read.contains(id); })) {
-            return std::nullopt;
-        }
-    }
-    return assigned;
 }
 
 bool share_a_server(const server_list& left, const server_list& right) {

@@ -1,12 +1,11 @@
 /// Answers questions about the members of a ZooKeeper ensemble.
 #pragma once
 
-#include <conclave/function_ref.hpp>
+#include "server/daemon/takeover_guard/old_logs.hpp"
+
 #include <conclave/result.hpp>
 #include <conclave/server_list.hpp>
 
-#include <map>
-#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -24,9 +23,8 @@ parse_members(std::string_view text, const std::string& sender);
 /// Represents a standalone server as the only member. Its client port serves as both ports.
 [[nodiscard]] server_list standalone_members(const endpoint& client_address);
 
-[[nodiscard]] inline bool is_voter(const ensemble_server& server) {
-    return server.role == server_role::participant;
-}
+using fence::is_quorum;
+using fence::is_voter;
 
 /// Only the leader listens here.
 [[nodiscard]] endpoint quorum_address(const ensemble_server& server);
@@ -36,17 +34,6 @@ parse_members(std::string_view text, const std::string& sender);
 
 [[nodiscard]] std::vector<endpoint> quorum_addresses(const server_list& members);
 [[nodiscard]] std::vector<endpoint> election_addresses(const server_list& members);
-
-/// Applies ZooKeeper's rule: a majority of the voters, or, if there are groups, a majority of the
-/// weight in a majority of the groups that have any.
-[[nodiscard]] bool is_quorum(const server_list& members, function_ref<bool(server_id)> counts);
-
-/// Assigns an old voter to each new one: that on the same host if the hosts tell them apart, and
-/// otherwise by the order of their ids. If each new voter reads the log of its old one, each quorum
-/// of them has every acknowledged write.
-/// @return nothing if some quorum would not
-[[nodiscard]] std::optional<std::map<server_id, server_id>>
-assign_old_logs(const server_list& old, const server_list& replacement);
 
 /// True if both lists have a server with the same id at the same address. Resolves names.
 [[nodiscard]] bool share_a_server(const server_list& left, const server_list& right);

@@ -16,7 +16,7 @@ server_list members_on(std::string_view hosts, int first_id = 1, std::string tex
 }
 
 std::string assignment(const server_list& old, const server_list& replacement) {
-    const auto assigned = assign_old_logs(old, replacement);
+    const auto assigned = fence::assign_old_logs(old, replacement);
     if (!assigned) {
         return "none";
     }
@@ -30,6 +30,9 @@ std::string assignment(const server_list& old, const server_list& replacement) {
 TEST_CASE("old logs: each new voter reads that on its host, or that of its rank", "[takeover]") {
     CHECK(assignment(members_on("abc"), members_on("cab")) == "1<3 2<1 3<2 ");
     CHECK(assignment(members_on("abc"), members_on("xyz", 7)) == "7<1 8<2 9<3 ");
+    server_list own_file = members_on("cab");
+    own_file.servers.begin()->second.addresses.front().host = "0.0.0.0";
+    CHECK(assignment(members_on("abc"), own_file) == "1<3 2<1 3<2 ");
     CHECK(assignment(members_on("aaa"), members_on("aaa")) == "1<1 2<2 3<3 ");
 }
 
