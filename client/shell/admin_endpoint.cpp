@@ -133,7 +133,10 @@ outcome<json> body_of(const http_response& response) {
 }
 
 std::string_view remedy_for(const whole_answer& said) {
-    if (said.is_encrypted && said.is_connected) {
+    if (said.failed.message().find("wrong version number") != std::string::npos) {
+        return "it does not speak TLS, so omit https://";
+    }
+    if (said.is_encrypted && said.is_connected && said.failed != std::errc::timed_out) {
         return "for HTTPS, --tls-ca names the authority of its certificate, which must carry this "
                "host name (or use --tls-any-host), and --tls-certificate names yours";
     }
@@ -212,7 +215,10 @@ outcome<json> ask_admin(
     const client::settings security = at.is_encrypted ? security_for_https(chosen) : chosen;
     const whole_answer said =
         send_http(in.loop(), at, security, {"GET", std::string{target}, *proof}, reading::whole)
-            .take_answer({clock::now() + answer_limit});
+            .take_answer(
+                {clock::now() +
+                 std::min<std::chrono::milliseconds>(answer_limit, in.chosen().operation_limit)}
+            );
     if (said.failed) {
         return failed_as(
             said.failed == std::errc::interrupted ? exit_code::interrupted

@@ -31,6 +31,7 @@ std::vector<whole_answer> ask_client_ports(
     std::string_view word,
     std::chrono::milliseconds limit
 ) {
+    limit = std::min(limit, in.chosen().operation_limit);
     auto answers = ask_servers(in.loop(), servers, word, limit, in.chosen().session);
     for (std::size_t at = 0; at < servers.size(); ++at) {
         const whole_answer& first = answers[at];
