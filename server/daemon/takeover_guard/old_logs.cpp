@@ -1,10 +1,8 @@
 #include "server/daemon/takeover_guard/old_logs.hpp"
 
-#include "server/system/sockets/sockets.hpp"
-
 #include <fmt/format.h>
 
-#include <algorithm>
+#include <vector>
 
 namespace conclave::fence {
 
@@ -21,30 +19,19 @@ std::vector<server_id> voters_of(const server_list& members) {
 }
 
 std::map<server_id, server_id> pair_voters(const server_list& old, const server_list& replacement) {
-    const std::vector<server_id> old_voters = voters_of(old);
-    const std::vector<server_id> new_voters = voters_of(replacement);
-    std::map<std::string, server_id> unpaired_hosts;
-    for (const server_id id : old_voters) {
-        unpaired_hosts.emplace(old.servers.at(id).addresses.front().host, id);
-    }
-    std::map<server_id, server_id> by_host;
-    std::map<server_id, server_id> by_order;
-    for (std::size_t index = 0; index < std::min(old_voters.size(), new_voters.size()); ++index) {
-        const server_id id = new_voters[index];
-        by_order.emplace(id, old_voters[index]);
-        if (const auto same =
-                unpaired_hosts.extract(replacement.servers.at(id).addresses.front().host)) {
-            by_host.emplace(id, same.mapped());
+    std::vector<server_id> unpaired = voters_of(old);
+    std::map<server_id, server_id> pairs;
+    for (const server_id id : voters_of(replacement)) {
+        if (std::erase(unpaired, id) != 0) {
+            pairs.emplace(id, id);
         }
     }
-    // A server may call itself 0.0.0.0, so it takes the host that the others leave.
-    for (const server_id id : new_voters) {
-        if (is_wildcard(replacement.servers.at(id).addresses.front().host) &&
-            unpaired_hosts.size() == 1) {
-            by_host.emplace(id, unpaired_hosts.extract(unpaired_hosts.begin()).mapped());
+    for (const server_id id : voters_of(replacement)) {
+        if (!unpaired.empty() && pairs.emplace(id, unpaired.front()).second) {
+            unpaired.erase(unpaired.begin());
         }
     }
-    return by_host.size() == new_voters.size() ? by_host : by_order;
+    return pairs;
 }
 
 } // namespace

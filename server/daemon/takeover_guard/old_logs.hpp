@@ -19,9 +19,9 @@ namespace conclave::fence {
 /// weight in a majority of the groups that have any.
 [[nodiscard]] bool is_quorum(const server_list& members, function_ref<bool(server_id)> counts);
 
-/// Assigns an old voter to each new one: that on the same host if the hosts tell them apart, and
-/// otherwise by the order of their ids. If each new voter reads the log of its old one, each quorum
-/// of them has every acknowledged write.
+/// Assigns an old voter to each new one: that with the same id, and the others in the order of
+/// their ids. Hosts do not count, because each server may name them in another way. If each new
+/// voter reads the log of its old one, each quorum of them has every acknowledged write.
 /// @return nothing if some quorum would not
 [[nodiscard]] std::optional<std::map<server_id, server_id>>
 assign_old_logs(const server_list& old, const server_list& replacement);

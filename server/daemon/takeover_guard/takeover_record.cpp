@@ -130,18 +130,18 @@ std::string takeover_folder::objection_to_members(const server_list& members, se
         }
     }
     const std::string objection = objection_to_minority(old, logs, members, own);
-    return objection.empty() ? ""
-                             : fmt::format(
-                                   "the takeover in {} was finished with the logs of a minority of "
-                                   "ZooKeeper's servers, so "
-                                   "acknowledged writes may be missing: {}. Restore the myid and "
-                                   "the server lines of that time, or "
-                                   "import the newest old directory into an empty one. To start it "
-                                   "all the same, remove {}",
-                                   data_directory.string(),
-                                   objection,
-                                   minority_file().string()
-                               );
+    return objection.empty()
+               ? ""
+               : fmt::format(
+                     "the takeover in {} was finished with the logs of a minority of ZooKeeper's "
+                     "servers, so acknowledged writes may be missing: {}. If the new ensemble "
+                     "serves already, empty that directory. Otherwise restore the myid and the "
+                     "server lines of that time, or import the newest old directory into an empty "
+                     "one. To start it all the same, remove {}",
+                     data_directory.string(),
+                     objection,
+                     minority_file().string()
+                 );
 }
 
 bool takeover_folder::needs_review(const std::string& source) const {

@@ -27,13 +27,11 @@ std::string assignment(const server_list& old, const server_list& replacement) {
     return text;
 }
 
-TEST_CASE("old logs: each new voter reads that on its host, or that of its rank", "[takeover]") {
-    CHECK(assignment(members_on("abc"), members_on("cab")) == "1<3 2<1 3<2 ");
-    CHECK(assignment(members_on("abc"), members_on("xyz", 7)) == "7<1 8<2 9<3 ");
-    server_list own_file = members_on("cab");
-    own_file.servers.begin()->second.addresses.front().host = "0.0.0.0";
-    CHECK(assignment(members_on("abc"), own_file) == "1<3 2<1 3<2 ");
-    CHECK(assignment(members_on("aaa"), members_on("aaa")) == "1<1 2<2 3<3 ");
+TEST_CASE("old logs: each new voter reads that of its id, or the next one left", "[takeover]") {
+    const std::string hosts = GENERATE("abc", "cab", "xyz", "aaa");
+    CHECK(assignment(members_on("abc"), members_on(hosts)) == "1<1 2<2 3<3 ");
+    CHECK(assignment(members_on("abc"), members_on(hosts, 2)) == "2<2 3<3 4<1 ");
+    CHECK(assignment(members_on("abc"), members_on(hosts, 7)) == "7<1 8<2 9<3 ");
 }
 
 TEST_CASE("old logs: one each is too few if a quorum could miss a write", "[takeover]") {
