@@ -95,11 +95,6 @@ public:
 private:
     using clock = std::chrono::steady_clock;
 
-    struct trouble {
-        std::string sentence;
-        clock::time_point since;
-    };
-
     // peer_connection_owner
     void on_open(const peer_connection_pointer& which) override;
     void on_frame(peer_connection& from, bytes_view payload) override;
@@ -143,7 +138,7 @@ private:
     std::shared_ptr<peer_listeners> listeners_;
     std::map<server_id, std::shared_ptr<peer_dialer>> dialers_; ///< of the known peers
     std::map<server_id, asio::ip::address> dialed_addresses_;   ///< where each was last reached
-    std::map<server_id, trouble> troubles_;                     ///< of the known peers
+    std::map<server_id, std::string> troubles_;                 ///< of the known peers
     std::map<server_id, clock::time_point> absent_since_;       ///< known peers without a link
     std::vector<peer_connection_pointer> handshakes_;           ///< and refusals; the oldest first
 };

@@ -18,7 +18,6 @@ struct peer_link_status {
     std::optional<unique_id> cluster;
     unique_id storage{};
     std::uint64_t boot{};
-    std::chrono::steady_clock::time_point up_since;
     peer_traffic traffic;
     std::size_t queued_size{};
 };
@@ -28,7 +27,6 @@ struct peer_status {
     std::vector<peer_endpoint> endpoints; ///< that are dialed; empty for a stranger
     std::optional<peer_link_status> link;
     std::string last_error; ///< of dialing, of a handshake, or of the last link; empty: none yet
-    std::chrono::steady_clock::time_point last_error_at;
 };
 
 /// Since the start.

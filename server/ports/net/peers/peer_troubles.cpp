@@ -137,7 +137,7 @@ void peer_network::on_dial_refused(server_id peer) {
 
 void peer_network::note_trouble(server_id peer, const std::string& sentence) {
     if (dialers_.contains(peer)) {
-        troubles_[peer] = {sentence, clock::now()};
+        troubles_[peer] = sentence;
     }
 }
 
@@ -196,7 +196,6 @@ void peer_network::add_listening_trouble(std::map<server_id, peer_status>& to) c
         }
         const char* const join = peer.last_error.empty() ? "" : "; ";
         peer.last_error += fmt::format("{}it cannot connect to this server either: {}", join, why);
-        peer.last_error_at = clock::now();
     }
 }
 
@@ -206,8 +205,7 @@ std::vector<peer_status> peer_network::status() const {
         all[id].endpoints = dialer->endpoints();
     }
     for (const auto& [id, last] : troubles_) {
-        all[id].last_error = last.sentence;
-        all[id].last_error_at = last.since;
+        all[id].last_error = last;
     }
     add_listening_trouble(all);
     for (const auto& [id, link] : links_.all()) {
@@ -219,7 +217,6 @@ std::vector<peer_status> peer_network::status() const {
             link.peer.cluster,
             link.peer.storage,
             link.peer.boot,
-            link.up_since,
             link.connection->traffic(),
             link.connection->queued_size()};
     }
