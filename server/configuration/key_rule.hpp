@@ -135,10 +135,9 @@ key_rule flag(std::string name, bool& target);
 /// Reads a `flag` as Java does: everything but `true` is false.
 key_rule java_flag(std::string name, bool& target);
 
-/// Reads a `flag` that protects something when it is true. A word such as `yes` or `off` is read as
-/// what it means, unlike in ZooKeeper, where it would switch the protection off. Any other word
-/// leaves a protection on that is on by default, and is an error if it may have been meant to
-/// switch one on. `target` must hold the default.
+/// Reads a `flag` that protects something when it is true. It takes `yes` for true and `off` for
+/// false; ZooKeeper takes both for false. An unclear word keeps a protection that is on by default,
+/// and is an error for one that is off. `target` must hold the default.
 key_rule guard(std::string name, bool& target);
 
 /// Reads the keys that ZooKeeper spells with `yes` and `no`. It compares letter by letter, and
