@@ -30,6 +30,7 @@ class Member:
         self.client_port = free_port()
         self.session_port = self.client_port  # for ZooKeeper clients, of a server that has two ports
         self.peer_ports = (free_port(), free_port())
+        self.admin_port = free_port()
         self.command = []
         self.process = None
 
@@ -143,7 +144,7 @@ class Ensemble:
 
     def write_configuration(self, member):
         lines = [CONFIGURATION.format(
-            data=member.directory / "data", client_port=member.session_port, admin_port=free_port())]
+            data=member.directory / "data", client_port=member.session_port, admin_port=member.admin_port)]
         lines += [f"server.{each.number}=127.0.0.1:{each.peer_ports[0]}:{each.peer_ports[1]}\n" for each in self.members]
         path = member.directory / "zoo.cfg"
         path.write_text("".join(lines), encoding="ascii")
@@ -202,11 +203,11 @@ class EtcdEnsemble(Ensemble):
     takes_back_wiped_members = False  # they would have to be removed and added anew
     arguments = ["--quota-backend-bytes", "8589934592"]  # the largest; the default would end a long run
 
-    def __init__(self, bench, directory):
+    def __init__(self, bench, directory, program="etcd"):
         super().__init__(bench, directory)
-        self.program = shutil.which("etcd")
+        self.program = shutil.which(program)
         if self.program is None:
-            raise SystemExit("install Debian's package etcd-server first")
+            raise SystemExit(f"there is no program {program}; Debian's package etcd-server has one")
 
     def configure(self, member):
         names = ",".join(f"m{each.number}=http://127.0.0.1:{each.peer_ports[0]}" for each in self.members)
