@@ -111,8 +111,8 @@ std::string objection_to_minority(
         return {};
     }
     return fmt::format(
-        "each new server needs the log of another old one, and server {} needs that of ZooKeeper's "
-        "server {}",
+        "the log of {} is the wrong one: server {} needs that of ZooKeeper's server {}",
+        logs.empty() ? "a server without myid" : "server " + std::to_string(logs.begin()->value),
         own.value,
         needed.value
     );

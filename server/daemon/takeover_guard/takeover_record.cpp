@@ -144,6 +144,11 @@ std::string takeover_folder::objection_to_members(const server_list& members, se
                  );
 }
 
+std::filesystem::path takeover_folder::minority_file() const {
+    const std::filesystem::path installed = server_data() / "minority";
+    return is_present(installed) ? installed : path() / "minority";
+}
+
 bool takeover_folder::needs_review(const std::string& source) const {
     const char* const reviewed_by = std::getenv(review_variable);
     if (source.empty() || (reviewed_by != nullptr && reviewed_by == std::to_string(::getpid()))) {

@@ -50,7 +50,8 @@ struct takeover_folder {
 
     [[nodiscard]] std::filesystem::path ending_file() const { return path() / "ending"; }
 
-    [[nodiscard]] std::filesystem::path minority_file() const { return path() / "minority"; }
+    /// It moves into the server's data with the copy, so that removing this folder leaves it there.
+    [[nodiscard]] std::filesystem::path minority_file() const;
 
     /// The folder that a server runs on.
     [[nodiscard]] std::filesystem::path server_data() const { return data_directory / "conclave"; }

@@ -138,7 +138,7 @@ class SwitchTest(TakeoverCase):
             self.expect(1, [new.configuration], "unfinished copy")
             self.expect(1, [*finish, "--old-data", self.scratch], "transaction log is not in")
             other = next(each for each in move.old if each is not old)
-            self.expect(1, [*finish, "--old-data", other.configuration], "needs the log of another old one")
+            self.expect(1, [*finish, "--old-data", other.configuration], "is the wrong one")
             self.expect(0, [*finish, "--old-data", old.configuration], "took over", "logs of a majority")
         for server in move.new:
             server.await_exit()
@@ -156,7 +156,7 @@ class SwitchTest(TakeoverCase):
         move.await_new_serving()
         move.await_writes()
         self.assertEqual(move.losses(move.new[0]), [])
-        marks = [Path(server.data_directory, "takeover/minority") for server in move.new]
+        marks = [Path(server.data_directory, "conclave/minority") for server in move.new]
         self.assertFalse(any(mark.exists() for mark in marks))
 
     def test_a_standalone_server_needs_the_old_logs_of_a_majority(self):
@@ -187,7 +187,7 @@ class SwitchTest(TakeoverCase):
         new.serve()
         self.assertEqual(new.await_exit(), 2)
         self.assert_says(new.log(), "finished with the logs of a minority")
-        Path(new.data_directory, "takeover/minority").unlink()
+        Path(new.data_directory, "conclave/minority").unlink()
         new.serve()
         new.await_serving()
 

@@ -143,6 +143,14 @@ std::string finish(const follower_settings& settings, const finish_order& order)
             return has_finished ? text : throw refusal{text};
         }
     }
+    if (is_switched(settings.folder) && !order.old_data.empty()) {
+        refuse(
+            "--old-data was not read, because the takeover in {} is finished already. If it was "
+            "finished with the wrong logs and no new server has served, empty the data directories "
+            "of all new servers, and use conclaved import with the newest old directory",
+            settings.folder.data_directory.string()
+        );
+    }
     if (is_switched(settings.folder)) {
         return "the takeover is finished already";
     }

@@ -226,7 +226,8 @@ apply_old_logs(stored_copy& copy, const follower_settings& settings, const finis
         is_complete
             ? ""
             : "note: only the logs of a majority hold every write. Finish each new server with the "
-              "log of another old one; the new servers then elect the newest\n"
+              "log of another old one; the new servers then elect the newest. A directory that was "
+              "copied before ZooKeeper stopped lacks writes, and no check can see that\n"
     );
 }
 
@@ -257,6 +258,13 @@ std::string install(
     fs::rename(folder.copy() / "data.mdb", founding->checkpoint_path() / "data.mdb");
     or_refuse(founding->finish(end.at, end.at.in_epoch()));
     founding.reset();
+    const fs::path minority = folder.minority_file();
+    if (std::ifstream mark{minority}) {
+        const std::string text{std::istreambuf_iterator{mark}, {}};
+        or_refuse(maintenance::write_text_durably(staging.server_data() / minority.filename(), text)
+        );
+        fs::remove(minority);
+    }
     fs::rename(staging.server_data(), folder.server_data());
     if (const std::error_code failed = files.sync_directory(folder.data_directory)) {
         refuse("cannot sync {}: {}", folder.data_directory.string(), failed.message());
