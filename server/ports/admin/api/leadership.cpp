@@ -42,8 +42,9 @@ bytes_view name_of(zab::denial answer) {
 }
 
 constexpr bytes_view without_vote =
-    " cannot vote until it has followed a leader, because its disk is new. If the servers elect "
-    "no leader although all of them run, put the old disk back, or restore a backup on a majority";
+    " cannot vote until it has followed a leader, because its disk is new or it has missed the "
+    "first election. Start the other voters. If the servers elect no leader although all of them "
+    "run, put the old disk back, or restore a backup on a majority";
 
 /// Why that voter does not help; empty if nothing speaks against it.
 bytes objection_of(const replica::member_status& voter, const leadership_facts& facts) {
@@ -90,16 +91,15 @@ bool has_history(const std::vector<zab::peer_view>& peers) {
 
 /// What an ensemble waits for that has never had a leader (zab 2.4.4).
 void add_bootstrap_reasons(std::vector<bytes>& to, const leadership_facts& facts) {
-    const auto has_data = [&](server_id id) {
-        const zab::peer_view* const peer = find(facts.election.peers, id);
-        return id == facts.ensemble.self
-                   ? facts.ensemble.last_logged > zxid{}
-                   : peer != nullptr && peer->status && peer->status->last > zxid{};
+    const auto last_of = [&](const replica::member_status& member) {
+        const zab::peer_view* const peer = find(facts.election.peers, member.id);
+        return member.id == facts.ensemble.self  ? facts.ensemble.last_logged
+               : peer != nullptr && peer->status ? peer->status->last
+                                                 : zxid{};
     };
     const auto& members = facts.ensemble.members;
-    const auto holder =
-        std::ranges::find_if(members, [&](const auto& each) { return has_data(each.id); });
-    if (holder == members.end()) {
+    const auto holder = std::ranges::max_element(members, {}, last_of);
+    if (holder == members.end() || last_of(*holder) == zxid{}) {
         to.emplace_back(
             "this ensemble is not bootstrapped yet: it waits until all voters run, or a few "
             "seconds after a majority does, because one of them may have the data"
