@@ -332,7 +332,10 @@ private:
                 std::move(made),
                 [this](admin::core_gate::question question) {
                     boost::asio::post(loop_.context(), [this, question = std::move(question)] {
-                        question(view_, loop_.begin_input());
+                        const auto answer = [this, question] {
+                            question(view_, loop_.begin_input());
+                        };
+                        question.needs_whole_state ? loop_.when_state_is_whole(answer) : answer();
                     });
                 }
             );

@@ -28,11 +28,18 @@ public:
         , begin_input_(std::move(begin_input))
         , metrics_(std::move(metrics)) {}
 
-    [[nodiscard]] bool wants_calls() const override { return replica_.etcd().wants_calls(); }
+    [[nodiscard]] bool wants_call(const kv::call& what) const override {
+        return replica_.etcd().wants_call(what);
+    }
 
-    void begin(std::span<const kv::call> calls) override {
-        replica_.etcd().on_calls(calls, begin_input_());
-        observer_.on_calls(calls, begin_input_());
+    [[nodiscard]] bool wants_message(kv::call_id from) const override {
+        return replica_.etcd().wants_message(from);
+    }
+
+    std::size_t begin(std::span<const kv::call> calls) override {
+        const std::size_t count = replica_.etcd().on_calls(calls, begin_input_());
+        observer_.on_calls(calls.first(count), begin_input_());
+        return count;
     }
 
     void on_message(kv::call_id from, bytes_view message) override {
@@ -48,6 +55,10 @@ public:
         replica_.etcd().on_call_gone(gone, begin_input_());
         observer_.on_gone(gone, begin_input_());
         snapshots_.on_gone(gone);
+    }
+
+    void on_closed(std::uint32_t connection) override {
+        replica_.etcd().on_connection_closed(connection);
     }
 
     [[nodiscard]] std::shared_ptr<const bytes> metrics() override { return metrics_(); }

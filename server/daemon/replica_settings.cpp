@@ -86,6 +86,7 @@ make_replica_settings(const configuration::settings& configured, std::int64_t wa
     made.authentication.enforced_schemes = enforced_schemes(configured);
     made.keys.quota = quota_of(made.keys.quota);
     made.keys.unsent_answers_max = std::size_t{4} << 20U;
+    made.keys.sweep_pause = std::chrono::milliseconds{1};
     made.keys.watches.reading.hash_seed = random_number();
     made.limits.touch_interval = std::min(made.limits.touch_interval, made.tick / 2);
     made.limits.transaction_size_max = transaction_size_max(configured);

@@ -334,6 +334,8 @@ void service::take_outputs() {
         }
         if (!out.records.empty()) {
             replica_->on_persisted(out.operation, now());
+        } else if (replica_->has_work()) {
+            replica_->on_idle(now());
         } else if (!has_more) {
             return;
         }

@@ -44,9 +44,19 @@ private:
 
     replica::instant now() { return host_.core().begin_input(); }
 
-    [[nodiscard]] bool wants_calls() const override { return host_.server().etcd().wants_calls(); }
+    [[nodiscard]] bool wants_call(const kv::call& what) const override {
+        return host_.server().etcd().wants_call(what);
+    }
 
-    void begin(std::span<const kv::call> calls) override {
+    [[nodiscard]] bool wants_message(kv::call_id from) const override {
+        return host_.server().etcd().wants_message(from);
+    }
+
+    void on_closed(std::uint32_t connection) override {
+        host_.server().etcd().on_connection_closed(connection);
+    }
+
+    std::size_t begin(std::span<const kv::call> calls) override {
         constexpr bytes_view user_mark = "as-";
         std::vector<kv::call> begun{calls.begin(), calls.end()};
         std::deque<bytes> users;
@@ -56,8 +66,9 @@ private:
                 each.user = users.emplace_back(kv::encode(kv::caller{name}));
             }
         }
-        host_.server().etcd().on_calls(begun, now());
+        begun.resize(host_.server().etcd().on_calls(begun, now()));
         host_.view().calls().on_calls(begun, now());
+        return begun.size();
     }
 
     void on_message(kv::call_id from, bytes_view message) override {

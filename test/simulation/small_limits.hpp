@@ -13,6 +13,7 @@ namespace conclave::simulation {
 struct drawn_limits {
     zookeeper::limit_settings limits;
     replica::flow_limits flow;
+    replica::turn_limits turns;
     std::size_t unfinished_size_max = etcd::key_settings{}.unfinished_size_max;
     std::size_t dirty_size_max = replica::checkpoint_settings{}.dirty_size_max;
     std::uint64_t log_room = std::numeric_limits<std::uint64_t>::max();
@@ -37,6 +38,13 @@ inline drawn_limits draw_small_limits(function_ref<std::uint64_t(std::uint64_t)>
     draw(limits.deferred_per_connection_max, 1, 10);
     draw(limits.waiting_content_max, 100, 5000);
     draw(drawn.log_room, 1, 50'000);
+    draw(drawn.turns.batch_steps, 1, 30);
+    draw(drawn.turns.write_size_max, 100, 5000);
+    draw(drawn.turns.light_steps, 1, 4);
+    if (below(4) != 0) { // long reads and long entries are made of a few nodes then
+        drawn.turns.connection_steps = 1 + below(8);
+        drawn.turns.log_steps = 1 + below(12);
+    }
     drawn.log_reserve = drawn_limits{}.log_room - drawn.log_room;
     return drawn;
 }

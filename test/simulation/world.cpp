@@ -28,6 +28,7 @@ core::settings make_settings(std::uint64_t boot, const drawn_limits& drawn, gene
     made.tick = std::chrono::milliseconds{1000};
     made.limits = drawn.limits;
     made.flow = drawn.flow;
+    made.turns = drawn.turns;
     made.keys.unfinished_size_max = drawn.unfinished_size_max;
     made.checkpoint.dirty_size_max = std::min(drawn.dirty_size_max, std::size_t{64} << 10U);
     made.checkpoint.interval = std::chrono::milliseconds{20'000};
@@ -160,7 +161,8 @@ void world::client_step(client& of) {
         return of.disconnected();
     }
     for (std::uint64_t burst = 1 + below(random_, 6); burst != 0; --burst) {
-        if (!server_->zookeeper().wants_input(*of.connection())) {
+        if (!server_->zookeeper().wants_input(*of.connection()) ||
+            !server_->etcd().wants_calls()) { // the next frame may be a write
             ++coverage_.input_held_back;
             break;
         }
@@ -181,6 +183,9 @@ void world::client_step(client& of) {
 }
 
 void world::take_outputs() {
+    if (server_->has_work()) {
+        server_->on_idle(now_);
+    }
     core::outputs out;
     server_->take_outputs(out, now_);
     if (!out.records.empty()) {
@@ -521,7 +526,11 @@ void world::check_recovered() {
 /// Lets the disk finish everything, without faults.
 void world::settle() {
     take_outputs();
-    while (!writes_.empty()) {
+    while (!writes_.empty() || server_->has_work()) {
+        if (writes_.empty()) {
+            take_outputs();
+            continue;
+        }
         if (!write_and_sync()) {
             violated("a healthy disk refuses records");
         }

@@ -45,7 +45,12 @@ public:
             for (zookeeper::client_output& each : out.clients) {
                 deliver(std::move(each));
             }
-            is_idle = !run_posted() && is_idle;
+            if (server_.has_work()) {
+                server_.on_idle(now_);
+                is_idle = false;
+            } else {
+                is_idle = !run_posted() && is_idle;
+            }
         }
     }
 

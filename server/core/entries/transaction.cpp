@@ -85,6 +85,8 @@ tree_changes read_tree_changes(jute::reader& in) {
     tree_changes what;
     std::int32_t count = 0;
     in(count);
+    // Each change has at least one byte.
+    what.changes.reserve(std::min(static_cast<std::size_t>(std::max(count, 0)), in.rest().size()));
     for (std::int32_t index = 0; in.ok() && index < count; ++index) {
         if (std::optional<tree::change> change = tree::decode_change(in)) {
             what.changes.push_back(std::move(*change));

@@ -1,5 +1,6 @@
 /// Committed entries go to the services that own them.
 #include "server/core/replica/replica.hpp"
+#include "server/core/rows/steps.hpp"
 
 #include <conclave/assert.hpp>
 
@@ -7,6 +8,56 @@
 #include <utility>
 
 namespace conclave::replica {
+
+namespace {
+
+std::size_t memory_size_of(const zab::entry& which) {
+    return sizeof which + which.body.size();
+}
+
+} // namespace
+
+/// The history of a server that has stopped may be replaced already.
+bool replica::has_to_apply() const {
+    return !committed_.empty() && core_->current_role() != zab::role::stopped;
+}
+
+void replica::apply_committed() {
+    for (zab::shared_entry& each : core_->take_committed()) {
+        committed_size_ += memory_size_of(*each);
+        committed_.push_back(std::move(each));
+    }
+    std::size_t& steps = turns_.applying_steps();
+    while (has_to_apply() && steps != 0) {
+        const bool was_begun = is_within_entry_;
+        is_within_entry_ = !advance(*committed_.front());
+        if (is_within_entry_) {
+            steps = 0;
+            return;
+        }
+        const zab::shared_entry next = std::move(committed_.front());
+        committed_.pop_front();
+        committed_size_ -= memory_size_of(*next);
+        apply(*next);
+        // After a long entry, those that have waited for a whole state get the rest of the batch.
+        rows::spend(steps, was_begun ? steps : 1 + next->body.size() / rows::entry_bytes_per_step);
+    }
+}
+
+bool replica::advance(const zab::entry& committed) {
+    if (committed.kind != zab::entry_kind::application) {
+        return true;
+    }
+    own_write* const own = is_own(committed) ? &writes_.oldest() : nullptr;
+    return (own != nullptr ? *own->owner : owner_of(committed)).advance(committed, own);
+}
+
+service& replica::owner_of(const zab::entry& committed) const {
+    const auto owner =
+        std::ranges::find_if(services_, [&](service* each) { return each->takes(committed); });
+    CONCLAVE_ASSERT(owner != services_.end());
+    return **owner;
+}
 
 void replica::apply(const zab::entry& committed) {
     CONCLAVE_ASSERT(committed.at > last_applied());
@@ -22,11 +73,8 @@ void replica::apply(const zab::entry& committed) {
         own.owner->apply(committed, &own);
         ++counters_.commits;
     } else {
-        const auto owner =
-            std::ranges::find_if(services_, [&](service* each) { return each->takes(committed); });
-        CONCLAVE_ASSERT(owner != services_.end());
         forwarded_.on_applied(committed.body.size());
-        (*owner)->apply(committed, nullptr);
+        owner_of(committed).apply(committed, nullptr);
         ++counters_.commits;
     }
     note_digest();

@@ -114,6 +114,9 @@ void replica::follow_role() {
             each->on_leadership_ended();
         }
     }
+    if (preparing_ && (!is_leading() || preparing_->in != core_->current_epoch())) {
+        preparing_.reset(); // its server asks the next leader
+    }
     if (!is_serving()) {
         if (!leaderless_since_) {
             leaderless_since_ = now_.monotonic;
@@ -128,14 +131,7 @@ void replica::follow_role() {
     if (is_new) {
         begin_serving();
     }
-    if (forwarded_.has_held() && core_->can_propose() && !lacks_log_room()) {
-        for (auto& [from, held] : forwarded_.take_held()) {
-            on_forward(from, std::move(held));
-        }
-    }
-    if (writes_.has_unsent()) {
-        send_unsent();
-    }
+    send_waiting_writes();
 }
 
 void replica::note_election() {

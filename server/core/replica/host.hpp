@@ -5,8 +5,10 @@
 #include "server/core/replica/audit_event.hpp"
 #include "server/core/replica/barrier_table.hpp"
 #include "server/core/replica/expiry_delay.hpp"
+#include "server/core/replica/load_profile.hpp"
 #include "server/core/replica/service.hpp"
 #include "server/core/replica/settings.hpp"
+#include "server/core/replica/turn_schedule.hpp"
 
 #include <conclave/function_ref.hpp>
 
@@ -56,6 +58,11 @@ public:
     [[nodiscard]] virtual const expiry_delay& expiry() const = 0;
     [[nodiscard]] virtual ensemble_place place() const = 0;
 
+    // ---- the share of each client ----
+
+    [[nodiscard]] virtual turn_schedule& turns() = 0;
+    [[nodiscard]] virtual load_profile& profile() = 0;
+
     // ---- writes ----
 
     /// Passes a write of a client on to the leader, which may be this server. Its outcome comes by
@@ -72,13 +79,12 @@ public:
     /// Only within `service::prepare`.
     virtual zxid propose(const write_request& asked, bytes entry) = 0;
 
-    /// True if this server leads, and a proposal that no client has asked for overtakes no write.
+    /// True if this server leads, and has room for proposals that no client has asked for.
     [[nodiscard]] virtual bool may_propose() const = 0;
 
-    /// Proposes an entry that no client has asked for. With `notes`, it comes back as an own write.
-    /// Precondition: `may_propose` has held in this tick or input; or within `service::prepare`,
-    /// without notes.
-    virtual zxid propose_own(service& owner, std::unique_ptr<write_notes> notes, bytes entry) = 0;
+    /// Proposes an entry that no client has asked for. It comes back like one of another server.
+    /// Precondition: `may_propose` has held in this tick or input; or within `service::prepare`.
+    virtual zxid propose_own(bytes entry) = 0;
 
     /// Own writes that are not applied yet.
     [[nodiscard]] virtual std::size_t write_count() const = 0;
@@ -94,8 +100,11 @@ public:
 
     // ---- room in memory and on the disk ----
 
-    /// So much is in flight that no further requests should be read.
+    /// So much is in flight that further writes should wait.
     [[nodiscard]] virtual bool is_overloaded() const = 0;
+
+    /// Even small writes should wait: a limit is exceeded by a quarter, or the log lacks room.
+    [[nodiscard]] virtual bool is_exhausted() const = 0;
 
     /// Further writes must wait: those in flight may need all room of the log or the checkpoint.
     [[nodiscard]] virtual bool lacks_log_room() const = 0;
@@ -147,6 +156,18 @@ public:
     virtual void audit(audit_event what) = 0;
 
     // ---- derived from the above ----
+
+    /// True if a client may submit a write of that size now. `sent_size`: the bytes of its writes
+    /// in flight. Overload does not stop a client that sends one small write at a time.
+    [[nodiscard]] bool
+    takes_write(const turn_account& by, std::size_t size, std::size_t sent_size) const {
+        constexpr std::size_t small_size_max = 4096;
+        if (sent_size >= configured().turns.write_size_max ||
+            turn_schedule::is_paused(by, time_of_input().monotonic)) {
+            return false;
+        }
+        return sent_size == 0 && size <= small_size_max ? !is_exhausted() : !is_overloaded();
+    }
 
     /// The member has a link of that version, or of a later one.
     [[nodiscard]] bool has_version(server_id member, std::uint16_t version) const {

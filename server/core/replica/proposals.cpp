@@ -1,6 +1,7 @@
 /// From a request to a proposal: writes on their way to the leader, and what the leader makes of
 /// them (zab 4.5).
 #include "server/core/replica/replica.hpp"
+#include "server/core/rows/steps.hpp"
 
 #include <conclave/assert.hpp>
 
@@ -26,6 +27,24 @@ std::uint64_t replica::submit(own_write&& write, bytes_view body) {
         prepare(added, body);
     }
     return added.request.sequence;
+}
+
+/// Own and forwarded writes take turns in being first, because the steps may not suffice for both.
+void replica::send_waiting_writes() {
+    if (preparing_) {
+        continue_preparing();
+    }
+    if (prefers_own_writes_ && writes_.has_unsent()) {
+        send_unsent();
+    }
+    if (forwarded_.has_held() && can_prepare() && !lacks_log_room()) {
+        for (auto& [from, held] : forwarded_.take_held()) {
+            on_forward(from, std::move(held));
+        }
+    }
+    if (writes_.has_unsent()) {
+        send_unsent();
+    }
 }
 
 /// Hands what waits to the leader, in order: itself, or in messages.
@@ -78,21 +97,22 @@ void replica::on_forward(server_id from, forward_message what) {
             return forwarded_.hold(from, std::move(what));
         }
         forwarded_.note_received(from, request);
-        (*owner)->prepare({{from, what.boot, request.sequence}, request, request.body});
+        prepare(**owner, {{from, what.boot, request.sequence}, request, request.body});
     }
+}
+
+bool replica::can_prepare() const {
+    return core_->can_propose() && !preparing_ && !is_within_entry_ && turns_.may_prepare();
 }
 
 /// While the ensemble admits a new disk, a change of the members waits for a moment. Refusing it
 /// with "another change is in progress" would be hard to understand for the client.
 bool replica::can_take(const service& by, const forwarded_request& request) const {
-    return core_->can_propose() && !(core_->is_admitting() && by.changes_members(request));
+    return can_prepare() && !(core_->is_admitting() && by.changes_members(request));
 }
 
-/// A proposal of the leader itself must not overtake a request that waits, such as a
-/// reconfiguration after another one: own writes are applied in their order.
 bool replica::may_propose_own() const {
-    return is_leading() && core_->can_propose() && !writes_.has_unsent() && has_room_for(0) &&
-           !lacks_log_room();
+    return is_leading() && core_->can_propose() && has_room_for(0) && !lacks_log_room();
 }
 
 /// Precondition: `can_take`.
@@ -101,8 +121,31 @@ void replica::prepare(own_write& which, bytes_view body) {
     which.may_be_logged = true;
     which.is_prepared = false;
     const zab::origin origin{settings_.self, settings_.boot, which.request.sequence};
-    which.owner->prepare({origin, which.request, body, &which});
+    prepare(*which.owner, {origin, which.request, body, &which});
     which.preparing = between(begun, settings_.stopwatch_time(now_));
+}
+
+void replica::prepare(service& by, const write_request& asked) {
+    constexpr std::size_t steps_per_write = 2;
+    if (!by.prepare(asked)) {
+        preparing_ = {&by, asked.from, asked.request, core_->current_epoch()};
+        preparing_->request.body = asked.body;
+    }
+    rows::spend(
+        turns_.preparing_steps(), steps_per_write + asked.body.size() / rows::entry_bytes_per_step
+    );
+}
+
+/// No other write is sent meanwhile, so an own one is the last that was.
+void replica::continue_preparing() {
+    if (!core_->can_propose() || is_within_entry_ || !turns_.may_prepare()) {
+        return;
+    }
+    const unfinished_write& write = *preparing_;
+    own_write* const own = write.from.server == settings_.self ? &writes_.last_sent() : nullptr;
+    if (write.by->prepare({write.from, write.request, write.request.body, own})) {
+        preparing_.reset();
+    }
 }
 
 zxid replica::propose(const zab::origin& from, own_write* own, bytes entry) {

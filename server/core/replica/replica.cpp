@@ -18,6 +18,13 @@ settings with_members(settings configured) {
     return configured;
 }
 
+/// A follower acknowledges entries before it applies them, so nothing else bounds its backlog.
+std::size_t catching_up_steps(std::size_t committed_size) {
+    constexpr std::size_t tolerated_size = std::size_t{16} << 20U;
+    constexpr std::size_t size_per_step = 1024;
+    return (std::max(committed_size, tolerated_size) - tolerated_size) / size_per_step;
+}
+
 /// Long work and input wait for a checkpoint, so one must be due before they do.
 checkpoint_settings checkpoint_settings_of(const settings& configured) {
     checkpoint_settings made = configured.checkpoint;
@@ -92,14 +99,11 @@ void replica::on_persisted(zab::operation_id operation, instant now) {
     pump();
 }
 
-/// Applies what the replication core has committed, until it has no more events.
+/// Applies what the replication core has committed, as far as the steps of this batch go.
 void replica::pump() {
-    while (core_->has_events()) {
-        const std::deque<zab::shared_entry> committed = core_->take_committed();
+    while (core_->has_events() || (has_to_apply() && turns_.applying_steps() != 0)) {
         const std::vector<zab::barrier_result> barriers = core_->take_barriers();
-        for (const zab::shared_entry& next : committed) {
-            apply(*next);
-        }
+        apply_committed();
         for (const zab::barrier_result& each : barriers) {
             on_barrier(each);
         }
@@ -125,6 +129,8 @@ void replica::on_barrier(const zab::barrier_result& result) {
         complete_barrier(result.token, result.is_confirmed);
     } else if (result.is_confirmed) {
         barriers_.confirm(result.token, result.at);
+        const barrier_request asked = barriers_.at(result.token);
+        asked.owner->on_barrier_confirmed(result.token, asked.subject);
     } else if (is_serving()) {
         core_->barrier(result.token);
     }
@@ -160,6 +166,7 @@ void replica::on_tick(instant now) {
 time_point replica::next_deadline() const {
     time_point next = core_->next_deadline();
     next = std::min(next, checkpoints_.next_deadline().value_or(next));
+    next = std::min(next, turns_.next_deadline(now_.monotonic).value_or(next));
     for (const service* each : services_) {
         next = each->next_deadline(next);
     }
@@ -167,11 +174,14 @@ time_point replica::next_deadline() const {
 }
 
 bool replica::has_work() const {
-    return core_ != nullptr && std::ranges::any_of(services_, &service::has_work);
+    return core_ != nullptr &&
+           (has_to_apply() || (preparing_ && core_->can_propose()) || turns_.has_work() ||
+            std::ranges::any_of(services_, &service::has_work));
 }
 
 void replica::on_idle(instant now) {
     now_ = now;
+    pump(); // first, so that long reads cannot keep entries waiting without end
     for (service* each : services_) {
         each->work();
     }
@@ -182,7 +192,7 @@ void replica::on_idle(instant now) {
 
 void replica::start_checkpoint_if_due() {
     const std::size_t unsaved_size = rows_.active_size();
-    if (!checkpoints_.is_due(unsaved_size, now_.monotonic) || needs_restart() ||
+    if (!checkpoints_.is_due(unsaved_size, now_.monotonic) || needs_restart() || is_within_entry_ ||
         !checkpoints_.begin(last_applied(), unsaved_size, now_.monotonic)) {
         return;
     }
@@ -234,6 +244,9 @@ void replica::end_batch(outputs& into, instant now) {
     const std::optional<stall_cause> stall = cause_of_stall();
     const zxid reached = stall == stall_cause::log_write ? core_->durable() : last_applied();
     input_stall_.note(stall, reached, now.monotonic);
+    turns_.end_batch(write_pressure());
+    turns_.applying_steps() += catching_up_steps(committed_size_);
+    prefers_own_writes_ = !prefers_own_writes_;
     zab::core_outputs wanted;
     core_->take_outputs(wanted);
     if (!wanted.disk.records.empty()) {

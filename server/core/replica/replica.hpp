@@ -90,6 +90,12 @@ public:
     [[nodiscard]] bool has_work() const;
     void on_idle(instant now);
 
+    /// The owner has worked for so long without a look at its sockets. For operators only.
+    void note_stretch(std::chrono::microseconds took) {
+        counters_.stretch_time.add(took);
+        profile_.add_stretch(took, now_.monotonic);
+    }
+
     // ---- orderly stop, and commands of operators ----
 
     /// Asks for a checkpoint of everything applied, if there is anything (it appears in the
@@ -150,6 +156,14 @@ public:
 
     [[nodiscard]] zxid last_applied() const { return history_.last_applied().at; }
 
+    /// The state may show a part of the next entry. It is whole at the end of the batch in which
+    /// that entry is finished.
+    [[nodiscard]] bool is_within_entry() const { return is_within_entry_; }
+
+    [[nodiscard]] load_report recent_load(instant now) const {
+        return profile_.report(now.monotonic);
+    }
+
     /// True once there is anything in the history, committed or not; while it recovers.
     [[nodiscard]] bool has_history() const {
         return last_applied() > zxid{} || recovery_->has_tail();
@@ -190,6 +204,14 @@ protected:
 private:
     friend class service_port;
 
+    /// A write whose preparation takes several batches.
+    struct unfinished_write {
+        service* by{};
+        zab::origin from;
+        forwarded_request request;
+        epoch in;
+    };
+
     // replica.cpp
     void pump();
     void on_barrier(const zab::barrier_result& result);
@@ -205,21 +227,31 @@ private:
     [[nodiscard]] bool lacks_log_room() const;
     [[nodiscard]] bool has_room_for(std::size_t write_size) const;
     [[nodiscard]] bool has_room_for_long_work() const;
+    [[nodiscard]] double write_pressure() const;
     [[nodiscard]] bool has_too_much_in_flight() const;
+    [[nodiscard]] bool is_exhausted() const;
     [[nodiscard]] std::optional<stall_cause> cause_of_stall() const;
 
     // proposals.cpp
     std::uint64_t submit(own_write&& write, bytes_view body);
+    void send_waiting_writes();
     void send_unsent();
     void on_forward(server_id from, forward_message what);
+    [[nodiscard]] bool can_prepare() const;
     [[nodiscard]] bool can_take(const service& by, const forwarded_request& request) const;
     [[nodiscard]] bool may_propose_own() const;
     void prepare(own_write& which, bytes_view body);
+    void prepare(service& by, const write_request& asked);
+    void continue_preparing();
     zxid propose(const zab::origin& from, own_write* own, bytes entry);
     void note_proposal(std::size_t size);
 
     // apply.cpp
+    [[nodiscard]] bool has_to_apply() const;
+    void apply_committed();
+    [[nodiscard]] bool advance(const zab::entry& committed);
     void apply(const zab::entry& committed);
+    [[nodiscard]] service& owner_of(const zab::entry& committed) const;
     [[nodiscard]] bool is_own(const zab::entry& committed) const;
 
     // reconfiguration.cpp
@@ -265,9 +297,20 @@ private:
     std::deque<digest_point> late_digests_; ///< without the share of an unfinished entry's service
     catch_up catch_up_{port_, core_};
 
+    // Committed entries that are not applied yet.
+    std::deque<zab::shared_entry> committed_;
+    std::size_t committed_size_ = 0; ///< bytes
+    bool is_within_entry_ = false;
+
+    // The share of each client.
+    turn_schedule turns_{settings_.turns};
+    load_profile profile_;
+
     // Writes and barriers on their way.
     write_pipeline writes_;
     forwarded_writes forwarded_;
+    std::optional<unfinished_write> preparing_;
+    bool prefers_own_writes_ = false; ///< to forwarded ones, in this batch
     barrier_table barriers_;
     std::optional<own_write> awaiting_activation_; ///< a change of the members that is not in force
     disk_room disk_;

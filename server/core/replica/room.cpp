@@ -82,6 +82,21 @@ bool replica::has_room_for_long_work() const {
                                    !disk_.fills_checkpoint(unsaved_rows()));
 }
 
+double replica::write_pressure() const {
+    const auto share = [](std::size_t size, std::size_t limit) {
+        return static_cast<double>(size) / static_cast<double>(std::max<std::size_t>(limit, 1));
+    };
+    return std::max(
+        share(writes_.size(), settings_.flow.uncommitted_size_max),
+        disk_.cannot_save() ? 0 : share(backlog_size(), settings_.flow.dirty_backlog_max)
+    );
+}
+
+bool replica::is_exhausted() const {
+    constexpr double pressure_max = 1.25;
+    return write_pressure() > pressure_max || lacks_log_room();
+}
+
 bool replica::has_too_much_in_flight() const {
     return writes_.size() > settings_.flow.uncommitted_size_max ||
            (backlog_size() > settings_.flow.dirty_backlog_max && !disk_.cannot_save()) ||

@@ -40,7 +40,9 @@ public:
     [[nodiscard]] virtual bool changes_members(const forwarded_request& request) const = 0;
 
     /// Validates the write, and calls `host::propose` or `host::propose_members` once for it.
-    virtual void prepare(const write_request& asked) = 0;
+    /// @return false if `turn_schedule::preparing_steps` did not suffice. The next call is for the
+    /// same write, unless this server's epoch as the leader ends.
+    [[nodiscard]] virtual bool prepare(const write_request& asked) = 0;
 
     /// Proposes what no client asks for. Called with each tick at which `host::may_propose` holds.
     virtual void propose_due() = 0;
@@ -48,6 +50,13 @@ public:
     // ---- committed entries ----
 
     [[nodiscard]] virtual bool takes(const zab::entry& committed) const = 0;
+
+    /// Does the work of the next entry before that counts as applied, within
+    /// `turn_schedule::applying_steps`. Not called while the log is replayed.
+    /// @return false if it must be called again; nothing is prepared or saved until then
+    [[nodiscard]] virtual bool advance(const zab::entry& /*committed*/, own_write* /*own*/) {
+        return true;
+    }
 
     /// `own`: the write of this server that the entry answers; null if there is none.
     virtual void apply(const zab::entry& committed, own_write* own) = 0;
@@ -63,6 +72,9 @@ public:
 
     /// `is_confirmed` is false only with `barrier_request::wants_first_result`.
     virtual void on_barrier(std::uint64_t token, std::uint64_t subject, bool is_confirmed) = 0;
+
+    /// A quorum has confirmed the barrier, but entries before it are not applied yet.
+    virtual void on_barrier_confirmed(std::uint64_t /*token*/, std::uint64_t /*subject*/) {}
 
     // ---- its state ----
 

@@ -49,6 +49,14 @@ ensemble_place service_port::place() const {
     return told;
 }
 
+turn_schedule& service_port::turns() {
+    return replica_.turns_;
+}
+
+load_profile& service_port::profile() {
+    return replica_.profile_;
+}
+
 std::uint64_t service_port::submit(own_write&& write, bytes_view body) {
     return replica_.submit(std::move(write), body);
 }
@@ -73,19 +81,8 @@ bool service_port::may_propose() const {
     return replica_.may_propose_own();
 }
 
-zxid service_port::propose_own(service& owner, std::unique_ptr<write_notes> notes, bytes entry) {
-    own_write* own = nullptr;
-    if (notes != nullptr) {
-        own_write added;
-        added.owner = &owner;
-        added.notes = std::move(notes);
-        own = &replica_.writes_.add(std::move(added));
-        replica_.writes_.mark_sent();
-    }
-    const std::uint64_t sequence = own == nullptr ? 0 : own->request.sequence;
-    return replica_.propose(
-        {configured().self, configured().boot, sequence}, own, std::move(entry)
-    );
+zxid service_port::propose_own(bytes entry) {
+    return replica_.propose({configured().self, configured().boot, 0}, nullptr, std::move(entry));
 }
 
 std::size_t service_port::write_count() const {
@@ -109,6 +106,10 @@ void service_port::on_entry_finished(const service& by) {
 
 bool service_port::is_overloaded() const {
     return replica_.has_too_much_in_flight();
+}
+
+bool service_port::is_exhausted() const {
+    return replica_.is_exhausted();
 }
 
 bool service_port::lacks_log_room() const {

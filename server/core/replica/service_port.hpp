@@ -19,18 +19,21 @@ public:
     [[nodiscard]] const applied_history& history() const override;
     [[nodiscard]] const expiry_delay& expiry() const override;
     [[nodiscard]] ensemble_place place() const override;
+    [[nodiscard]] turn_schedule& turns() override;
+    [[nodiscard]] load_profile& profile() override;
     std::uint64_t submit(own_write&& write, bytes_view body) override;
     void abandon(const service& owner, std::uint64_t client) override;
     void
     forget_writes(const service& owner, function_ref<bool(const own_write&)> is_unwanted) override;
     zxid propose(const write_request& asked, bytes entry) override;
     [[nodiscard]] bool may_propose() const override;
-    zxid propose_own(service& owner, std::unique_ptr<write_notes> notes, bytes entry) override;
+    zxid propose_own(bytes entry) override;
     [[nodiscard]] std::size_t write_count() const override;
     [[nodiscard]] std::uint64_t draw_sequence() override;
     std::uint64_t request_barrier(barrier_request what) override;
     void on_entry_finished(const service& by) override;
     [[nodiscard]] bool is_overloaded() const override;
+    [[nodiscard]] bool is_exhausted() const override;
     [[nodiscard]] bool lacks_log_room() const override;
     [[nodiscard]] bool has_room_for(std::size_t write_size) const override;
     [[nodiscard]] bool refuses_growth() const override;

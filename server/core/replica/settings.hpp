@@ -30,6 +30,17 @@ struct flow_limits {
     [[nodiscard]] std::size_t long_work_backlog_max() const { return dirty_backlog_max / 2; }
 };
 
+/// How the core thread is shared, in steps (decision 15).
+struct turn_limits {
+    std::size_t connection_steps = 500; ///< of one connection in a round
+    std::size_t batch_steps = 1000;     ///< of all connections, from which on a batch is full
+    std::size_t light_steps = 16;       ///< of a light connection, also in a full batch
+    std::size_t log_steps = 1000;       ///< in a batch for preparing, and as many for applying
+    /// Bytes of one connection's writes in flight from which on its next one waits. The writes of
+    /// others wait for all that is in flight before them.
+    std::size_t write_size_max = std::size_t{3} << 20U;
+};
+
 struct settings {
     server_id self{1};
     zab::storage_id storage; ///< of the data directory
@@ -50,6 +61,7 @@ struct settings {
     bool bootstraps_at_once = false;
     checkpoint_settings checkpoint;
     flow_limits flow;
+    turn_limits turns;
     /// Reads a monotonic clock, the one that `instant` comes from. Only for measuring how long
     /// something took, nothing is decided by it; without one, what happens within one batch of
     /// inputs takes no time.

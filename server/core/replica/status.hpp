@@ -26,6 +26,7 @@ struct counters {
     std::int64_t commits = 0;
     std::int64_t checkpoints = 0;
     latency_histogram election_time; ///< from losing a leader to serving again
+    latency_histogram stretch_time;  ///< of the core thread without a look at its sockets
 };
 
 struct election_note {

@@ -65,6 +65,9 @@ public:
 
     void mark_sent() { --unsent_count_; }
 
+    /// The newest write that a leader has. Precondition: there is one.
+    [[nodiscard]] own_write& last_sent() { return writes_[writes_.size() - unsent_count_ - 1]; }
+
     /// The writes that fit in the next message to the leader of `in`; they count as sent.
     /// Precondition: there is an unsent one.
     [[nodiscard]] forward_message take_message(epoch in, std::uint64_t boot, std::size_t size_max);
@@ -86,6 +89,9 @@ public:
 
     /// Notes which of them are durable here: everything up to `durable`.
     void note_durable(zxid durable, time_point now);
+
+    /// Precondition: there is one.
+    [[nodiscard]] own_write& oldest() { return writes_.front(); }
 
     /// Removes the oldest write, which was committed. Precondition: it has that number.
     [[nodiscard]] own_write take_committed(std::uint64_t sequence);

@@ -100,6 +100,16 @@ void write_buffer::scan_from(
     bytes_view from,
     function_ref<bool(bytes_view key, bytes_view value)> visit
 ) const {
+    scan_from(in, prefix, from, visit, [](bytes_view /*key*/) { return true; });
+}
+
+void write_buffer::scan_from(
+    table in,
+    bytes_view prefix,
+    bytes_view from,
+    function_ref<bool(bytes_view key, bytes_view value)> visit,
+    erased_visitor pass
+) const {
     added_keys active{active_->changes_of(in).added, prefix, from};
     added_keys frozen;
     if (frozen_ != nullptr) {
@@ -113,7 +123,7 @@ void write_buffer::scan_from(
         if (!changed) {
             return visit(key, *base_value);
         }
-        return *changed ? visit(key, **changed) : true;
+        return *changed ? visit(key, **changed) : pass(key);
     };
     const auto next_added = [&]() -> std::optional<bytes_view> {
         if (active.empty() && frozen.empty()) {

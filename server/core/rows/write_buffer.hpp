@@ -68,6 +68,19 @@ public:
         function_ref<bool(bytes_view key, bytes_view value)> visit
     ) const;
 
+    /// Returns false to end the scan.
+    using erased_visitor = function_ref<bool(bytes_view key)>;
+
+    /// `scan_from` for callers that count their work. An erased row costs time until the next
+    /// checkpoint, so `pass` gets its key.
+    void scan_from(
+        table in,
+        bytes_view prefix,
+        bytes_view from,
+        function_ref<bool(bytes_view key, bytes_view value)> visit,
+        erased_visitor pass
+    ) const;
+
     /// Hands all active changes over to a checkpoint; they stay readable. Precondition: nothing is
     /// frozen.
     [[nodiscard]] std::shared_ptr<const change_set> freeze();

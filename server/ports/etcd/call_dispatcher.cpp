@@ -28,15 +28,15 @@ void call_dispatcher::on_requests(const connection_pointer& from, session_reques
             from->cut_off();
         }
     }
-    if (waiting_.empty() && replica_.wants_calls()) {
-        begin(from, what);
-    } else {
-        for (started_call& each : what.calls) {
-            waiting_for(from, each.stream).calls.push_back(std::move(each));
-        }
-        for (call_message& each : what.messages) {
-            waiting_for(from, each.stream).messages.push_back(std::move(each));
-        }
+    begin_or_keep(from, what.calls);
+    if (waiting_work* const waiting = find_waiting(*from);
+        waiting != nullptr && !waiting->others.empty() &&
+        !replica_.wants_call(view_of(*from, waiting->others.begin()->second))) {
+        begin_from(waiting->reads, *from, what); // no batch may follow that gives it a turn
+    }
+    pass_or_keep(from, what.messages);
+    if (!what.calls.empty() || !what.messages.empty()) {
+        from->on_taken(what);
     }
     what.calls.clear();
     what.messages.clear();
@@ -46,75 +46,152 @@ void call_dispatcher::on_requests(const connection_pointer& from, session_reques
     what.gone.clear();
 }
 
-session_requests&
-call_dispatcher::waiting_for(const connection_pointer& from, std::uint32_t stream) {
-    const kv::call_id id{from->number(), stream};
-    const auto [place, is_new] = waiting_places_.try_emplace(id);
+kv::call call_dispatcher::view_of(const connection& with, const started_call& call) {
+    return {
+        {with.number(), call.stream},
+        call.what,
+        call.request,
+        call.needs_leader,
+        call.is_health_check ? kv::server_caller : with.certified_user(),
+        call.token,
+        with.peer_text()};
+}
+
+call_dispatcher::waiting_work* call_dispatcher::find_waiting(const connection& of) {
+    const auto found = waiting_places_.find(of.number());
+    return found != waiting_places_.end() ? &*found->second : nullptr;
+}
+
+call_dispatcher::waiting_work& call_dispatcher::waiting_for(const connection_pointer& from) {
+    const auto [place, is_new] = waiting_places_.try_emplace(from->number());
     if (is_new) {
-        place->second = waiting_.insert(waiting_.end(), {from, id});
+        place->second = waiting_.insert(waiting_.end(), {from});
     }
-    return place->second->what;
+    return *place->second;
+}
+
+/// Leaves in `calls` those that have begun. A stream begins at once, since its messages follow.
+void call_dispatcher::begin_or_keep(
+    const connection_pointer& from, std::vector<started_call>& calls
+) {
+    const auto is_stream = [](const started_call& each) {
+        return kv::is_stream(each.what);
+    };
+    auto others = calls.begin();
+    if (std::ranges::any_of(calls, is_stream)) {
+        others = std::stable_partition(calls.begin(), calls.end(), is_stream);
+    }
+    const waiting_work* const waiting = find_waiting(*from);
+    const auto end = waiting == nullptr || !waiting->has_calls() ? calls.end() : others;
+    calls_.clear();
+    for (auto each = calls.begin(); each != end; ++each) {
+        calls_.push_back(view_of(*from, *each));
+    }
+    const bool is_wanted = !calls_.empty() && replica_.wants_call(calls_.front());
+    const std::size_t begun_count = is_wanted ? replica_.begin(calls_) : 0;
+    for (started_call& each : std::span{calls}.subspan(begun_count)) {
+        const std::uint32_t stream = each.stream;
+        waiting_work& kept = waiting_for(from);
+        (kv::only_reads(each.what) ? kept.reads : kept.others).emplace(stream, std::move(each));
+    }
+    calls.resize(begun_count);
+}
+
+/// Leaves in `messages` those that the replica has got.
+void call_dispatcher::pass_or_keep(
+    const connection_pointer& from, std::vector<call_message>& messages
+) {
+    const waiting_work* const waiting = find_waiting(*from);
+    std::size_t passed_count = 0;
+    for (const call_message& each : messages) {
+        const kv::call_id id{from->number(), each.stream};
+        if ((waiting != nullptr && !waiting->messages.empty()) || !replica_.wants_message(id)) {
+            break;
+        }
+        replica_.on_message(id, each.content);
+        ++passed_count;
+    }
+    for (call_message& each : std::span{messages}.subspan(passed_count)) {
+        waiting_for(from).messages[each.stream].push_back(std::move(each));
+    }
+    messages.resize(passed_count);
 }
 
 /// Never waits: it frees memory here or in the replica, which may be why that wants no calls.
 void call_dispatcher::give_up(const connection_pointer& from, std::uint32_t stream) {
-    const kv::call_id id{from->number(), stream};
-    bool has_begun = true;
-    if (const auto place = waiting_places_.extract(id)) {
-        has_begun = place.mapped()->what.calls.empty();
-        from->on_taken(place.mapped()->what);
-        waiting_.erase(place.mapped());
+    session_requests dropped;
+    if (waiting_work* const waiting = find_waiting(*from)) {
+        for (call_queue* const queue : {&waiting->reads, &waiting->others}) {
+            if (auto call = queue->extract(stream)) {
+                dropped.calls.push_back(std::move(call.mapped()));
+            }
+        }
+        if (auto messages = waiting->messages.extract(stream)) {
+            std::ranges::move(messages.mapped(), std::back_inserter(dropped.messages));
+        }
+        from->on_taken(dropped);
     }
-    if (has_begun) {
-        replica_.on_gone(id);
+    if (dropped.calls.empty()) {
+        replica_.on_gone({from->number(), stream});
     }
 }
 
-void call_dispatcher::begin(const connection_pointer& with, const session_requests& what) {
-    const std::uint32_t number = with->number();
-    if (!what.calls.empty()) {
+void call_dispatcher::begin_from(call_queue& queue, const connection& of, session_requests& taken) {
+    constexpr std::size_t offered_count_max = 128;
+    while (!queue.empty() && replica_.wants_call(view_of(of, queue.begin()->second))) {
         calls_.clear();
-        for (const started_call& each : what.calls) {
-            const bytes_view user =
-                each.is_health_check ? kv::server_caller : with->certified_user();
-            calls_.push_back(
-                {{number, each.stream},
-                 each.what,
-                 each.request,
-                 each.needs_leader,
-                 user,
-                 each.token,
-                 with->peer_text()}
-            );
+        for (auto each = queue.begin(); each != queue.end() && calls_.size() < offered_count_max;
+             ++each) {
+            calls_.push_back(view_of(of, each->second));
         }
-        replica_.begin(calls_);
-    }
-    for (const call_message& each : what.messages) {
-        replica_.on_message({number, each.stream}, each.content);
-    }
-    if (!what.calls.empty() || !what.messages.empty()) {
-        with->on_taken(what);
+        for (std::size_t count = replica_.begin(calls_); count != 0; --count) {
+            taken.calls.push_back(std::move(queue.extract(queue.begin()).mapped()));
+        }
     }
 }
 
-/// Calls of a connection that follow each other begin together, up to about a read's worth.
-void call_dispatcher::begin_waiting() {
-    constexpr std::size_t count_max = 256;
-    constexpr std::size_t size_max = std::size_t{64} << 10U;
-    while (!waiting_.empty() && replica_.wants_calls()) {
-        const connection_pointer from = waiting_.front().from;
-        session_requests next;
-        std::size_t size = 0;
-        while (!waiting_.empty() && waiting_.front().from == from && size < size_max &&
-               next.calls.size() + next.messages.size() < count_max) {
-            session_requests& first = waiting_.front().what;
-            size += first.calls.empty() ? 0 : first.calls.front().request.size();
-            std::ranges::move(first.calls, std::back_inserter(next.calls));
-            std::ranges::move(first.messages, std::back_inserter(next.messages));
-            waiting_places_.erase(waiting_.front().id);
-            waiting_.pop_front();
+/// @return false if the replica has taken nothing
+bool call_dispatcher::take_turn(waiting_work& of) {
+    session_requests taken;
+    while (!of.messages.empty()) {
+        auto next = of.messages.upper_bound(of.served_last);
+        next = next == of.messages.end() ? of.messages.begin() : next;
+        const kv::call_id id{of.from->number(), next->first};
+        if (!replica_.wants_message(id)) {
+            break;
         }
-        begin(from, next);
+        of.served_last = next->first;
+        replica_.on_message(id, next->second.front().content);
+        taken.messages.push_back(std::move(next->second.front()));
+        next->second.pop_front();
+        if (next->second.empty()) {
+            of.messages.erase(next);
+        }
+    }
+    const bool has_older_read =
+        of.others.empty() ||
+        (!of.reads.empty() && of.reads.begin()->first < of.others.begin()->first);
+    begin_from(has_older_read ? of.reads : of.others, *of.from, taken);
+    begin_from(has_older_read ? of.others : of.reads, *of.from, taken);
+    const bool has_taken = !taken.calls.empty() || !taken.messages.empty();
+    if (has_taken) {
+        of.from->on_taken(taken);
+    }
+    return has_taken;
+}
+
+/// Connections that get no turn keep their places before the others.
+void call_dispatcher::give_turns() {
+    auto next = waiting_.begin();
+    for (std::size_t count = waiting_.size(); count != 0; --count) {
+        const auto each = next++;
+        const bool has_worked = take_turn(*each);
+        if (!each->has_calls() && each->messages.empty()) {
+            waiting_places_.erase(each->from->number());
+            waiting_.erase(each);
+        } else if (has_worked) {
+            waiting_.splice(waiting_.end(), waiting_, each);
+        }
     }
 }
 
@@ -146,7 +223,7 @@ void call_dispatcher::deliver(std::vector<kv::call_output> answers) {
         each->deliver(std::exchange(each->answers_of_core(), {}));
     }
     answered_.clear();
-    begin_waiting();
+    give_turns();
 }
 
 /// Null if it is closed.
@@ -156,6 +233,10 @@ connection_pointer call_dispatcher::find(std::uint32_t number) {
 }
 
 void call_dispatcher::on_closed(const connection& gone) {
+    if (const auto place = waiting_places_.extract(gone.number())) {
+        waiting_.erase(place.mapped());
+    }
+    replica_.on_closed(gone.number());
     connections_.erase(gone.number());
     report_closed();
 }

@@ -5,8 +5,10 @@
 #include "server/ports/etcd/session.hpp"
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <list>
+#include <map>
 #include <memory>
 #include <unordered_map>
 #include <utility>
@@ -20,9 +22,10 @@ using connection_pointer = std::shared_ptr<connection>;
 
 /// Passes calls from connections to the replica and answers back.
 ///
-/// While the replica wants no more calls, they wait here in the order in which they came. Their
-/// connections bound what waits, and a call that is given up leaves at once. Each connection gets
-/// its answers of a batch at once.
+/// Calls and messages that the replica does not want yet wait here, apart for each connection. The
+/// streams of a connection take turns, and their messages do not wait for its calls. Connections
+/// bound what waits, and a call that is given up leaves at once. Each connection gets its answers
+/// of a batch at once.
 ///
 /// Core thread only. The replica must outlive it.
 class call_dispatcher {
@@ -54,27 +57,37 @@ public:
     [[nodiscard]] std::size_t connection_count() const { return connections_.size(); }
 
 private:
-    /// The part of one call that the replica has not got: its beginning, messages, or both.
-    struct waiting_call {
+    using call_queue = std::map<std::uint32_t, started_call>; ///< by stream
+
+    /// The calls and messages of one connection that the replica has not got.
+    struct waiting_work {
         connection_pointer from;
-        kv::call_id id;
-        session_requests what{};
+        call_queue reads{}; ///< apart, because they pass while writes wait
+        call_queue others{};
+        std::map<std::uint32_t, std::deque<call_message>> messages{}; ///< by stream; none is empty
+        std::uint32_t served_last = 0;                                ///< of those streams
+
+        [[nodiscard]] bool has_calls() const { return !reads.empty() || !others.empty(); }
     };
 
-    using waiting_list = std::list<waiting_call>;
+    using waiting_list = std::list<waiting_work>;
 
-    void begin(const connection_pointer& with, const session_requests& what);
-    [[nodiscard]] session_requests&
-    waiting_for(const connection_pointer& from, std::uint32_t stream);
+    [[nodiscard]] static kv::call view_of(const connection& with, const started_call& call);
+    [[nodiscard]] waiting_work* find_waiting(const connection& of);
+    [[nodiscard]] waiting_work& waiting_for(const connection_pointer& from);
+    void begin_or_keep(const connection_pointer& from, std::vector<started_call>& calls);
+    void pass_or_keep(const connection_pointer& from, std::vector<call_message>& messages);
     void give_up(const connection_pointer& from, std::uint32_t stream);
-    void begin_waiting();
+    void begin_from(call_queue& queue, const connection& of, session_requests& taken);
+    [[nodiscard]] bool take_turn(waiting_work& of);
+    void give_turns();
     void report_closed();
     [[nodiscard]] connection_pointer find(std::uint32_t number);
 
     call_port& replica_;
     std::unordered_map<std::uint32_t, connection_pointer> connections_;
-    waiting_list waiting_;
-    std::unordered_map<kv::call_id, waiting_list::iterator> waiting_places_;
+    waiting_list waiting_; ///< in the order of their turns
+    std::unordered_map<std::uint32_t, waiting_list::iterator> waiting_places_;
     std::vector<kv::call> calls_;              ///< kept for its memory
     std::vector<connection_pointer> answered_; ///< likewise
     std::function<void()> when_closed_;        ///< empty while the server runs

@@ -1,6 +1,7 @@
 /// Holds back the calls of one HTTP/2 connection whose answers would take too much memory.
 #pragma once
 
+#include "server/core/etcd/kv/messages/answer_size.hpp"
 #include "server/ports/etcd/session.hpp"
 
 #include <map>
@@ -17,7 +18,7 @@ namespace conclave::etcd {
 /// Owner: the session.
 class call_gate {
 public:
-    static constexpr std::size_t weight_max = 128;
+    static constexpr std::size_t weight_max = kv::answer_weight_max;
     static constexpr std::size_t metrics_count_max = 4;
 
     /// Takes from `asked` what must wait, and adds what may begin now. A call that is gone while it

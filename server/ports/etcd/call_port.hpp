@@ -13,15 +13,18 @@ class call_port {
 public:
     virtual ~call_port() = default;
 
-    /// False while no more calls should begin.
-    [[nodiscard]] virtual bool wants_calls() const = 0;
+    /// Both are false while the call or the message must wait.
+    [[nodiscard]] virtual bool wants_call(const kv::call& what) const = 0;
+    [[nodiscard]] virtual bool wants_message(kv::call_id from) const = 0;
 
-    /// The answers come by `call_dispatcher::deliver`.
-    virtual void begin(std::span<const kv::call> calls) = 0;
+    /// Begins the first call, and the following ones that it wants. The answers come by
+    /// `call_dispatcher::deliver`. @return how many it has begun
+    virtual std::size_t begin(std::span<const kv::call> calls) = 0;
 
     virtual void on_message(kv::call_id from, bytes_view message) = 0;
     virtual void on_sent(kv::call_id of, std::size_t size) = 0;
     virtual void on_gone(kv::call_id gone) = 0;
+    virtual void on_closed(std::uint32_t connection) = 0;
 
     /// The page /metrics.
     [[nodiscard]] virtual std::shared_ptr<const bytes> metrics() = 0;

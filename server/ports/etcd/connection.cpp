@@ -125,10 +125,14 @@ void connection::deliver(std::vector<kv::call_output> answers) {
                 if (each.end && each.message.size() >= kv::large_answer_size) {
                     me.large_answers_.emplace_back(each.to.stream, each.message.size());
                 }
+                if (each.delay == kv::delay_news::ends) {
+                    me.session_->note_time(std::chrono::steady_clock::now());
+                }
                 me.session_->deliver(std::move(each), me.lane_.requests);
             }
         };
         if (me.phase_ == phase::open && me.try_session(deliver_all)) {
+            me.note_deadline();
             me.hand_over();
             me.flush();
         }

@@ -35,11 +35,20 @@ constexpr std::array<bytes_view, 17> code_texts{
 } // namespace
 
 void h2_session::deliver(kv::call_output what, session_requests& into) {
-    if (what.end) {
+    if (what.end || what.delay == kv::delay_news::begins) { // the replica limits delayed calls
         gate_.on_ended(what.to.stream);
     }
     h2_stream* const of = find(exchange_of(what.to.stream));
-    if (of != nullptr && of->exchange != nullptr) {
+    if (what.delay == kv::delay_news::begins) {
+        if (of != nullptr && of->deadline != time_point::max()) {
+            of->is_delayed = true;
+            set_deadline(*of, of->asked_deadline);
+        }
+    } else if (what.delay == kv::delay_news::ends) {
+        if (of != nullptr && std::exchange(of->is_delayed, false)) {
+            set_deadline(*of, std::min(of->asked_deadline, now_ + call_timeout));
+        }
+    } else if (of != nullptr && of->exchange != nullptr) {
         of->exchange->deliver(std::move(what), requests_);
         send_web(*of);
     } else if (of != nullptr && of->is_open) {

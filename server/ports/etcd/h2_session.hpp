@@ -41,6 +41,9 @@ public:
 
     void receive(bytes_view data, time_point now, session_requests& into) override;
     void deliver(kv::call_output what, session_requests& into) override;
+
+    void note_time(time_point now) override { now_ = now; }
+
     void deliver_metrics(std::uint32_t stream, std::shared_ptr<const bytes> page) override;
     void on_begun(std::uint32_t stream) override;
     void take_output(bytes& out, std::size_t size_max) override;

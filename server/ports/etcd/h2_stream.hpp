@@ -52,6 +52,7 @@ struct h2_stream {
     bytes encoding;         ///< of the messages; empty: they are not compressed
     time_point deadline = time_point::max();
     time_point asked_deadline = time_point::max(); ///< of the client
+    bool is_delayed = false;                       ///< only the deadline of the client holds
     message_reader input;
     std::size_t head_size = 0;     ///< bytes of memory for `head`, or for the copy in `exchange`
     std::size_t unread_size = 0;   ///< bytes of it for which the client has got no new window

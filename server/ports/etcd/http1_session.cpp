@@ -47,7 +47,14 @@ void http1_session::receive(bytes_view data, time_point now, session_requests& i
 
 void http1_session::deliver(kv::call_output what, session_requests& into) {
     if (exchange_ != nullptr && exchange_of(what.to.stream) == stream_) {
-        exchange_->deliver(std::move(what), into);
+        if (what.delay != kv::delay_news::none) {
+            if (exchange_->time_limit() == call_timeout) { // else it is the client's
+                const bool waits = what.delay == kv::delay_news::begins;
+                deadline_ = waits ? time_point::max() : now_ + call_timeout;
+            }
+        } else {
+            exchange_->deliver(std::move(what), into);
+        }
     }
     advance(into);
 }

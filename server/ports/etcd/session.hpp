@@ -83,6 +83,9 @@ public:
     /// last one that the client wants: then the call is among `session_requests::gone`.
     virtual void deliver(kv::call_output what, session_requests& into) = 0;
 
+    /// Must precede the news that a delay has ended, because a time limit begins then.
+    virtual void note_time(time_point now) = 0;
+
     /// The page that `session_requests::metrics` asked for.
     virtual void deliver_metrics(std::uint32_t stream, std::shared_ptr<const bytes> page) = 0;
 

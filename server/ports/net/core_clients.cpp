@@ -42,7 +42,7 @@ void core_loop::on_frames(const connection_pointer& from, bytes_view frames) {
     if (notes.is_closing) {
         return;
     }
-    notes.held.assign(feed(*from, frames));
+    notes.held.assign(feed(notes.id, frames, from->arrived().time_since_epoch()));
     waiting_for_turn_.push_back(from);
 }
 
@@ -52,8 +52,10 @@ void core_loop::on_ready(const connection_pointer& from) {
     if (notes.is_closing) {
         return;
     }
-    bytes rest{feed(*from, notes.held)};
-    notes.held.swap(rest);
+    const bytes_view rest = feed(notes.id, notes.held, from->arrived().time_since_epoch());
+    if (rest.size() != notes.held.size()) {
+        bytes{rest}.swap(notes.held);
+    }
     waiting_for_turn_.push_back(from);
 }
 
@@ -65,14 +67,20 @@ void core_loop::on_room(const connection_pointer& from) {
 }
 
 /// Gives frames to the replica until it has enough. @return  the rest.
-bytes_view core_loop::feed(client_connection& from, bytes_view frames) {
-    const zookeeper::connection_id id = from.notes_of_core().id;
-    while (!frames.empty() && has_room_for_replies() && replica_.zookeeper().wants_input(id)) {
-        replica_.zookeeper().on_frame(
-            id, take_frame(frames), now_, from.arrived().time_since_epoch()
-        );
+bytes_view
+core_loop::feed(zookeeper::connection_id from, bytes_view frames, replica::time_point arrived) {
+    for (bytes_view rest = frames; !rest.empty() && has_room_for_replies(); frames = rest) {
+        const bytes_view frame = take_frame(rest);
+        if (!replica_.zookeeper().wants_frame(from, frame)) {
+            break;
+        }
+        replica_.zookeeper().on_frame(from, frame, now_, arrived);
     }
     return frames;
+}
+
+bool core_loop::wants(zookeeper::connection_id from, bytes_view frames) const {
+    return replica_.zookeeper().wants_frame(from, frames.empty() ? frames : take_frame(frames));
 }
 
 bool core_loop::has_room_for_replies() {
@@ -156,7 +164,7 @@ void core_loop::give_turns() {
             bytes{}.swap(notes.held);
             return true;
         }
-        if (!replica_.zookeeper().wants_input(notes.id)) {
+        if (!wants(notes.id, notes.held)) {
             return false;
         }
         using step = delivery::next_step;

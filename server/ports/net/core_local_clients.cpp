@@ -17,15 +17,33 @@ core_loop::open_local(zookeeper::peer_address peer, const identities& granted, l
         replica_.zookeeper().on_disconnect(id);
         to({}, true);
     } else {
-        local_clients_.emplace(id, std::move(to));
+        local_clients_.emplace(id, local_client{std::move(to)});
     }
     return id;
 }
 
 void core_loop::send_local(zookeeper::connection_id from, bytes_view frames) {
     open_batch();
-    while (!frames.empty() && local_clients_.contains(from)) {
-        replica_.zookeeper().on_frame(from, take_frame(frames), now_);
+    const auto found = local_clients_.find(from);
+    if (found == local_clients_.end()) {
+        return;
+    }
+    bytes& held = found->second.held;
+    const bool waits = !held.empty();
+    held += waits ? frames : feed(from, frames, {});
+    if (!waits && !held.empty()) {
+        waiting_local_.push_back(from);
+    }
+}
+
+void core_loop::give_local_turns() {
+    for (const zookeeper::connection_id id : std::exchange(waiting_local_, {})) {
+        const auto found = local_clients_.find(id);
+        if (found != local_clients_.end() && wants(id, found->second.held)) {
+            send_local(id, std::exchange(found->second.held, {}));
+        } else if (found != local_clients_.end()) {
+            waiting_local_.push_back(id);
+        }
     }
 }
 
@@ -41,7 +59,7 @@ void core_loop::deliver_to_local(zookeeper::client_output output) {
     if (at == local_clients_.end()) {
         return;
     }
-    const bool takes_more = at->second(std::move(output.frames), output.close);
+    const bool takes_more = at->second.to(std::move(output.frames), output.close);
     if (output.close || !takes_more) {
         replica_.zookeeper().on_disconnect(output.to);
         local_clients_.erase(at);
@@ -53,9 +71,9 @@ void core_loop::deliver_to_local(zookeeper::client_output output) {
 }
 
 void core_loop::close_all_local() {
-    for (const auto& [id, to] : std::exchange(local_clients_, {})) {
+    for (const auto& [id, client] : std::exchange(local_clients_, {})) {
         replica_.zookeeper().on_disconnect(id);
-        to({}, true);
+        client.to({}, true);
     }
 }
 

@@ -77,6 +77,12 @@ void core_loop::open_batch() {
 }
 
 void core_loop::close_batch() {
+    const replica::time_point opened_at = now_.monotonic;
+    if (!awaiting_whole_state_.empty() && !replica_.is_within_entry()) {
+        std::ranges::for_each(std::exchange(awaiting_whole_state_, {}), [this](auto& look) {
+            when_state_is_whole(std::move(look));
+        });
+    }
     replica_.take_outputs(outputs_, now_);
     // First of all, so that the disk works while the replies are sent.
     hand_to_disk();
@@ -94,11 +100,26 @@ void core_loop::close_batch() {
         // Behind the end of the batch: what the receiver gives to the replica opens the next one.
         calls_(std::exchange(outputs_.calls, {}));
     }
+    if (!waiting_local_.empty()) {
+        give_local_turns();
+    }
     if (replica_.needs_restart()) {
         begin_restart();
     }
     continue_stop();
     work_when_idle();
+    note_stretch(opened_at);
+}
+
+/// Under load, the next batch opens before the last one has ended.
+void core_loop::note_stretch(replica::time_point opened_at) {
+    const replica::time_point ended = std::chrono::steady_clock::now().time_since_epoch();
+    replica_.note_stretch(replica::between(std::max(opened_at, last_batch_ended_), ended));
+    last_batch_ended_ = ended;
+}
+
+void core_loop::when_state_is_whole(std::function<void()> look) {
+    replica_.is_within_entry() ? awaiting_whole_state_.push_back(std::move(look)) : look();
 }
 
 /// Behind everything that is ready now, so that a long piece of work delays no client by more than
@@ -325,7 +346,8 @@ void core_loop::begin_restart() {
 
 /// Called at the end of each batch: the next step, once its condition holds.
 void core_loop::continue_stop() {
-    if (stopping_ == stop_phase::closing_clients && !has_clients()) {
+    if (stopping_ == stop_phase::closing_clients && !has_clients() &&
+        !(awaits_entries_ && replica_.is_within_entry())) {
         stopping_ = stop_phase::waiting_for_checkpoint;
         limit_stop(stop_limits_.checkpoint);
         open_batch();
@@ -356,6 +378,7 @@ void core_loop::on_stop_limit() {
         log(log_level::warning, "clients cut off at stop connections={}", clients_.size());
         open_batch();
         has_other_clients_ = nullptr;
+        awaits_entries_ = false;
         cut_off_clients();
     } else if (stopping_ == stop_phase::closing_for_restart) {
         stopping_ = stop_phase::stopped;

@@ -100,6 +100,9 @@ public:
     /// For inputs that come by other ways: opens a batch and gives its time. Core thread.
     [[nodiscard]] replica::instant begin_input();
 
+    /// Calls `look` at once, or as soon as no entry is partly applied. Core thread.
+    void when_state_is_whole(std::function<void()> look);
+
     // ---- any thread ----
 
     void on_history(
@@ -153,6 +156,11 @@ private:
         stopped,
     };
 
+    struct local_client {
+        local_receiver to;
+        bytes held{}; ///< frames that wait for its turn
+    };
+
     // core_clients.cpp
     void on_connect(const connection_pointer& from) override;
     void on_frames(const connection_pointer& from, bytes_view frames) override;
@@ -162,12 +170,15 @@ private:
     void on_disconnect(const connection_pointer& gone) override;
     [[nodiscard]] std::optional<std::size_t> word_argument_size(bytes_view first_four
     ) const override;
-    [[nodiscard]] bytes_view feed(client_connection& from, bytes_view frames);
+    [[nodiscard]] bytes_view
+    feed(zookeeper::connection_id from, bytes_view frames, replica::time_point arrived);
+    [[nodiscard]] bool wants(zookeeper::connection_id from, bytes_view frames) const;
     [[nodiscard]] bool has_room_for_replies();
     void hand_to_logins();
     void deliver_outputs();
     void give_turns();
     void deliver_to_local(zookeeper::client_output output);
+    void give_local_turns();
     void close_all_local();
     void close_all_at_once();
 
@@ -175,6 +186,7 @@ private:
     void open_batch();
     void close_batch();
     void work_when_idle();
+    void note_stretch(replica::time_point opened_at);
     void hand_to_disk();
     void hand_to_peers();
     void hand_to_snapshots();
@@ -206,6 +218,7 @@ private:
     std::function<void()> when_started_;
     replica::instant now_; ///< of the open batch
     bool is_batch_open_ = false;
+    replica::time_point last_batch_ended_{};
     std::int64_t reply_size_at_open_ = 0; ///< the replica's counter when the batch was opened
     core::outputs outputs_;               ///< kept for its memory
     timer deadline_timer_;
@@ -216,9 +229,12 @@ private:
     stop_limits stop_limits_;
     timer stop_timer_;
     std::function<bool()> has_other_clients_;
+    bool awaits_entries_ = true; ///< a checkpoint cannot begin within an entry
 
     std::unordered_map<zookeeper::connection_id, connection_pointer> clients_;
-    std::unordered_map<zookeeper::connection_id, local_receiver> local_clients_;
+    std::unordered_map<zookeeper::connection_id, local_client> local_clients_;
+    std::vector<zookeeper::connection_id> waiting_local_; ///< those with held frames
+    std::vector<std::function<void()>> awaiting_whole_state_;
     std::vector<connection_pointer> waiting_for_turn_; ///< the core has their turn
 };
 

@@ -30,7 +30,7 @@ set_tests_properties(simulation-ensemble simulation-ensemble-fresh PROPERTIES LA
 
 # The same world around replicas with known faults, each of which must be noticed.
 add_executable(simulate-ensemble-gate gate.cpp)
-target_link_libraries(simulate-ensemble-gate PRIVATE conclave-ensemble-world conclave-warnings)
+target_link_libraries(simulate-ensemble-gate PRIVATE conclave-fairness-world conclave-warnings)
 conclave_use_jemalloc(simulate-ensemble-gate)
 add_test(NAME simulation-ensemble-gate COMMAND simulate-ensemble-gate --quick --budget 300)
 set_tests_properties(simulation-ensemble-gate PROPERTIES LABELS simulation TIMEOUT 900)

@@ -182,6 +182,7 @@ private:
     void judge_event(const test::received_frame& frame);
     void judge_reply(const test::received_frame& frame, const asked_request& request);
     void judge_read(const test::received_frame& frame, const asked_request& request);
+    void judge_count(const test::received_frame& frame, const asked_request& request);
     void judge_write(const test::received_frame& frame, const asked_request& request);
     void judge_place(const test::received_frame& frame, const asked_request& request);
     void judge_reconfig(const test::received_frame& frame, const asked_request& request);

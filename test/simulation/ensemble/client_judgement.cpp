@@ -139,6 +139,8 @@ void client::judge_reply(const test::received_frame& frame, const asked_request&
     case opcode::get_data:
     case opcode::get_children2:
         return judge_read(frame, request);
+    case opcode::get_all_children_number:
+        return judge_count(frame, request);
     case opcode::reconfig:
         if (frame.header.error == errc::ok) {
             return judge_reconfig(frame, request);
@@ -205,6 +207,33 @@ void client::judge_read(const test::received_frame& frame, const asked_request& 
         if (!in.ok() || count != node->about.num_children || hash != node->children_hash) {
             fail("wrong children");
         }
+    }
+}
+
+void client::judge_count(const test::received_frame& frame, const asked_request& request) {
+    const auto exists = [&](const bytes& path) {
+        const node_version* const node = history_.node(path, frame.header.at);
+        return node != nullptr && node->exists;
+    };
+    const bytes prefix = request.path + "/";
+    std::int32_t expected = 0;
+    for (auto each = history_.nodes().lower_bound(prefix);
+         each != history_.nodes().end() && each->first.starts_with(prefix);
+         ++each) {
+        expected += exists(each->first) ? 1 : 0;
+    }
+    std::int32_t count = 0;
+    jute::reader{frame.body}(count);
+    if (frame.header.error != (exists(request.path) ? errc::ok : errc::no_node) ||
+        count != expected) {
+        violated(
+            "I26: {} counted {} nodes below {} at 0x{:x} instead of {}",
+            name(),
+            count,
+            request.path,
+            frame.header.at.value,
+            expected
+        );
     }
 }
 

@@ -83,6 +83,11 @@ void client::ask_read(nanoseconds now) {
         );
         return send(std::move(request), std::move(frame), now);
     }
+    if (kind == 5 && random_.chance(0.5)) {
+        request.type = opcode::get_all_children_number;
+        bytes frame = test::request_frame(id, request.type, path);
+        return send(std::move(request), std::move(frame), now);
+    }
     request.type = kind < 3              ? opcode::get_data
                    : random_.chance(0.5) ? opcode::exists
                                          : opcode::get_children2;

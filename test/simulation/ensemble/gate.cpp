@@ -2,6 +2,7 @@
 /// fault of the replica after the other and requires that the simulator notices each within N seeds
 /// (zab 7.8). Prints the table. A quick run leaves out the rare ones.
 #include "test/simulation/ensemble/world.hpp"
+#include "test/simulation/fairness/trial.hpp"
 #include "test/simulation/seed_runner.hpp"
 
 #include <fmt/format.h>
@@ -22,7 +23,11 @@ constexpr std::uint64_t first_seed = 2;
 
 simulation::seed_report try_seed(std::uint64_t seed, std::uint64_t events) {
     try {
-        static_cast<void>(world{{seed, events, false}}.run());
+        if (simulation::active_mutant.starts_with("fairness:")) {
+            fairness::run_trial(seed);
+        } else {
+            static_cast<void>(world{{seed, events, false}}.run());
+        }
     } catch (const std::exception& found) {
         return {found.what(), {}};
     }

@@ -115,6 +115,14 @@ void key_world::hang_up(std::uint32_t which) {
 
 // ---- at the server ----
 
+bool key_world::is_wanted(const core::server& by, std::uint32_t which, const client_input& what) {
+    if (what.stream != 0) {
+        return !what.message || by.etcd().wants_message({which, what.stream});
+    }
+    const new_call& first = what.begun.front();
+    return by.etcd().wants_call({{which, first.stream}, first.what, first.request});
+}
+
 /// Gives the server what has arrived, as far as it wants it now.
 void key_world::feed(server& at, std::uint32_t which) {
     const auto known = connections_.find(which);
@@ -122,10 +130,11 @@ void key_world::feed(server& at, std::uint32_t which) {
         return;
     }
     std::deque<client_input>& inbox = known->second.inbox;
-    while (!inbox.empty() && (inbox.front().stream != 0 || at.running->etcd().wants_calls())) {
-        const client_input next = std::move(inbox.front());
-        inbox.pop_front();
-        take(at, which, known->second, next);
+    while (!inbox.empty() && is_wanted(*at.running, which, inbox.front())) {
+        take(at, which, known->second, inbox.front());
+        if (inbox.front().begun.empty()) {
+            inbox.pop_front();
+        }
     }
     if (inbox.empty()) {
         seen(at).held_back.erase(which);
@@ -134,24 +143,28 @@ void key_world::feed(server& at, std::uint32_t which) {
     }
 }
 
-void key_world::take(server& at, std::uint32_t which, connection& via, const client_input& what) {
+/// Leaves in `what` the calls that the server has not begun.
+void key_world::take(server& at, std::uint32_t which, connection& via, client_input& what) {
     const replica::instant now = host_.clock_of(at);
     const kv::call_id id{which, what.stream};
     if (what.stream == 0) {
         std::vector<kv::call> calls;
         for (const new_call& each : what.begun) {
+            calls.push_back({{which, each.stream}, each.what, each.request, each.needs_leader});
+        }
+        calls.resize(at.running->etcd().on_calls(calls, now));
+        for (const kv::call& each : calls) {
             journal_.note(
                 's',
                 at.id.value,
                 "begins call {} of #{}, method {}",
-                each.stream,
+                each.id.stream,
                 which,
                 static_cast<int>(each.what)
             );
-            calls.push_back({{which, each.stream}, each.what, each.request, each.needs_leader});
-            via.open.insert(each.stream);
+            via.open.insert(each.id.stream);
         }
-        at.running->etcd().on_calls(calls, now);
+        what.begun.erase(what.begun.begin(), what.begun.begin() + std::ssize(calls));
     } else if (what.message && via.open.contains(what.stream)) {
         at.running->etcd().on_call_message(id, *what.message, now);
     } else if (!what.message && via.open.erase(what.stream) != 0) {
@@ -162,8 +175,12 @@ void key_world::take(server& at, std::uint32_t which, connection& via, const cli
 void key_world::on_flushed(server& of) {
     seen_server& known = seen(of);
     const std::uint64_t boot = of.boot;
-    if (!known.held_back.empty() && of.running->etcd().wants_calls()) {
-        const std::uint32_t which = *known.held_back.begin();
+    const auto wanted = std::ranges::find_if(known.held_back, [&](std::uint32_t each) {
+        const auto via = connections_.find(each);
+        return via != connections_.end() && is_wanted(*of.running, each, via->second.inbox.front());
+    });
+    if (wanted != known.held_back.end()) {
+        const std::uint32_t which = *wanted;
         events_.after(nanoseconds{100}, [this, &of, boot, which] {
             if (of.boot == boot) {
                 host_.input(of, [this, &of, which](core::server&) { feed(of, which); });
@@ -191,6 +208,9 @@ void key_world::deliver(server& from, std::vector<kv::call_output> outputs) {
         const auto known = connections_.find(each.to.connection);
         if (known == connections_.end() || !known->second.open.contains(each.to.stream)) {
             continue; // its client has given up
+        }
+        if (each.delay != kv::delay_news::none) {
+            continue; // it only concerns the time limits of the port
         }
         if (each.end) {
             known->second.open.erase(each.to.stream);

@@ -83,6 +83,7 @@ void key_world::configure(core::settings& of) const {
         return;
     }
     of.keys.steps_at_once = plan_.steps_at_once;
+    of.keys.sweep_pause = std::chrono::milliseconds{plan_.steps_at_once % 2};
     of.keys.client_urls = {fmt::format("http://host-{}:2379", of.self.value)};
     of.keys.compaction_period = std::chrono::duration_cast<milliseconds>(plan_.compaction_period);
     of.keys.quota = plan_.quota > 0 ? plan_.quota : of.keys.quota;

@@ -120,7 +120,9 @@ private:
     void carry(connection& via, nanoseconds connection::*newest, std::function<void()> what);
     void send_input(std::uint32_t to, client_input what);
     void feed(server& at, std::uint32_t which);
-    void take(server& at, std::uint32_t which, connection& via, const client_input& what);
+    [[nodiscard]] static bool
+    is_wanted(const core::server& by, std::uint32_t which, const client_input& what);
+    void take(server& at, std::uint32_t which, connection& via, client_input& what);
     void hang_up(std::uint32_t which);
     void pass_on(server& from, connection& via, kv::call_output what);
     void read_on(std::uint32_t which, std::uint32_t stream);

@@ -145,7 +145,8 @@ void world::feed(server& at, connection_number which) {
         via.is_early = via.session != session_id{} && at.running->is_following() &&
                        at.running->zookeeper().sessions().find(via.session) == nullptr;
     }
-    while (!via.inbox.empty() && at.running->zookeeper().wants_input(via.at_server)) {
+    while (!via.inbox.empty() &&
+           at.running->zookeeper().wants_frame(via.at_server, via.inbox.front())) {
         const bytes frame = std::move(via.inbox.front());
         via.inbox.pop_front();
         request_header header;
@@ -171,7 +172,8 @@ void world::feed_held_back(server& at) {
             at.held_back.erase(which);
             continue;
         }
-        if (at.running->zookeeper().wants_input(known->second.at_server)) {
+        const connection& via = known->second;
+        if (at.running->zookeeper().wants_frame(via.at_server, via.inbox.front())) {
             events_.after(nanoseconds{100}, [this, &at, which, boot = at.boot] {
                 if (at.boot == boot) {
                     input(at, [this, &at, which](core::server&) { feed(at, which); });

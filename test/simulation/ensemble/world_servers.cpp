@@ -49,6 +49,7 @@ core::settings world::settings_of(const server& of) {
     made.reaper.container_never_used = container_never_used;
     made.limits = plan_.drawn.limits;
     made.flow = plan_.drawn.flow;
+    made.turns = plan_.drawn.turns;
     made.keys.unfinished_size_max = plan_.drawn.unfinished_size_max;
     made.checkpoint.dirty_size_max = plan_.drawn.dirty_size_max;
     if (plan_.is_tight) {
@@ -222,6 +223,7 @@ void world::flush(server& of) {
     core::outputs out;
     of.running->take_outputs(out, clock_of(of));
     observe(of);
+    reached_.batches_within_entries += of.running->is_within_entry() ? 1 : 0;
     if (!out.records.empty()) {
         check_expiries(of, out.records);
         check_times(of, out.records);
@@ -313,6 +315,9 @@ void world::observe(server& of) {
     follow_history(of, applied);
     keys_.observe(of);
     note_role(of);
+    if (of.running->is_within_entry()) {
+        return; // its tree has a part of the next entry
+    }
     const auto [known, is_new] =
         digests_.emplace(applied, of.running->zookeeper().nodes().current_digest());
     if (!is_new && known->second != of.running->zookeeper().nodes().current_digest()) {

@@ -19,15 +19,22 @@ namespace {
 /// Answers each call with its own request, after the batch, unless told otherwise.
 class echoing_replica final : public etcd::call_port {
 public:
-    [[nodiscard]] bool wants_calls() const override { return is_willing; }
+    [[nodiscard]] bool wants_call(const kv::call& what) const override {
+        return is_willing || kv::is_stream(what.what);
+    }
 
-    void begin(std::span<const kv::call> calls) override {
-        for (const kv::call& each : calls) {
+    [[nodiscard]] bool wants_message(kv::call_id /*from*/) const override { return true; }
+
+    std::size_t begin(std::span<const kv::call> calls) override {
+        std::size_t count = 0;
+        for (; count < calls.size() && wants_call(calls[count]); ++count) {
+            const kv::call& each = calls[count];
             begun.push_back(each.id);
             if (is_answering && !kv::is_stream(each.what)) {
                 answers.push_back({each.id, bytes{each.request}, nullptr, kv::error::none});
             }
         }
+        return count;
     }
 
     void on_message(kv::call_id from, bytes_view message) override {
@@ -37,6 +44,8 @@ public:
     void on_sent(kv::call_id /*of*/, std::size_t size) override { sent_size += size; }
 
     void on_gone(kv::call_id gone) override { given_up.push_back(gone); }
+
+    void on_closed(std::uint32_t /*connection*/) override {}
 
     [[nodiscard]] std::shared_ptr<const bytes> metrics() override {
         if (!has_metrics) {
@@ -199,6 +208,17 @@ TEST_CASE("etcd port: calls wait while the replica wants none", "[etcd]") {
     CHECK(server.replica.begun.empty());
     server.replica.is_willing = true;
     CHECK(server.await([&] { return client.has_answer(waiting); }));
+}
+
+TEST_CASE("etcd port: the messages of a stream do not wait for calls", "[etcd]") {
+    port_fixture server{static_cast<std::size_t>(GENERATE(0, 1))};
+    server.replica.is_willing = false;
+    socket_client client{server.number()};
+    const std::uint32_t waiting = client.protocol.call(put, as_message("key"));
+    client.protocol.call(watch, as_message("echo"), {}, false);
+    client.step();
+    CHECK(server.await([&] { return server.replica.sent_size != 0; }));
+    CHECK_FALSE(client.has_answer(waiting));
 }
 
 TEST_CASE("etcd port: calls are given up at once while the replica wants none", "[etcd]") {

@@ -274,6 +274,22 @@ TEST_CASE("http1_session: a call ends when its time is over", "[etcd][http1]") {
     CHECK(client.output().empty());
 }
 
+TEST_CASE(
+    "http1_session: the time limit of a delayed call begins at its release", "[etcd][http1]"
+) {
+    web_connection client;
+    client.send(post_request("/v3/kv/range", "{}"));
+    const kv::call_id call{1, client.asked.calls.back().stream};
+    client.session.deliver({call, {}, nullptr, std::nullopt, kv::delay_news::begins}, client.asked);
+    client.session.on_time(client.now + 1min, client.asked);
+    client.session.note_time(client.now + 2min);
+    client.session.deliver({call, {}, nullptr, std::nullopt, kv::delay_news::ends}, client.asked);
+    client.session.on_time(client.now + 2min + call_timeout - 1ms, client.asked);
+    CHECK(client.output().empty());
+    client.session.on_time(client.now + 2min + call_timeout, client.asked);
+    CHECK(client.output().starts_with("HTTP/1.1 503"));
+}
+
 TEST_CASE("http1_session: a closed connection gives up its call", "[etcd][http1]") {
     web_connection client;
     client.send(post_request("/v3/watch", "{}"));

@@ -17,6 +17,17 @@ TEST_CASE("call summary: a Txn without an answer has the writes of both branches
     CHECK(audited_actions(method::txn, encode(asked), std::nullopt) == both);
 }
 
+TEST_CASE("call summary: a budget gets the most writes and reads of a Txn", "[kv][budgets]") {
+    txn_request txn;
+    txn.success = {{range_request{"r1"}}, {range_request{"r2"}}};
+    txn.failure = {{put_request{"w"}}, {range_request{"r3"}}};
+    bytes found;
+    for_each_operation(method::txn, encode(txn), [&](const call_summary& each, std::size_t) {
+        found += (each.is_change ? " write " : " read ") + bytes{each.key};
+    });
+    CHECK(found == " write w read r1 read r2");
+}
+
 TEST_CASE("call summary: a truncated request is one action of any method", "[kv][audit]") {
     const bytes whole = encode(put_request{"key", "value"});
     const bytes_view truncated = bytes_view{whole}.substr(0, whole.size() - 1);

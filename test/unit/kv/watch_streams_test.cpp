@@ -498,7 +498,8 @@ TEST_CASE("watches: watches share the memory for a large revision in turns", "[k
         server.create(client, watching(begin, "z"));
     }
     server.take(client);
-    server.txn({test::put_op({"c", bytes(30, 'x')}), test::put_op({"d", bytes(30, 'x')})});
+    const bytes value(GENERATE(30, 300), 'x'); // a large event is not copied for each range
+    server.txn({test::put_op({"c", value}), test::put_op({"d", value})});
     server.put("c", "3");
     const texts got = server.take(client);
     for (const bytes_view watch : {"0@", "1@", "2@"}) {

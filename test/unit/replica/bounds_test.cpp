@@ -337,7 +337,7 @@ TEST_CASE("bounds: one large reply between two writes is delivered", "[bounds]")
 
 TEST_CASE("bounds: nobody is over while the server itself does not listen", "[bounds][session]") {
     core::settings configured;
-    configured.flow.dirty_backlog_max = 0; // input stops until each checkpoint
+    configured.flow.dirty_backlog_max = 0; // writes wait until each checkpoint
     configured.session_timeout_ms_min = 1000;
     one_client test{configured};
     test.server.hold_checkpoints = true;
@@ -345,12 +345,13 @@ TEST_CASE("bounds: nobody is over while the server itself does not listen", "[bo
     const auto gone = test.server.open(4000);
     test.server.disconnect(gone);
     test.server.settle();
-    REQUIRE_FALSE(test.server.server().zookeeper().wants_input(silent));
+    const bytes write = create_frame(1, "/a"); // its pings would wait behind it
+    REQUIRE_FALSE(test.server.server().zookeeper().wants_frame(silent, write));
     test.server.advance(seconds{20});
     CHECK(test.server.server().zookeeper().sessions().count() == 3);
     test.server.hold_checkpoints = false;
     test.server.settle();
-    REQUIRE(test.server.server().zookeeper().wants_input(silent));
+    REQUIRE(test.server.server().zookeeper().wants_frame(silent, write));
     test.server.advance(seconds{8}); // it listens, but not for long
     CHECK(test.server.server().zookeeper().sessions().count() == 3);
     test.server.advance(seconds{20});

@@ -51,6 +51,16 @@ struct range_part {
     }
 };
 
+/// No connection ever waits for its turn.
+struct ample_turns {
+    static constexpr std::size_t steps = 1'000'000'000;
+
+    conclave::replica::turn_schedule schedule{{steps, steps}};
+    conclave::replica::load_profile profile;
+    conclave::replica::instant now;
+    etcd::call_turns turns{schedule, profile, now};
+};
+
 } // namespace
 
 TEST_CASE_METHOD(
@@ -143,7 +153,8 @@ TEST_CASE_METHOD(
     asked.sort_order = GENERATE(kv::sort_order::none, kv::sort_order::descend);
     const auto whole = server->ask<kv::range_response>(method::range, asked);
     std::vector<kv::call_output> output;
-    etcd::range_streams streams{server->server().etcd().keys(), output};
+    ample_turns ample;
+    etcd::range_streams streams{server->server().etcd().keys(), ample.turns, output};
     streams.begin({{1, 1}, method::range_stream, kv::encode(asked)}, *whole->header, {});
     put("5", "too late");
     while (streams.has_work()) {
@@ -167,7 +178,8 @@ TEST_CASE_METHOD(
 ) {
     put_several_parts();
     std::vector<kv::call_output> output;
-    etcd::range_streams streams{server->server().etcd().keys(), output};
+    ample_turns ample;
+    etcd::range_streams streams{server->server().etcd().keys(), ample.turns, output};
     streams.begin({{1, 1}, method::range_stream, kv::encode(all_keys)}, {}, {});
     while (streams.has_work()) {
         streams.work(10);
@@ -186,7 +198,8 @@ TEST_CASE_METHOD(
 ) {
     put_several_parts();
     std::vector<kv::call_output> output;
-    etcd::range_streams streams{server->server().etcd().keys(), output};
+    ample_turns ample;
+    etcd::range_streams streams{server->server().etcd().keys(), ample.turns, output};
     streams.begin({{1, 1}, method::range_stream, kv::encode(all_keys)}, {}, {});
     while (streams.has_work()) {
         streams.work(10);
@@ -217,13 +230,13 @@ TEST_CASE_METHOD(
 ) {
     put_several_parts();
     const kv::state& keys = server->server().etcd().keys();
-    etcd::key_reads reads{1};
+    ample_turns ample;
+    etcd::key_reads reads{keys, ample.turns, ample_turns::steps, 1};
     const auto answered_after = [&](std::initializer_list<kv::call_id> calls) {
-        std::size_t steps = 1'000'000'000;
         for (const kv::call_id each : calls) {
-            reads.begin(keys, {each, method::range, kv::encode(all_keys)}, {}, steps);
+            reads.begin({each, method::range, kv::encode(all_keys)}, {});
         }
-        reads.work(keys, {}, steps);
+        reads.work({});
         std::vector<kv::call_output> output;
         reads.take_output(output);
         std::vector<kv::call_id> answered;
@@ -247,16 +260,16 @@ TEST_CASE_METHOD(
 ) {
     put_several_parts();
     const kv::state& keys = server->server().etcd().keys();
-    etcd::key_reads reads{0};
-    std::size_t steps = 1'000'000'000;
+    ample_turns ample;
+    etcd::key_reads reads{keys, ample.turns, ample_turns::steps, 0};
     for (std::uint32_t connection = 1; connection <= 20; ++connection) {
-        reads.begin(keys, {{connection, 1}, method::range, kv::encode(all_keys)}, {}, steps);
+        reads.begin({{connection, 1}, method::range, kv::encode(all_keys)}, {});
     }
     std::vector<kv::call_output> output;
     reads.take_output(output);
     CHECK(output.size() < 20);
     while (reads.has_work()) {
-        reads.work(keys, {}, steps);
+        reads.work({});
         reads.take_output(output);
     }
     CHECK(output.size() == 20);

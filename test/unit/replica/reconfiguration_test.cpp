@@ -240,8 +240,7 @@ TEST_CASE("reconfig: it waits while a storage is admitted", "[replica][reconfig]
     CHECK(servers[at].log_of(client).take().header.error == errc::ok);
 }
 
-// Found by seed 2179 of simulate-ensemble: a session that expired then was ended first, and the
-// leader stopped because its requests were applied in another order than they had come.
+// The leader stops if its requests are applied in another order than they have come.
 TEST_CASE("reconfig: nothing of the leader's own overtakes one that waits", "[replica][reconfig]") {
     admitting_servers servers;
     replica_driver& leader = servers[servers.leader()];
@@ -251,11 +250,11 @@ TEST_CASE("reconfig: nothing of the leader's own overtakes one that waits", "[re
     const session_id ended = leader.log_of(other).handshake->session;
     servers.begin_admission();
     leader.send(client, reconfig_frame(1, {}, "3"));
-    CHECK_FALSE(leader.server().zookeeper().end_session(ended, leader.now()));
+    const zxid logged = leader.server().current_ensemble_status().last_logged;
+    CHECK(leader.server().zookeeper().end_session(ended, leader.now()));
+    CHECK(leader.server().current_ensemble_status().last_logged == logged);
     servers.run_for(milliseconds{100});
     CHECK(leader.log_of(client).take().header.error == errc::ok);
-    CHECK(leader.server().zookeeper().end_session(ended, leader.now()));
-    servers.run_for(milliseconds{100});
     CHECK(leader.server().zookeeper().sessions().find(ended) == nullptr);
 }
 

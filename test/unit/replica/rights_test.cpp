@@ -362,4 +362,22 @@ TEST_CASE("rights: a watch from before authentication gets no later event", "[re
     CHECK(watch.end == error::auth_was_enabled);
 }
 
+TEST_CASE_METHOD(guarded_keys, "rights: the union of roles follows each change", "[rights]") {
+    const auto may_read_a_to_c = [&] {
+        const bytes root_token = token;
+        log_in("reader");
+        const error outcome = call(method::range, kv::range_request{"a/", "c"}).end.value();
+        token = root_token;
+        return outcome == error::none;
+    };
+    must(method::user_grant, kv::user_grant_request{{"reader"}, {"guest"}});
+    CHECK_FALSE(may_read_a_to_c());
+    must(method::role_grant, kv::role_grant_request{{"guest"}, {{permission_type::read, "a0", "c"}}});
+    CHECK(may_read_a_to_c());
+    must(method::user_grant, kv::user_grant_request{{"reader"}, {"writer"}});
+    CHECK(may_read_a_to_c());
+    must(method::role_delete, kv::role_request{{"guest"}});
+    CHECK_FALSE(may_read_a_to_c());
+}
+
 } // namespace conclave::replica

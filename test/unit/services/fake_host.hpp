@@ -40,9 +40,10 @@ public:
     void commit_all(replica::service& to) {
         while (!writes.empty()) {
             replica::own_write& next = writes.front();
-            to.prepare(
-                {{settings.self, 0, next.request.sequence}, next.request, next.request.body, &next}
-            );
+            const zab::origin from{settings.self, 0, next.request.sequence};
+            while (!to.prepare({from, next.request, next.request.body, &next})) {
+                schedule.end_batch(0);
+            }
             proposals_.back().own = std::move(next);
             writes.pop_front();
         }
@@ -68,6 +69,8 @@ public:
 
     replica::settings settings;
     replica::instant now{std::chrono::hours{1}, 1'700'000'000'000};
+    replica::turn_schedule schedule{settings.turns};
+    replica::load_profile samples;
     replica::ensemble_place role;
     replica::expiry_delay delay{std::chrono::minutes{1}};
     std::map<server_id, std::uint16_t> versions;
@@ -108,6 +111,10 @@ private:
 
     [[nodiscard]] replica::ensemble_place place() const override { return role; }
 
+    [[nodiscard]] replica::turn_schedule& turns() override { return schedule; }
+
+    [[nodiscard]] replica::load_profile& profile() override { return samples; }
+
     std::uint64_t submit(replica::own_write&& write, bytes_view body) override {
         write.request.sequence = draw_sequence();
         write.request.body = body;
@@ -132,9 +139,7 @@ private:
 
     [[nodiscard]] bool may_propose() const override { return role.is_leading; }
 
-    zxid propose_own(
-        replica::service& /*owner*/, std::unique_ptr<replica::write_notes> /*notes*/, bytes entry
-    ) override {
+    zxid propose_own(bytes entry) override {
         proposals_.push_back({next_entry(std::move(entry)), std::nullopt});
         return role.newest;
     }
@@ -151,6 +156,8 @@ private:
     void on_entry_finished(const replica::service& /*by*/) override {}
 
     [[nodiscard]] bool is_overloaded() const override { return delay.is_blocked(); }
+
+    [[nodiscard]] bool is_exhausted() const override { return delay.is_blocked(); }
 
     [[nodiscard]] bool lacks_log_room() const override { return false; }
 

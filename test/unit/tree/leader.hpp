@@ -46,7 +46,8 @@ public:
                 throw std::logic_error{"a prepared change did not fit"};
             }
         }
-        prepare.on_applied(next.at);
+        for (std::size_t steps = 1; !prepare.on_applied(next.at, steps); steps = 1) {
+        }
     }
 
     void apply_all() {
@@ -106,7 +107,13 @@ public:
 
     std::vector<bytes> close(session_id of) {
         prepare.begin();
-        std::vector<bytes> paths = prepare.close(of);
+        std::vector<bytes> paths;
+        bytes after;
+        const auto add = [&](bytes_view path) {
+            paths.emplace_back(path);
+        };
+        for (std::size_t steps = 1; !prepare.close(of, after, steps, add); steps = 1) {
+        }
         std::vector<tree::change> changes;
         for (const bytes& path : paths) {
             changes.emplace_back(tree::delete_node{path});

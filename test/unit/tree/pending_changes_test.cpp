@@ -16,8 +16,23 @@ pending_node node_of(std::int64_t owner, std::int32_t version = 0) {
 }
 
 std::vector<bytes> owned_by(const pending_changes& pending, std::int64_t session) {
-    const auto views = pending.ephemerals_of(session_id{session});
-    return {views.begin(), views.end()};
+    std::vector<bytes> paths;
+    while (const auto next =
+               pending.next_ephemeral(session_id{session}, paths.empty() ? "" : paths.back())) {
+        paths.emplace_back(*next);
+    }
+    return paths;
+}
+
+/// Both take one step at a time.
+void release(pending_changes& pending, zxid at) {
+    for (std::size_t steps = 1; !pending.release(at, steps); steps = 1) {
+    }
+}
+
+void discard(pending_changes& pending) {
+    for (std::size_t steps = 1; !pending.discard(steps); steps = 1) {
+    }
 }
 
 } // namespace
@@ -32,12 +47,12 @@ TEST_CASE(
     pending.put("/b", node_of(0, 1));
     pending.accept(zxid{3});
 
-    pending.release(zxid{1});
+    release(pending, zxid{1});
     REQUIRE(pending.find("/a") != nullptr);
     CHECK(pending.find("/a")->head.version == 2);
-    pending.release(zxid{2});
+    release(pending, zxid{2});
     CHECK(pending.size() == 2);
-    pending.release(zxid{3});
+    release(pending, zxid{3});
     CHECK(pending.size() == 0);
     CHECK(pending.find("/a") == nullptr);
 }
@@ -52,12 +67,12 @@ TEST_CASE("pending changes: discarding brings back what was there", "[tree][pend
     pending.put("/a", {});
     pending.put("/b", {});
     CHECK(owned_by(pending, 7).empty());
-    pending.discard();
+    discard(pending);
 
     CHECK(pending.find("/a")->head.version == 1);
     CHECK(pending.find("/b") == nullptr);
     CHECK(owned_by(pending, 7) == std::vector<bytes>{"/a"});
-    pending.release(zxid{1});
+    release(pending, zxid{1});
     CHECK(pending.size() == 0);
     CHECK(owned_by(pending, 7).empty());
 }
@@ -86,7 +101,7 @@ TEST_CASE("pending changes: clearing forgets everything", "[tree][pending]") {
     pending.clear();
     CHECK(pending.size() == 0);
     CHECK(owned_by(pending, 7).empty());
-    pending.release(zxid{5});
+    release(pending, zxid{5});
     pending.put("/a", node_of(7));
     pending.accept(zxid{1});
     CHECK(pending.size() == 1);
@@ -99,7 +114,7 @@ TEST_CASE("pending changes: an entry that is used again starts afresh", "[tree][
         pending.put(path, node_of(round, static_cast<std::int32_t>(round)));
         pending.put("/taken-back", node_of(round));
         if (round % 3 == 0) {
-            pending.discard();
+            discard(pending);
             CHECK(pending.find(path) == nullptr);
             continue;
         }
@@ -107,7 +122,7 @@ TEST_CASE("pending changes: an entry that is used again starts afresh", "[tree][
         REQUIRE(pending.find(path) != nullptr);
         CHECK(pending.find(path)->head.version == round);
         CHECK(owned_by(pending, round) == std::vector<bytes>{path, "/taken-back"});
-        pending.release(zxid{round});
+        release(pending, zxid{round});
         CHECK(pending.size() == 0);
     }
 }

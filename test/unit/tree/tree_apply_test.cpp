@@ -197,9 +197,9 @@ TEST_CASE("tree apply: a closing session loses its ephemerals", "[tree][apply][e
     here.seen.events.clear();
     here.now.at = here.now.at.next();
 
-    here.nodes->remove_ephemerals(
-        {"/locks/1", "/locks/2", "/missing", "/kept"}, here.now, here.seen
-    );
+    for (const char* path : {"/locks/1", "/locks/2", "/missing", "/kept"}) {
+        here.nodes->remove_ephemeral(path, here.now, here.seen);
+    }
 
     CHECK(here.children("/locks") == std::vector<bytes>{"3"});
     CHECK(here.has("/kept"));

@@ -81,7 +81,7 @@ TEST_CASE(
     CHECK(here.statistics() == "count=3,bytes=1");
     here.create("/a/b/eph", "12", 7);
     here.now.at = here.now.at.next();
-    here.nodes->remove_ephemerals({"/a/b/eph"}, here.now, here.seen);
+    here.nodes->remove_ephemeral("/a/b/eph", here.now, here.seen);
     CHECK(here.statistics() == "count=3,bytes=1");
 
     unchanged.data_length = 15;

@@ -1,4 +1,4 @@
 conclave_library(conclave-etcd-service
     FOLDERS leases locks users
-    USES conclave-common conclave-replica conclave-kv
+    USES conclave-common conclave-rows conclave-replica conclave-kv
     PRIVATE_USES conclave-entries)

@@ -29,7 +29,9 @@ void key_calls::admit(const kv::call& what, bool is_current, time_point now) {
     if (refused != kv::error::none && what.what != method::watch) {
         return end(what.id, refused);
     }
-    dispatch(identified, now);
+    if (turns_.budgets().empty() || !try_delay(identified, now)) {
+        dispatch(identified, now);
+    }
 }
 
 void key_calls::admit_held(time_point now) {

@@ -29,7 +29,7 @@ key_calls::key_calls(
     , settings_(configured)
     , host_(host)
     , owner_(owner)
-    , reads_(configured.unsent_answers_max)
+    , reads_(keys, turns_, configured.steps_at_once, configured.unsent_answers_max)
     , watches_(keys, configured.watches)
     , questions_(server_.boot)
     , compaction_(configured)
@@ -46,6 +46,7 @@ void key_calls::begin(const kv::call& what, time_point now) {
         return end(what.id, kv::error::no_leader);
     }
     admit(what, false, now);
+    turns_.spend_on_call(what); // only now, or a read would lack the turn that let it in
 }
 
 /// The call is admitted, and has its final `user`.
@@ -90,6 +91,7 @@ void key_calls::begin_key_call(const kv::call& what) {
         return end(what.id, found.objection);
     }
     if (!found.is_read) {
+        turns_.begin_write(what);
         const bool is_grant = what.what == method::lease_grant;
         return is_grant
                    ? owner_.submit_order(what.id, what.what, what.user, with_lease_id(what.request))
@@ -98,8 +100,7 @@ void key_calls::begin_key_call(const kv::call& what) {
     // A standalone server has applied every write that it has acknowledged.
     const replica::ensemble_place place = host_.place();
     if (found.is_serializable || (place.is_alone && place.is_leading)) {
-        std::size_t steps = settings_.steps_at_once;
-        return reads_.begin(keys_, what, header(), steps);
+        return reads_.begin(what, header());
     }
     reads_.await_barrier(what);
 }
@@ -124,6 +125,9 @@ void key_calls::receive(kv::call_id from, bytes_view message, time_point now) {
     const stream_call& stream = found->second;
     kv::error failed = keys_.check_rights(stream.what, stream.user, message);
     if (stream.what == method::watch) {
+        if (failed == kv::error::none && exceeds_watch_limit(from, message, now)) {
+            failed = kv::error::too_many_requests;
+        }
         const bool is_readable = watches_.receive(from, message, now, failed);
         failed = is_readable ? kv::error::none : kv::error::malformed_request;
         for (const kv::call_id each : watches_.take_evicted()) {
@@ -149,6 +153,8 @@ void key_calls::on_sent(kv::call_id of, std::size_t size, time_point now) {
 void key_calls::forget(kv::call_id gone) {
     close_stream(gone);
     held_.forget(gone);
+    delayed_.forget(gone);
+    turns_.end_write(gone);
     passwords_.forget(gone);
     reads_.forget(gone);
     ranges_.forget(gone);
@@ -192,11 +198,28 @@ bytes key_calls::with_header(bytes_view content) const {
 }
 
 void key_calls::take_output(std::vector<kv::call_output>& into) {
+    const std::size_t first = into.size();
     reads_.take_output(into);
+    const std::size_t first_of_watches = into.size();
     watches_.take_output(into, header());
-    std::move(output_.begin(), output_.end(), std::back_inserter(into));
+    for (const kv::call_output& each : std::span{into}.subspan(first_of_watches)) {
+        turns_.note_watch_message(each);
+    }
+    for (kv::call_output& each : output_) {
+        if (each.end && turns_.has_writes()) {
+            turns_.end_write(each.to);
+        }
+        into.push_back(std::move(each));
+    }
     output_.clear();
     deliver_inner_output(into);
+    if (delayed_.has_running()) {
+        for (const kv::call_output& each : std::span{into}.subspan(std::min(first, into.size()))) {
+            if (each.end) {
+                delayed_.on_ended(each.to);
+            }
+        }
+    }
 }
 
 // ---- what happens in the ensemble ----
@@ -211,7 +234,7 @@ void key_calls::on_replayed_order(const kv::outcome& result, time_point now) {
     }
 }
 
-void key_calls::on_finished_order(finished_order what, time_point now) {
+std::size_t key_calls::on_finished_order(finished_order what, time_point now) {
     if (what.result.granted) {
         leases_.open(*what.result.granted, now);
     }
@@ -227,22 +250,35 @@ void key_calls::on_finished_order(finished_order what, time_point now) {
     if (what.what == method::begin) {
         publish_client_urls();
     }
-    watches_.on_finished_order(now);
-    if (what.from == kv::call_id{}) {
-        return;
+    const std::size_t steps = watches_.on_finished_order(now);
+    if (what.from != kv::call_id{}) {
+        answer_order(what);
     }
+    return steps;
+}
+
+void key_calls::answer_order(finished_order& what) {
+    constexpr std::size_t copied_size_max = std::size_t{1} << 20U;
     if (what.result.failed != kv::error::none) {
         end(what.from, what.result.failed);
     } else if (what.is_physical && keys_.has_to_sweep()) {
+        output_.push_back({what.from, {}, nullptr, std::nullopt, kv::delay_news::begins});
         awaiting_sweep_.push_back(
             {what.from, with_header(what.result.answer), nullptr, kv::error::none}
         );
+    } else if (bytes& content = what.result.answer; content.size() > copied_size_max) {
+        kv::append_field(content, kv::header_field, header()); // fields may come in any order
+        output_.push_back({what.from, std::move(content), nullptr, kv::error::none});
     } else {
-        answer(what.from, what.result.answer);
+        answer(what.from, content);
     }
 }
 
 void key_calls::on_barrier(reached_barrier which, time_point now) {
+    if (which.what_for == barrier_use::lease_questions &&
+        which.at > owner_.orders_finished_up_to()) {
+        answer_renewals_early(which.token, now);
+    }
     barriers_.push_back(which);
     on_applied(now);
 }
@@ -254,10 +290,8 @@ void key_calls::on_applied(time_point now) {
         if (next.what_for == barrier_use::lease_questions) {
             send_answers(leases_.answer(next.token, now));
         } else {
-            std::size_t steps = settings_.steps_at_once;
-            reads_.on_barrier(next.token);
+            reads_.on_barrier(next.token, header());
             held_.on_barrier(next.token);
-            reads_.work(keys_, header(), steps);
         }
     }
     take_late_answers();
@@ -305,15 +339,18 @@ bool key_calls::request_barriers(time_point now) {
 // ---- work in parts ----
 
 bool key_calls::has_work() const {
+    const auto can_begin = [this](const kv::call& each) {
+        return may_begin(each);
+    };
     return reads_.has_work() || ranges_.has_work() || watches_.has_work() || held_.has_ready() ||
-           locks_.has_inner_calls();
+           locks_.has_inner_calls() || delayed_.has_due(host_.time_of_input().monotonic, can_begin);
 }
 
 void key_calls::work(time_point now) {
     begin_deferred_calls(now);
+    release_delayed(now);
+    reads_.work(header());
     std::size_t steps = settings_.steps_at_once;
-    reads_.work(keys_, header(), steps);
-    steps = settings_.steps_at_once;
     watches_.work(steps, now);
     ranges_.work(settings_.steps_at_once);
 }
@@ -339,6 +376,9 @@ void key_calls::on_tick(std::optional<time_point> leaderless_since, time_point n
 std::optional<time_point> key_calls::next_deadline(std::optional<time_point> leaderless_since
 ) const {
     std::optional<time_point> next = watches_.next_deadline();
+    if (const auto due = delayed_.next_deadline(host_.time_of_input().monotonic)) {
+        next = std::min(next.value_or(*due), *due);
+    }
     if (leaderless_since && !leader_bound_.empty()) {
         const time_point ends = *leaderless_since + leader_silence_max;
         next = std::min(next.value_or(ends), ends);

@@ -4,6 +4,7 @@
 #include "server/core/etcd/kv/messages/call.hpp"
 #include "server/core/etcd/kv/watch/watch_streams.hpp"
 #include "server/core/etcd/service/auto_compaction.hpp"
+#include "server/core/etcd/service/delayed_calls.hpp"
 #include "server/core/etcd/service/key_reads.hpp"
 #include "server/core/etcd/service/leases/lease_questions.hpp"
 #include "server/core/etcd/service/leases/lease_registry.hpp"
@@ -62,7 +63,17 @@ public:
     void on_sent(kv::call_id of, std::size_t size, time_point now);
     void forget(kv::call_id gone);
 
-    /// Bytes of requests that wait.
+    /// See `service::wants_call`.
+    [[nodiscard]] bool wants(const kv::call& what) const;
+    [[nodiscard]] bool wants_message(kv::call_id from) const;
+
+    [[nodiscard]] call_turns& turns() { return turns_; }
+
+    [[nodiscard]] const call_turns& turns() const { return turns_; }
+
+    void set_budget(bytes_view prefix, const replica::budget_limits& limits);
+
+    /// Bytes of requests that wait for a barrier.
     [[nodiscard]] std::size_t waiting_size() const { return reads_.waiting_size() + held_.size(); }
 
     [[nodiscard]] std::vector<kv::password_task> take_password_tasks() {
@@ -82,8 +93,8 @@ public:
     /// The server has not started yet, and reads its log.
     void on_replayed_order(const kv::outcome& result, time_point now);
 
-    /// To be called after each order.
-    void on_finished_order(finished_order what, time_point now);
+    /// To be called after each order. @return the steps that its watches have taken
+    std::size_t on_finished_order(finished_order what, time_point now);
 
     struct reached_barrier {
         std::uint64_t token{};
@@ -93,6 +104,9 @@ public:
 
     /// Everything that was committed before the barrier is applied.
     void on_barrier(reached_barrier which, time_point now);
+
+    /// The barrier of these questions is confirmed, and this server leads.
+    void answer_renewals_early(std::uint64_t token, time_point now);
 
     /// More of the history is applied, or more orders are finished.
     void on_applied(time_point now);
@@ -186,6 +200,12 @@ private:
     [[nodiscard]] kv::error objection_to(const kv::call& what) const;
     void end_unchecked_streams();
 
+    // shares.cpp
+    [[nodiscard]] bool may_begin(const kv::call& what) const;
+    [[nodiscard]] bool try_delay(const kv::call& what, time_point now);
+    void release_delayed(time_point now);
+    [[nodiscard]] bool exceeds_watch_limit(kv::call_id from, bytes_view message, time_point now);
+
     // auth_calls.cpp
     void begin_auth_call(const kv::call& what);
     void
@@ -210,6 +230,7 @@ private:
     [[nodiscard]] bytes with_header(bytes_view content) const;
     [[nodiscard]] std::uint64_t request_barrier(barrier_use what_for);
     void answer(kv::call_id to, bytes_view content);
+    void answer_order(finished_order& what);
 
     // lease_calls.cpp
     [[nodiscard]] bytes with_lease_id(bytes_view request);
@@ -219,6 +240,7 @@ private:
     void list_leases(const kv::call& what);
     void ask_about_leases(time_point now);
     void send_answers(std::vector<lease_registry::addressed_answers> all);
+    void send_answers(std::vector<lease_registry::addressed_answers> all, zxid at);
     void take_late_answers();
     void answer_about(const lease_questions::question& asked, const lease_answer& answered);
 
@@ -240,8 +262,11 @@ private:
     const key_settings& settings_;
     replica::host& host_;
     const replica::settings& server_ = host_.configured();
+    replica::turn_schedule& schedule_ = host_.turns();
     service& owner_;
     std::uint64_t cluster_ = 0;
+    call_turns turns_{schedule_, host_.profile(), host_.time_of_input()};
+    delayed_calls delayed_{turns_.budgets(), settings_.delayed_size_max};
     key_reads reads_;
     kv::watch_streams watches_;
     std::map<kv::call_id, stream_call> streams_;
@@ -263,7 +288,7 @@ private:
     std::vector<kv::call_id> in_checkpoint_;           ///< Defragment
     std::vector<kv::call_id> snapshot_calls_;
     std::vector<kv::call_output> output_;
-    range_streams ranges_{keys_, output_};
+    range_streams ranges_{keys_, turns_, output_};
 };
 
 } // namespace conclave::etcd

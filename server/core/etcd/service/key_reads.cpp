@@ -3,12 +3,15 @@
 #include "server/core/etcd/kv/messages/answer_size.hpp"
 #include "server/core/etcd/service/locks/lock_service.hpp"
 #include "server/core/replica/containment.hpp"
+#include "server/core/rows/steps.hpp"
 
 #include <algorithm>
 #include <iterator>
 #include <utility>
 
 namespace conclave::etcd {
+
+// ---- barriers ----
 
 void key_reads::await_barrier(const kv::call& what) {
     waiting_size_ += what.request.size();
@@ -19,145 +22,212 @@ void key_reads::assign_barrier(std::uint64_t token) {
     asked_.emplace(token, std::exchange(unasked_, {}));
 }
 
-void key_reads::on_barrier(std::uint64_t token) {
-    auto confirmed = asked_.extract(token);
-    if (confirmed.empty()) {
-        return;
-    }
-    for (waiting_read& each : confirmed.mapped()) {
-        ready_.push_back(std::move(each));
-    }
-}
-
-void key_reads::begin(
-    const kv::state& keys, const kv::call& what, const kv::response_header& as, std::size_t& steps
-) {
-    if (try_park(what)) {
-        return;
-    }
-    if (untaken_size_ >= untaken_size_max) {
-        return await_turn(what);
-    }
-    const kv::error denied = keys.check_rights(what.what, what.user, what.request);
-    if (denied != kv::error::none) {
-        return answers_.push_back({what.id, {}, nullptr, denied});
-    }
-    kv::reading begun{keys, what.what, what.request, as};
-    if (advance(what.id, begun, steps)) {
-        return;
-    }
-    if (running_.size() == running_max) { // its turn comes later, from the beginning
-        return await_turn(what);
-    }
-    begun.own_request();
-    running_.push_back({what.id, std::move(begun)});
-}
-
-void key_reads::await_turn(const kv::call& what) {
-    waiting_size_ += what.request.size();
-    ready_.push_back({what.id, what.what, bytes{what.request}, bytes{what.user}});
-}
-
-void key_reads::work(const kv::state& keys, const kv::response_header& as, std::size_t& steps) {
-    while (can_begin(steps) && !resumed_.empty()) {
-        const waiting_read next = take_parked();
-        begin(keys, {next.from, next.what, next.request, false, next.user}, as, steps);
-    }
-    while (can_begin(steps) && !ready_.empty()) {
-        const waiting_read next = std::move(ready_.front());
-        ready_.pop_front();
-        waiting_size_ -= next.request.size();
-        begin(keys, {next.from, next.what, next.request, false, next.user}, as, steps);
-    }
-    while (steps > 0 && !running_.empty()) {
-        running_read next = std::move(running_.front());
-        running_.pop_front();
-        if (!advance(next.from, next.what, steps)) {
-            // The others come first, so that a shorter one need not wait for its end.
-            running_.push_back(std::move(next));
+void key_reads::on_barrier(std::uint64_t token, const kv::response_header& as) {
+    if (const auto confirmed = asked_.extract(token)) {
+        for (const waiting_read& each : confirmed.mapped()) {
+            waiting_size_ -= each.request.size();
+            begin(each.view(), as);
         }
     }
 }
 
+// ---- the beginning of a read ----
+
+void key_reads::begin(
+    const kv::call& what, const kv::response_header& as, bytes_view known_fields
+) {
+    const auto found = lanes_.find(what.id.connection);
+    const bool is_next =
+        found == lanes_.end() || (has_room(found->second) && found->second.untried.empty());
+    if (is_next && untaken_size_ < untaken_size_max && turns_.allowance(what.id.connection) != 0) {
+        try_read(what, as, known_fields);
+    } else {
+        add_waiting(&lane::untried, what, known_fields);
+    }
+}
+
+void key_reads::try_read(
+    const kv::call& what, const kv::response_header& as, bytes_view known_fields
+) {
+    const kv::error denied = keys_.check_rights(what.what, what.user, what.request);
+    if (denied != kv::error::none) {
+        return answers_.push_back({what.id, {}, nullptr, denied});
+    }
+    kv::reading begun{keys_, what.what, what.request, as};
+    if (what.what == kv::method::lease_leases || what.what == kv::method::lease_time_to_live) {
+        begun.set_lease_context(what.user, known_fields);
+    }
+    const auto describe = [&] {
+        return kv::summarize(what.what, what.request);
+    };
+    if (advance(what.id, begun, describe)) {
+        return;
+    }
+    lane& of = lanes_[what.id.connection];
+    if (!may_run_more(of)) { // its turn comes later, from the beginning
+        return add_waiting(&lane::long_ones, what, known_fields);
+    }
+    constexpr std::size_t key_size_max = 1024;
+    begun.own_request();
+    const bytes_view key = describe().key.substr(0, key_size_max);
+    of.running.push_back({what.id, std::move(begun), bytes{key}});
+    ++running_count_;
+    review(what.id.connection);
+}
+
+void key_reads::add_waiting(read_queue lane::*to, const kv::call& what, bytes_view known_fields) {
+    lane& of = lanes_[what.id.connection];
+    of.waiting_size += what.request.size();
+    (of.*to).emplace(
+        what.id.stream,
+        waiting_read{what.id, what.what, bytes{what.request}, bytes{what.user}, bytes{known_fields}}
+    );
+    review(what.id.connection);
+}
+
+// ---- turns ----
+
+/// Connections that get no turn keep their places before the others.
+void key_reads::work(const kv::response_header& as) {
+    std::vector<std::uint32_t> waiting = std::exchange(turn_order_, {});
+    std::erase_if(waiting, [&](std::uint32_t connection) {
+        if (turns_.allowance(connection) == 0) {
+            return false;
+        }
+        lane& of = lanes_.at(connection);
+        take_turn(connection, of, as);
+        of.is_listed = false;
+        review(connection);
+        return true;
+    });
+    turn_order_.insert(turn_order_.begin(), waiting.begin(), waiting.end());
+}
+
+/// Short reads come before most of the long ones' steps, so that they need not wait for their end.
+void key_reads::take_turn(std::uint32_t connection, lane& of, const kv::response_header& as) {
+    constexpr int piece_count_max = 5;
+    const auto may_begin = [&] {
+        return has_room(of) && untaken_size_ < untaken_size_max &&
+               turns_.allowance(connection) != 0;
+    };
+    const auto begin_first = [&](read_queue& from) {
+        const waiting_read next = std::move(from.extract(from.begin()).mapped());
+        of.waiting_size -= next.request.size();
+        try_read(next.view(), as, next.known_fields);
+    };
+    const bool has_worked = continue_one(of);
+    if (!of.long_ones.empty() && may_run_more(of) && may_begin()) {
+        begin_first(of.long_ones);
+    }
+    while (!of.untried.empty() && may_begin()) {
+        begin_first(of.untried);
+    }
+    for (int count = 1; has_worked && count < piece_count_max; ++count) {
+        if (turns_.allowance(connection) == 0 || !continue_one(of)) {
+            return;
+        }
+    }
+}
+
+/// @return false if no running read of the lane may continue
+bool key_reads::continue_one(lane& of) {
+    const bool may_add_large =
+        large_count_ < large_count_max && std::ranges::none_of(of.running, &running_read::is_large);
+    const auto next = std::ranges::find_if(of.running, [&](const running_read& each) {
+        return each.is_large || each.what.size() < small_size_max || may_add_large;
+    });
+    if (next == of.running.end()) {
+        return false;
+    }
+    if (!next->is_large && next->what.size() >= small_size_max) {
+        next->is_large = true;
+        ++large_count_;
+    }
+    if (advance(next->from, next->what, [&] { return kv::call_summary{next->key, false}; })) {
+        end_running(of, next);
+    } else {
+        of.running.splice(of.running.end(), of.running, next);
+    }
+    return true;
+}
+
+void key_reads::end_running(lane& of, std::list<running_read>::iterator which) {
+    large_count_ -= which->is_large ? 1 : 0;
+    --running_count_;
+    of.running.erase(which);
+}
+
 /// @return true if the read is over, and answered.
-bool key_reads::advance(kv::call_id of, kv::reading& read, std::size_t& steps) {
+bool key_reads::advance(kv::call_id of, kv::reading& read, call_turns::describer describe) {
+    std::size_t steps = steps_at_once_;
     bool is_finished = false;
     if (!contain("reading keys", [&] { is_finished = read.work(steps); })) {
         answers_.push_back({of, {}, nullptr, kv::error::internal});
         return true;
     }
-    if (is_finished) {
-        answer(of, read);
+    turns_.spend(of.connection, std::max<std::size_t>(steps_at_once_ - steps, 1), describe);
+    if (!is_finished) {
+        return false;
     }
-    return is_finished;
-}
-
-void key_reads::answer(kv::call_id to, kv::reading& finished) {
-    const kv::error failed = finished.failed();
+    const kv::error failed = read.failed();
     answers_.push_back(
-        {to, failed == kv::error::none ? finished.take_answer() : bytes{}, nullptr, failed}
+        {of, failed == kv::error::none ? read.take_answer() : bytes{}, nullptr, failed}
     );
     const std::size_t size = answers_.back().message.size();
     untaken_size_ += size;
-    if (unsent_size_max_ != 0 && size >= kv::large_answer_size && !is_inner(to)) {
-        backlog& of = backlogs_[to.connection];
-        of.sizes.emplace(to.stream, size);
-        of.size += size;
-        review(to.connection);
+    turns_.pay_answer(size, describe);
+    if (size >= kv::large_answer_size) {
+        turns_.spend(of.connection, size / rows::bytes_per_step, describe); // for sending it
     }
-}
-
-bool key_reads::try_park(const kv::call& what) {
-    const auto found = backlogs_.find(what.id.connection);
-    if (found == backlogs_.end() || found->second.size < unsent_size_max_) {
-        return false;
+    if (unsent_size_max_ != 0 && size >= kv::large_answer_size && !is_inner(of)) {
+        lane& to = lanes_[of.connection];
+        to.unsent.emplace(of.stream, size);
+        to.unsent_size += size;
     }
-    found->second.parked.emplace(
-        what.id.stream, waiting_read{what.id, what.what, bytes{what.request}, bytes{what.user}}
-    );
     return true;
 }
 
-/// Precondition: a connection is resumed.
-key_reads::waiting_read key_reads::take_parked() {
-    const std::uint32_t connection = *resumed_.begin();
-    auto& parked = backlogs_.at(connection).parked;
-    waiting_read next = std::move(parked.extract(parked.begin()).mapped());
-    review(connection);
-    return next;
+/// Restores the invariants of `lanes_` and `turn_order_` after a change of that lane.
+void key_reads::review(std::uint32_t connection) {
+    lane& of = lanes_.at(connection);
+    const bool has_waiting = !of.untried.empty() || !of.long_ones.empty();
+    if (!of.running.empty() || (has_waiting && has_room(of))) {
+        if (!std::exchange(of.is_listed, true)) {
+            turn_order_.push_back(connection);
+        }
+    } else if (!has_waiting && of.unsent.empty() && !of.is_listed) {
+        lanes_.erase(connection);
+    }
 }
 
+// ---- the end of a read ----
+
 void key_reads::on_sent(kv::call_id of) {
-    const auto found = backlogs_.find(of.connection);
-    if (found == backlogs_.end()) {
+    const auto found = lanes_.find(of.connection);
+    if (found == lanes_.end()) {
         return;
     }
-    if (const auto sent = found->second.sizes.extract(of.stream)) {
-        found->second.size -= sent.mapped();
+    if (const auto sent = found->second.unsent.extract(of.stream)) {
+        found->second.unsent_size -= sent.mapped();
     }
     review(of.connection);
 }
 
-/// Restores the invariants of `backlogs_` and `resumed_` after a change of that backlog.
-void key_reads::review(std::uint32_t connection) {
-    const backlog& of = backlogs_.at(connection);
-    if (of.size < unsent_size_max_ && !of.parked.empty()) {
-        resumed_.insert(connection);
-    } else {
-        resumed_.erase(connection);
-    }
-    if (of.size == 0 && of.parked.empty()) {
-        backlogs_.erase(connection);
-    }
-}
-
 void key_reads::forget(kv::call_id which) {
-    if (const auto found = backlogs_.find(which.connection); found != backlogs_.end()) {
-        found->second.parked.erase(which.stream);
+    if (const auto found = lanes_.find(which.connection); found != lanes_.end()) {
+        lane& of = found->second;
+        for (read_queue* const queue : {&of.untried, &of.long_ones}) {
+            if (const auto waiting = queue->extract(which.stream)) {
+                of.waiting_size -= waiting.mapped().request.size();
+            }
+        }
+        const auto running = std::ranges::find(of.running, which, &running_read::from);
+        if (running != of.running.end()) {
+            end_running(of, running);
+        }
         on_sent(which);
     }
-    std::erase_if(running_, [which](const running_read& each) { return each.from == which; });
-    const auto forget_in = [&](auto& reads) {
+    const auto forget_in = [&](std::vector<waiting_read>& reads) {
         std::erase_if(reads, [&](const waiting_read& each) {
             const bool goes = each.from == which;
             waiting_size_ -= goes ? each.request.size() : 0;
@@ -165,7 +235,6 @@ void key_reads::forget(kv::call_id which) {
         });
     };
     forget_in(unasked_);
-    forget_in(ready_);
     for (auto& [token, reads] : asked_) {
         forget_in(reads);
     }
@@ -175,6 +244,11 @@ void key_reads::take_output(std::vector<kv::call_output>& into) {
     std::move(answers_.begin(), answers_.end(), std::back_inserter(into));
     answers_.clear();
     untaken_size_ = 0;
+}
+
+std::size_t key_reads::waiting_size_of(std::uint32_t connection) const {
+    const auto found = lanes_.find(connection);
+    return found != lanes_.end() ? found->second.waiting_size : 0;
 }
 
 } // namespace conclave::etcd

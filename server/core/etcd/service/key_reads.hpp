@@ -3,28 +3,38 @@
 
 #include "server/core/etcd/kv/messages/call.hpp"
 #include "server/core/etcd/kv/state/reading.hpp"
+#include "server/core/etcd/service/call_turns.hpp"
+
+#include <conclave/types.hpp>
 
 #include <cstdint>
-#include <deque>
+#include <list>
 #include <map>
-#include <set>
 #include <vector>
-
-#include "conclave/types.hpp"
 
 namespace conclave::etcd {
 
 /// A read waits for a barrier, so that it sees every write that was acknowledged before it, then
-/// for its turn. A small one is answered at once; of large ones a few are carried out at a time, in
-/// parts, because each needs memory for its answer. For the same reason a read is parked while its
+/// for the turn of its connection. A short one is answered at once, and long ones in parts.
+///
+/// Answers need memory. So only a few may grow large at a time, and no read begins while its
 /// connection has too many unsent answers.
 ///
 /// Invariant: a read is in one of these places.
 /// Owner: the service; core thread only.
 class key_reads {
 public:
-    /// See `key_settings::unsent_answers_max`.
-    explicit key_reads(std::size_t unsent_size_max) : unsent_size_max_(unsent_size_max) {}
+    /// `keys` and `turns` must outlive this. See `key_settings` for the others.
+    key_reads(
+        const kv::state& keys,
+        call_turns& turns,
+        std::size_t steps_at_once,
+        std::size_t unsent_size_max
+    )
+        : keys_(keys)
+        , turns_(turns)
+        , steps_at_once_(steps_at_once)
+        , unsent_size_max_(unsent_size_max) {}
 
     /// The read waits for the next barrier.
     void await_barrier(const kv::call& what);
@@ -36,23 +46,17 @@ public:
     void assign_barrier(std::uint64_t token);
 
     /// Every write that was committed before the barrier is carried out.
-    void on_barrier(std::uint64_t token);
+    /// `as`: the header of the answers.
+    void on_barrier(std::uint64_t token, const kv::response_header& as);
 
-    /// Answers the read if that takes no more than `steps`; continues with it in `work` otherwise.
-    /// `as`: the header of the answer.
-    void begin(
-        const kv::state& keys,
-        const kv::call& what,
-        const kv::response_header& as,
-        std::size_t& steps
-    );
+    /// Answers the read if it is short and may begin; continues with it in `work` otherwise.
+    /// `known_fields`: see `kv::reading::set_lease_context`.
+    void begin(const kv::call& what, const kv::response_header& as, bytes_view known_fields = {});
 
-    /// Begins reads whose turn has come, and continues with those under way.
-    void work(const kv::state& keys, const kv::response_header& as, std::size_t& steps);
+    /// Gives the connections their turns.
+    void work(const kv::response_header& as);
 
-    [[nodiscard]] bool has_work() const {
-        return !running_.empty() || !ready_.empty() || !resumed_.empty();
-    }
+    [[nodiscard]] bool has_work() const { return !turn_order_.empty(); }
 
     /// The answer to that call counts no longer against its connection.
     void on_sent(kv::call_id of);
@@ -62,12 +66,19 @@ public:
 
     void take_output(std::vector<kv::call_output>& into);
 
-    /// Bytes of requests that wait. Parked ones do not count: one client must not stop the others.
+    /// Bytes of the requests that wait for a barrier.
     [[nodiscard]] std::size_t waiting_size() const { return waiting_size_; }
 
+    /// Bytes of the requests of a connection that wait for its turn.
+    [[nodiscard]] std::size_t waiting_size_of(std::uint32_t connection) const;
+
 private:
-    /// Large reads at a time.
-    static constexpr std::size_t running_max = 4;
+    static constexpr std::size_t running_max = 256;
+    static constexpr std::size_t running_per_connection_max = 4;
+
+    /// Only so many running reads may hold more than `small_size_max` bytes.
+    static constexpr std::size_t large_count_max = 4;
+    static constexpr std::size_t small_size_max = std::size_t{256} << 10U;
 
     /// Bytes of answers from which on no read begins before `take_output`. The network can limit
     /// the unsent answers of all connections only once it has them.
@@ -78,43 +89,64 @@ private:
         kv::method what{};
         bytes request;
         bytes user;
+        bytes known_fields{};
+
+        [[nodiscard]] kv::call view() const { return {from, what, request, false, user}; }
     };
+
+    using read_queue = std::map<std::uint32_t, waiting_read>; ///< by stream
 
     struct running_read {
         kv::call_id from;
         kv::reading what;
+        bytes key; ///< its first bytes, for the profile and the budgets
+        bool is_large = false;
     };
 
-    [[nodiscard]] bool advance(kv::call_id of, kv::reading& read, std::size_t& steps);
-
-    /// The large answers of a connection that are not sent, and the reads that wait for them.
-    struct backlog {
-        std::map<std::uint32_t, std::size_t> sizes; ///< by stream
-        std::size_t size = 0;
-        std::map<std::uint32_t, waiting_read> parked; ///< by stream
+    /// The reads and the answers of one connection.
+    struct lane {
+        read_queue untried;
+        read_queue long_ones; ///< they wait for a place among the running ones
+        std::size_t waiting_size = 0;
+        std::list<running_read> running;               ///< in the order of their turns
+        std::map<std::uint32_t, std::size_t> unsent{}; ///< the sizes of large answers, by stream
+        std::size_t unsent_size = 0;
+        bool is_listed = false; ///< in `turn_order_`
     };
 
-    void answer(kv::call_id to, kv::reading& finished);
+    void try_read(const kv::call& what, const kv::response_header& as, bytes_view known_fields);
+    void add_waiting(read_queue lane::*to, const kv::call& what, bytes_view known_fields);
+    void take_turn(std::uint32_t connection, lane& of, const kv::response_header& as);
+    [[nodiscard]] bool continue_one(lane& of);
+    void end_running(lane& of, std::list<running_read>::iterator which);
+    [[nodiscard]] bool advance(kv::call_id of, kv::reading& read, call_turns::describer describe);
 
-    [[nodiscard]] bool can_begin(std::size_t steps) const {
-        return steps > 0 && running_.size() < running_max && untaken_size_ < untaken_size_max;
+    [[nodiscard]] bool has_room(const lane& in) const {
+        return unsent_size_max_ == 0 || in.unsent_size < unsent_size_max_;
     }
 
-    [[nodiscard]] bool try_park(const kv::call& what);
-    [[nodiscard]] waiting_read take_parked();
-    void await_turn(const kv::call& what);
+    [[nodiscard]] bool may_run_more(const lane& in) const {
+        return in.running.size() < running_per_connection_max && running_count_ < running_max;
+    }
+
     void review(std::uint32_t connection);
 
+    const kv::state& keys_;
+    call_turns& turns_;
+    std::size_t steps_at_once_;
     std::size_t unsent_size_max_;
-    std::map<std::uint32_t, backlog> backlogs_; ///< by connection; none is empty
-    std::set<std::uint32_t> resumed_;           ///< connections with room and with parked reads
+
     std::vector<waiting_read> unasked_;
     std::map<std::uint64_t, std::vector<waiting_read>> asked_; ///< by the token of their barrier
-    std::deque<waiting_read> ready_;
-    std::deque<running_read> running_;
+    std::size_t waiting_size_ = 0;
+
+    std::map<std::uint32_t, lane> lanes_;   ///< by connection; none is empty, unless it is listed
+    std::vector<std::uint32_t> turn_order_; ///< of the connections that may have work
+    std::size_t running_count_ = 0;
+    std::size_t large_count_ = 0;
+
     std::vector<kv::call_output> answers_;
     std::size_t untaken_size_ = 0; ///< of `answers_`
-    std::size_t waiting_size_ = 0;
 };
 
 } // namespace conclave::etcd

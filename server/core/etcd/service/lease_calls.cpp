@@ -86,8 +86,9 @@ void key_calls::take_late_answers() {
 
 void key_calls::answer_about(const lease_questions::question& asked, const lease_answer& answered) {
     // A time to live beyond a century is exact here only.
-    const auto known = keys_.find_lease(asked.lease);
-    const std::int64_t granted = answered.ttl != 0 && known ? known->ttl : answered.ttl;
+    const bool is_cut = std::chrono::seconds{answered.ttl} == lease_registry::timeout_max;
+    const auto known = is_cut ? keys_.find_lease(asked.lease) : std::nullopt;
+    const std::int64_t granted = known ? known->ttl : answered.ttl;
     using purpose = lease_questions::purpose;
     if (asked.what == purpose::renewal) {
         kv::lease_keep_alive_response renewed;
@@ -95,33 +96,21 @@ void key_calls::answer_about(const lease_questions::question& asked, const lease
         renewed.ttl = granted;
         output_.push_back({asked.from, with_header(kv::encode(renewed)), nullptr, std::nullopt});
     } else if (asked.what == purpose::list) {
-        const kv::error denied = keys_.check_rights(method::lease_leases, asked.user, {});
-        if (denied != kv::error::none) {
-            return end(asked.from, denied);
-        }
-        kv::lease_leases_response all;
-        keys_.for_each_lease([&](const kv::granted_lease& each) {
-            all.leases.push_back({each.id.value});
-        });
-        answer(asked.from, kv::encode(all));
+        reads_.begin({asked.from, method::lease_leases, {}, false, asked.user}, header());
     } else {
         kv::lease_time_to_live_response told;
-        std::vector<bytes> keys;
         told.id = asked.lease.value;
         told.ttl = answered.ttl == 0 ? -1 : answered.remaining;
         told.granted_ttl = granted;
-        if (asked.what == purpose::time_to_live_and_keys) {
-            // Keys may have been attached since the call was admitted.
-            const bytes request = kv::encode(kv::lease_time_to_live_request{told.id, true});
-            const kv::error denied =
-                keys_.check_rights(method::lease_time_to_live, asked.user, request);
-            if (denied != kv::error::none) {
-                return end(asked.from, denied);
-            }
-            keys_.for_each_key_of(asked.lease, [&](bytes_view key) { keys.emplace_back(key); });
-            told.keys.assign(keys.begin(), keys.end());
+        if (asked.what != purpose::time_to_live_and_keys) {
+            return answer(asked.from, kv::encode(told));
         }
-        answer(asked.from, kv::encode(told));
+        const bytes request = kv::encode(kv::lease_time_to_live_request{told.id, true});
+        reads_.begin(
+            {asked.from, method::lease_time_to_live, request, false, asked.user},
+            header(),
+            kv::encode(told)
+        );
     }
 }
 
@@ -133,12 +122,25 @@ void key_calls::on_lease_questions(
     leases_.receive(from, what, now);
 }
 
-// NOLINTNEXTLINE(performance-unnecessary-value-param): its elements are moved
+/// A long order or entry can take longer than a lease lives. The renewal of a lease that no order
+/// ends does not wait for it, neither here nor at the server that has asked.
+void key_calls::answer_renewals_early(std::uint64_t token, time_point now) {
+    const auto may_end = [this](kv::lease_id each) {
+        return owner_.is_being_revoked(each);
+    };
+    send_answers(leases_.answer_renewals(token, now, may_end), zxid{});
+}
+
 void key_calls::send_answers(std::vector<lease_registry::addressed_answers> all) {
+    send_answers(std::move(all), owner_.orders_finished_up_to());
+}
+
+/// `at`: the answers wait at their server until the orders up to there are finished.
+// NOLINTNEXTLINE(performance-unnecessary-value-param): its elements are moved
+void key_calls::send_answers(std::vector<lease_registry::addressed_answers> all, zxid at) {
     const replica::ensemble_place place = host_.place();
     for (auto& [to, answers] : all) {
-        lease_answers_message message{
-            place.current, owner_.orders_finished_up_to(), std::move(answers)};
+        lease_answers_message message{place.current, at, std::move(answers)};
         if (to == server_.self) {
             on_lease_answers(message);
         } else {

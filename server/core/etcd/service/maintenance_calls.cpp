@@ -57,7 +57,6 @@ bool key_calls::prefers_barrier(const kv::call& what) {
 }
 
 void key_calls::begin_maintenance_call(const kv::call& what) {
-    std::size_t steps = settings_.steps_at_once;
     switch (what.what) {
     case method::alarm:
         return begin_alarm_call(what);
@@ -67,7 +66,7 @@ void key_calls::begin_maintenance_call(const kv::call& what) {
             kv::encode(kv::hash_response{{}, static_cast<std::uint32_t>(keys_.digest().low)})
         );
     case method::hash_kv:
-        return reads_.begin(keys_, what, header(), steps);
+        return reads_.begin(what, header());
     case method::snapshot:
         return snapshot_calls_.push_back(what.id);
     case method::move_leader:

@@ -6,6 +6,7 @@
 #include "server/core/etcd/kv/state/call_summary.hpp"
 #include "server/core/etcd/service/member_change.hpp"
 #include "server/core/etcd/service/service.hpp"
+#include "server/core/rows/steps.hpp"
 
 #include <conclave/assert.hpp>
 #include <conclave/log_line.hpp>
@@ -20,6 +21,9 @@ using kv::method;
 
 namespace {
 
+/// `kv::state` counts a key as one step, also if it writes it, which takes longer.
+constexpr std::size_t steps_per_key = 3;
+
 /// The order is a compaction whose client waits for the space.
 bool is_physical(const kv::order& what) {
     if (what.what != method::compact) {
@@ -27,6 +31,10 @@ bool is_physical(const kv::order& what) {
     }
     const auto asked = kv::decode<kv::compaction_request>(what.request);
     return asked && asked->physical;
+}
+
+kv::lease_id lease_revoked_by(bytes_view request) {
+    return kv::lease_id{kv::decode<kv::lease_request>(request).value_or(kv::lease_request{}).id};
 }
 
 std::uint64_t client_number(kv::call_id of) {
@@ -99,7 +107,7 @@ bool service::changes_members(const replica::forwarded_request& request) const {
     return is_member_change(method_of(request)) && !host_.place().is_alone;
 }
 
-void service::prepare(const replica::write_request& asked) {
+bool service::prepare(const replica::write_request& asked) {
     if (!changes_members(asked.request)) {
         host_.propose(asked, encode_decision(decide(asked)));
     } else if (auto next = plan_members(asked)) {
@@ -107,6 +115,7 @@ void service::prepare(const replica::write_request& asked) {
     } else {
         host_.propose(asked, encode_decision(next.error()));
     }
+    return true;
 }
 
 /// Nothing but the order goes into the log, unless it cannot be carried out at this time.
@@ -131,8 +140,7 @@ decision service::decide(const replica::write_request& asked) {
         break;
     }
     if (what == method::lease_revoke) {
-        const auto lease = kv::decode<kv::lease_request>(body);
-        calls_.mark_closing(kv::lease_id{lease ? lease->id : 0});
+        calls_.mark_closing(*proposed_revocations_.insert(lease_revoked_by(body)));
     }
     return kv::order{kv::rules_of(what), what, caller_of(asked.request), body};
 }
@@ -211,7 +219,7 @@ void service::propose_beginning_of_keys() {
 /// An order of the server itself. No call waits for it, so it needs no place among the own writes.
 void service::propose_order(method what, bytes_view request) {
     const kv::order own{kv::rules_of(what), what, kv::server_caller, request};
-    host_.propose_own(*this, nullptr, encode_decision(own));
+    host_.propose_own(encode_decision(own));
 }
 
 // ---- committed ----
@@ -246,22 +254,40 @@ void service::apply_order(const zab::entry& committed, const kv::order& what, kv
     if (has_started && what.what == method::lease_revoke && committed.from.sequence == 0) {
         note_lease_expiry(what.request);
     }
+    if (what.what == method::lease_revoke && committed.from.sequence != 0) {
+        proposed_revocations_.extract(lease_revoked_by(what.request));
+    }
     quota_.on_order(what);
     // At the start no client waits.
-    std::size_t steps =
-        !has_started ? std::numeric_limits<std::size_t>::max() : settings_.steps_at_once;
+    const std::size_t granted = !has_started ? rows::unlimited_steps : settings_.steps_at_once;
+    std::size_t steps = granted;
     const bool wants_answer = from != kv::call_id{};
-    unfinished_order order{committed.at, from, what.what, is_physical(what)};
+    unfinished_order order{committed.at, from, what.what, is_physical(what), committed.from.server};
     if (has_started && what.rules >= kv::rules_of_access && !keys_.access().has_begun()) {
         log(log_level::info,
             "etcd users or alarms in use: versions without them cannot join any more");
         host_.request_checkpoint(
         ); // so that an earlier version refuses the data with a clear message
     }
-    if (auto result = keys_.apply(committed.at, what, wants_answer, steps)) {
-        finish_order(order, *std::move(result));
+    const auto describe = [&] {
+        return kv::summarize(what.what, what.request);
+    };
+    std::size_t cost = what.request.size() / rows::bytes_per_step;
+    auto result = keys_.apply(committed.at, what, wants_answer, steps);
+    order.step_count = granted - steps;
+    if (result) {
+        rows::spend(host_.turns().applying_steps(), finish_order(order, *std::move(result)));
     } else {
-        unfinished_orders_.push_back(order);
+        order.key = describe().key.substr(0, replica::load_profile::prefix_size_max);
+        if (what.what == method::lease_revoke) {
+            order.revoked = *revocations_.insert(lease_revoked_by(what.request));
+        }
+        unfinished_orders_.push_back(std::move(order));
+    }
+    if (has_started) {
+        cost += steps_per_key * (granted - steps);
+        rows::spend(host_.turns().applying_steps(), cost);
+        calls_.turns().charge(from, committed.from.server, cost, describe);
     }
 }
 
@@ -269,19 +295,32 @@ void service::on_members_changed(replica::own_write& own) {
     calls_.on_members_changed(call_of(own), method_of(own.request), own.request.body);
 }
 
-/// Takes more steps if orders arrive faster than they are finished.
+/// Takes more steps if orders arrive faster than they are finished. Only a follower can have more
+/// than half of the limit without clients of its own, and nothing else bounds its backlog.
 void service::continue_orders() {
     constexpr std::size_t size_per_step = 1024;
-    std::size_t steps = settings_.steps_at_once + keys_.unfinished_size() / size_per_step;
+    const std::size_t size = keys_.unfinished_size();
+    const std::size_t excess = size - std::min(size, settings_.unfinished_size_max / 2);
+    std::size_t steps = settings_.steps_at_once + excess / size_per_step +
+                        std::min(size / size_per_step, 2 * settings_.steps_at_once);
     while (!unfinished_orders_.empty() && steps > 0) {
+        const std::size_t granted = steps;
         auto finished = keys_.work(steps);
+        unfinished_order& first = unfinished_orders_.front();
+        first.step_count += granted - steps;
+        calls_.turns().charge(first.from, first.origin, steps_per_key * (granted - steps), [&] {
+            return kv::call_summary{first.key, true};
+        });
         if (!finished) {
             return;
         }
-        const unfinished_order order = unfinished_orders_.front();
+        const unfinished_order order = std::move(unfinished_orders_.front());
         CONCLAVE_ASSERT(order.at == finished->at);
         unfinished_orders_.pop_front();
-        finish_order(order, std::move(finished->result));
+        if (order.what == method::lease_revoke) {
+            revocations_.erase(revocations_.find(order.revoked));
+        }
+        rows::spend(steps, finish_order(order, std::move(finished->result)) / steps_per_key);
         host_.on_entry_finished(*this);
         calls_.on_applied(now_.monotonic);
     }
@@ -296,15 +335,21 @@ zxid service::orders_finished_up_to() const {
                                       : zxid{unfinished_orders_.front().at.value - 1};
 }
 
-void service::finish_order(const unfinished_order& which, kv::outcome result) {
+/// @return the steps that its watches have taken
+std::size_t service::finish_order(const unfinished_order& which, kv::outcome result) {
     if (!host_.place().has_started) {
-        return calls_.on_replayed_order(result, now_.monotonic);
+        calls_.on_replayed_order(result, now_.monotonic);
+        return 0;
     }
+    constexpr std::size_t sweep_steps_per_change = 4;
+    last_call_ = now_.monotonic;
+    sweep_debt_ =
+        keys_.has_to_sweep() ? sweep_debt_ + sweep_steps_per_change * which.step_count : 0;
     if (which.what == method::begin) {
         host_.request_checkpoint(
         ); // so that an earlier version refuses the data with a clear message
     }
-    calls_.on_finished_order(
+    return calls_.on_finished_order(
         {which.from, which.what, which.is_physical, std::move(result)}, now_.monotonic
     );
 }

@@ -33,7 +33,8 @@ void range_streams::begin(
             what.id,
             {keys_, what.what, what.request, as},
             asked > 0 ? asked : keys_.revision(),
-            now};
+            now,
+            bytes{kv::summarize(what.what, what.request).key}};
         begun.read.own_request();
         end = advance(begun, 1); // the first step fixes the revision
         if (!end) {
@@ -65,8 +66,9 @@ bool range_streams::has_work() const {
 }
 
 void range_streams::work(std::size_t steps) {
-    const auto next =
-        std::ranges::find_if(streams_, [this](const stream& each) { return can_continue(each); });
+    const auto next = std::ranges::find_if(streams_, [this](const stream& each) {
+        return can_continue(each) && turns_.allowance(each.id.connection) != 0;
+    });
     if (next == streams_.end()) {
         return;
     }
@@ -82,6 +84,10 @@ std::optional<kv::error> range_streams::advance(stream& which, std::size_t steps
     if (which.revision < keys_.compacted()) {
         return kv::error::compacted;
     }
+    const auto describe = [&] {
+        return kv::call_summary{which.key, false};
+    };
+    turns_.spend(which.id.connection, steps, describe);
     bool is_finished = false;
     if (!contain("reading keys", [&] { is_finished = which.read.work(steps); })) {
         return kv::error::internal;
@@ -99,6 +105,7 @@ std::optional<kv::error> range_streams::advance(stream& which, std::size_t steps
         kv::append_field(message, range_response_field, bytes_view{which.part});
         which.part.clear();
         which.unsent_size += message.size();
+        turns_.pay_answer(message.size(), describe);
         output_.push_back({which.id, std::move(message), nullptr, std::nullopt});
     }
     return is_finished ? std::optional{kv::error::none} : std::nullopt;

@@ -4,6 +4,7 @@
 #include "server/core/etcd/kv/messages/call.hpp"
 #include "server/core/etcd/kv/messages/call_shares.hpp"
 #include "server/core/etcd/kv/state/reading.hpp"
+#include "server/core/etcd/service/call_turns.hpp"
 #include "server/core/replica/instant.hpp"
 
 #include <chrono>
@@ -25,9 +26,9 @@ public:
     /// At `count_max`, a stream whose client has taken nothing for so long gives way to a new one.
     static constexpr std::chrono::seconds silence_max{5};
 
-    /// Both must outlive this.
-    range_streams(const kv::state& keys, std::vector<kv::call_output>& output)
-        : keys_(keys), output_(output) {}
+    /// All three must outlive this.
+    range_streams(const kv::state& keys, call_turns& turns, std::vector<kv::call_output>& output)
+        : keys_(keys), turns_(turns), output_(output) {}
 
     /// Precondition: rights are checked, and a linearizable call has passed its barrier.
     void begin(const kv::call& what, const kv::response_header& as, replica::time_point now);
@@ -37,7 +38,7 @@ public:
 
     [[nodiscard]] bool has_work() const;
 
-    /// Continues the stream that has waited longest.
+    /// Continues the stream that has waited longest, of those whose connection has its turn.
     void work(std::size_t steps);
 
 private:
@@ -46,6 +47,7 @@ private:
         kv::reading read;
         std::int64_t revision{};
         replica::time_point taken_at{}; ///< when it began, or its client last took a part
+        bytes key{};                    ///< the first one, for the profile and the budgets
         bytes part{};
         std::size_t unsent_size{};
     };
@@ -60,6 +62,7 @@ private:
     [[nodiscard]] std::size_t collected_size() const;
 
     const kv::state& keys_;
+    call_turns& turns_;
     std::vector<kv::call_output>& output_;
     std::list<stream> streams_;
     kv::call_shares shares_;

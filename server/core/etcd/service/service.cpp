@@ -1,5 +1,7 @@
 #include "server/core/etcd/service/service.hpp"
 
+#include "server/core/rows/steps.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -30,17 +32,25 @@ service::service(
 
 // ---- calls ----
 
-void service::on_calls(std::span<const kv::call> calls, replica::instant now) {
+std::size_t service::on_calls(std::span<const kv::call> calls, replica::instant now) {
     host_.begin_input(now);
-    for (const kv::call& each : calls) {
-        ++call_counts_[static_cast<std::size_t>(each.what)];
-        calls_.begin(each, now.monotonic);
+    last_call_ = now.monotonic;
+    std::size_t count = 0;
+    for (; count < calls.size() && (count == 0 || calls_.wants(calls[count])); ++count) {
+        const kv::call& next = calls[count];
+        if (count == 0) {
+            calls_.turns().open(next);
+        }
+        ++call_counts_[static_cast<std::size_t>(next.what)];
+        calls_.begin(next, now.monotonic);
     }
     host_.end_input();
+    return count;
 }
 
 void service::on_call_message(kv::call_id from, bytes_view message, replica::instant now) {
     host_.begin_input(now);
+    calls_.turns().spend_on_message(from.connection, message.size());
     calls_.receive(from, message, now.monotonic);
 }
 
@@ -97,8 +107,25 @@ std::uint16_t service::peer_version_needed() const {
 
 // ---- work in parts ----
 
+bool service::is_sweep_due() const {
+    return sweep_due_ <= now_.monotonic && keys_.has_to_sweep();
+}
+
+/// A server with many writes takes no pause, or its history would grow faster than it is removed.
+void service::sweep() {
+    constexpr std::chrono::milliseconds idle_after{100};
+    std::size_t steps = settings_.steps_at_once;
+    if (!keys_.sweep(steps)) {
+        calls_.on_swept();
+    }
+    rows::spend(sweep_debt_, settings_.steps_at_once);
+    if (sweep_debt_ == 0 && now_.monotonic < last_call_ + idle_after) {
+        sweep_due_ = now_.monotonic + settings_.sweep_pause;
+    }
+}
+
 bool service::has_work() const {
-    const bool has_long_work = !unfinished_orders_.empty() || keys_.has_to_sweep();
+    const bool has_long_work = !unfinished_orders_.empty() || is_sweep_due();
     return (has_long_work && host_.has_room_for_long_work()) || calls_.has_work();
 }
 
@@ -108,11 +135,8 @@ void service::work() {
         continue_orders();
     }
     calls_.work(now_.monotonic);
-    if (has_room && keys_.has_to_sweep()) {
-        std::size_t steps = settings_.steps_at_once;
-        if (!keys_.sweep(steps)) {
-            calls_.on_swept();
-        }
+    if (has_room && is_sweep_due()) {
+        sweep();
     }
 }
 
@@ -140,6 +164,7 @@ void service::before_resending(replica::new_contact why) {
     const bool is_new_epoch = why == replica::new_contact::epoch;
     if (is_new_epoch) {
         keys_begun_in_ = {};
+        proposed_revocations_.clear();
         const cluster_id cluster = cluster_id_of(host_.history().password_key().value());
         calls_.begin_epoch(host_.place().current, cluster, now_.monotonic);
     }
@@ -160,6 +185,13 @@ void service::on_applied() {
 void service::on_barrier(std::uint64_t token, std::uint64_t subject, bool /*is_confirmed*/) {
     const zxid at = host_.history().last_applied().at;
     calls_.on_barrier({token, static_cast<barrier_use>(subject), at}, now_.monotonic);
+}
+
+void service::on_barrier_confirmed(std::uint64_t token, std::uint64_t subject) {
+    if (static_cast<barrier_use>(subject) == barrier_use::lease_questions &&
+        host_.place().is_leading) {
+        calls_.answer_renewals_early(token, now_.monotonic);
+    }
 }
 
 /// A checkpoint that is requested while none runs begins in the same batch.
@@ -195,6 +227,7 @@ void service::propose_due() {
 time_point service::next_deadline(time_point latest) const {
     const auto proposal = host_.may_propose() ? calls_.next_proposal(host_.expiry()) : std::nullopt;
     const auto other = calls_.next_deadline(host_.place().leaderless_since);
+    latest = sweep_due_ > now_.monotonic ? std::min(latest, sweep_due_) : latest;
     return std::min({latest, proposal.value_or(latest), other.value_or(latest)});
 }
 

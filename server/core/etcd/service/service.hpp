@@ -33,8 +33,10 @@ public:
 
     // ---- calls ----
 
-    /// Begins calls, which come in any order. Each gets outputs until one of them ends it.
-    void on_calls(std::span<const kv::call> calls, replica::instant now);
+    /// Begins calls of one connection, which come in any order: the first, and the following ones
+    /// as long as `wants_call` holds. Each gets outputs until one of them ends it.
+    /// @return how many it has begun
+    std::size_t on_calls(std::span<const kv::call> calls, replica::instant now);
 
     /// The client of a stream has sent one more message. No effect if the stream is over.
     void on_call_message(kv::call_id from, bytes_view message, replica::instant now);
@@ -45,6 +47,13 @@ public:
     /// The client has given up, or its time is over. To be called for calls that have not ended.
     void on_call_gone(kv::call_id gone, replica::instant now);
 
+    /// No more calls will come, and `on_call_gone` was called for those that had not ended.
+    void on_connection_closed(std::uint32_t connection) { calls_.turns().close(connection); }
+
+    void set_budget(bytes_view prefix, const replica::budget_limits& limits) {
+        calls_.set_budget(prefix, limits);
+    }
+
     /// The name that the token or certificate of a call proves, for operators; empty: none.
     [[nodiscard]] bytes user_of(const kv::call& what) const { return calls_.user_of(what); }
 
@@ -52,8 +61,14 @@ public:
     [[nodiscard]] std::vector<kv::password_task> take_password_tasks();
     void on_password_result(const kv::password_result& done, replica::instant now);
 
-    /// False while no more calls should be begun, because too much is in flight. Ask again after
-    /// each `take_outputs`.
+    /// False while the call or the message should wait, because its connection has had its turn or
+    /// too much is in flight. Ask again after each `take_outputs`. Streams always may begin, and
+    /// their messages never wait for calls.
+    [[nodiscard]] bool wants_call(const kv::call& what) const { return calls_.wants(what); }
+
+    [[nodiscard]] bool wants_message(kv::call_id from) const { return calls_.wants_message(from); }
+
+    /// False while so much is in flight that the large writes of all clients wait.
     [[nodiscard]] bool wants_calls() const;
 
     /// The Snapshot calls that were admitted. The owner answers them from a checkpoint.
@@ -79,6 +94,10 @@ public:
 
     [[nodiscard]] const lease_registry& leases() const { return calls_.leases(); }
 
+    [[nodiscard]] const replica::prefix_budgets& budgets() const {
+        return calls_.turns().budgets();
+    }
+
     [[nodiscard]] const expired_leases& expired() const { return expired_; }
 
     /// By `kv::method`, since the start or the last reset.
@@ -97,11 +116,17 @@ private:
         kv::call_id from; ///< all zero: no client of this server
         kv::method what{};
         bool is_physical = false; ///< a compaction whose client waits for the space
+        server_id origin{};
+        bytes key{};                ///< its first bytes, for the profile
+        kv::lease_id revoked{};     ///< 0: none
+        std::size_t step_count = 0; ///< so far
     };
 
     // service.cpp
     [[nodiscard]] rows::digest digest() const override;
     void save() override;
+    [[nodiscard]] bool is_sweep_due() const;
+    void sweep();
     void on_checkpoint(bool succeeded) override;
     [[nodiscard]] std::uint16_t peer_version_needed() const override;
     [[nodiscard]] bool is_full() const override;
@@ -112,6 +137,7 @@ private:
     void after_resending(replica::new_contact why) override;
     void on_applied() override;
     void on_barrier(std::uint64_t token, std::uint64_t subject, bool is_confirmed) override;
+    void on_barrier_confirmed(std::uint64_t token, std::uint64_t subject) override;
     void end_batch() override;
     void on_tick() override;
     void propose_due() override;
@@ -125,7 +151,7 @@ private:
     [[nodiscard]] bool refuses_order(kv::method what, bytes_view request) const;
     [[nodiscard]] bool takes(const replica::forwarded_request& request) const override;
     [[nodiscard]] bool changes_members(const replica::forwarded_request& request) const override;
-    void prepare(const replica::write_request& asked) override;
+    [[nodiscard]] bool prepare(const replica::write_request& asked) override;
     [[nodiscard]] decision decide(const replica::write_request& asked);
     [[nodiscard]] result<zab::membership, verdict> plan_members(const replica::write_request& asked
     );
@@ -137,7 +163,12 @@ private:
     void apply_order(const zab::entry& committed, const kv::order& what, kv::call_id from);
     void on_members_changed(replica::own_write& own) override;
     void continue_orders();
-    void finish_order(const unfinished_order& which, kv::outcome result);
+    std::size_t finish_order(const unfinished_order& which, kv::outcome result);
+
+    [[nodiscard]] bool is_being_revoked(kv::lease_id which) const {
+        return revocations_.contains(which) || proposed_revocations_.contains(which);
+    }
+
     [[nodiscard]] std::optional<zxid> oldest_unfinished() const override;
     [[nodiscard]] zxid orders_finished_up_to() const;
     void note_lease_expiry(bytes_view revocation);
@@ -150,7 +181,14 @@ private:
     key_calls calls_;
     key_quota quota_{keys_, keys_.used(), calls_.leases(), settings_.quota};
     std::deque<unfinished_order> unfinished_orders_;
+    std::multiset<kv::lease_id> revocations_;          ///< among those
+    std::multiset<kv::lease_id> proposed_revocations_; ///< by this leader, and not applied
     epoch keys_begun_in_; ///< in which this leader has proposed the first order
+
+    // See `key_settings::sweep_pause`.
+    time_point last_call_{}; ///< or the last order
+    time_point sweep_due_{};
+    std::size_t sweep_debt_ = 0; ///< steps that follow without a pause, for the latest writes
 
     // For operators.
     std::array<std::int64_t, kv::method_numbers> call_counts_{};

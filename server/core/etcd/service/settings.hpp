@@ -24,11 +24,19 @@ struct key_settings {
     /// Bytes of large answers that a connection has not reported as sent, from which on its reads
     /// wait (`kv::large_answer_size`). 0: no limit, for hosts that report nothing.
     std::size_t unsent_answers_max = 0;
-    /// Bytes of orders that wait for a long one, from which on no more calls are begun.
+    /// Bytes of one connection's calls that wait for its turn, from which on it begins no more.
+    std::size_t waiting_size_per_connection_max = std::size_t{4} << 20U;
+    /// Bytes of all calls that wait for a budget. One connection may have a quarter of them.
+    std::size_t delayed_size_max = std::size_t{512} << 20U;
+
+    /// Bytes of orders that wait for a long one, from which on no more writes are begun.
     std::size_t unfinished_size_max = std::size_t{16} << 20U;
     /// Steps of work on the keys of etcd clients in one go. One takes about a microsecond, and
     /// other clients wait meanwhile.
     std::size_t steps_at_once = 100;
+    /// While clients make calls, old revisions are removed with such a pause after each piece,
+    /// which leaves the CPU to the threads that these calls need.
+    std::chrono::microseconds sweep_pause{};
 };
 
 } // namespace conclave::etcd

@@ -17,40 +17,92 @@ transaction decode_or_stop(const zab::entry& committed) {
     return *std::move(what);
 }
 
-/// Takes the transaction of a write that another server prepared from the entry.
-void take_decision(const replica::own_write& request, transaction decided) {
-    write_notes& notes = notes_of(request);
-    notes.what = std::move(decided);
-    const auto* changes = std::get_if<tree_changes>(&notes.what.what);
-    if (type_of(request.request) == opcode::multi && changes != nullptr) {
-        notes.operations = multi_result_types(request.request.body, *changes);
-    }
-}
-
 } // namespace
 
 bool service::takes(const zab::entry& committed) const {
     return !entries::is_of_etcd(committed.body);
 }
 
-void service::apply(const zab::entry& committed, replica::own_write* own) {
-    set_time_of_nodes();
-    if (own != nullptr) {
-        const time_point begun = server_.stopwatch_time(now_);
-        if (!own->is_prepared) {
-            take_decision(*own, decode_or_stop(committed));
+bool service::advance(const zab::entry& committed, replica::own_write* own) {
+    if (!applying_) {
+        if (!awaiting_turn_.empty() && !finish_reads_before(own)) {
+            return false;
         }
-        const write_result outcome = carry_out(committed, notes_of(*own).what);
-        audit(*own, outcome);
-        complete(*own, outcome, committed.at);
-        return note_applied(*own, begun, committed.at);
+        begin_entry(committed, own);
     }
-    const transaction what = decode_or_stop(committed);
-    leave_moved_session(what, committed.at);
-    static_cast<void>(carry_out(committed, what));
-    if (const auto* close = std::get_if<close_session>(&what.what); close != nullptr) {
-        close_connection_of(close->id, {});
+    // A small entry is not divided.
+    const std::size_t granted =
+        std::max(turns_.applying_steps(), turns_.limits().connection_steps / 4 + 1);
+    const bool is_finished = continue_entry(committed, granted);
+    const std::size_t steps = granted - applying_->steps;
+    rows::spend(turns_.applying_steps(), steps);
+    applying_->step_count += steps;
+    applying_->is_long = applying_->is_long || !is_finished;
+    if (profile_.count(steps)) {
+        const transaction& what = applying_->what;
+        sample_write(committed.from.server, own, what.session, first_path_of(what.what));
     }
+    return is_finished;
+}
+
+void service::begin_entry(const zab::entry& committed, replica::own_write* own) {
+    set_time_of_nodes();
+    changed_at_ = committed.at;
+    unfinished_entry& begun = applying_.emplace(unfinished_entry{committed.at, {}});
+    if (own != nullptr && own->is_prepared) {
+        begun.what = std::move(notes_of(*own).what);
+        begun.operations = std::move(notes_of(*own).operations);
+    } else {
+        begun.what = decode_or_stop(committed);
+    }
+    if (own == nullptr) {
+        leave_moved_session(begun.what, committed.at);
+    } else {
+        begun.begun = server_.stopwatch_time(now_);
+        const auto* const changes = std::get_if<tree_changes>(&begun.what.what);
+        if (!own->is_prepared && type_of(own->request) == opcode::multi && changes != nullptr) {
+            begun.operations = multi_result_types(own->request.body, *changes);
+        }
+    }
+    note_session_end(begun.what, committed.at);
+}
+
+bool service::continue_entry(const zab::entry& committed, std::size_t steps) {
+    unfinished_entry& entry = *applying_;
+    entry.steps = steps;
+    return state_.work(committed, entry.what, *this, entry.progress, entry.steps);
+}
+
+void service::apply(const zab::entry& committed, replica::own_write* own) {
+    if (!applying_) { // the log is replayed
+        begin_entry(committed, own);
+        static_cast<void>(continue_entry(committed, rows::unlimited_steps));
+    }
+    unfinished_entry applied = *std::move(applying_);
+    applying_.reset();
+    send_events();
+    if (applied.progress.failed) {
+        applied.progress.outcome = tolerate(*applied.progress.failed, committed.at);
+    }
+    follow_sessions(applied.what.what);
+    release_pending();
+    if (const auto* close = std::get_if<close_session>(&applied.what.what)) {
+        close_connection_of(close->id, connection_id{own != nullptr ? own->client : 0});
+    }
+    if (own != nullptr) {
+        audit(*own, applied.progress.outcome);
+        complete(*own, applied);
+        note_applied(*own, applied);
+    }
+    if (applied.is_long) {
+        give_turns(); // before the next entry keeps the same reads waiting
+    }
+}
+
+/// Pending nodes that are applied equal those of the tree, so forgetting them can wait.
+void service::release_pending() {
+    std::size_t steps = turns_.limits().connection_steps;
+    has_to_release_ = !preparation_.on_applied(last_applied(), steps);
 }
 
 void service::set_time_of_nodes() {
@@ -67,16 +119,6 @@ void service::on_applied() {
             end_wait_for_earlier_writes(*waiting);
         }
     }
-}
-
-write_result service::carry_out(const zab::entry& committed, const transaction& what) {
-    note_session_end(what, committed.at);
-    result<write_result, misfit> applied = state_.apply(committed, what, *this);
-    const write_result outcome =
-        applied ? *std::move(applied) : tolerate(applied.error(), committed.at);
-    follow_sessions(what.what);
-    preparation_.on_applied(committed.at);
-    return outcome;
 }
 
 /// Updates what this server knows about sessions outside of the replicated state.
@@ -129,22 +171,24 @@ write_result service::tolerate(const misfit& found, zxid at) const {
     return {found.refused_with, {}, {}};
 }
 
-void service::complete(const replica::own_write& request, const write_result& outcome, zxid at) {
+void service::complete(const replica::own_write& request, const unfinished_entry& applied) {
     const write_notes& notes = notes_of(request);
+    const write_result& outcome = applied.progress.outcome;
+    const zxid at = applied.at;
     const connection_id client{request.client};
-    if (const auto* close = std::get_if<close_session>(&notes.what.what)) {
-        close_connection_of(close->id, client);
-    }
     connection* from = clients_.find(client);
     if (from == nullptr || from->close_after_output) {
         counters_.replies_without_receiver += client != connection_id{} ? 1 : 0;
         return;
     }
+    from->write_size -= notes.size;
+    turns_.charge(from->turn, 2 * applied.step_count); // preparing has cost about as much
+    from->unsampled_count += std::max<std::size_t>(outcome.changes.size(), 1) - 1;
     if (from->phase == connection_phase::opening) {
         if (outcome.error != errc::ok) {
             return clients_.close_after_output(*from); // its next attempt draws another id
         }
-        establish(*from, notes.what.session, at);
+        establish(*from, applied.what.session, at);
         return drain(*from);
     }
     if (outcome.error == errc::session_moved) {
@@ -159,14 +203,14 @@ void service::complete(const replica::own_write& request, const write_result& ou
     }
     if (waiting != &from->waiting.front()) {
         bytes reply;
-        append_write_reply(reply, waiting->header, notes.operations, outcome, at);
+        append_write_reply(reply, waiting->header, applied.operations, outcome, at);
         return answer_waiting(*from, request.request.sequence, std::move(reply));
     }
     // Its turn has come: no need for a copy.
     const waiting_request answered = from->waiting.pop();
     --waiting_count_;
     const std::size_t size_before = from->outbox.size();
-    append_write_reply(from->outbox, answered.header, notes.operations, outcome, at);
+    append_write_reply(from->outbox, answered.header, applied.operations, outcome, at);
     note_reply(*from, answered.header, answered.arrived, from->outbox.size() - size_before);
     drain(*from);
 }
@@ -182,20 +226,49 @@ void service::close_connection_of(session_id closed, connection_id except) {
 /// Sends a watch event to clients with READ permission. A one-shot watch is consumed in any case
 /// (zookeeper-protocol 8.7).
 void service::on_event(event_type type, bytes_view path, bytes_view acl) {
+    for (const auto& [id, each] : long_reads_) {
+        each->on_event(nodes(), type, path);
+    }
+    if (const bytes_view limited = tree::prefix_of_quota_limits(path);
+        !limited.empty() && host_.place().has_started) {
+        follow_quota(limited);
+    }
+    if (server_.is_audited && type == event_type::deleted) {
+        audit_ephemeral(path);
+    }
     watches_.trigger(type, path, [&](session::watcher_id watcher) {
+        if (applying_) {
+            rows::spend(applying_->steps, 1 + tree::steps_of_acl(acl));
+        }
         connection* to = clients_.find(watcher);
         if (to == nullptr || to->close_after_output ||
             !tree::is_allowed(acl, permission::read, to->who, settings_.preparation.access)) {
             return;
         }
-        const std::size_t size_before = to->outbox.size();
-        append_watch_event(to->outbox, last_applied(), type, path);
-        counters_.watch_bytes += static_cast<std::int64_t>(to->outbox.size() - size_before);
+        if (to->held_events.empty()) {
+            notified_.push_back(to->id);
+        }
+        const std::size_t size_before = to->held_events.size();
+        append_watch_event(to->held_events, changed_at_, type, path);
+        counters_.watch_bytes += static_cast<std::int64_t>(to->held_events.size() - size_before);
         ++counters_.packets_sent;
         ++counters_.watch_events[static_cast<std::size_t>(type)];
         ++to->statistics.sent;
-        clients_.mark_output(*to);
     });
+}
+
+/// The events of an entry leave together, so no client learns of a part of it.
+void service::send_events() {
+    for (const connection_id id : notified_) {
+        connection* const to = clients_.find(id);
+        if (to != nullptr && !to->close_after_output) {
+            to->outbox.empty() ? to->outbox.swap(to->held_events)
+                               : void(to->outbox += to->held_events);
+            bytes{}.swap(to->held_events);
+            clients_.mark_output(*to);
+        }
+    }
+    notified_.clear();
 }
 
 } // namespace conclave::zookeeper

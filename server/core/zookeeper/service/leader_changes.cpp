@@ -14,6 +14,7 @@ bool is_of_ensemble(const connection& which) {
 } // namespace
 
 void service::on_leadership_ended() {
+    preparing_.reset();
     preparation_.clear();
     directory_.clear();
 }
@@ -23,6 +24,7 @@ void service::before_resending(replica::new_contact why) {
     if (why != replica::new_contact::epoch) {
         return;
     }
+    cancel_preparation();
     // Clients could not reach a leader until now, so each session gets its full timeout
     // (zookeeper-protocol 10.2).
     sessions_.restart_all(now_.monotonic);

@@ -1,4 +1,5 @@
 /// The leader makes transactions of the writes of ZooKeeper clients (zab 4.5).
+#include "server/core/zookeeper/service/request_path.hpp"
 #include "server/core/zookeeper/service/service.hpp"
 
 #include <conclave/log_line.hpp>
@@ -19,62 +20,90 @@ bool service::takes(const replica::forwarded_request& request) const {
     return request.type < entries::first_order_type;
 }
 
-void service::prepare(const replica::write_request& asked) {
+bool service::prepare(const replica::write_request& asked) {
+    if (now_.monotonic >= reap_due_ && host_.may_propose()) {
+        reap_if_due(); // under a flood of long writes, a tick may never fall between two
+    }
     if (!changes_members(asked.request)) {
-        return propose(asked, prepare_transaction(asked));
+        std::size_t& steps = turns_.preparing_steps();
+        const std::size_t granted = steps;
+        std::optional<prepared_write> prepared = prepare_transaction(asked);
+        rows::spend(steps, preparation_.take_extra_steps());
+        if (profile_.count(1 + granted - steps)) {
+            const bytes_view path = path_of_request(type_of(asked.request), asked.body);
+            sample_write(asked.from.server, asked.own, asked.request.session, path);
+        }
+        if (prepared) {
+            propose(asked, *std::move(prepared));
+        }
+        return prepared.has_value();
     }
     if (result<zab::membership> next = check_reconfig(asked)) {
         host_.propose_members(asked, *std::move(next));
     } else {
         propose(asked, {failure{next.error(), {}}, {}});
     }
+    return true;
 }
 
 /// Decides about a write of any server: validates it and prepares its transaction.
-prepared_write service::prepare_transaction(const replica::write_request& asked) {
+/// @return nothing if the steps of this batch did not suffice
+std::optional<prepared_write> service::prepare_transaction(const replica::write_request& asked) {
     const replica::forwarded_request& request = asked.request;
     const opcode type = type_of(request);
-    preparation_.begin(false);
     if (type == opcode::create_session) {
         std::int32_t timeout_ms = 0;
         jute::reader{asked.body}(timeout_ms);
         if (sessions_.find(request.session) != nullptr ||
             !directory_.begin_opening(request.session, {asked.from.server, request.connection})) {
-            return {failure{errc::session_expired, {}}, {}};
+            return prepared_write{failure{errc::session_expired, {}}, {}};
         }
-        return {open_session{request.session, timeout_ms, may_keep_way_back()}, {}};
+        return prepared_write{open_session{request.session, timeout_ms, may_keep_way_back()}, {}};
     }
-    if (const errc objection = check_session(asked); objection != errc::ok) {
-        return {failure{objection, {}}, {}};
+    const bool is_forced = asked.own != nullptr && notes_of(*asked.own).forced_as;
+    if (const errc objection = preparing_ || is_forced ? errc::ok : check_session(asked);
+        objection != errc::ok) {
+        return prepared_write{failure{objection, {}}, {}};
     }
-    preparation_.discard();
     const write_rules rules{
         server_.reconfig_enabled,
         settings_.limits.transaction_size_max,
         settings_.limits.named_ephemerals_size_max};
-    prepared_write prepared =
-        prepare_write(preparation_, type, asked.body, {request.session, request.who}, rules);
+    const tree::requester by{request.session, request.who};
     if (type == opcode::close_session) {
         sessions_.mark_closing(request.session);
+    } else if (type != opcode::multi) {
+        return prepare_write(preparation_, type, asked.body, by, rules);
+    }
+    // A session that is resumed meanwhile does not wait for this write, which has no zxid yet.
+    if (preparing_ && type == opcode::multi &&
+        !directory_.is_at(request.session, {asked.from.server, request.connection})) {
+        preparing_->refuse(errc::session_moved);
+    }
+    std::optional<prepared_write> prepared =
+        (preparing_ ? *preparing_ : preparing_.emplace())
+            .work(preparation_, type, asked.body, by, rules, turns_.preparing_steps());
+    if (prepared) {
+        preparing_.reset();
     }
     return prepared;
 }
 
+void service::cancel_preparation() {
+    preparing_.reset();
+    preparation_.discard();
+}
+
 void service::propose(const replica::write_request& asked, prepared_write prepared) {
     transaction made{asked.request.session, std::move(prepared.what)};
+    if (asked.own != nullptr) {
+        made.session = notes_of(*asked.own).forced_as.value_or(made.session);
+    }
     preparation_.accept(host_.propose(asked, encode(made)));
     if (asked.own != nullptr) {
         notes_of(*asked.own).what = std::move(made);
         notes_of(*asked.own).operations = std::move(prepared.operations);
     }
-}
-
-/// Proposes a transaction that no client requested, such as a session expiry.
-void service::propose_unrequested(action what, session_id on_behalf_of) {
-    auto notes = std::make_unique<write_notes>();
-    notes->what = {on_behalf_of, std::move(what)};
-    bytes entry = encode(notes->what);
-    preparation_.accept(host_.propose_own(*this, std::move(notes), std::move(entry)));
 }
 
 /// Release 0.1.0 cannot read the record of a session with ZooKeeper's password. So the first one

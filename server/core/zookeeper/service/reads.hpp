@@ -2,6 +2,7 @@
 /// what a connection asks about its own watches.
 #pragma once
 
+#include "server/core/replica/prefix_budgets.hpp"
 #include "server/core/zookeeper/sessions/connection.hpp"
 #include "server/core/zookeeper/sessions/watch_table.hpp"
 #include "server/core/zookeeper/tree/access_control.hpp"
@@ -16,18 +17,55 @@ struct read_context {
     session::watch_table& watches;
     const tree::access_settings& access;
     std::size_t multi_read_size_max; ///< see limit_settings
+    replica::prefix_budgets& budgets;
+    time_point now;
+    zxid changed_at;      ///< of the last entry that may have changed the nodes
+    bool is_held = false; ///< no such entry is applied until this read is over
 };
 
-/// Executes the request, for which `is_read` is true, whose record is `body` and appends the
-/// response record to `out`. On an error, what was appended is meaningless. Immediate events of
-/// setWatches go to `events`, to be sent before the reply.
-[[nodiscard]] errc execute_read(
-    const read_context& context,
-    const connection& from,
-    opcode type,
-    bytes_view body,
-    bytes& out,
-    bytes& events
-);
+/// One request being answered: what it may look at and where the answer goes.
+struct reading {
+    const read_context& context;
+    const connection& from;
+    bytes& out;
+    jute::writer to{out};
+    std::size_t acl_steps = 0; ///< that its checks have taken
+
+    [[nodiscard]] bool may(const tree::node_view& node, std::int32_t needed);
+
+    /// A node that the connection may see with any of the `needed` permissions.
+    [[nodiscard]] result<tree::node_view> node_at(bytes_view path, std::int32_t needed);
+
+    /// @return false if a budget refuses the watch
+    [[nodiscard]] bool try_watch(bytes_view path, session::watch_kind kind) const;
+};
+
+/// Reads take "" for the root, but what they watch is "" (zookeeper-protocol 4.2, notes; seen
+/// on 3.8.0).
+[[nodiscard]] inline bytes_view node_path(bytes_view path) {
+    return path.empty() ? bytes_view{"/"} : path;
+}
+
+template <class Request>
+[[nodiscard]] std::optional<Request> decoded(bytes_view body) {
+    jute::reader in{body};
+    Request request;
+    in(request);
+    if (!in.ok()) {
+        return std::nullopt;
+    }
+    return request;
+}
+
+/// Executes a request for which `is_read` is true and `begin_long_read` has returned nothing, and
+/// appends the response record. On an error, what was appended is meaningless.
+[[nodiscard]] errc execute_read(reading& read, opcode type, bytes_view body);
+
+[[nodiscard]] errc get_data(reading& read, const read_request& request);
+
+/// False if the read has the same answer as before the entry at `partial`, of which only a part is
+/// applied.
+[[nodiscard]] bool
+may_see_part(const tree::tree& nodes, opcode type, bytes_view body, zxid partial);
 
 } // namespace conclave::zookeeper

@@ -57,10 +57,12 @@ result<zab::membership> service::check_reconfig(const replica::write_request& as
 }
 
 void service::show_members(const zab::entry& committed, bytes_view text) {
+    changed_at_ = committed.at;
     set_time_of_nodes();
     if (const auto shown = state_.show_members(committed, bytes{text}, *this); !shown) {
         replica::diverged(committed.at, shown.error().reason);
     }
+    send_events();
 }
 
 /// The reply shows the node as it is now.
@@ -74,6 +76,7 @@ void service::on_members_changed(replica::own_write& own) {
         ++counters_.replies_without_receiver;
         return;
     }
+    from->write_size -= notes_of(own).size;
     const std::optional<tree::node_view> node = state_.nodes().find(tree::config_path);
     CONCLAVE_ASSERT(node);
     bytes reply;

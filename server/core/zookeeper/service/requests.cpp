@@ -1,7 +1,7 @@
 /// Requests of established connections: carried out at once, or in their turn.
 #include "server/core/replica/containment.hpp"
 #include "server/core/zookeeper/service/audit.hpp"
-#include "server/core/zookeeper/service/reads.hpp"
+#include "server/core/zookeeper/service/request_path.hpp"
 #include "server/core/zookeeper/service/service.hpp"
 
 #include <algorithm>
@@ -11,12 +11,6 @@
 
 namespace conclave::zookeeper {
 
-namespace {
-
-constexpr std::size_t header_size = 8;
-
-} // namespace
-
 void service::on_request(connection& from, bytes_view frame) {
     if (frame.size() < header_size) {
         return clients_.close_after_output(from);
@@ -24,28 +18,47 @@ void service::on_request(connection& from, bytes_view frame) {
     request_header header;
     jute::reader in{frame};
     in(header);
+    spend(from, 1 + frame.size() / rows::bytes_per_step, header.type, in.rest());
+    ++from.unsampled_count;
+    // A login is no sign of life (9.2).
+    if (from.phase == connection_phase::established && !is_authentication(header.type)) {
+        note_activity(from);
+    }
+    if ((budgets_.empty() && !from.is_delayed) || !try_delay(from, header, frame)) {
+        take_request(from, header, frame);
+    }
+}
+
+void service::take_request(connection& from, const request_header& header, bytes_view frame) {
+    const bytes_view body = frame.substr(header_size);
     const bool has_session = from.phase == connection_phase::established;
     const turn at{frame_arrived_, between(frame_arrived_, now_.monotonic), false};
     if (header.type == opcode::auth && has_session) {
-        return authenticate(from, header, in.rest(), at);
-    }
-    if (has_session && !is_authentication(header.type)) { // a login is no sign of life (9.2)
-        note_activity(from);
+        return authenticate(from, header, body, at);
     }
     // A write that will be refused waits for its turn too: its reply must not show an earlier state
     // than the replies before it.
     const bool may_join_writes = !from.waiting.empty() && is_write(header.type) &&
-                                 !refuses_write(header.type, in.rest()) &&
+                                 !refuses_write(header.type, body) &&
                                  !from.waiting.holds_back_writes() && !from.is_held_back &&
-                                 is_whole_write(header.type, in.rest());
+                                 is_whole_write(header.type, body);
     const bool must_wait = !has_session || (!from.waiting.empty() && !may_join_writes);
     if (must_wait) {
-        using state = waiting_request::state;
-        return enqueue(
-            from, {state::deferred, header, at.arrived, bytes{frame}, 0, at.decoding}, at
-        );
+        return defer(from, header, frame, at);
     }
-    perform(from, header, in.rest(), at);
+    if (!may_read_now(header.type, body)) {
+        defer(from, header, frame, at);
+        return await_turn(from);
+    }
+    perform(from, header, body, at);
+}
+
+void service::defer(connection& of, const request_header& header, bytes_view frame, turn at) {
+    const bool is_long = may_run_long(
+        nodes(), header.type, frame.substr(header_size), turns_.limits().connection_steps
+    );
+    using state = waiting_request::state;
+    enqueue(of, {state::deferred, header, at.arrived, bytes{frame}, 0, at.decoding, is_long}, at);
 }
 
 void service::perform(connection& from, const request_header& header, bytes_view body, turn at) {
@@ -77,20 +90,45 @@ void service::perform(connection& from, const request_header& header, bytes_view
 void service::answer_read(
     connection& from, const request_header& header, bytes_view body, turn at
 ) {
-    const xid answered_as = header.type == opcode::ping ? ping_xid : header.id;
-    bytes& out = from.outbox;
-    bytes events;
-    const std::size_t start = out.size();
-    const read_context context{
+    std::unique_ptr<long_read> read = begin_long_read(header.type, body);
+    if (read == nullptr || work_on(from, *read, header.type, body)) {
+        return reply_to_read(from, header, body, at, read.get());
+    }
+    bytes frame;
+    jute::writer{frame}(header);
+    frame += body;
+    using state = waiting_request::state;
+    enqueue(from, {state::running, header, at.arrived, std::move(frame), 0, at.decoding, true}, at);
+    long_reads_.emplace(from.id, std::move(read));
+    await_turn(from);
+}
+
+read_context service::context_for(const connection& reader) {
+    return {
         state_.nodes(),
         watches_,
         settings_.preparation.access,
-        settings_.limits.multi_read_size_max};
+        settings_.limits.multi_read_size_max,
+        budgets_,
+        now_.monotonic,
+        changed_at_,
+        holder_ == reader.id};
+}
+
+/// `found`: null unless it is a long read, whose work is done.
+void service::reply_to_read(
+    connection& from, const request_header& header, bytes_view body, turn at, long_read* found
+) {
+    const xid answered_as = header.type == opcode::ping ? ping_xid : header.id;
+    bytes& out = from.outbox;
+    const std::size_t start = out.size();
+    const read_context context = context_for(from);
+    reading read{context, from, out};
     errc outcome = errc::ok;
     const bool has_run = contain("reading nodes", [&] {
         const jute::frame_scope frame{out};
-        jute::writer{out}(reply_header{answered_as, last_applied(), errc::ok});
-        outcome = execute_read(context, from, header.type, body, out, events);
+        read.to(reply_header{answered_as, last_applied(), errc::ok});
+        outcome = found != nullptr ? found->finish(read) : execute_read(read, header.type, body);
     });
     if (!has_run) { // the protocol has no error code for this that all clients know
         out.resize(start);
@@ -101,8 +139,11 @@ void service::answer_read(
         append_reply(out, {answered_as, last_applied(), outcome});
     }
     const std::size_t size = out.size() - start;
-    if (!events.empty()) {
-        out.insert(start, events);
+    if (const std::size_t steps = read.acl_steps + size / rows::bytes_per_step; steps != 0) {
+        spend(from, steps, header.type, body);
+    }
+    if (!budgets_.empty() && header.type != opcode::multi_read) { // that one pays by operation
+        budgets_.pay_answer(path_of_request(header.type, body), size, now_.monotonic);
     }
     note_reply(from, header, at.arrived, size);
     note_read(from, header, body, at);
@@ -136,6 +177,10 @@ std::uint64_t service::submit(connection& from, opcode type, bytes_view body, tu
     notes->arrived = at.arrived;
     notes->decoding = at.decoding;
     notes->is_resumption = at.is_resumption;
+    // The many operations of a multi take longer than one value of their size.
+    notes->size = type == opcode::multi ? 2 * body.size() : body.size();
+    from.write_size += notes->size;
+    turns_.pace(from.turn, body.size(), now_.monotonic);
     if (server_.is_audited) {
         notes->audited = audit_of_request(type, body);
     }
@@ -237,7 +282,7 @@ void service::drain(connection& of) {
             return clients_.close_after_output(of);
         }
         if (front == state::deferred && may_wait &&
-            of.outbox.size() >= settings_.limits.replies_at_once_max) {
+            of.outbox.size() + of.unconfirmed_size >= settings_.limits.replies_at_once_max) {
             of.is_held_back = true;
             clients_.mark_output(of);
         }
@@ -249,6 +294,12 @@ void service::drain(connection& of) {
             stalled_.push_back(of.id);
             return;
         }
+        if (const waiting_request& next = of.waiting.front();
+            front == state::deferred &&
+            (allowance_of(of) == 0 ||
+             !may_read_now(next.header.type, bytes_view{next.content}.substr(header_size)))) {
+            return await_turn(of);
+        }
         const waiting_request request = of.waiting.pop();
         --waiting_count_;
         if (front == state::answered) {
@@ -256,6 +307,7 @@ void service::drain(connection& of) {
             note_reply(of, request.header, request.arrived, request.content.size());
         } else {
             const bytes_view body = bytes_view{request.content}.substr(header_size);
+            spend(of, 1, request.header.type, body);
             const bool was_ending = of.close_when_answered;
             perform(of, request.header, body, {request.arrived, request.decoding, true});
             if (of.close_when_answered && !was_ending) {
@@ -280,6 +332,7 @@ void service::go_on(connection_id with, instant now) {
     host_.begin_input(now);
     connection* const held = clients_.find(with);
     if (held != nullptr && std::exchange(held->is_held_back, false)) {
+        held->unconfirmed_size = 0;
         drain(*held);
         host_.end_input();
     }

@@ -11,7 +11,11 @@
 namespace conclave::zookeeper {
 
 service::service(
-    settings configured, rows::write_buffer& rows, replica::host& host, upgrade_mark mark
+    settings configured,
+    rows::write_buffer& rows,
+    replica::host& host,
+    upgrade_mark mark,
+    key_budget_receiver key_budgets
 )
     : settings_(std::move(configured))
     , host_(host)
@@ -21,6 +25,7 @@ service::service(
     , sessions_({settings_.tick})
     , local_sessions_({settings_.tick})
     , next_session_(settings_.first_session)
+    , key_budgets_(std::move(key_budgets))
     , preparation_(state_.nodes(), settings_.preparation)
     , observations_(settings_.slow_request_threshold) {
     state_.for_each_session([&](session_id id, std::int32_t timeout_ms) {
@@ -44,7 +49,10 @@ void service::on_disconnect(connection_id gone) {
         return;
     }
     waiting_count_ -= static_cast<std::int64_t>(closed->waiting.size());
-    watches_.drop(gone);
+    drop_watches(gone);
+    end_long_read(gone);
+    close_if_asked(*closed);
+    forget_delayed(gone);
     if (clients_.of_session(closed->session) == closed) {
         observations_.note_departure(*closed, now_.wall_ms);
     }
@@ -62,6 +70,10 @@ void service::on_frame(connection_id from, bytes_view frame, instant now, time_p
     counters_.request_bytes += static_cast<std::int64_t>(frame.size());
     ++sender->statistics.received;
     if (sender->phase == connection_phase::awaiting_handshake) {
+        constexpr std::size_t handshake_steps = 30;
+        if (profile_.count(handshake_steps)) {
+            sample(*sender, {}, true);
+        }
         on_handshake(*sender, frame);
     } else if (sender->phase == connection_phase::catching_up || (!host_.place().is_serving() && !sender->is_local)) {
         sender->held_frames.emplace_back(frame);
@@ -69,27 +81,6 @@ void service::on_frame(connection_id from, bytes_view frame, instant now, time_p
         on_request(*sender, frame);
     }
     host_.end_input();
-}
-
-bool service::wants_input(connection_id from) const {
-    const connection* const found = clients_.find(from);
-    if (found == nullptr) {
-        return true;
-    }
-    const connection& sender = *found;
-    const bool is_parked = !host_.place().is_serving() && !sender.is_local &&
-                           sender.phase != connection_phase::awaiting_handshake;
-    if (is_parked || sender.phase == connection_phase::catching_up) {
-        return false;
-    }
-    const request_queue& waiting = sender.waiting;
-    if (waiting.empty()) {
-        return !host_.is_overloaded();
-    }
-    return waiting.size() < settings_.limits.waiting_per_connection_max &&
-           waiting.deferred_count() < settings_.limits.deferred_per_connection_max &&
-           waiting.content_size() < settings_.limits.waiting_content_max &&
-           host_.write_count() <= settings_.limits.outstanding_max && !host_.is_overloaded();
 }
 
 void service::grant(connection_id to, identity proved) {
@@ -110,6 +101,7 @@ void service::take_outputs(std::vector<client_output>& frames, std::vector<login
 void service::on_start() {
     started_ = now_;
     reap_due_ = now_.monotonic + settings_.reaper.check_interval;
+    load_budgets();
 }
 
 void service::save() {
@@ -159,10 +151,7 @@ bool service::end_session(session_id which, instant now) {
         return false;
     }
     log(log_level::info, "session ended by an operator id=0x{:x}", which.value);
-    preparation_.begin(false);
-    propose_unrequested(
-        prepare_close(preparation_, which, settings_.limits.named_ephemerals_size_max), which
-    );
+    force_end(which, which);
     host_.end_input();
     return true;
 }

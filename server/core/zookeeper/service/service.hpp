@@ -11,6 +11,7 @@
 
 #include "server/core/replica/host.hpp"
 #include "server/core/zookeeper/service/login_port.hpp"
+#include "server/core/zookeeper/service/long_reads.hpp"
 #include "server/core/zookeeper/service/observations.hpp"
 #include "server/core/zookeeper/service/settings.hpp"
 #include "server/core/zookeeper/service/status.hpp"
@@ -26,7 +27,9 @@
 #include <conclave/function_ref.hpp>
 #include <conclave/rate_limited_log.hpp>
 
+#include <deque>
 #include <functional>
+#include <list>
 #include <map>
 #include <optional>
 #include <vector>
@@ -39,11 +42,20 @@ struct upgrade_mark {
     std::function<void()> propose;
 };
 
+/// Gets the budget of a prefix of keys, which is kept in a quota node like that of a path.
+using key_budget_receiver = std::function<void(bytes_view prefix, const replica::budget_limits&)>;
+
 /// Core thread only.
 class service final : public replica::service, private tree::change_listener {
 public:
     /// `rows` and `host` must outlive this. @throws rows::corrupt_state if a row is damaged
-    service(settings configured, rows::write_buffer& rows, replica::host& host, upgrade_mark mark);
+    service(
+        settings configured,
+        rows::write_buffer& rows,
+        replica::host& host,
+        upgrade_mark mark,
+        key_budget_receiver key_budgets = {}
+    );
 
     // ---- inputs from the network ----
 
@@ -57,9 +69,12 @@ public:
     /// The connection is gone; also to be called after `client_output::close` was carried out.
     void on_disconnect(connection_id gone);
 
-    /// False while no more frames of this connection should be read, because too much of this
-    /// connection, or of all, is in flight. Ask again after each `take_outputs`.
-    [[nodiscard]] bool wants_input(connection_id from) const;
+    /// False while no more frames of this connection should be read, because it has had its turn or
+    /// too much of it waits. Ask again after each `take_outputs`.
+    [[nodiscard]] bool wants_input(connection_id from) const { return wants_frame(from, {}); }
+
+    /// The same for its next frame, which is known. A write may have to wait where a read need not.
+    [[nodiscard]] bool wants_frame(connection_id from, bytes_view frame) const;
 
     /// Continues with requests that were held back because enough replies waited to be sent
     /// (`client_output::has_more`): those replies are on their way.
@@ -136,6 +151,8 @@ public:
 
     [[nodiscard]] const session::watch_table& watches() const { return watches_; }
 
+    [[nodiscard]] const replica::prefix_budgets& budgets() const { return budgets_; }
+
 private:
     /// The circumstances in which a request is carried out.
     struct turn {
@@ -149,6 +166,29 @@ private:
     struct written_reply {
         time_point at{};
         std::uint64_t slow_number = 0; ///< if it is that of a slow request
+    };
+
+    /// The entry that is being applied. Between two batches, a part of it may show in the tree.
+    struct unfinished_entry {
+        zxid at;
+        entries::transaction what;
+        std::vector<opcode> operations{}; ///< of an own multi: the type of each result
+        time_point begun{};
+        entry_progress progress{};
+        bool is_long = false;       ///< it has taken more than one batch
+        std::size_t steps = 0;      ///< that are left in this batch
+        std::size_t step_count = 0; ///< that it has taken
+    };
+
+    /// The requests of a connection from the first one on that a budget has delayed.
+    struct delayed_requests {
+        connection_id of;
+        time_point due{};       ///< when the first one is looked at again
+        time_point served_at{}; ///< when the last one has passed
+        std::deque<bytes> frames{};
+        std::size_t size = 0;          ///< bytes of memory
+        bool awaits_replies = false;   ///< to the requests before the first one
+        bool is_first_counted = false; ///< as delayed
     };
 
     // service.cpp
@@ -165,6 +205,9 @@ private:
     void propose_due() override;
     [[nodiscard]] time_point next_deadline(time_point latest) const override;
     void expire_sessions();
+    [[nodiscard]] bool may_leave_unread() const;
+    void force_end(session_id which, session_id as);
+    void reap_if_due();
     [[nodiscard]] std::int64_t steady_wall_ms() const;
 
     // handshake.cpp
@@ -209,8 +252,14 @@ private:
 
     // requests.cpp
     void on_request(connection& from, bytes_view frame);
+    void take_request(connection& from, const request_header& header, bytes_view frame);
+    void defer(connection& of, const request_header& header, bytes_view frame, turn at);
     void perform(connection& from, const request_header& header, bytes_view body, turn at);
     void answer_read(connection& from, const request_header& header, bytes_view body, turn at);
+    void reply_to_read(
+        connection& from, const request_header& header, bytes_view body, turn at, long_read* found
+    );
+    [[nodiscard]] read_context context_for(const connection& reader);
     void submit_write(connection& from, const request_header& header, bytes_view body, turn at);
     void submit_sync(connection& from, const request_header& header, bytes_view body, turn at);
     void on_barrier(std::uint64_t token, std::uint64_t subject, bool is_confirmed) override;
@@ -223,25 +272,59 @@ private:
     void drain(connection& of);
     void drop_waiting(connection& of, std::size_t kept);
 
+    // turns.cpp
+    [[nodiscard]] bool has_work() const override;
+    void work() override;
+    [[nodiscard]] bool can_take(const connection& from, bytes_view frame) const;
+    void touch_unread_sessions();
+    [[nodiscard]] bool may_read_now(opcode type, bytes_view body) const;
+    [[nodiscard]] std::size_t allowance_of(const connection& which) const;
+    void spend(connection& by, std::size_t steps, opcode type, bytes_view body);
+    void await_turn(connection& of);
+    void give_turns();
+    void take_turn(connection& of);
+    [[nodiscard]] bool work_on(connection& of, long_read& read, opcode type, bytes_view body);
+    void continue_read(connection& of);
+    [[nodiscard]] bool lacks_memory_for(connection_id of, const long_read& read) const;
+    void end_long_read(connection_id of);
+    [[nodiscard]] bool finish_reads_before(const replica::own_write* own);
+    void drop_watches(connection_id gone);
+
+    // budgets.cpp
+    void load_budgets();
+    void follow_quota(bytes_view prefix);
+    [[nodiscard]] replica::prefix_budgets::claim claim_of(opcode type, bytes_view body);
+    [[nodiscard]] bool try_delay(connection& from, const request_header& header, bytes_view frame);
+    [[nodiscard]] time_point latest_service(const delayed_requests& of) const;
+    [[nodiscard]] bool may_release(const delayed_requests& which) const;
+    [[nodiscard]] bool try_release(delayed_requests& which);
+    void release_delayed();
+    void close_if_asked(const connection& gone);
+    void forget_delayed(connection_id of);
+
     // proposals.cpp
     [[nodiscard]] bool takes(const replica::forwarded_request& request) const override;
-    void prepare(const replica::write_request& asked) override;
-    [[nodiscard]] prepared_write prepare_transaction(const replica::write_request& asked);
+    [[nodiscard]] bool prepare(const replica::write_request& asked) override;
+    [[nodiscard]] std::optional<prepared_write>
+    prepare_transaction(const replica::write_request& asked);
     void propose(const replica::write_request& asked, prepared_write prepared);
-    void propose_unrequested(entries::action what, session_id on_behalf_of = {});
+    void cancel_preparation();
     [[nodiscard]] bool may_keep_way_back();
     [[nodiscard]] errc check_session(const replica::write_request& asked);
 
     // apply.cpp
     [[nodiscard]] bool takes(const zab::entry& committed) const override;
+    [[nodiscard]] bool advance(const zab::entry& committed, replica::own_write* own) override;
     void apply(const zab::entry& committed, replica::own_write* own) override;
+    void begin_entry(const zab::entry& committed, replica::own_write* own);
+    [[nodiscard]] bool continue_entry(const zab::entry& committed, std::size_t steps);
     void on_applied() override;
+    void send_events();
+    void release_pending();
     void set_time_of_nodes();
-    [[nodiscard]] write_result
-    carry_out(const zab::entry& committed, const entries::transaction& what);
     void follow_sessions(const entries::action& what);
     void leave_moved_session(const entries::transaction& what, zxid at);
-    void complete(const replica::own_write& request, const write_result& outcome, zxid at);
+    void complete(const replica::own_write& request, const unfinished_entry& applied);
     void close_connection_of(session_id closed, connection_id except);
     void on_event(event_type type, bytes_view path, bytes_view acl) override;
     [[nodiscard]] write_result tolerate(const misfit& found, zxid at) const;
@@ -281,7 +364,12 @@ private:
     // statistics.cpp
     void
     note_reply(connection& to, const request_header& header, time_point arrived, std::size_t size);
-    void note_applied(const replica::own_write& request, time_point begun, zxid at);
+    void note_applied(const replica::own_write& request, const unfinished_entry& applied);
+    void sample(connection& by, bytes_view path, bool is_change);
+    void sample_write(
+        server_id origin, const replica::own_write* own, session_id session, bytes_view path
+    );
+    void audit_ephemeral(bytes_view path);
     void note_read(const connection& from, const request_header& header, bytes_view body, turn at);
     void note_handed_over();
     void note_session_end(const entries::transaction& what, zxid at);
@@ -310,8 +398,13 @@ private:
     const replica::settings& server_ = host_.configured();
     const replica::applied_history& history_ = host_.history();
     const instant& now_ = host_.time_of_input();
+    replica::turn_schedule& turns_ = host_.turns();
+    replica::load_profile& profile_ = host_.profile();
     upgrade_mark upgrade_mark_;
     znode_state state_;
+    std::optional<unfinished_entry> applying_;
+    std::vector<connection_id> notified_; ///< those with `held_events`
+    zxid changed_at_;                     ///< of the newest entry of this service, finished or not
 
     // Clients and their sessions.
     client_table clients_;
@@ -326,17 +419,33 @@ private:
     // Requests on their way.
     time_point frame_arrived_{}; ///< of the frame that is being worked on
     session_touches touches_;
-    time_point touch_due_{}; ///< while input is blocked: when all connected sessions count as alive
+    time_point touch_due_{};         ///< when sessions that are not read count as alive again
     std::int64_t waiting_count_ = 0; ///< requests that are not answered yet
     /// Resumed sessions whose requests wait until that zxid is applied.
     std::multimap<zxid, connection_id> resumed_;
     std::vector<connection_id> stalled_; ///< the write whose turn it is waits for room in the log
     std::vector<login_token> logins_;
 
+    // Work that waits for its turn.
+    std::vector<connection_id> awaiting_turn_; ///< in the order of their turns
+    std::map<connection_id, std::unique_ptr<long_read>> long_reads_;
+    connection_id holder_; ///< whose long read keeps the entries of this service waiting; 0: none
+    const connection* borrower_ = nullptr; ///< works with the steps of the entry that waits for it
+    std::vector<connection_id> dropped_;   ///< gone, except for some of their watches
+
+    // Budgets.
+    replica::prefix_budgets budgets_{replica::prefix_budgets::names::paths};
+    key_budget_receiver key_budgets_;
+    std::list<delayed_requests> delayed_; ///< the one that was served last is last
+    std::unordered_map<connection_id, std::list<delayed_requests>::iterator> delayed_places_;
+
     // As the leader of this epoch.
     tree::preparation preparation_;
+    std::optional<long_preparation> preparing_;
+    bool has_to_release_ = false; ///< `preparation_` holds nodes of applied entries
     session_directory directory_;
     time_point reap_due_{};
+    std::size_t reaped_count_ = 0; ///< since that was due
 
     // Statistics.
     instant started_;

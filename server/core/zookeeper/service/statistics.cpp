@@ -9,30 +9,36 @@ namespace conclave::zookeeper {
 
 namespace {
 
-bytes path_of_change(const tree::change& what) {
-    return std::visit(
-        [](const auto& each) {
-            if constexpr (requires { each.path; }) {
-                return each.path;
-            } else {
-                return bytes{};
-            }
-        },
-        what
-    );
-}
-
 /// Of a failed write there is the request, unless this server is alone.
 bytes path_of(const action& what, const replica::forwarded_request& request) {
-    const auto* const changes = std::get_if<tree_changes>(&what);
-    return changes != nullptr && !changes->changes.empty()
-               ? path_of_change(changes->changes.front())
-               : bytes{path_of_request(type_of(request), request.body)};
+    const bytes_view path = first_path_of(what);
+    return bytes{path.empty() ? path_of_request(type_of(request), request.body) : path};
 }
 
 } // namespace
 
-void service::note_applied(const replica::own_write& request, time_point begun, zxid at) {
+void service::sample(connection& by, bytes_view path, bool is_change) {
+    const bytes address = text_of(by.peer);
+    profile_.add(
+        {false, address, by.session, path, is_change},
+        std::exchange(by.unsampled_count, 0),
+        now_.monotonic
+    );
+}
+
+void service::sample_write(
+    server_id origin, const replica::own_write* own, session_id session, bytes_view path
+) {
+    if (connection* const by =
+            own != nullptr ? clients_.find(connection_id{own->client}) : nullptr) {
+        return sample(*by, path, true);
+    }
+    const bytes address = fmt::format("server {}", origin.value);
+    profile_.add({false, address, session, path, true}, 0, now_.monotonic);
+}
+
+void service::note_applied(const replica::own_write& request, const unfinished_entry& applied) {
+    const time_point begun = applied.begun;
     if (request.client == 0) {
         return;
     }
@@ -59,9 +65,9 @@ void service::note_applied(const replica::own_write& request, time_point begun, 
              request.request.session,
              from == nullptr ? bytes{} : text_of(from->peer),
              type_of(request.request),
-             path_of(notes.what.what, request.request),
+             path_of(applied.what.what, request.request),
              xid{},
-             at,
+             applied.at,
              total,
              took}
         );
@@ -126,7 +132,7 @@ void service::note_session_end(const transaction& what, zxid at) {
     ended.silent = std::chrono::duration_cast<std::chrono::milliseconds>(
         std::max(time_point{}, now_.monotonic - (state->deadline - state->timeout))
     );
-    const std::vector<bytes> ephemerals = ephemerals_of(*close, state_.nodes());
+    const std::set<bytes>& ephemerals = nodes().ephemerals_of(close->id);
     ended.ephemeral_count = ephemerals.size();
     for (const bytes& path : ephemerals) {
         if (ended.ephemerals.size() == observations::ephemerals_kept) {
@@ -135,14 +141,18 @@ void service::note_session_end(const transaction& what, zxid at) {
         ended.ephemerals.push_back(path.substr(0, observations::path_size_max));
     }
     observations_.note_end(std::move(ended), clients_.of_session(close->id));
-    if (server_.is_audited) {
-        for (const bytes& path : ephemerals) {
-            audit_event removed;
-            removed.operation = "ephemeralZNodeDeletionOnSessionCloseOrExpire";
-            removed.session = close->id;
-            removed.path = path;
-            host_.audit(std::move(removed));
-        }
+}
+
+/// The node was deleted, perhaps by the end of its session.
+void service::audit_ephemeral(bytes_view path) {
+    const auto* const close =
+        applying_ ? std::get_if<close_session>(&applying_->what.what) : nullptr;
+    if (close != nullptr && host_.place().has_started) {
+        audit_event removed;
+        removed.operation = "ephemeralZNodeDeletionOnSessionCloseOrExpire";
+        removed.session = close->id;
+        removed.path = path;
+        host_.audit(std::move(removed));
     }
 }
 

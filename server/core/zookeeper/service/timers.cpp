@@ -21,10 +21,10 @@ void service::on_tick() {
     if (!host_.place().is_serving()) {
         return;
     }
-    // While the server reads no requests, clients that are connected count as alive.
-    if (host_.expiry().is_blocked() && now_.monotonic >= touch_due_) {
+    // While the server does not read from a client, that client counts as alive.
+    if (now_.monotonic >= touch_due_ && may_leave_unread()) {
         touch_due_ = now_.monotonic + settings_.limits.touch_interval;
-        touch_all_sessions();
+        host_.expiry().is_blocked() ? touch_all_sessions() : touch_unread_sessions();
     }
     report_touches();
     if (host_.may_propose()) {
@@ -32,16 +32,31 @@ void service::on_tick() {
     }
 }
 
+bool service::may_leave_unread() const {
+    return host_.expiry().is_blocked() || waiting_count_ != 0 || !delayed_.empty() ||
+           turns_.has_work();
+}
+
 void service::expire_sessions() {
     for (const session_id id : host_.expiry().expired(sessions_, now_.monotonic)) {
         sessions_.mark_closing(id);
         ++counters_.sessions_expired;
         log(log_level::info, "session expired id=0x{:x}", id.value);
-        preparation_.begin(false);
-        close_session end =
-            prepare_close(preparation_, id, settings_.limits.named_ephemerals_size_max);
-        propose_unrequested(std::move(end));
+        force_end(id, {});
     }
+}
+
+/// The end waits for its turn among the writes, because it may take many steps. A later leader does
+/// not get it, since no client waits for it.
+void service::force_end(session_id which, session_id as) {
+    auto notes = std::make_unique<write_notes>();
+    notes->forced_as = as;
+    replica::own_write write;
+    write.owner = this;
+    write.notes = std::move(notes);
+    write.request.session = which;
+    write.request.type = static_cast<std::int32_t>(opcode::close_session);
+    host_.submit(std::move(write), {});
 }
 
 namespace {
@@ -63,15 +78,20 @@ std::int64_t service::steady_wall_ms() const {
     return started_.wall_ms + (now_.monotonic - started_.monotonic) / std::chrono::milliseconds{1};
 }
 
-/// Removes containers and TTL nodes.
 void service::propose_due() {
-    if (now_.monotonic < reap_due_) {
+    reap_if_due();
+}
+
+/// Removes containers and TTL nodes. Many take several ticks.
+void service::reap_if_due() {
+    if (now_.monotonic < reap_due_ || preparing_ || applying_) {
         return;
     }
-    reap_due_ = now_.monotonic + settings_.reaper.check_interval;
     const std::int64_t never_used_ms = settings_.reaper.container_never_used.count();
-    const std::size_t count_max = reaped_at_once(settings_.reaper);
-    for (const bytes& path : state_.nodes().reapable(steady_wall_ms(), never_used_ms, count_max)) {
+    const std::size_t left_count = reaped_at_once(settings_.reaper) - reaped_count_;
+    const std::size_t count_max = std::min(left_count, turns_.limits().connection_steps / 2 + 1);
+    const std::vector<bytes> paths = nodes().reapable(steady_wall_ms(), never_used_ms, count_max);
+    for (const bytes& path : paths) {
         preparation_.begin(false);
         std::optional<tree::delete_node> removal = preparation_.reap(path);
         if (!removal) {
@@ -81,8 +101,14 @@ void service::propose_due() {
         log(log_level::info, "container or TTL node removed path={}", path);
         tree_changes what;
         what.changes.emplace_back(*std::move(removal));
-        propose_unrequested(std::move(what));
+        preparation_.accept(host_.propose_own(encode(transaction{{}, std::move(what)})));
+        ++reaped_count_;
     }
+    constexpr std::chrono::milliseconds pause{10};
+    const bool has_more =
+        paths.size() == count_max && reaped_count_ < reaped_at_once(settings_.reaper);
+    reap_due_ = now_.monotonic + (has_more ? pause : settings_.reaper.check_interval);
+    reaped_count_ = has_more ? reaped_count_ : 0;
 }
 
 time_point service::next_deadline(time_point latest) const {
@@ -92,12 +118,15 @@ time_point service::next_deadline(time_point latest) const {
     if (host_.may_propose()) {
         next = std::min({next, reap_due_, expiry.next_deadline(sessions_).value_or(next)});
     }
-    if (place.is_serving() && expiry.is_blocked()) {
+    if (place.is_serving() && may_leave_unread()) {
         next = std::min(next, touch_due_);
     }
     next = std::min(next, expiry.next_deadline(local_sessions_).value_or(next));
     if (place.is_following) {
         next = std::min(next, touches_.next_deadline().value_or(next));
+    }
+    for (const delayed_requests& each : delayed_) {
+        next = each.due > now_.monotonic ? std::min(next, each.due) : next;
     }
     if (place.leaderless_since) {
         const time_point since = std::max(now_.monotonic, *place.leaderless_since);

@@ -19,6 +19,9 @@ struct write_notes : replica::write_notes {
     entries::transaction what;      ///< if it was prepared here
     std::vector<opcode> operations; ///< of a multi that was prepared here
     std::vector<replica::audit_event> audited;
+    std::size_t size = 0; ///< its part of `connection::write_size`
+    /// Set if the server ends a session: the session of the transaction, which is 0 for an expiry.
+    std::optional<session_id> forced_as;
     bool is_resumption = false; ///< the empty write of a resumed session; no client has sent it
 };
 

@@ -119,8 +119,7 @@ prepared_write failed(errc error, std::vector<errc> operations = {}) {
     return {failure{error, std::move(operations)}, {}};
 }
 
-/// A multi is well-formed or refused as a whole before anything of it is tried: the operations in
-/// it, or nothing.
+/// The operations of a multi; nothing if it is not well-formed.
 std::optional<std::vector<opcode>> operations_of(operation_scanner reader) {
     std::vector<opcode> operations;
     while (true) {
@@ -168,37 +167,6 @@ std::size_t record_size(const tree::change& what) {
     return fixed + tree::size_of_texts(what);
 }
 
-prepared_write prepare_multi(
-    tree::preparation& preparation,
-    const tree::requester& by,
-    bytes_view body,
-    const write_rules& rules
-) {
-    const std::optional<std::vector<opcode>> operations = operations_of(operation_scanner{body});
-    operation_reader reader{preparation, by, body};
-    if (!operations) {
-        return failed(errc::marshalling_error);
-    }
-    tree_changes all;
-    std::vector<opcode> result_types;
-    std::size_t size = 0;
-    for (std::size_t index = 0; index < operations->size(); ++index) {
-        multi_header header;
-        reader.input()(header);
-        result<tree::change> prepared = reader.prepare((*operations)[index]);
-        if (!prepared) {
-            return failed(errc::ok, failure_codes(operations->size(), index, prepared.error()));
-        }
-        size += record_size(*prepared);
-        if (size > rules.transaction_size_max) {
-            return failed(errc::marshalling_error);
-        }
-        result_types.push_back(result_type((*operations)[index], *prepared));
-        all.changes.push_back(*std::move(prepared));
-    }
-    return {std::move(all), std::move(result_types)};
-}
-
 prepared_write prepare_action(
     tree::preparation& preparation,
     opcode type,
@@ -206,9 +174,6 @@ prepared_write prepare_action(
     const tree::requester& by,
     const write_rules& rules
 ) {
-    if (type == opcode::close_session) {
-        return {prepare_close(preparation, by.session, rules.named_ephemerals_size_max), {}};
-    }
     if (type == opcode::reconfig) {
         // An ensemble of one that was not configured as an ensemble has nothing to reconfigure
         // (5.2).
@@ -217,9 +182,6 @@ prepared_write prepare_action(
         in(request);
         const errc outcome = in.ok() ? errc::unimplemented : errc::marshalling_error;
         return failed(rules.reconfig_enabled ? outcome : errc::reconfig_disabled);
-    }
-    if (type == opcode::multi) {
-        return prepare_multi(preparation, by, body, rules);
     }
     operation_reader reader{preparation, by, body};
     result<tree::change> prepared = reader.prepare(type);
@@ -289,26 +251,155 @@ bool adds_data(opcode type, bytes_view body) {
     });
 }
 
-close_session
-prepare_close(tree::preparation& preparation, session_id which, std::size_t named_size_max) {
-    close_session what{which, preparation.close(which)};
-    std::size_t size = 0;
-    for (const bytes& path : what.ephemerals) {
-        size += sizeof(std::int32_t) + path.size();
+bytes_view first_path_of(const action& what) {
+    const auto path_of = [](const auto& change) -> bytes_view {
+        if constexpr (requires { change.path; }) {
+            return change.path;
+        } else {
+            return {};
+        }
+    };
+    if (const auto* all = std::get_if<tree_changes>(&what);
+        all != nullptr && !all->changes.empty()) {
+        return std::visit(path_of, all->changes.front());
     }
-    if (size > named_size_max) {
-        what.ephemerals.clear();
-        what.are_named = false;
-    }
-    return what;
+    const auto* const close = std::get_if<close_session>(&what);
+    return close != nullptr && !close->ephemerals.empty() ? close->ephemerals.front()
+                                                          : bytes_view{};
 }
 
-std::vector<bytes> ephemerals_of(const close_session& what, const tree::tree& nodes) {
-    if (what.are_named) {
-        return what.ephemerals;
+void for_each_operation(bytes_view body, function_ref<void(opcode type, bytes_view record)> visit) {
+    operation_scanner scanner{body};
+    jute::reader& in = scanner.input();
+    multi_header header;
+    for (in(header); in.ok() && !header.done; in(header)) {
+        const auto type = static_cast<opcode>(header.type);
+        const bytes_view rest = in.rest();
+        if (read_request request; is_read(type)) {
+            in(request);
+        } else if (!scanner.skip(type)) {
+            return;
+        }
+        visit(type, rest.substr(0, rest.size() - in.rest().size()));
     }
-    const std::set<bytes>& own = nodes.ephemerals_of(what.id);
-    return {own.begin(), own.end()};
+}
+
+std::optional<prepared_write> long_preparation::work(
+    tree::preparation& preparation,
+    opcode type,
+    bytes_view body,
+    const tree::requester& by,
+    const write_rules& rules,
+    std::size_t& steps
+) {
+    preparation.begin(type == opcode::multi);
+    if (type == opcode::close_session) {
+        if (!close(preparation, by.session, rules.named_ephemerals_size_max, steps)) {
+            return std::nullopt;
+        }
+        return prepared_write{std::move(close_), {}};
+    }
+    if (!scan(body, steps) ||
+        !try_operations(preparation, body, by, rules.transaction_size_max, steps) ||
+        (failed_ && !preparation.discard(steps))) {
+        return std::nullopt;
+    }
+    return failed_ ? prepared_write{*std::move(failed_), {}}
+                   : prepared_write{std::move(changes_), std::move(operations_)};
+}
+
+void long_preparation::refuse(errc with) {
+    failed_ = failure{with, {}};
+    is_scanned_ = true;
+}
+
+/// Creating the statistics node of a quota counts its subtree, while all writes wait. So one multi
+/// may have each node counted only once.
+bool long_preparation::counts_again(const tree::change& what) {
+    const bytes_view subtree = tree::tree::subtree_counted_by(what);
+    if (subtree.empty()) {
+        return false;
+    }
+    const bytes prefix = bytes{subtree} + '/';
+    const auto next = counted_.lower_bound(prefix);
+    const bool overlaps = (next != counted_.end() && next->starts_with(prefix)) ||
+                          (next != counted_.begin() && prefix.starts_with(*std::prev(next)));
+    counted_.insert(next, prefix);
+    return overlaps;
+}
+
+/// The record names the ephemerals if their paths are no more than `named_size_max` bytes.
+bool long_preparation::close(
+    tree::preparation& preparation, session_id which, std::size_t named_size_max, std::size_t& steps
+) {
+    close_.id = which;
+    return preparation.close(which, last_path_, steps, [&](bytes_view path) {
+        size_ += sizeof(std::int32_t) + path.size();
+        close_.are_named = size_ <= named_size_max;
+        if (close_.are_named) {
+            close_.ephemerals.emplace_back(path);
+        } else {
+            close_.ephemerals.clear();
+        }
+    });
+}
+
+/// A multi is well-formed or refused as a whole, before anything of it is tried.
+bool long_preparation::scan(bytes_view body, std::size_t& steps) {
+    constexpr std::size_t operations_per_step = 4;
+    while (!is_scanned_ && steps != 0) {
+        operation_scanner scanner{body.substr(offset_)};
+        multi_header header;
+        scanner.input()(header);
+        const auto type = static_cast<opcode>(header.type);
+        if (!scanner.input().ok() || (!header.done && !scanner.skip(type))) {
+            failed_ = failure{errc::marshalling_error, {}};
+        }
+        is_scanned_ = failed_ || header.done;
+        if (is_scanned_) {
+            offset_ = 0;
+            changes_.changes.reserve(operations_.size());
+        } else {
+            offset_ = body.size() - scanner.input().rest().size();
+            operations_.push_back(type);
+            steps -= operations_.size() % operations_per_step == 0 ? 1 : 0;
+        }
+    }
+    return is_scanned_;
+}
+
+bool long_preparation::try_operations(
+    tree::preparation& preparation,
+    bytes_view body,
+    const tree::requester& by,
+    std::size_t size_max,
+    std::size_t& steps
+) {
+    operation_reader reader{preparation, by, body.substr(offset_)};
+    for (std::size_t index = changes_.changes.size(); !failed_ && index < operations_.size();
+         ++index) {
+        if (steps == 0) {
+            offset_ = body.size() - reader.input().rest().size();
+            return false;
+        }
+        multi_header header;
+        reader.input()(header);
+        result<tree::change> prepared = reader.prepare(operations_[index]);
+        rows::spend(steps, tree::steps_per_change + preparation.take_extra_steps());
+        if (prepared && counts_again(*prepared)) {
+            prepared = unexpected{errc::bad_arguments};
+        }
+        size_ += prepared ? record_size(*prepared) : 0;
+        if (!prepared) {
+            failed_ = failure{errc::ok, failure_codes(operations_.size(), index, prepared.error())};
+        } else if (size_ > size_max) {
+            failed_ = failure{errc::marshalling_error, {}};
+        } else {
+            operations_[index] = result_type(operations_[index], *prepared);
+            changes_.changes.push_back(*std::move(prepared));
+        }
+    }
+    return true;
 }
 
 prepared_write prepare_write(
@@ -318,12 +409,10 @@ prepared_write prepare_write(
     const tree::requester& by,
     const write_rules& rules
 ) {
-    const bool is_multi = type == opcode::multi;
-    preparation.begin(is_multi);
+    preparation.begin();
     prepared_write prepared = prepare_action(preparation, type, body, by, rules);
     if (std::holds_alternative<failure>(prepared.what)) {
         preparation.discard();
-        preparation.begin(is_multi);
     }
     return prepared;
 }

@@ -6,6 +6,7 @@
 #include "server/core/zookeeper/tree/preparation.hpp"
 
 #include <limits>
+#include <set>
 #include <vector>
 
 #include "conclave/request_info.hpp"
@@ -32,14 +33,8 @@ struct write_rules {
     std::size_t named_ephemerals_size_max = std::numeric_limits<std::size_t>::max();
 };
 
-/// The end of a session, with the names of its ephemerals if these are no more than
-/// `named_size_max` octets. They count as deleted in `preparation` from now on.
-[[nodiscard]] close_session
-prepare_close(tree::preparation& preparation, session_id which, std::size_t named_size_max);
-
-/// The ephemerals that go with it, `nodes` being the state just before. A copy: what is removed
-/// leaves the tree's own set.
-[[nodiscard]] std::vector<bytes> ephemerals_of(const close_session& what, const tree::tree& nodes);
+/// The path of the first change, or of the first named ephemeral; empty if there is none.
+[[nodiscard]] bytes_view first_path_of(const action& what);
 
 /// False for a write that cannot be decoded. It changes nothing anywhere, so it takes no zxid; but
 /// a multi takes one, as in ZooKeeper 3.9, and counts as whole.
@@ -49,9 +44,60 @@ prepare_close(tree::preparation& preparation, session_id which, std::size_t name
 /// a session, and a change of the members.
 [[nodiscard]] bool adds_data(opcode type, bytes_view body);
 
-/// Validates the request, for which `is_write` is true, against the applied state and everything in
-/// flight. The effects are staged in `preparation` (begun here); the caller proposes the action and
-/// calls `accept`, also for a failure, which has staged nothing.
+/// Visits the operations of a multi or a multiRead with their records, as far as they are whole.
+void for_each_operation(bytes_view body, function_ref<void(opcode type, bytes_view record)> visit);
+
+/// Prepares a multi or the end of a session, in steps. Otherwise like `prepare_write`.
+class long_preparation {
+public:
+    /// @return nothing if the steps did not suffice: call it again, with the same request
+    [[nodiscard]] std::optional<prepared_write> work(
+        tree::preparation& preparation,
+        opcode type,
+        bytes_view body,
+        const tree::requester& by,
+        const write_rules& rules,
+        std::size_t& steps
+    );
+
+    /// Lets a multi fail as a whole. `work` takes back what it has staged.
+    void refuse(errc with);
+
+private:
+    [[nodiscard]] bool close(
+        tree::preparation& preparation,
+        session_id which,
+        std::size_t named_size_max,
+        std::size_t& steps
+    );
+    [[nodiscard]] bool counts_again(const tree::change& what);
+    [[nodiscard]] bool scan(bytes_view body, std::size_t& steps);
+    [[nodiscard]] bool try_operations(
+        tree::preparation& preparation,
+        bytes_view body,
+        const tree::requester& by,
+        std::size_t size_max,
+        std::size_t& steps
+    );
+
+    std::size_t size_ = 0; ///< of the record so far
+
+    // Of the end of a session.
+    close_session close_;
+    bytes last_path_;
+
+    // Of a multi.
+    std::size_t offset_ = 0; ///< of the next operation in the body
+    bool is_scanned_ = false;
+    std::vector<opcode> operations_; ///< as asked for; the tried ones as their results are marked
+    tree_changes changes_;
+    std::set<bytes> counted_; ///< the subtrees of `counts_again`, each with a slash
+    std::optional<failure> failed_;
+};
+
+/// Validates a write other than those of `long_preparation` against the applied state and
+/// everything in flight. The effects are staged in `preparation` (begun here); the caller proposes
+/// the action and calls `accept`, also for a failure, which has staged nothing.
 [[nodiscard]] prepared_write prepare_write(
     tree::preparation& preparation,
     opcode type,

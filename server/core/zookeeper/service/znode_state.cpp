@@ -29,8 +29,24 @@ znode_state::znode_state(
 result<write_result, misfit> znode_state::apply(
     const zab::entry& next, const transaction& what, tree::change_listener& listener
 ) {
+    entry_progress progress;
+    std::size_t steps = rows::unlimited_steps;
+    static_cast<void>(work(next, what, listener, progress, steps));
+    if (progress.failed) {
+        return unexpected{*std::move(progress.failed)};
+    }
+    return std::move(progress.outcome);
+}
+
+bool znode_state::work(
+    const zab::entry& next,
+    const transaction& what,
+    tree::change_listener& listener,
+    entry_progress& progress,
+    std::size_t& steps
+) {
     if (const auto* changes = std::get_if<tree_changes>(&what.what)) {
-        return change_tree(*changes, context_of(next), listener);
+        return change_tree(*changes, context_of(next), listener, progress, steps);
     }
     if (const auto* open = std::get_if<open_session>(&what.what)) {
         bytes row;
@@ -40,30 +56,80 @@ result<write_result, misfit> znode_state::apply(
             jute::writer{row}(open->timeout_ms);
         }
         rows_.put(rows::table::session, session_key(open->id), row);
-        return write_result{};
+        rows::spend(steps, tree::steps_per_change);
+        return true;
     }
     if (const auto* close = std::get_if<close_session>(&what.what)) {
-        tree_.remove_ephemerals(ephemerals_of(*close, tree_), context_of(next), listener);
+        if (!remove_ephemerals(*close, context_of(next), listener, progress, steps)) {
+            return false;
+        }
         rows_.erase(rows::table::session, session_key(close->id));
-        return write_result{};
+        return true;
     }
     const failure& failed = std::get<failure>(what.what);
-    return write_result{failed.error, {}, failed.operations};
+    progress.outcome = {failed.error, {}, failed.operations};
+    return true;
 }
 
-result<write_result, misfit> znode_state::change_tree(
-    const tree_changes& what, const tree::apply_context& context, tree::change_listener& listener
+bool znode_state::change_tree(
+    const tree_changes& what,
+    const tree::apply_context& context,
+    tree::change_listener& listener,
+    entry_progress& progress,
+    std::size_t& steps
 ) {
-    write_result outcome;
-    outcome.changes.reserve(what.changes.size());
-    for (const tree::change& change : what.changes) {
-        result<tree::change_result> applied = tree_.apply(change, context, listener);
-        if (!applied) {
-            return unexpected{misfit{std::string{name(applied.error())}, applied.error()}};
+    progress.outcome.changes.reserve(what.changes.size());
+    for (; progress.next < what.changes.size() && !progress.failed; ++progress.next) {
+        const tree::change& change = what.changes[progress.next];
+        if (steps == 0) {
+            return false;
         }
-        outcome.changes.push_back(*std::move(applied));
+        if (const bytes_view counted = tree::tree::subtree_counted_by(change); !counted.empty()) {
+            auto& walk =
+                progress.counting ? *progress.counting : progress.counting.emplace(counted);
+            if (!walk.work(tree_, steps)) {
+                return false;
+            }
+            tree_.expect_total(walk.total());
+            progress.counting.reset();
+        }
+        result<tree::change_result> applied = tree_.apply(change, context, listener);
+        rows::spend(steps, tree::steps_per_change + tree_.take_extra_steps());
+        if (applied) {
+            progress.outcome.changes.push_back(*std::move(applied));
+        } else {
+            progress.failed = misfit{std::string{name(applied.error())}, applied.error()};
+        }
     }
-    return outcome;
+    return true;
+}
+
+bool znode_state::remove_ephemerals(
+    const close_session& what,
+    const tree::apply_context& context,
+    tree::change_listener& listener,
+    entry_progress& progress,
+    std::size_t& steps
+) {
+    const auto next_path = [&]() -> const bytes* {
+        if (what.are_named) {
+            return progress.next < what.ephemerals.size() ? &what.ephemerals[progress.next]
+                                                          : nullptr;
+        }
+        const std::set<bytes>& owned = tree_.ephemerals_of(what.id);
+        const auto next = owned.upper_bound(progress.last_path);
+        return next != owned.end() ? &*next : nullptr;
+    };
+    for (const bytes* path = next_path(); path != nullptr; path = next_path()) {
+        if (steps == 0) {
+            return false;
+        }
+        progress.last_path = *path; // a copy, because the path leaves the tree's own set
+        ++progress.next;
+        tree_.remove_ephemeral(progress.last_path, context, listener);
+        rows::spend(steps, tree::steps_per_change + 1 + tree_.take_extra_steps());
+    }
+    return true;
 }
 
 result<write_result, misfit>
@@ -72,7 +138,7 @@ znode_state::show_members(const zab::entry& next, bytes text, tree::change_liste
     shown.path = tree::config_path;
     shown.data = std::move(text);
     shown.version = -1; // whatever it was: seen on 3.8.0
-    return change_tree({{std::move(shown)}}, context_of(next), listener);
+    return apply(next, {{}, tree_changes{{std::move(shown)}}}, listener);
 }
 
 void znode_state::for_each_session(function_ref<void(session_id id, std::int32_t timeout_ms)> visit

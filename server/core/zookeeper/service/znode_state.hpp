@@ -4,6 +4,7 @@
 #include "server/core/rows/write_buffer.hpp"
 #include "server/core/zab/entry.hpp"
 #include "server/core/zookeeper/service/writes.hpp"
+#include "server/core/zookeeper/tree/descendant_walk.hpp"
 #include "server/core/zookeeper/tree/tree.hpp"
 
 #include <conclave/function_ref.hpp>
@@ -20,6 +21,15 @@ struct misfit {
     /// Set if only a change of the tree was refused: this server or the one that prepared the
     /// change has diverged. Not set if the entry cannot be decoded.
     errc refused_with = errc::ok;
+};
+
+/// How far an entry is applied.
+struct entry_progress {
+    std::size_t next = 0; ///< the index of a change, or of a named ephemeral
+    bytes last_path;      ///< the last of the ephemerals that are not named
+    std::optional<tree::descendant_walk> counting; ///< for a new quota
+    write_result outcome;
+    std::optional<misfit> failed;
 };
 
 /// The tree and the sessions, in rows that a checkpoint keeps.
@@ -43,6 +53,15 @@ public:
         const zab::entry& next, const entries::transaction& what, tree::change_listener& listener
     );
 
+    /// `apply` in steps. Nothing else may change the state, or save it, until this returns true.
+    [[nodiscard]] bool work(
+        const zab::entry& next,
+        const entries::transaction& what,
+        tree::change_listener& listener,
+        entry_progress& progress,
+        std::size_t& steps
+    );
+
     /// Shows the members that the entry has put in force at /zookeeper/config.
     [[nodiscard]] result<write_result, misfit>
     show_members(const zab::entry& next, bytes text, tree::change_listener& listener);
@@ -62,10 +81,19 @@ public:
     [[nodiscard]] bytes imported_password(session_id of) const;
 
 private:
-    [[nodiscard]] result<write_result, misfit> change_tree(
+    [[nodiscard]] bool change_tree(
         const entries::tree_changes& what,
         const tree::apply_context& context,
-        tree::change_listener& listener
+        tree::change_listener& listener,
+        entry_progress& progress,
+        std::size_t& steps
+    );
+    [[nodiscard]] bool remove_ephemerals(
+        const entries::close_session& what,
+        const tree::apply_context& context,
+        tree::change_listener& listener,
+        entry_progress& progress,
+        std::size_t& steps
     );
 
     rows::write_buffer& rows_;

@@ -1,1 +1,1 @@
-conclave_library(conclave-session USES conclave-common conclave-replica)
+conclave_library(conclave-session USES conclave-common conclave-rows conclave-replica)

@@ -69,6 +69,8 @@ void client_table::take_output(std::vector<client_output>& into) {
         connection* const to = find(id);
         if (to != nullptr) {
             to->has_output_pending = false;
+            to->unconfirmed_size =
+                to->waiting.deferred_count() != 0 ? to->unconfirmed_size + to->outbox.size() : 0;
             into.push_back(
                 {id, std::exchange(to->outbox, {}), to->close_after_output, to->is_held_back}
             );

@@ -17,7 +17,7 @@ constexpr std::size_t capacity_kept = 4;
 /// right behind the handshake holds for every later request, or ends the connection before it.
 bool holds_back(const waiting_request& request) {
     using state = waiting_request::state;
-    return request.is == state::barrier ||
+    return request.is == state::barrier || request.may_run_long ||
            (request.is == state::in_flight && request.header.type == opcode::reconfig) ||
            (request.is == state::deferred &&
             (is_ordered_by_leader(request.header.type) || is_authentication(request.header.type)));

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "server/core/replica/instant.hpp"
+#include "server/core/replica/turn_schedule.hpp"
 #include "server/core/zookeeper/sessions/watch_table.hpp"
 
 #include <chrono>
@@ -40,15 +41,17 @@ struct waiting_request {
         in_flight, ///< a write that was proposed
         barrier,   ///< a sync that waits for its barrier, or a SASL token that is being checked
         deferred,  ///< not looked at yet: an earlier request must take effect first
+        running,   ///< a read that takes several turns
         answered,  ///< the reply is ready and waits for its turn
     };
 
     state is{};
     request_header header;
     time_point arrived{};
-    bytes content;            ///< deferred: the request frame; answered: the reply frame
+    bytes content;            ///< deferred, running: the request frame; answered: the reply frame
     std::uint64_t sequence{}; ///< in_flight, barrier: by which it is found again
     std::chrono::microseconds decoding{}; ///< from its arrival until the core first looked at it
+    bool may_run_long = false;            ///< of a read
 };
 
 /// The counters that `cons` and `stat` show.
@@ -109,7 +112,7 @@ public:
     [[nodiscard]] std::size_t deferred_count() const { return deferred_count_; }
 
     /// True when a later write must not be proposed yet, because it would overtake a sync or
-    /// another write.
+    /// another write, or would have to wait for a long read.
     [[nodiscard]] bool holds_back_writes() const { return holding_count_ != 0; }
 
 private:
@@ -143,7 +146,17 @@ struct connection {
     bool is_left_behind = false; ///< this server, as leader, has given its session to another one
     bool is_held_back = false;   ///< what waits is carried out when the replies so far have left
     bool is_touched = false;     ///< its session goes with the next message to the leader
-    bytes outbox;                ///< whole frames, in the order in which they must leave
+    bool awaits_turn = false;    ///< is on the list of those whose first request needs a turn
+    bool is_delayed = false;     ///< its requests wait for a budget
+    bytes held_events;           ///< of the entry that is being applied
+    replica::turn_account turn;
+    std::size_t write_size = 0; ///< of its writes in flight, see `turn_limits::write_size_max`
+    std::uint64_t unsampled_count = 0; ///< its operations that the `load_profile` does not have
+
+    /// Bytes of replies that have left the outbox since the network has reported room, while
+    /// further reads waited.
+    std::size_t unconfirmed_size = 0;
+    bytes outbox; ///< whole frames, in the order in which they must leave
     connection_statistics statistics;
 };
 

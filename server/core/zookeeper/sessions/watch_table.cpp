@@ -5,6 +5,8 @@
 
 #include <algorithm>
 #include <bit>
+#include <limits>
+#include <utility>
 
 namespace conclave::session {
 
@@ -67,10 +69,7 @@ watch_table::kind_set watch_table::selected_by(watch_selection which) {
 }
 
 void watch_table::add(watcher_id watcher, bytes_view path, watch_kind kind) {
-    auto at = paths_.find(path);
-    if (at == paths_.end()) {
-        at = paths_.try_emplace(bytes{path}).first;
-    }
+    row* const at = &paths_.find_or_add(path);
     std::vector<holder>& holders = at->second;
     auto held = place_of(holders, watcher);
     if (held == holders.end() || held->watcher != watcher) {
@@ -78,10 +77,11 @@ void watch_table::add(watcher_id watcher, bytes_view path, watch_kind kind) {
         const auto index = held - holders.begin();
         grow_by_half(holders);
         held = holders.insert(
-            holders.begin() + index, holder{watcher, static_cast<std::uint32_t>(watched.size()), 0}
+            holders.begin() + index, holder{watcher, static_cast<std::uint32_t>(watched.size())}
         );
         grow_by_half(watched);
-        watched.push_back(&*at);
+        watched.push_back(at);
+        count(path, *held);
     }
     if ((held->kinds & bit(kind)) != 0) {
         return;
@@ -90,7 +90,7 @@ void watch_table::add(watcher_id watcher, bytes_view path, watch_kind kind) {
     ++watch_count_;
     if (kind == watch_kind::recursive) {
         recursive_root& root = recursive_[at->first];
-        root.at = &*at;
+        root.at = at;
         ++root.count;
     }
 }
@@ -109,8 +109,8 @@ void watch_table::trigger(event_type type, bytes_view path, function_ref<void(wa
 }
 
 void watch_table::fire_at(bytes_view path, kind_set fired) {
-    const auto at = paths_.find(path);
-    if (at == paths_.end()) {
+    row* const at = paths_.find(path);
+    if (at == nullptr) {
         return;
     }
     constexpr kind_set one_shot = bit(watch_kind::data) | bit(watch_kind::child);
@@ -124,7 +124,7 @@ void watch_table::fire_at(bytes_view path, kind_set fired) {
     std::erase_if(holders, [](const holder& held) { return held.kinds == 0; });
     shrink(holders);
     if (holders.empty()) {
-        paths_.erase(at);
+        paths_.extract(*at);
     }
 }
 
@@ -148,8 +148,8 @@ void watch_table::fire_above(bytes_view path) {
 }
 
 bool watch_table::contains(watcher_id watcher, bytes_view path, watch_selection which) const {
-    const auto at = paths_.find(path);
-    if (at == paths_.end()) {
+    const row* const at = paths_.find(path);
+    if (at == nullptr) {
         return false;
     }
     const auto held = place_of(at->second, watcher);
@@ -158,32 +158,70 @@ bool watch_table::contains(watcher_id watcher, bytes_view path, watch_selection 
 }
 
 bool watch_table::remove(watcher_id watcher, bytes_view path, watch_selection which) {
-    const auto at = paths_.find(path);
-    return at != paths_.end() && remove_at(at, watcher, selected_by(which));
+    row* const at = paths_.find(path);
+    return at != nullptr && remove_at(*at, watcher, selected_by(which));
 }
 
 void watch_table::drop(watcher_id watcher) {
+    std::size_t steps = std::numeric_limits<std::size_t>::max();
+    static_cast<void>(drop(watcher, steps));
+}
+
+bool watch_table::drop(watcher_id watcher, std::size_t& steps) {
     // Each turn takes the last path off the watcher's list, and the last turn the list itself.
     for (auto owner = watchers_.find(watcher); owner != watchers_.end();
-         owner = watchers_.find(watcher)) {
-        const row& last = *owner->second.back();
-        remove_at(paths_.find(last.first), watcher, selected_by(watch_selection::any));
+         owner = watchers_.find(watcher), --steps) {
+        if (steps == 0) {
+            return false;
+        }
+        remove_at(*owner->second.back(), watcher, selected_by(watch_selection::any));
+    }
+    return true;
+}
+
+void watch_table::count_with(counter to) {
+    counter_ = std::move(to);
+    counter_number_ = std::max<std::uint16_t>(static_cast<std::uint16_t>(counter_number_ + 1), 1);
+    counted_ = counter_ ? std::optional{count_progress{}} : std::nullopt;
+}
+
+void watch_table::continue_count(std::size_t steps) {
+    for (std::size_t taken = 0; counted_ && taken < steps; ++taken) {
+        auto& [index, bucket, bucket_count] = *counted_;
+        path_map::segment& in = paths_.segments()[index];
+        if (std::exchange(bucket_count, in.bucket_count()) != in.bucket_count()) {
+            bucket = 0; // the rows have moved to other buckets
+        }
+        for (auto at = in.begin(bucket); at != in.end(bucket); ++at) {
+            std::ranges::for_each(at->second, [&](holder& each) { count(at->first, each); });
+            taken += at->second.size();
+        }
+        if (++bucket == bucket_count) {
+            const bool is_last = index + 1 == paths_.segments().size();
+            counted_ = is_last ? std::nullopt : std::optional{count_progress{index + 1}};
+        }
     }
 }
 
-bool watch_table::remove_at(path_map::iterator at, watcher_id watcher, kind_set selected) {
-    std::vector<holder>& holders = at->second;
+void watch_table::count(bytes_view path, holder& held) {
+    if (counter_ && std::exchange(held.counted_by, counter_number_) != counter_number_) {
+        counter_(path, 1);
+    }
+}
+
+bool watch_table::remove_at(row& at, watcher_id watcher, kind_set selected) {
+    std::vector<holder>& holders = at.second;
     const auto held = place_of(holders, watcher);
     if (held == holders.end() || held->watcher != watcher || (held->kinds & selected) == 0) {
         return false;
     }
-    take(*at, *held, held->kinds & selected);
+    take(at, *held, held->kinds & selected);
     if (held->kinds == 0) {
         holders.erase(held);
         shrink(holders);
     }
     if (holders.empty()) {
-        paths_.erase(at);
+        paths_.extract(at);
     }
     return true;
 }
@@ -198,6 +236,9 @@ void watch_table::take(const row& from, holder& held, kind_set taken) {
         }
     }
     if (held.kinds == 0) {
+        if (counter_ && held.counted_by == counter_number_) {
+            counter_(from.first, -1);
+        }
         unlink(held);
     }
 }
@@ -230,8 +271,10 @@ std::size_t watch_table::watch_count() const {
 void watch_table::for_each(function_ref<void(bytes_view path, watcher_id watcher)> visit) const {
     std::vector<const row*> rows;
     rows.reserve(paths_.size());
-    for (const row& at : paths_) {
-        rows.push_back(&at);
+    for (const path_map::segment& in : paths_.segments()) {
+        for (const row& at : in) {
+            rows.push_back(&at);
+        }
     }
     std::ranges::sort(rows, {}, [](const row* at) -> const bytes& { return at->first; });
     for (const row* at : rows) {
@@ -246,19 +289,26 @@ std::size_t watch_table::visit_some(
     std::size_t count,
     function_ref<void(bytes_view path, watcher_id watcher)> visit
 ) const {
-    std::size_t seen = 0;
+    const auto& segments = paths_.segments();
+    std::size_t index = position % segments.size();
+    std::size_t bucket = position / segments.size();
     // Empty buckets cost time as well.
-    const std::size_t bucket_end = std::min(paths_.bucket_count(), position + 4 * count);
-    while (position < bucket_end && seen < count) {
-        for (auto at = paths_.begin(position); at != paths_.end(position); ++at) {
+    for (std::size_t seen = 0, left = 4 * count + segments.size(); seen < count && left != 0;
+         --left) {
+        const path_map::segment& in = segments[index];
+        for (auto at = in.begin(bucket); at != in.end(bucket); ++at, ++seen) {
             for (const holder& held : at->second) {
                 visit(at->first, held.watcher);
             }
-            ++seen;
         }
-        ++position;
+        if (++bucket == in.bucket_count()) {
+            bucket = 0;
+            if (++index == segments.size()) {
+                return 0;
+            }
+        }
     }
-    return position < paths_.bucket_count() ? position : 0;
+    return bucket * segments.size() + index;
 }
 
 } // namespace conclave::session

@@ -2,10 +2,14 @@
 /// and recursive watches of one connection stand side by side on one path.
 #pragma once
 
+#include "server/core/rows/segmented_map.hpp"
+
 #include <conclave/function_ref.hpp>
 #include <conclave/protocol.hpp>
 #include <conclave/types.hpp>
 
+#include <functional>
+#include <optional>
 #include <string_view>
 #include <unordered_map>
 #include <vector>
@@ -58,6 +62,18 @@ public:
     /// table.
     void drop(watcher_id watcher);
 
+    /// `drop` in steps, one for each path. @return false if they did not suffice
+    [[nodiscard]] bool drop(watcher_id watcher, std::size_t& steps);
+
+    /// Gets 1 when a watcher begins to watch a path, and -1 when that ends.
+    using counter = std::function<void(bytes_view path, int change)>;
+
+    /// Replaces the counter, which may be empty. `continue_count` gives it the present watches.
+    void count_with(counter to);
+    void continue_count(std::size_t steps);
+
+    [[nodiscard]] bool is_counting() const { return counted_.has_value(); }
+
     [[nodiscard]] std::size_t watcher_count() const; ///< connections that hold a watch
     [[nodiscard]] std::size_t path_count() const;
     [[nodiscard]] std::size_t watch_count() const; ///< (path, watcher, kind) triples
@@ -82,29 +98,27 @@ private:
     /// One watcher of one path.
     struct holder {
         watcher_id watcher;
-        std::uint32_t position{}; ///< where the path stands in the list of this watcher
-        kind_set kinds{};         ///< never empty
-    };
-
-    /// Not `noexcept` on purpose: it makes the standard library keep the hash in each row (in
-    /// octets that the allocator would round up to anyhow), so that a growing table need not read
-    /// every path again.
-    struct path_hash {
-        using is_transparent = void;
-
-        std::size_t operator()(bytes_view path) const { return std::hash<bytes_view>{}(path); }
+        std::uint32_t position{};   ///< where the path stands in the list of this watcher
+        kind_set kinds{};           ///< never empty
+        std::uint16_t counted_by{}; ///< the number of the counter that knows it
     };
 
     /// Path -> its holders, ascending by watcher, never empty. Rows do not move, so pointers to
     /// them are kept.
-    using path_map = std::unordered_map<bytes, std::vector<holder>, path_hash, std::equal_to<>>;
-    using row = path_map::value_type;
+    using path_map = rows::segmented_map<std::vector<holder>>;
+    using row = path_map::row;
 
     /// A path with recursive watches. A table of their own, because every event looks for all
     /// ancestors of its path here, and this one stays small.
     struct recursive_root {
         const row* at{};
         std::size_t count{}; ///< never 0
+    };
+
+    struct count_progress {
+        std::size_t segment = 0;
+        std::size_t bucket = 0;
+        std::size_t bucket_count = 0; ///< of the segment, when its first buckets were counted
     };
 
     static constexpr kind_set bit(watch_kind kind) {
@@ -116,12 +130,13 @@ private:
 
     void fire_at(bytes_view path, kind_set fired);
     void fire_above(bytes_view path);
-    bool remove_at(path_map::iterator at, watcher_id watcher, kind_set selected);
+    bool remove_at(row& at, watcher_id watcher, kind_set selected);
 
     /// Takes kinds from a holder, with everything that counts them. A holder without kinds must
     /// then be erased.
     void take(const row& from, holder& held, kind_set taken);
     void unlink(const holder& held);
+    void count(bytes_view path, holder& held);
 
     path_map paths_;
     std::unordered_map<watcher_id, std::vector<row*>>
@@ -129,6 +144,11 @@ private:
     std::unordered_map<bytes_view, recursive_root>
         recursive_; ///< keys are views of keys of `paths_`
     std::size_t watch_count_ = 0;
+
+    counter counter_;
+    std::uint16_t counter_number_ = 0;
+    std::optional<count_progress> counted_; ///< nothing: the counter knows all watches
+
     std::vector<watcher_id> heard_; ///< of the running `trigger`; kept for its memory
 };
 

@@ -8,6 +8,12 @@
 
 namespace conclave::tree {
 
+/// The steps of checking an encoded ACL, beyond those of its request.
+[[nodiscard]] inline std::size_t steps_of_acl(bytes_view acl) {
+    constexpr std::size_t bytes_per_step = 256;
+    return acl.size() / bytes_per_step;
+}
+
 struct access_settings {
     bool skip_acl = false;      ///< key skipACL
     bool digest_enabled = true; ///< key DigestAuthenticationProvider.enabled

@@ -13,81 +13,85 @@ constexpr std::size_t spare_path_size_max = 256;
 } // namespace
 
 const pending_node* pending_changes::find(bytes_view path) const {
-    const auto found = nodes_.find(path);
-    return found == nodes_.end() ? nullptr : &found->second.node;
+    const entry* const found = nodes_.find(path);
+    return found == nullptr ? nullptr : &found->second.node;
 }
 
 void pending_changes::put(bytes_view path, pending_node after) {
-    const auto found = nodes_.find(path);
-    if (found != nodes_.end()) {
-        scratch_.push_back({&*found, found->second.node});
-        assign(*found, std::move(after));
-        return;
+    entry& target = nodes_.find_or_add(path, [this] { return take_spare(); });
+    const bool is_new = target.second.transactions == 0;
+    if (std::exchange(target.second.tried_in, trial_) != trial_ || is_new) {
+        if (!is_new) {
+            undos_.push_back({&target, target.second.node});
+        }
+        ++target.second.transactions;
+        claims_.push_back(&target);
+        ++tried_count_;
     }
-    entry& made = make(path);
-    scratch_.push_back({&made, std::nullopt});
-    assign(made, std::move(after));
+    assign(target, std::move(after));
 }
 
 void pending_changes::accept(zxid at) {
-    CONCLAVE_ASSERT(in_flight_.empty() || in_flight_.back().by < at);
-    for (const undo& each : scratch_) {
-        ++each.changed->second.transactions;
-        in_flight_.push_back({at, each.changed});
+    CONCLAVE_ASSERT(accepted_.empty() || accepted_.back().at < at);
+    if (tried_count_ != 0) {
+        accepted_.push_back({at, std::exchange(tried_count_, 0)});
     }
-    scratch_.clear();
+    undos_.clear();
+    ++trial_;
 }
 
-void pending_changes::discard() {
-    while (!scratch_.empty()) {
-        undo& last = scratch_.back();
-        if (last.before) {
-            assign(*last.changed, *std::move(last.before));
-        } else {
-            forget(*last.changed);
+bool pending_changes::discard(std::size_t& steps) {
+    for (; tried_count_ != 0 && steps != 0; --tried_count_, --steps) {
+        entry& target = *claims_.back();
+        claims_.pop_back();
+        if (!undos_.empty() && undos_.back().changed == &target) {
+            assign(target, std::move(undos_.back().before));
+            undos_.pop_back();
         }
-        scratch_.pop_back();
+        drop_claim(target);
     }
+    ++trial_;
+    return tried_count_ == 0;
 }
 
-void pending_changes::release(zxid at) {
-    CONCLAVE_ASSERT(scratch_.empty());
-    while (!in_flight_.empty() && in_flight_.front().by <= at) {
-        entry& target = *in_flight_.front().on;
-        in_flight_.pop_front();
-        if (--target.second.transactions == 0) {
-            forget(target);
+bool pending_changes::release(zxid at, std::size_t& steps) {
+    for (; !accepted_.empty() && accepted_.front().at <= at; --steps) {
+        if (steps == 0) {
+            return false;
+        }
+        drop_claim(*claims_.front());
+        claims_.pop_front();
+        if (--accepted_.front().claim_count == 0) {
+            accepted_.pop_front();
         }
     }
+    return true;
 }
 
 void pending_changes::clear() {
     ephemerals_.clear();
-    scratch_.clear();
-    in_flight_.clear();
+    undos_.clear();
+    tried_count_ = 0;
+    accepted_.clear();
+    claims_.clear();
     nodes_.clear();
     spare_.clear();
 }
 
-std::vector<bytes_view> pending_changes::ephemerals_of(session_id session) const {
-    std::vector<bytes_view> paths;
-    for (auto next = ephemerals_.lower_bound({session, bytes_view{}});
-         next != ephemerals_.end() && next->first == session;
-         ++next) {
-        paths.push_back(next->second);
-    }
-    return paths;
+std::optional<bytes_view> pending_changes::next_ephemeral(session_id of, bytes_view after) const {
+    const auto next = ephemerals_.upper_bound({of, after});
+    return next != ephemerals_.end() && next->first == of ? std::optional{next->second}
+                                                          : std::nullopt;
 }
 
-/// Precondition: the path has no entry.
-pending_changes::entry& pending_changes::make(bytes_view path) {
+/// Empty if there is none.
+pending_changes::node_map::node pending_changes::take_spare() {
     if (spare_.empty()) {
-        return *nodes_.emplace(bytes{path}, slot{}).first;
+        return {};
     }
-    node_map::node_type reused = std::move(spare_.back());
+    node_map::node reused = std::move(spare_.back());
     spare_.pop_back();
-    reused.key().assign(path);
-    return *nodes_.insert(std::move(reused)).position;
+    return reused;
 }
 
 void pending_changes::assign(entry& target, pending_node node) {
@@ -104,10 +108,12 @@ void pending_changes::assign(entry& target, pending_node node) {
     current = std::move(node);
 }
 
-void pending_changes::forget(entry& target) {
-    assign(target, {});
-    target.second.transactions = 0;
-    node_map::node_type unused = nodes_.extract(nodes_.find(target.first));
+void pending_changes::drop_claim(entry& on) {
+    if (--on.second.transactions != 0) {
+        return;
+    }
+    assign(on, {});
+    node_map::node unused = nodes_.extract(on);
     if (spare_.size() < spare_count_max && unused.key().capacity() <= spare_path_size_max) {
         spare_.push_back(std::move(unused));
     }

@@ -1,12 +1,11 @@
 /// Nodes that changes in flight will leave behind (zab 4.5.1).
 #pragma once
 
+#include "server/core/rows/segmented_map.hpp"
 #include "server/core/zookeeper/tree/node.hpp"
 
 #include <deque>
-#include <functional>
 #include <set>
-#include <unordered_map>
 #include <vector>
 
 namespace conclave::tree {
@@ -35,51 +34,51 @@ public:
     void put(bytes_view path, pending_node after);
 
     void accept(zxid at);
-    void discard();
 
-    /// Transactions up to `at` are applied. Precondition: everything is accepted or discarded.
-    void release(zxid at);
+    /// Both take a step for each node, and return false if the steps did not suffice. `discard`
+    /// must be repeated before the next `put` then.
+    bool discard(std::size_t& steps);
 
+    /// Transactions up to `at` are applied.
+    bool release(zxid at, std::size_t& steps);
     void clear();
 
-    /// Paths of ephemerals of that session that exist here.
-    [[nodiscard]] std::vector<bytes_view> ephemerals_of(session_id session) const;
+    /// The first path after `after` of an ephemeral of that session that exists here.
+    [[nodiscard]] std::optional<bytes_view> next_ephemeral(session_id of, bytes_view after) const;
 
     [[nodiscard]] std::size_t size() const { return nodes_.size(); }
 
 private:
-    struct path_hasher {
-        using is_transparent = void;
-
-        std::size_t operator()(bytes_view path) const { return std::hash<bytes_view>{}(path); }
-    };
-
     struct slot {
         pending_node node;
-        std::size_t transactions = 0; ///< in flight that touched the node
+        std::size_t transactions = 0; ///< in flight or being tried that touched the node
+        std::uint64_t tried_in = 0;
     };
 
-    using node_map = std::unordered_map<bytes, slot, path_hasher, std::equal_to<>>;
-    using entry = node_map::value_type; // never moves while it is in the map
+    using node_map = rows::segmented_map<slot>;
+    using entry = node_map::row; // never moves while it is in the map
 
     struct undo {
         entry* changed;
-        std::optional<pending_node> before; ///< nothing: the entry was made by this change
+        pending_node before;
     };
 
-    struct claim {
-        zxid by;
-        entry* on;
+    struct accepted {
+        zxid at;
+        std::size_t claim_count;
     };
 
-    entry& make(bytes_view path);
+    [[nodiscard]] node_map::node take_spare();
     void assign(entry& target, pending_node node);
-    void forget(entry& target);
+    void drop_claim(entry& on);
 
     node_map nodes_;
-    std::vector<node_map::node_type> spare_; ///< entries that were in use, for their memory
-    std::vector<undo> scratch_;              ///< since the last accept or discard, oldest first
-    std::deque<claim> in_flight_;            ///< one per change, ascending by zxid
+    std::vector<node_map::node> spare_; ///< entries that were in use, for their memory
+    std::deque<entry*> claims_;         ///< the nodes of each transaction, oldest first
+    std::deque<accepted> accepted_;     ///< the transactions of all claims but the tried ones
+    std::size_t tried_count_ = 0;       ///< the newest claims: since the last accept or discard
+    std::uint64_t trial_ = 1;
+    std::vector<undo> undos_; ///< of the tried claims on nodes that were here before
     std::set<std::pair<session_id, bytes_view>> ephemerals_; ///< of the existing nodes in nodes_
 };
 

@@ -21,13 +21,18 @@ void preparation::accept(zxid at) {
 }
 
 void preparation::discard() {
-    pending_.discard();
-    usage_.discard();
+    std::size_t steps = rows::unlimited_steps;
+    static_cast<void>(discard(steps));
 }
 
-void preparation::on_applied(zxid at) {
-    pending_.release(at);
+bool preparation::discard(std::size_t& steps) {
+    usage_.discard();
+    return pending_.discard(steps);
+}
+
+bool preparation::on_applied(zxid at, std::size_t& steps) {
     usage_.release(at);
+    return pending_.release(at, steps);
 }
 
 void preparation::clear() {
@@ -40,12 +45,15 @@ pending_node preparation::look(bytes_view path) const {
         path = root_path;
     }
     if (const pending_node* pending = pending_.find(path)) {
+        extra_steps_ += steps_of_acl(pending->acl);
         return *pending;
     }
     const std::optional<node_view> applied = applied_.find(path);
     if (!applied) {
         return {};
     }
+    extra_steps_ +=
+        steps_of_acl(applied->acl) + applied->data.value_or("").size() / rows::bytes_per_step;
     return {true, false, applied->head, bytes{applied->acl}, applied->data_size()};
 }
 
@@ -62,21 +70,26 @@ void preparation::put_deleted(bytes_view path, const pending_node& node) {
     pending_.put(parent_path, std::move(parent));
 }
 
-std::vector<bytes> preparation::close(session_id session) {
-    std::set<bytes> paths;
-    for (const bytes& path : applied_.ephemerals_of(session)) {
-        const pending_node* pending = pending_.find(path);
-        if (pending == nullptr || (pending->exists && pending->head.owner == session.value)) {
-            paths.insert(path);
+bool preparation::close(
+    session_id session, bytes& after, std::size_t& steps, function_ref<void(bytes_view)> visit
+) {
+    const std::set<bytes>& applied = applied_.ephemerals_of(session);
+    for (auto next_applied = applied.upper_bound(after);;
+         rows::spend(steps, steps_per_change + take_extra_steps())) {
+        std::optional<bytes_view> next = pending_.next_ephemeral(session, after);
+        if (next_applied != applied.end() && (!next || *next_applied <= *next)) {
+            next = *next_applied++;
+        }
+        if (!next || steps == 0) {
+            return !next;
+        }
+        after = *next;
+        const pending_node node = look(after);
+        if (node.exists && node.head.owner == session.value) {
+            put_deleted(after, node);
+            visit(after);
         }
     }
-    for (const bytes_view path : pending_.ephemerals_of(session)) {
-        paths.emplace(path);
-    }
-    for (const bytes& path : paths) {
-        put_deleted(path, look(path));
-    }
-    return {paths.begin(), paths.end()};
 }
 
 std::optional<delete_node> preparation::reap(bytes_view path) {

@@ -43,6 +43,9 @@ public:
     void accept(zxid at);
     void discard();
 
+    /// `discard` in steps. @return false if it must be repeated before anything else is tried
+    [[nodiscard]] bool discard(std::size_t& steps);
+
     [[nodiscard]] result<create_node>
     create(opcode type, const create_request& request, std::int64_t ttl_ms, const requester& by);
     [[nodiscard]] result<delete_node> remove(const delete_request& request, const requester& by);
@@ -57,16 +60,23 @@ public:
     /// just named: nothing if changes in flight delete it, write it or give it a child.
     [[nodiscard]] std::optional<delete_node> reap(bytes_view path);
 
-    /// Every ephemeral that the session will have when all in-flight changes are applied,
+    /// Visits every ephemeral that the session will have when all in-flight changes are applied,
     /// ascending; they count as deleted from now on (call between begin and accept).
-    [[nodiscard]] std::vector<bytes> close(session_id session);
+    /// @param after  the last path that was looked at; empty at first
+    /// @return false if the steps did not suffice
+    [[nodiscard]] bool close(
+        session_id session, bytes& after, std::size_t& steps, function_ref<void(bytes_view)> visit
+    );
 
-    /// Everything up to `at` is part of the applied state now. Not between begin and accept or
-    /// discard.
-    void on_applied(zxid at);
+    /// Everything up to `at` is part of the applied state now.
+    /// @return false if the steps did not suffice to forget it
+    [[nodiscard]] bool on_applied(zxid at, std::size_t& steps);
 
     /// Leadership is lost: what was in flight is somebody else's to decide.
     void clear();
+
+    /// The steps that large nodes have cost since the last call.
+    [[nodiscard]] std::size_t take_extra_steps() { return std::exchange(extra_steps_, 0); }
 
     /// Nodes that are held for changes in flight.
     [[nodiscard]] std::size_t pending_count() const { return pending_.size(); }
@@ -84,6 +94,7 @@ private:
     const tree& applied_;
     preparation_settings settings_;
     bool is_multi_ = false;
+    mutable std::size_t extra_steps_ = 0;
     pending_changes pending_;
     pending_usage usage_;
 };

@@ -6,6 +6,7 @@
 #include <conclave/text.hpp>
 
 #include <algorithm>
+#include <charconv>
 
 namespace conclave::tree {
 
@@ -127,7 +128,11 @@ quota_limits quota_limits::parse(bytes_view text) {
         record->value(count_name),
         record->value(bytes_name),
         record->value("countHardLimit"),
-        record->value("byteHardLimit")};
+        record->value("byteHardLimit"),
+        record->value("readRate"),
+        record->value("writeRate"),
+        record->value("byteRate"),
+        record->value("watchLimit")};
 }
 
 bytes quota_limits_path(bytes_view prefix) {
@@ -149,6 +154,25 @@ bytes_view prefix_of_quota_limits(bytes_view path) {
 
 bytes_view prefix_of_quota_stats(bytes_view path) {
     return prefix_of(path, stats_name);
+}
+
+std::optional<bytes> key_prefix_of_quota(bytes_view prefix) {
+    constexpr bytes_view parent = "/zookeeper/keys/";
+    constexpr int hexadecimal = 16;
+    if (!prefix.starts_with(parent) || prefix.find('/', parent.size()) != bytes_view::npos) {
+        return std::nullopt;
+    }
+    bytes decoded;
+    for (bytes_view rest = prefix.substr(parent.size()); !rest.empty();) {
+        unsigned char byte = 0;
+        const bool is_escaped =
+            rest.size() >= 3 && rest.front() == '%' &&
+            std::from_chars(rest.data() + 1, rest.data() + 3, byte, hexadecimal).ptr ==
+                rest.data() + 3;
+        decoded += is_escaped ? static_cast<char>(byte) : rest.front();
+        rest.remove_prefix(is_escaped ? 3 : 1);
+    }
+    return decoded;
 }
 
 void quota_table::arm(bytes_view prefix, const quota_limits& limits) {

@@ -51,6 +51,12 @@ struct quota_limits {
     std::int64_t count_hard = -1;
     std::int64_t bytes_hard = -1;
 
+    // The budget, which ZooKeeper does not know.
+    std::int64_t read_rate = -1;
+    std::int64_t write_rate = -1;
+    std::int64_t byte_rate = -1;
+    std::int64_t watch_count = -1;
+
     /// Limits that cannot be parsed limit nothing (in ZooKeeper they block every write below: 15,
     /// row 3).
     [[nodiscard]] static quota_limits parse(bytes_view text);
@@ -71,6 +77,10 @@ struct quota_limits {
 [[nodiscard]] bytes_view prefix_of_quota_limits(bytes_view path);
 [[nodiscard]] bytes_view prefix_of_quota_stats(bytes_view path);
 
+/// The budget of a prefix of keys is the quota of "/zookeeper/keys/NAME", where NAME is that prefix
+/// in percent-encoding. Returns the prefix of keys; nothing if the quota is of another path.
+[[nodiscard]] std::optional<bytes> key_prefix_of_quota(bytes_view prefix);
+
 struct armed_quota {
     quota_limits limits;
     std::optional<std::int64_t> warned_at_ms; ///< when a soft limit was last logged; not replicated
@@ -86,6 +96,8 @@ public:
     void disarm(bytes_view prefix);
 
     [[nodiscard]] bool empty() const { return armed_.empty(); }
+
+    [[nodiscard]] const std::map<bytes, armed_quota, std::less<>>& all() const { return armed_; }
 
     /// The longest armed prefix that the path is at or below, by component; null if there is none.
     [[nodiscard]] const armed_prefix* covering(bytes_view path) const;

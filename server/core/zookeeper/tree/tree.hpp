@@ -1,6 +1,7 @@
 /// The znode tree: the applied state, and how a change transforms it.
 #pragma once
 
+#include "server/core/rows/steps.hpp"
 #include "server/core/rows/write_buffer.hpp"
 #include "server/core/zookeeper/tree/change.hpp"
 #include "server/core/zookeeper/tree/digest.hpp"
@@ -14,9 +15,13 @@
 
 #include <map>
 #include <set>
+#include <utility>
 #include <vector>
 
 namespace conclave::tree {
+
+/// The cost of preparing one change, and of applying it.
+inline constexpr std::size_t steps_per_change = 3;
 
 /// When and as what a change is applied; the same on every server.
 struct apply_context {
@@ -83,11 +88,21 @@ public:
     [[nodiscard]] result<change_result>
     apply(const change& what, const apply_context& context, change_listener& listener);
 
-    /// Removes the ephemerals of a session, in the given order, firing the events of deletes. Those
-    /// that are gone are passed over.
-    void remove_ephemerals(
-        const std::vector<bytes>& paths, const apply_context& context, change_listener& listener
-    );
+    /// Removes an ephemeral of a session that ends, and fires the events of a delete. One that is
+    /// gone is passed over.
+    void remove_ephemeral(bytes_view path, const apply_context& context, change_listener& listener);
+
+    /// Applying the change walks over all descendants of this path, unless `expect_total` precedes
+    /// it. Empty if it walks over none, or over few.
+    [[nodiscard]] static bytes_view subtree_counted_by(const change& what);
+
+    /// Gives the next change the result of a `descendant_walk` of that subtree.
+    void expect_total(const quota_usage& of_descendants) { expected_total_ = of_descendants; }
+
+    /// The steps that large records have cost since the last call. Each child rewrites its parent.
+    [[nodiscard]] std::size_t take_extra_steps() {
+        return 2 * std::exchange(written_size_, 0) / rows::bytes_per_step;
+    }
 
     /// Puts the counters and the digest into their row, for the checkpoint that is about to be
     /// frozen.
@@ -110,8 +125,19 @@ public:
         function_ref<bool(bytes_view name, const node_view& child)> visit
     ) const;
 
-    /// All descendants, the node itself not counted. Visits all of them, except for "/".
-    [[nodiscard]] std::int64_t descendant_count(bytes_view path) const;
+    /// Visits children in the order of their places, with their encoded records, until the visitor
+    /// returns false. Each row, also an erased one, counts `row_count` down.
+    /// @param after  the place of the last row that was looked at; empty at first
+    /// @return true if there are no more children
+    [[nodiscard]] bool walk_children(
+        bytes_view path,
+        bytes& after,
+        std::size_t& row_count,
+        function_ref<bool(bytes_view name, bytes_view record)> visit
+    ) const;
+
+    /// Children are in the byte order of their places. The place of a short name is that name.
+    [[nodiscard]] bytes place_of_child(bytes_view name) const;
 
     /// Paths of the session's ephemerals, ascending.
     [[nodiscard]] const std::set<bytes>& ephemerals_of(session_id session) const;
@@ -132,6 +158,8 @@ public:
     [[nodiscard]] std::optional<quota_status> quota_of(bytes_view path) const;
 
     [[nodiscard]] bool has_quotas() const { return !quotas_.empty(); }
+
+    [[nodiscard]] const quota_table& quotas() const { return quotas_; }
 
     /// As ZooKeeper reports it: the root counts twice.
     [[nodiscard]] std::int64_t node_count() const { return node_count_ + 1; }
@@ -212,6 +240,8 @@ private:
     std::int64_t ephemeral_count_ = 0;
     expiring_index expiring_;
     quota_table quotas_;
+    std::size_t written_size_ = 0;
+    std::optional<quota_usage> expected_total_;
 };
 
 } // namespace conclave::tree

@@ -10,7 +10,10 @@ namespace conclave::tree {
 
 result<change_result>
 tree::apply(const change& what, const apply_context& context, change_listener& listener) {
-    return std::visit([&](const auto& one) { return apply_one(one, context, listener); }, what);
+    outcome applied =
+        std::visit([&](const auto& one) { return apply_one(one, context, listener); }, what);
+    expected_total_.reset();
+    return applied;
 }
 
 tree::outcome
@@ -136,24 +139,23 @@ tree::outcome tree::apply_one(const checked&, const apply_context&, change_liste
     return change_result{};
 }
 
-void tree::remove_ephemerals(
-    const std::vector<bytes>& paths, const apply_context& context, change_listener& listener
+void tree::remove_ephemeral(
+    bytes_view path, const apply_context& context, change_listener& listener
 ) {
-    for (const bytes& path : paths) {
-        const std::optional<node_view> node = find(path);
-        if (!node) {
-            continue;
-        }
-        if (node->head.kind() != node_kind::ephemeral) {
-            log(log_level::error,
-                "node of a closed session is not ephemeral and was kept path={} zxid=0x{:x}",
-                path,
-                context.at.value);
-            continue;
-        }
-        // Cannot fail: the node exists, and nothing can be created below an ephemeral.
-        static_cast<void>(remove(path, context, listener));
+    const std::optional<node_view> node = find(path);
+    if (!node) {
+        return;
     }
+    if (node->head.kind() != node_kind::ephemeral) {
+        return log(
+            log_level::error,
+            "node of a closed session is not ephemeral and was kept path={} zxid=0x{:x}",
+            path,
+            context.at.value
+        );
+    }
+    // Cannot fail: the node exists, and nothing can be created below an ephemeral.
+    static_cast<void>(remove(path, context, listener));
 }
 
 } // namespace conclave::tree

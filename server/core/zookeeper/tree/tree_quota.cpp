@@ -1,8 +1,10 @@
 /// Quotas of the tree: what arms them, and the statistics that every change below a prefix updates.
+#include "server/core/zookeeper/tree/descendant_walk.hpp"
 #include "server/core/zookeeper/tree/reserved.hpp"
 #include "server/core/zookeeper/tree/tree.hpp"
 
 #include <conclave/log_line.hpp>
+#include <conclave/path.hpp>
 
 namespace conclave::tree {
 
@@ -129,15 +131,27 @@ void tree::add_usage(bytes_view path, const quota_usage& growth, const apply_con
     }
 }
 
+/// The total of ZooKeeper's own nodes includes the node that the change creates.
+bytes_view tree::subtree_counted_by(const change& what) {
+    const auto* const create = std::get_if<create_node>(&what);
+    const bytes_view prefix =
+        create != nullptr ? prefix_of_quota_stats(create->path) : bytes_view{};
+    return prefix.empty() || path::is_at_or_below(prefix, zookeeper_path) ? bytes_view{} : prefix;
+}
+
 void tree::write_total(bytes_view prefix) {
     quota_usage total;
-    if (const std::optional<node_view> node = find(prefix)) {
-        total = {1, node->data_size()};
+    if (expected_total_) {
+        total = *expected_total_;
+    } else {
+        descendant_walk walk{prefix};
+        std::size_t steps = rows::unlimited_steps;
+        static_cast<void>(walk.work(*this, steps));
+        total = walk.total();
     }
-    for_each_descendant(prefix, [&](bytes_view, const loaded& found) {
-        total.count += 1;
-        total.bytes += found.node.data_size();
-    });
+    if (const std::optional<node_view> node = find(prefix)) {
+        total = total + quota_usage{1, node->data_size()};
+    }
     overwrite_data(quota_stats_path(prefix), to_record(total).to_text());
 }
 

@@ -32,6 +32,7 @@ void tree::insert_node(
 ) {
     bytes record = encode_node(head, acl, data, key.long_name());
     digest_ += node_digest(path, record);
+    written_size_ += record.size();
     rows_.insert(rows::table::node, key.view(), record);
     ++node_count_;
     data_size_ += size_of(path, data);
@@ -52,6 +53,7 @@ void tree::update_node(
     bytes record = encode_node(head, acl, data, key.long_name());
     digest_ -= node_digest(path, before.record);
     digest_ += node_digest(path, record);
+    written_size_ += record.size();
     data_size_ += size_of(path, data) - size_of(path, before.node.data);
     rows_.update(rows::table::node, key.view(), record);
 }

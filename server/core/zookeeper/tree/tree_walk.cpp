@@ -64,16 +64,57 @@ void tree::for_each_descendant(bytes_view path, node_visitor visit) const {
     }
 }
 
-std::int64_t tree::descendant_count(bytes_view path) const {
-    if (path.empty() || path == root_path) {
-        return node_count_ - 1;
+bool tree::walk_children(
+    bytes_view path,
+    bytes& after,
+    std::size_t& row_count,
+    function_ref<bool(bytes_view name, bytes_view record)> visit
+) const {
+    const path_hash prefix = node_key::children_prefix(hash_seed_, path);
+    const bytes from = after.empty() ? bytes{} : bytes{as_view(prefix)} + after;
+    bytes_view last;
+    bool is_complete = true;
+    const auto pass = [&](bytes_view key) {
+        is_complete = row_count != 0;
+        if (is_complete) {
+            --row_count;
+            last = key;
+        }
+        return is_complete;
+    };
+    const auto visit_row = [&](bytes_view key, bytes_view record) {
+        if (!pass(key)) {
+            return false;
+        }
+        bytes_view name = node_key::name_in(key);
+        if (name.empty()) {
+            name = decode_node(record).value_or(node_view{}).long_name;
+        }
+        if (name.empty()) {
+            throw rows::corrupt_state{rows::table::node, path, "the record of a child is damaged"};
+        }
+        is_complete = visit(name, record);
+        return is_complete;
+    };
+    rows_.scan_from(
+        rows::table::node,
+        as_view(prefix),
+        from,
+        [&](bytes_view key, bytes_view record) { return key == from || visit_row(key, record); },
+        [&](bytes_view key) { return key == from || pass(key); }
+    );
+    if (!last.empty()) {
+        after = last.substr(prefix.size());
     }
-    std::int64_t count = 0;
-    const std::optional<node_view> node = find(path);
-    if (node && node->head.num_children > 0) {
-        for_each_descendant(path, [&](bytes_view, const loaded&) { ++count; });
+    return is_complete;
+}
+
+bytes tree::place_of_child(bytes_view name) const {
+    if (name.size() <= key_name_size_max) {
+        return bytes{name};
     }
-    return count;
+    const bytes path = path::join(root_path, name);
+    return bytes{node_key{hash_seed_, path}.view().substr(std::tuple_size_v<path_hash>)};
 }
 
 rows::digest tree::compute_digest() const {

@@ -108,7 +108,7 @@ void answer_soon(
     Tell tell
 ) {
     const auto waiting = std::make_shared<std::optional<routed_request>>(asked);
-    context.core.ask(
+    context.core.ask_at_once(
         [state](server_view& view, replica::instant now) {
             ensemble_view seen = view.ensemble_now(now);
             return health_facts{

@@ -61,14 +61,14 @@ json configuration_json(const route_context& context) {
 
 void add_metrics_route(route_table& to, const route_context& context) {
     to.add({"GET", "/metrics", operation::read_metrics, [&context](const routed_request& asked) {
-                context.core.ask(
-                    [shows_paths = may_see_nodes(context.policy, asked.by)](
-                        server_view& view, replica::instant now
-                    ) {
+                context.core.ask_at_once(
+                    [shows_paths = may_see_nodes(context.policy, asked.by),
+                     by = asked.by](server_view& view, replica::instant now) {
                         measured_facts measured = view.measured_now(now);
                         if (!shows_paths) {
                             measured.talk.prefixes.clear();
                         }
+                        measured.load = view.load_now(now, shows_paths, may_see_keys(view, by));
                         return measured;
                     },
                     [asked](const measured_facts& measured) {
@@ -85,7 +85,7 @@ void add_metrics_route(route_table& to, const route_context& context) {
 
 void add_server_routes(route_table& to, const route_context& context) {
     to.add({"GET", "/v1/status", operation::read_status, [&context](const routed_request& asked) {
-                context.core.ask(
+                context.core.ask_at_once(
                     [](server_view& view, replica::instant now) { return view.measured_now(now); },
                     [asked](const measured_facts& measured) {
                         respond_json(asked, status_json(measured));
@@ -93,7 +93,7 @@ void add_server_routes(route_table& to, const route_context& context) {
                 );
             }});
     to.add({"GET", "/v1/ensemble", operation::read_status, [&context](const routed_request& asked) {
-                context.core.ask(
+                context.core.ask_at_once(
                     [](server_view& view, replica::instant now) { return view.ensemble_now(now); },
                     [asked](const ensemble_view& seen) { respond_json(asked, ensemble_json(seen)); }
                 );

@@ -1,5 +1,6 @@
 /// /v1/why: answers to what operators ask when something is wrong. And /v1/top: who asks most.
 #include "server/ports/admin/api/leadership.hpp"
+#include "server/ports/admin/api/load_json.hpp"
 #include "server/ports/admin/facts/values.hpp"
 #include "server/ports/admin/routing/api_json.hpp"
 #include "server/ports/admin/routing/key_json.hpp"
@@ -30,7 +31,7 @@ json time_json(std::int64_t wall_ms) {
 // ---- no leader ----
 
 void why_no_leader(const route_context& context, const routed_request& asked) {
-    context.core.ask(
+    context.core.ask_at_once(
         [](server_view& view, replica::instant now) { return leadership_of(view, now); },
         [asked](const leadership_facts& facts) { respond_json(asked, leadership_json(facts)); }
     );
@@ -161,19 +162,22 @@ struct slow_facts {
     std::chrono::milliseconds threshold{};
     std::uint64_t count = 0;
     call_report calls;
+    load_facts load;
 };
 
 void why_slow(const route_context& context, const routed_request& asked) {
-    context.core.ask(
-        [by = asked.by](server_view& view, replica::instant) {
+    const bool shows_paths = may_see_nodes(context.policy, asked.by);
+    context.core.ask_at_once(
+        [by = asked.by, shows_paths](server_view& view, replica::instant now) {
             const zookeeper::observations& seen = view.server().zookeeper().observed();
             return slow_facts{
                 {seen.slow().rbegin(), seen.slow().rend()},
                 seen.slow_threshold(),
                 seen.slow_count(),
-                call_report{view.calls(), may_see_keys(view, by)}};
+                call_report{view.calls(), may_see_keys(view, by)},
+                view.load_now(now, shows_paths, may_see_keys(view, by))};
         },
-        [asked, shows_paths = may_see_nodes(context.policy, asked.by)](const slow_facts& facts) {
+        [asked, shows_paths](const slow_facts& facts) {
             json requests = json::array();
             for (const zookeeper::slow_request& each : facts.requests) {
                 requests.push_back(slow_json(each));
@@ -193,7 +197,8 @@ void why_slow(const route_context& context, const routed_request& asked) {
                  {"threshold_ms", facts.threshold.count()},
                  {"count", facts.count},
                  {"requests", std::move(requests)},
-                 {"etcd_calls", facts.calls.slow_json()}}
+                 {"etcd_calls", facts.calls.slow_json()},
+                 {"core", load_json(facts.load)}}
             );
         }
     );
@@ -237,7 +242,7 @@ bytes answer_of(const disk_facts& facts) {
 }
 
 void why_disk(const route_context& context, const routed_request& asked) {
-    context.core.ask(
+    context.core.ask_at_once(
         [](server_view& view, replica::instant now) {
             return disk_facts{view.server().reports().disks(), now.wall_ms};
         },

@@ -64,12 +64,26 @@ function slowTable(requests) {
     'No slow requests of ZooKeeper clients.');
 }
 
+/** The clients that take the core's time, and the budgets that limit them. */
+function loadPanel(core) {
+  const limit = value => value === null ? '-' : number(value);
+  return panel('Who takes the core\u2019s time?', h('p', {}, sentence(core.answer)),
+    table(['Client', 'Session', 'Protocol', 'Prefix', 'Core', '', 'Operations', 'To halve its rate'],
+      core.clients.filter(each => each.core_percent > 0).map(each => [mono(each.address), mono(each.session_id || '-'), each.protocol,
+        mono(each.prefix || '-'), [each.core_percent + ' %', 'number'], share(each.core_percent, 100),
+        [count.format(each.operations_per_s) + ' /s', 'number'], mono(each.command || '-')]), 'No client takes 1 % of it.'),
+    core.budgets.length ? table(['Budget', 'Protocol', 'Reads /s', 'Writes /s', 'Bytes /s', 'Watches', 'Watch limit', 'Delayed requests'],
+      core.budgets.map(each => [mono(each.prefix), each.protocol, limit(each.read_rate), limit(each.write_rate), limit(each.byte_rate),
+        limit(each.watch_count), limit(each.watch_limit), number(each.delayed_count)])) : null);
+}
+
 function slow() {
-  const shown = h('div');
-  $('view').append(shown);
+  const shown = h('div'), load = h('div');
+  $('view').append(h('div', {class: 'stack'}, shown, load));
   return {name: 'slow', everyMs: 2000, async refresh() {
     const known = await get('/v1/why/slow');
     renew(shown, panel('Slow requests', h('p', {}, sentence(known.answer)), stageLegend(), slowTable(known.requests), slowCallTable(known.etcd_calls)));
+    renew(load, loadPanel(known.core));
   }};
 }
 

@@ -4,6 +4,7 @@
 #include "server/core/status.hpp"
 #include "server/core/zookeeper/service/observations.hpp"
 #include "server/ports/admin/facts/key_facts.hpp"
+#include "server/ports/admin/facts/load_facts.hpp"
 
 #include <conclave/types.hpp>
 
@@ -130,6 +131,7 @@ struct measured_facts {
     std::map<server_id, replica::heard_disk> disks;
     std::size_t log_queue_size = 0; ///< octets that wait to be written to the log
     key_facts keys{};
+    load_facts load{};
 };
 
 } // namespace conclave::admin

@@ -24,16 +24,21 @@ public:
         for (auto each = streams.lower_bound(stream_); each != streams.end();
              ++each, ++row_count_) {
             if (std::exchange(stream_, each->first) != each->first) {
-                index_ = 0;
-            }
-            const kv::watch_stream* const stream = all.find_stream(stream_);
-            for (; stream != nullptr && index_ < stream->watches.size() && row_count_ < end;
-                 ++index_, ++row_count_) {
-                const kv::watch& found = *stream->watches[index_];
-                add(found, each->second, all.is_behind(found));
+                next_id_ = first_id;
             }
             if (row_count_ >= end) {
                 return row_count_ > row_count_max;
+            }
+            if (const kv::watch_stream* const stream = all.find_stream(stream_)) {
+                for (auto next = stream->watches.lower_bound(next_id_);
+                     next != stream->watches.end();
+                     ++next, ++row_count_) {
+                    next_id_ = next->first;
+                    if (row_count_ >= end) {
+                        return row_count_ > row_count_max;
+                    }
+                    add(next->second, each->second, all.is_behind(next->second));
+                }
             }
         }
         is_complete_ = true;
@@ -62,6 +67,8 @@ public:
     }
 
 private:
+    static constexpr std::int64_t first_id = std::numeric_limits<std::int64_t>::min();
+
     struct watcher {
         kv::watched_range range;
         etcd_client client;
@@ -89,9 +96,9 @@ private:
     }
 
     key_query asked_;
-    kv::call_id stream_;          ///< in which the listing continues
-    std::size_t index_ = 0;       ///< of the next watch there
-    std::vector<watcher> behind_; ///< listed first
+    kv::call_id stream_;              ///< in which the listing continues
+    std::int64_t next_id_ = first_id; ///< of the next watch there
+    std::vector<watcher> behind_;     ///< listed first
     std::vector<watcher> current_;
     std::size_t matching_count_ = 0;
     std::size_t row_count_ = 0;

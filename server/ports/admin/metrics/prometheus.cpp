@@ -1,6 +1,7 @@
 #include "server/ports/admin/metrics/prometheus.hpp"
 
 #include "server/ports/admin/metrics/key_metrics.hpp"
+#include "server/ports/admin/metrics/load_metrics.hpp"
 #include "server/ports/admin/metrics/metrics.hpp"
 #include "server/system/prometheus/exposition.hpp"
 
@@ -377,6 +378,7 @@ bytes prometheus_text(const measured_facts& measured, const process_facts& proce
     add_state(out, measured);
     add_ensemble(out, measured.ensemble);
     add_key_metrics(out, measured.keys);
+    add_load_metrics(out, measured);
     add_process(out, process);
     return out.take();
 }

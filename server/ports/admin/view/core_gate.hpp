@@ -23,7 +23,12 @@ namespace conclave::admin {
 /// Admin thread only. Both functions are called on it and must be safe to call until `clear`.
 class core_gate {
 public:
-    using question = std::function<void(server_view&, replica::instant)>;
+    struct question {
+        std::function<void(server_view&, replica::instant)> run;
+        bool needs_whole_state = true; ///< it waits while an entry is partly applied
+
+        void operator()(server_view& view, replica::instant now) const { run(view, now); }
+    };
 
     core_gate(
         std::function<void(question)> to_core, std::function<void(std::function<void()>)> to_admin
@@ -38,28 +43,20 @@ public:
     /// holds.
     template <class Ask, class Then>
     void ask(Ask ask, Then then) {
-        command(contained(std::move(ask)), [then = std::move(then)](auto told) mutable {
-            if (told) {
-                then(*std::move(told));
-            }
-        });
+        send(contained(std::move(ask)), if_answered(std::move(then)), true);
+    }
+
+    /// Like `ask`, for a question that shows no znodes and so need not wait for a long entry.
+    template <class Ask, class Then>
+    void ask_at_once(Ask ask, Then then) {
+        send(contained(std::move(ask)), if_answered(std::move(then)), false);
     }
 
     /// Does the same for a function that gives input to the replica. An exception of it ends the
     /// core, because the state may be half changed.
     template <class Command, class Then>
     void command(Command run, Then then) {
-        using answer = std::invoke_result_t<Command&, server_view&, replica::instant>;
-        const std::uint64_t number = next_++;
-        waiting_.emplace(number, [then = std::move(then)](void* told) mutable {
-            then(std::move(*static_cast<answer*>(told)));
-        });
-        to_core_([this, number, run = std::move(run), to_admin = to_admin_](
-                     server_view& view, replica::instant now
-                 ) mutable {
-            auto told = std::make_shared<answer>(run(view, now));
-            to_admin([this, number, told] { complete(number, told.get()); });
-        });
+        send(std::move(run), std::move(then), true);
     }
 
     /// Calls `step(state, view, now)` on the core again and again until it returns true, then
@@ -88,6 +85,31 @@ private:
         Step step;
         Then then;
     };
+
+    template <class Command, class Then>
+    void send(Command run, Then then, bool needs_whole_state) {
+        using answer = std::invoke_result_t<Command&, server_view&, replica::instant>;
+        const std::uint64_t number = next_++;
+        waiting_.emplace(number, [then = std::move(then)](void* told) mutable {
+            then(std::move(*static_cast<answer*>(told)));
+        });
+        auto on_core = [this, number, run = std::move(run), to_admin = to_admin_](
+                           server_view& view, replica::instant now
+                       ) mutable {
+            auto told = std::make_shared<answer>(run(view, now));
+            to_admin([this, number, told] { complete(number, told.get()); });
+        };
+        to_core_({std::move(on_core), needs_whole_state});
+    }
+
+    template <class Then>
+    static auto if_answered(Then then) {
+        return [then = std::move(then)](auto told) mutable {
+            if (told) {
+                then(*std::move(told));
+            }
+        };
+    }
 
     /// Returns a function that returns the answer of `ask`, or nothing if that has thrown.
     template <class Ask>

@@ -95,6 +95,44 @@ key_facts server_view::keys_now() const {
         .calls = calls_.totals()};
 }
 
+/// Steps differ in their time, so the measured time is divided among them evenly.
+load_facts server_view::load_now(replica::instant now, bool shows_paths, bool shows_keys) const {
+    constexpr std::size_t client_count_max = 10;
+    constexpr std::size_t budget_count_max = 1000;
+    using seconds = std::chrono::duration<double>;
+    replica::load_report recent = replica_.recent_load(now);
+    const double period = std::max(1.0, seconds{recent.period}.count());
+    const double busy_share = std::min(1.0, seconds{recent.busy}.count() / period);
+    load_facts made{recent.period, busy_share, recent.longest_stretch, {}, {}};
+    recent.shares.resize(std::min(recent.shares.size(), client_count_max));
+    for (replica::load_share& each : recent.shares) {
+        each.prefix = (each.is_etcd ? shows_keys : shows_paths) ? each.prefix : bytes{};
+        const auto quota = each.is_etcd || each.prefix.empty()
+                               ? std::nullopt
+                               : replica_.zookeeper().nodes().quota_of(each.prefix);
+        made.clients.push_back(
+            {each,
+             busy_share * static_cast<double>(each.steps) / static_cast<double>(recent.steps),
+             static_cast<double>(each.operation_count) / period,
+             quota ? bytes{quota->prefix} : each.prefix}
+        );
+    }
+    const auto add_budgets = [&](bool is_etcd, const replica::prefix_budgets& from) {
+        auto next = from.all().begin();
+        for (std::size_t count = 0; count < budget_count_max && next != from.all().end(); ++count) {
+            made.budgets.push_back({is_etcd, next->first, next->second});
+            ++next;
+        }
+    };
+    if (shows_paths) {
+        add_budgets(false, replica_.zookeeper().budgets());
+    }
+    if (shows_keys) {
+        add_budgets(true, replica_.etcd().budgets());
+    }
+    return made;
+}
+
 std::vector<link_facts> server_view::links() const {
     return settings_.links ? settings_.links() : std::vector<link_facts>{};
 }

@@ -78,6 +78,8 @@ public:
     [[nodiscard]] std::vector<link_facts> links() const;
     [[nodiscard]] talk_facts talk_now() const;
     [[nodiscard]] key_facts keys_now() const;
+    [[nodiscard]] load_facts
+    load_now(replica::instant now, bool shows_paths, bool shows_keys) const;
 
     /// Quotas of the nodes right below "/", which ZooKeeper calls namespaces; the first thousand. A
     /// hard limit counts before a soft one.

@@ -63,7 +63,8 @@ std::size_t stream_socket::write_some(bytes_view from, error_code& failed) {
     if (tls_ != nullptr) {
         const tls::transfer written = tls_->write_some(from);
         failed = error_of(written.is);
-        write_wait_ = wait_of(written.is);
+        // A writer that pauses of its own accord waits for room, too.
+        write_wait_ = failed ? wait_of(written.is) : tcp_socket::wait_write;
         return written.size;
     }
     return size_or_error(

@@ -207,9 +207,15 @@ bool client_connection::enqueue(bytes frames) {
 }
 
 void client_connection::send(const connection_pointer& self) {
-    bool made_progress = false;
+    // A client that reads as fast as the server writes would hold up all others otherwise.
+    constexpr std::size_t size_at_once_max = std::size_t{1} << 20U;
+    std::size_t sent_size = 0;
     while (!output_.empty() && !is_writing_) {
-        const bytes_view rest = output_.front();
+        if (sent_size >= size_at_once_max) {
+            wait_writable(self);
+            break;
+        }
+        const bytes_view rest = output_.front().substr(0, size_at_once_max);
         error_code failed;
         const std::size_t size = socket_.write_some(rest, failed);
         if (failed == asio::error::would_block) {
@@ -219,10 +225,10 @@ void client_connection::send(const connection_pointer& self) {
         } else {
             output_.consume(size);
             answer_memory_.on_progress(size);
-            made_progress = true;
+            sent_size += size;
         }
     }
-    note_backlog(self, made_progress);
+    note_backlog(self, sent_size != 0);
 }
 
 void client_connection::wait_writable(connection_pointer self) {

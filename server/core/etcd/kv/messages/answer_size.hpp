@@ -17,6 +17,9 @@ inline constexpr std::size_t large_answer_size = std::size_t{4} << 10U;
 /// The weight of an answer that may hold any number of keys, leases or users.
 inline constexpr std::size_t listing_weight = 32;
 
+/// The weight of the calls in progress from which on further heavy ones of a connection wait.
+inline constexpr std::size_t answer_weight_max = 128;
+
 /// How many values the answer to a call may hold whose answer the service cannot put off, such as a
 /// Txn that writes and reads. 0 for reads of keys, for small answers and for malformed requests.
 [[nodiscard]] std::size_t answer_weight(method what, bytes_view request);

@@ -41,11 +41,16 @@ struct call {
     bytes_view peer{};  ///< "ip:port" of the client, for operators; valid as long as `request`
 };
 
+/// While a call waits for a budget, or for the end of a compaction, the server must not give it up
+/// as late.
+enum class delay_news : std::uint8_t { none, begins, ends };
+
 struct call_output {
     call_id to;
     bytes message;                       ///< in protobuf; empty: none
     std::shared_ptr<const bytes> shared; ///< the rest of the message, which other calls get too
     std::optional<error> end;            ///< the call is over, after the message
+    delay_news delay = delay_news::none; ///< any other comes without a message
 };
 
 } // namespace conclave::kv

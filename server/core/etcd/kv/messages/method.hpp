@@ -103,6 +103,13 @@ inline constexpr std::size_t method_numbers = static_cast<std::size_t>(method::o
     return which >= method::authenticate && which <= method::role_list;
 }
 
+/// True for calls with one request that never cause a write. They do not wait while writes do.
+[[nodiscard]] constexpr bool only_reads(method which) {
+    return which == method::range || which == method::range_stream || which == method::status ||
+           which == method::member_list || which == method::lease_time_to_live ||
+           which == method::lease_leases || reads_access(which);
+}
+
 /// True for the calls of the services Lock and Election.
 [[nodiscard]] constexpr bool is_lock_call(method which) {
     return which >= method::lock && which <= method::observe;

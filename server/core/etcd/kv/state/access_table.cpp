@@ -21,6 +21,17 @@ bytes access_key(char mark, bytes_view name) {
     return bytes(1, mark).append(name);
 }
 
+/// Precondition: no permission was added that begins after this one.
+void add_ranges(role_record& to, const permission_record& granted) {
+    const auto type = static_cast<permission_type>(granted.type);
+    if (type == permission_type::read || type == permission_type::read_write) {
+        to.readable.append(granted.key, granted.range_end);
+    }
+    if (type == permission_type::write || type == permission_type::read_write) {
+        to.writable.append(granted.key, granted.range_end);
+    }
+}
+
 } // namespace
 
 bool user_record::has_role(bytes_view name) const {
@@ -87,12 +98,14 @@ void access_table::erase_user(bytes_view name) {
     erase(access_key(user_mark, name));
     const auto found = users_.find(name);
     names_.erase(found->second.password_revision);
+    unions_.erase(found->first);
     users_.erase(found);
     advance();
 }
 
 void access_table::erase_role(bytes_view name) {
     erase(access_key(role_mark, name));
+    forget_unions_with(name);
     for (auto& [holder, user] : users_) {
         if (std::erase(user.roles, name) != 0) {
             write(access_key(user_mark, holder), rows::encode_checked(user));
@@ -117,6 +130,7 @@ void access_table::disable() {
 // ---- the copy in memory ----
 
 void access_table::keep_user(bytes_view name, user_record user) {
+    unions_.erase(bytes{name});
     user_record& kept = users_[bytes{name}];
     names_.erase(kept.password_revision);
     kept = std::move(user);
@@ -126,15 +140,42 @@ void access_table::keep_user(bytes_view name, user_record user) {
 void access_table::keep_role(bytes_view name, std::vector<permission_record> permissions) {
     role_record role{std::move(permissions), {}, {}};
     for (const permission_record& each : role.permissions) {
-        const auto type = static_cast<permission_type>(each.type);
-        if (type == permission_type::read || type == permission_type::read_write) {
-            role.readable.append(each.key, each.range_end);
-        }
-        if (type == permission_type::write || type == permission_type::read_write) {
-            role.writable.append(each.key, each.range_end);
+        add_ranges(role, each);
+    }
+    forget_unions_with(name);
+    roles_[bytes{name}] = std::move(role);
+}
+
+void access_table::forget_unions_with(bytes_view role) {
+    std::erase_if(unions_, [&](const auto& each) { return find_user(each.first)->has_role(role); });
+}
+
+const role_record& access_table::united_roles(bytes_view user) const {
+    constexpr std::size_t union_size_max = std::size_t{64} << 20U;
+    const std::vector<bytes>& names = find_user(user)->roles;
+    if (const role_record* const only = names.size() == 1 ? find_role(names.front()) : nullptr) {
+        return *only;
+    }
+    if (const auto known = unions_.find(user); known != unions_.end()) {
+        return known->second;
+    }
+    if (union_size_ > union_size_max) {
+        unions_.clear();
+        union_size_ = 0;
+    }
+    std::vector<const permission_record*> all;
+    for (const bytes& name : names) {
+        if (const role_record* const role = find_role(name)) {
+            std::ranges::for_each(role->permissions, [&](auto& each) { all.push_back(&each); });
         }
     }
-    roles_[bytes{name}] = std::move(role);
+    std::ranges::sort(all, {}, &permission_record::key);
+    role_record& united = unions_[bytes{user}];
+    for (const permission_record* each : all) {
+        add_ranges(united, *each);
+        union_size_ += 2 * (sizeof *each + each->key.size() + each->range_end.size());
+    }
+    return united;
 }
 
 const user_record* access_table::find_user(bytes_view name) const {

@@ -95,6 +95,10 @@ public:
     [[nodiscard]] const user_record* find_user(bytes_view name) const;
     [[nodiscard]] const role_record* find_role(bytes_view name) const;
 
+    /// The ranges of all roles of a user that exists, without `permissions`. They are merged when
+    /// first asked for after a change. Valid until the next call.
+    [[nodiscard]] const role_record& united_roles(bytes_view user) const;
+
     /// Returns the name of the user with that `password_revision`; empty if there is none.
     [[nodiscard]] bytes_view name_by_password_revision(std::uint64_t revision) const;
 
@@ -115,6 +119,7 @@ private:
     void load(bytes_view key, bytes_view row);
     void keep_user(bytes_view name, user_record user);
     void keep_role(bytes_view name, std::vector<permission_record> permissions);
+    void forget_unions_with(bytes_view role);
     [[nodiscard]] error check_size(bytes_view key, bytes_view row) const;
     void write(bytes_view key, bytes_view row);
     void erase(bytes_view key);
@@ -128,6 +133,8 @@ private:
     head head_;
     by_name<user_record> users_;
     by_name<role_record> roles_;
+    mutable by_name<role_record> unions_;  ///< by user
+    mutable std::size_t union_size_ = 0;   ///< bytes of all that were made since none was kept
     std::map<std::uint64_t, bytes> names_; ///< of users, by their `password_revision`
     rows::digest sum_;                     ///< over the rows of users and roles
     std::size_t size_ = 0;                 ///< of those rows

@@ -75,6 +75,52 @@ call_summary summarize_txn(bytes_view request) {
     return found;
 }
 
+using operation_visitor = function_ref<void(const call_summary& operation, std::size_t size)>;
+
+/// Visits the writes or the reads of the branch that has more of them.
+void for_each_txn_operation(
+    bytes_view txn, std::size_t depth, bool of_writes, operation_visitor visit
+) {
+    enum : std::uint32_t {
+        comparison = 1,
+        success = 2,
+        failure = 3,
+        compared_key = 3,
+        range_operation = 1,
+        txn_operation = 4
+    };
+
+    std::int64_t lead_of_failure = 0;
+    bool has_operations = false;
+    const auto is_wanted = [&](std::uint32_t kind) {
+        return kind == txn_operation || (kind != range_operation) == of_writes;
+    };
+    for_each_field(txn, [&](std::uint32_t number, bytes_view part, std::int64_t) {
+        if (number == success || number == failure) {
+            has_operations = true;
+            for_each_field(part, [&](std::uint32_t kind, bytes_view /*operation*/, std::int64_t) {
+                lead_of_failure += is_wanted(kind) ? (number == failure ? 1 : -1) : 0;
+            });
+        }
+    });
+    const std::uint32_t longer = lead_of_failure > 0 ? failure : success;
+    const auto visit_operation = [&](std::uint32_t kind, bytes_view operation, std::int64_t) {
+        if (kind != txn_operation && is_wanted(kind)) {
+            visit({field_in(operation, 1).text, of_writes}, operation.size());
+        } else if (kind == txn_operation && depth < operation_count_max) { // a deeper one is
+                                                                           // refused
+            for_each_txn_operation(operation, depth + 1, of_writes, visit);
+        }
+    };
+    for_each_field(txn, [&](std::uint32_t number, bytes_view part, std::int64_t) {
+        if (number == longer) {
+            for_each_field(part, visit_operation);
+        } else if (number == comparison && !has_operations && !of_writes) {
+            visit({field_in(part, compared_key).text, false}, part.size());
+        }
+    });
+}
+
 bytes range_text(bytes_view key, bytes_view range_end) {
     return key_text(key) + (range_end.empty() ? "" : " to " + key_text(range_end));
 }
@@ -193,6 +239,18 @@ call_summary summarize(method what, bytes_view request) {
         return read_summary(what, request);
     } catch (const protozero::exception&) {
         return {{}, is_write(what)};
+    }
+}
+
+void for_each_operation(method what, bytes_view request, operation_visitor visit) {
+    if (what == method::txn) {
+        try {
+            for_each_txn_operation(request, 0, true, visit);
+            for_each_txn_operation(request, 0, false, visit);
+        } catch (const protozero::exception&) { // `examine` refuses the request
+        }
+    } else if (const call_summary only = summarize(what, request); !only.key.empty()) {
+        visit(only, request.size());
     }
 }
 

@@ -5,6 +5,8 @@
 #include "server/core/etcd/kv/messages/method.hpp"
 #include "server/core/etcd/kv/state/lease_table.hpp"
 
+#include <conclave/function_ref.hpp>
+
 #include <optional>
 #include <vector>
 
@@ -16,6 +18,15 @@ struct call_summary {
 };
 
 [[nodiscard]] call_summary summarize(method what, bytes_view request);
+
+/// Visits the operations on keys of a call, with the size of each. Of a Txn these are the
+/// writes of the branch with more writes and the reads of the branch with more reads, or its
+/// comparisons if it has no operation.
+void for_each_operation(
+    method what,
+    bytes_view request,
+    function_ref<void(const call_summary& operation, std::size_t size)> visit
+);
 
 /// The lease in an answer of this server to LeaseGrant or LeaseKeepAlive.
 [[nodiscard]] lease_id lease_in_answer(bytes_view answer);

@@ -70,7 +70,7 @@ void execution::begin_revocation(std::optional<position> from) {
 }
 
 bool execution::work(std::size_t& steps) {
-    if (steps == 0) {
+    if (!growth_.make_room(outcome_.answer, steps) || steps == 0) {
         return false;
     }
     bytes* const answer = wants_answer_ ? &outcome_.answer : nullptr;

@@ -7,6 +7,7 @@
 #include "server/core/etcd/kv/state/outcome.hpp"
 #include "server/core/etcd/kv/state/range_deletion.hpp"
 #include "server/core/etcd/kv/state/txn_run.hpp"
+#include "server/core/rows/stepwise_growth.hpp"
 
 #include <conclave/types.hpp>
 
@@ -62,6 +63,7 @@ private:
     bool wants_answer_;
     bool is_answer_too_large_ = false;
     outcome outcome_;
+    rows::stepwise_growth growth_; ///< of the answer
 };
 
 } // namespace conclave::kv

@@ -8,11 +8,16 @@ namespace conclave::kv {
 
 void inspection::for_each_key(bytes_view from, key_visitor visit) const {
     const versions& stored = state_.content_->keys();
-    stored.keys().for_each(from, [&](bytes_view key, const key_row& row) {
-        std::size_t steps = 0; // only an unfinished order is newer, so there is nothing to count
-        const auto version = stored.at_revision(key, row, state_.revision(), steps);
-        return visit(key, version ? std::optional{version->found} : std::nullopt);
-    });
+    stored.keys().for_each(
+        from,
+        [&](bytes_view key, const key_row& row) {
+            std::size_t steps =
+                0; // only an unfinished order is newer, so there is nothing to count
+            const auto version = stored.at_revision(key, row, state_.revision(), steps);
+            return visit(key, version ? std::optional{version->found} : std::nullopt);
+        },
+        [&](bytes_view erased) { return visit(erased, std::nullopt); }
+    );
 }
 
 std::optional<key_value> inspection::change_before(bytes_view key, std::int64_t revision) const {

@@ -19,7 +19,7 @@ public:
     using key_visitor = function_ref<bool(bytes_view key, const std::optional<key_value>& found)>;
 
     /// Visits the keys that are not before `from` in ascending order, until the visitor returns
-    /// false. Deleted keys are visited until they are compacted, so that the visitor can limit the
+    /// false. Deleted keys are visited until their rows are gone, so that the visitor can limit the
     /// work.
     void for_each_key(bytes_view from, key_visitor visit) const;
 

@@ -56,13 +56,21 @@ void key_table::erase(bytes_view key) {
 }
 
 void key_table::for_each(bytes_view from, visitor visit) const {
-    const bytes_view first = from.substr(0, long_key_size);
-    rows_.scan_from(table::kv_key, {}, first, [&](bytes_view key, bytes_view value) {
+    for_each(from, visit, [](bytes_view /*key*/) { return true; });
+}
+
+void key_table::for_each(bytes_view from, visitor visit, rows::write_buffer::erased_visitor pass)
+    const {
+    const auto visit_row = [&](bytes_view key, bytes_view value) {
         if (key.size() == long_key_size) {
             return for_each_long(from, key, value, visit);
         }
         return visit(key, open_row(key, value, true));
-    });
+    };
+    const auto pass_row = [&](bytes_view key) {
+        return pass(std::max(key, from));
+    };
+    rows_.scan_from(table::kv_key, {}, from.substr(0, long_key_size), visit_row, pass_row);
 }
 
 } // namespace conclave::kv

@@ -45,6 +45,10 @@ public:
     /// false.
     void for_each(bytes_view from, visitor visit) const;
 
+    /// The same for callers that count their work: `pass` gets the keys, or the first bytes of the
+    /// keys, of rows that were erased since the last checkpoint.
+    void for_each(bytes_view from, visitor visit, rows::write_buffer::erased_visitor pass) const;
+
     /// False if the key would have to share a row that is full. Deletions before `compacted` do not
     /// count: servers remove them at different times, and must come to the same answer.
     [[nodiscard]] bool has_room(bytes_view key, std::int64_t compacted) const;

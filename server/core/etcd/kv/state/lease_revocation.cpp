@@ -12,12 +12,13 @@ bool lease_revocation::work(
     const versions& from, const lease_table& leases, changes& to, std::size_t& steps
 ) {
     while (steps != 0) {
-        const std::size_t count_max = std::min(steps, batch_size);
         std::vector<bytes> batch;
-        leases.for_each_key(lease_.id, next_key_, [&](bytes_view key) {
+        std::size_t batch_steps = std::min(steps, batch_size);
+        steps -= batch_steps;
+        const bool is_complete = leases.walk_keys(lease_.id, next_key_, batch_steps, [&](auto key) {
             batch.emplace_back(key);
-            return batch.size() < count_max;
         });
+        steps += batch_steps;
         for (const bytes& each : batch) {
             const std::optional<key_row> row = from.keys().find(each);
             if (!row || row->is_deleted()) {
@@ -26,13 +27,11 @@ bool lease_revocation::work(
             }
             to.remove(each, row->record());
         }
-        if (batch.size() < count_max) {
-            --steps;
+        if (is_complete) {
+            spend(steps, 1);
             to.revoke(lease_);
             return true;
         }
-        steps -= batch.size();
-        next_key_ = batch.back() + '\0';
     }
     return false;
 }

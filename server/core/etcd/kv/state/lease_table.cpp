@@ -130,6 +130,60 @@ void lease_table::detach(lease_id from, bytes_view key) {
 }
 
 void lease_table::for_each_key(lease_id of, bytes_view from, key_visitor visit) const {
+    for_each_key(of, from, visit, [](bytes_view /*key*/) { return true; });
+}
+
+bool lease_table::walk_keys(
+    lease_id of, bytes& next, std::size_t& steps, function_ref<void(bytes_view key)> visit
+) const {
+    std::optional<bytes> stopped_at;
+    const auto pass = [&](bytes_view key) {
+        if (steps == 0) {
+            stopped_at = key;
+            return false;
+        }
+        --steps;
+        return true;
+    };
+    const auto visit_key = [&](bytes_view key) {
+        if (pass(key)) {
+            visit(key);
+        }
+        return !stopped_at;
+    };
+    for_each_key(of, next, visit_key, pass);
+    next = stopped_at.value_or(next);
+    return !stopped_at;
+}
+
+bool lease_table::walk(lease_id& after, std::size_t& steps, function_ref<void(lease_id each)> visit)
+    const {
+    const lease_key from{after};
+    bool is_complete = true;
+    const auto look_at = [&](bytes_view key, bool exists) {
+        if (key == from.view()) {
+            return true;
+        }
+        is_complete = steps != 0;
+        if (is_complete) {
+            --steps;
+            jute::reader{key}(after);
+            exists ? visit(after) : void();
+        }
+        return is_complete;
+    };
+    rows_.scan_from(
+        table::kv_lease,
+        {},
+        from.view(),
+        [&](bytes_view key, bytes_view /*value*/) { return look_at(key, true); },
+        [&](bytes_view key) { return look_at(key, false); }
+    );
+    return is_complete;
+}
+
+void lease_table::for_each_key(lease_id of, bytes_view from, key_visitor visit, key_visitor pass)
+    const {
     const lease_key prefix{of};
     const attachment_key first{of, from};
     const auto visit_row = [&](bytes_view row, bytes_view /*value*/) {
@@ -138,7 +192,10 @@ void lease_table::for_each_key(lease_id of, bytes_view from, key_visitor visit) 
                    ? visit(key)
                    : for_each_long_key(of, std::max(key, from), visit);
     };
-    rows_.scan_from(table::kv_attached, prefix.view(), first.view(), visit_row);
+    const auto pass_row = [&](bytes_view row) {
+        return pass(std::max(row.substr(id_size), from));
+    };
+    rows_.scan_from(table::kv_attached, prefix.view(), first.view(), visit_row, pass_row);
 }
 
 bool lease_table::for_each_long_key(lease_id of, bytes_view from, key_visitor visit) const {

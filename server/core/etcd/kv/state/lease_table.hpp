@@ -52,7 +52,19 @@ public:
     /// until the visitor returns false.
     void for_each_key(lease_id of, bytes_view from, key_visitor visit) const;
 
+    /// Both walks take a step for each row, also for an erased one, and return true at the end.
+    /// @param next  the key to begin with; set to the next one if the steps did not suffice
+    [[nodiscard]] bool walk_keys(
+        lease_id of, bytes& next, std::size_t& steps, function_ref<void(bytes_view key)> visit
+    ) const;
+
+    /// @param after  the last lease that was looked at; 0 at first
+    [[nodiscard]] bool
+    walk(lease_id& after, std::size_t& steps, function_ref<void(lease_id each)> visit) const;
+
 private:
+    void for_each_key(lease_id of, bytes_view from, key_visitor visit, key_visitor pass) const;
+
     /// Visits the keys of a lease among those that share a row with `from` and are not before it.
     /// @return false if the visitor did
     [[nodiscard]] bool for_each_long_key(lease_id of, bytes_view from, key_visitor visit) const;

@@ -37,11 +37,16 @@ order_queue::order_queue(rows::write_buffer& rows) : rows_(rows) {
         jute::reader{key.substr(order_name.size())}(at);
         push(at, {row.rules, static_cast<method>(row.what), row.user, row.request}, false);
         orders_.back().is_saved = true;
+        unsaved_size_ = 0;
         return true;
     });
 }
 
 void order_queue::push(zxid at, const order& what, bool wants_answer) {
+    constexpr std::size_t unsaved_size_max = std::size_t{1} << 20U;
+    if (unsaved_size_ > unsaved_size_max) {
+        save();
+    }
     unfinished_order& added = orders_.emplace_back();
     added.at = at;
     added.user = what.user;
@@ -49,12 +54,15 @@ void order_queue::push(zxid at, const order& what, bool wants_answer) {
     added.what = {what.rules, what.what, added.user, added.request};
     added.wants_answer = wants_answer;
     size_ += added.user.size() + added.request.size();
+    unsaved_size_ += added.request.size();
 }
 
 void order_queue::pop() {
     const unfinished_order& finished = orders_.front();
     if (finished.is_saved) {
         rows_.erase(table::kv_meta, key_of(finished.at));
+    } else {
+        unsaved_size_ -= finished.request.size();
     }
     size_ -= finished.user.size() + finished.request.size();
     orders_.pop_front();
@@ -70,6 +78,7 @@ void order_queue::save() {
         rows_.insert(table::kv_meta, key_of(each->at), rows::encode_checked(row));
         each->is_saved = true;
     }
+    unsaved_size_ = 0;
 }
 
 } // namespace conclave::kv

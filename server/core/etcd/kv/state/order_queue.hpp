@@ -37,7 +37,7 @@ public:
 
     [[nodiscard]] const unfinished_order& back() const { return orders_.back(); }
 
-    /// Copies the order.
+    /// Copies the order. It saves the earlier ones if `save` would take too long otherwise.
     void push(zxid at, const order& what, bool wants_answer);
     void pop();
 
@@ -50,6 +50,7 @@ private:
     rows::write_buffer& rows_;
     std::deque<unfinished_order> orders_;
     std::size_t size_ = 0;
+    std::size_t unsaved_size_ = 0;
 };
 
 } // namespace conclave::kv

@@ -29,9 +29,17 @@ bool range_deletion::work(const versions& from, changes& to, bytes* answer, std:
                 return true;
             });
         steps += batch_steps;
+        const std::size_t size_before = answer != nullptr ? answer->size() : 0;
         for (const doomed_key& each : batch) {
+            // Large previous values end the batch early.
+            if (answer != nullptr && answer->size() - size_before > batch_size * bytes_per_step) {
+                next_key_ = each.key;
+                is_complete = false;
+                break;
+            }
             remove(from, to, each, answer);
         }
+        spend(steps, answer != nullptr ? (answer->size() - size_before) / bytes_per_step : 0);
     }
     if (answer != nullptr) {
         append_field(*answer, deleted_field, deleted_count_);

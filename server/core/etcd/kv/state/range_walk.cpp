@@ -42,7 +42,11 @@ range_walk::range_walk(const range_request& request, const seen_state& seen)
     , is_count_known_(
           revision_ == seen.revision && key_range{request.key, request.range_end}.has_all_keys()
       )
-    , count_(is_count_known_ ? seen.key_count : 0) {}
+    , count_(is_count_known_ ? seen.key_count : 0) {
+    if (is_collecting_) {
+        collected_.emplace();
+    }
+}
 
 bool range_walk::is_filtered() const {
     return request_.min_mod_revision != 0 || request_.max_mod_revision != 0 ||
@@ -73,7 +77,7 @@ bool range_walk::work(const versions& from, bytes& answer, std::size_t& steps) {
             return false;
         }
     }
-    if (!write_collected(from, answer, steps)) {
+    if (is_collecting_ && !write_collected(from, answer, steps)) {
         return false;
     }
     append_field(answer, more_field, has_more_);
@@ -139,10 +143,10 @@ void range_walk::collect(const versions& from, key_version& found) {
         break;
     }
     collected_size_ += sizeof key + key.text.size();
-    collected_.push_back(std::move(key));
+    collected_->push_back(std::move(key));
     std::push_heap(
-        collected_.begin(),
-        collected_.end(),
+        collected_->begin(),
+        collected_->end(),
         comes_later{request_.sort_order == sort_order::descend}
     );
 }
@@ -161,18 +165,18 @@ void range_walk::write(
 }
 
 bool range_walk::write_collected(const versions& from, bytes& answer, std::size_t& steps) {
-    while (!collected_.empty() && !is_full(written_count_)) {
+    while (!collected_->empty() && !is_full(written_count_)) {
         if (steps == 0) {
             return false;
         }
         --steps;
         std::pop_heap(
-            collected_.begin(),
-            collected_.end(),
+            collected_->begin(),
+            collected_->end(),
             comes_later{request_.sort_order == sort_order::descend}
         );
-        const change_place at = collected_.back().at;
-        collected_.pop_back();
+        const change_place at = collected_->back().at;
+        collected_->pop_back();
         const event_record change =
             request_.keys_only ? from.events().read_head(at) : from.events().read(at);
         key_version found;
@@ -186,8 +190,12 @@ bool range_walk::write_collected(const versions& from, bytes& answer, std::size_
         found.has_value = true;
         write(from, found, answer, steps);
     }
-    has_more_ = has_more_ || !collected_.empty();
-    return true;
+    has_more_ = has_more_ || !collected_->empty();
+    constexpr std::size_t dropped_per_step = 32;
+    for (; !collected_->empty() && steps != 0; --steps) {
+        collected_->resize(collected_->size() - std::min(collected_->size(), dropped_per_step));
+    }
+    return collected_->empty();
 }
 
 } // namespace conclave::kv

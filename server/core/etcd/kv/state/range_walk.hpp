@@ -8,7 +8,7 @@
 #include <conclave/types.hpp>
 
 #include <cstdint>
-#include <vector>
+#include <deque>
 
 namespace conclave::kv {
 
@@ -72,7 +72,8 @@ private:
     std::int64_t found_count_ = 0;
     std::int64_t written_count_ = 0;
     bool has_more_ = false;
-    std::vector<collected_key> collected_;
+    /// Only if it is collecting. A vector of a million keys would take long to grow.
+    std::optional<std::deque<collected_key>> collected_;
     std::size_t collected_size_ = 0;
 };
 

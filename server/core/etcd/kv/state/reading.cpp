@@ -1,9 +1,13 @@
 #include "server/core/etcd/kv/state/reading.hpp"
 
+#include "server/core/etcd/kv/messages/lease_messages.hpp"
 #include "server/core/etcd/kv/messages/maintenance_messages.hpp"
 #include "server/core/etcd/kv/messages/view_mover.hpp"
 #include "server/core/etcd/kv/state/hash_walk.hpp"
+#include "server/core/etcd/kv/state/lease_walks.hpp"
+#include "server/core/etcd/kv/state/rights.hpp"
 #include "server/core/etcd/kv/state/state_content.hpp"
+#include "server/core/rows/stepwise_growth.hpp"
 
 #include <utility>
 #include <variant>
@@ -20,6 +24,14 @@ public:
         std::size_t size_max
     )
         : from_(from), what_(what), encoded_request_(request), header_(as), size_max_(size_max) {}
+
+    void set_lease_context(bytes_view user, bytes_view known_fields) {
+        answer_ = known_fields;
+        user_ = user;
+        if (what_ == method::lease_leases) {
+            part_.emplace<lease_list_walk>(user);
+        }
+    }
 
     void own_request() {
         if (!own_request_.empty() || encoded_request_.empty()) {
@@ -43,7 +55,7 @@ public:
         if (failed_ != error::none) {
             return true;
         }
-        const bool is_finished = work_on_part(steps);
+        const bool is_finished = growth_.make_room(answer_, steps) && work_on_part(steps);
         if (is_finished && what_ == method::range_stream) {
             append_field(answer_, header_field, header_);
         }
@@ -80,12 +92,17 @@ private:
         if (what_ == method::range_stream) {
             return begin_range(seen);
         }
+        const bytes known_fields = std::exchange(answer_, {});
         append_field(answer_, header_field, header_);
+        answer_ += known_fields;
         if (what_ == method::range) {
             begin_range(seen);
         } else if (what_ == method::hash_kv) {
             begin_hash(seen);
-        } else {
+        } else if (what_ == method::lease_time_to_live) {
+            const auto request = decode<lease_time_to_live_request>(encoded_request_);
+            part_.emplace<lease_keys_walk>(lease_id{request ? request->id : 0}, seen.revision);
+        } else if (what_ != method::lease_leases) {
             begin_txn(seen);
         }
     }
@@ -129,6 +146,21 @@ private:
         if (auto* hash = std::get_if<hash_walk>(&part_)) {
             return hash->work(from_.keys(), answer_, steps);
         }
+        if (auto* keys = std::get_if<lease_keys_walk>(&part_)) {
+            const std::int64_t newest =
+                from_.seen().revision + (from_.unfinished().empty() ? 0 : 1);
+            const auto may_read = [this](bytes_view key) {
+                const bytes asked = encode(range_request{key});
+                return check_rights(from_.access(), from_.leases(), method::range, user_, asked) ==
+                       error::none;
+            };
+            return keys->work(from_.keys(), from_.leases(), newest, may_read, answer_, steps);
+        }
+        if (auto* leases = std::get_if<lease_list_walk>(&part_)) {
+            const bool is_finished = leases->work(from_.access(), from_.leases(), answer_, steps);
+            failed_ = leases->refused();
+            return is_finished;
+        }
         auto& txn = std::get<txn_run>(part_);
         const bool is_finished = txn.work(from_.keys(), &answer_, steps);
         failed_ = txn.refused();
@@ -141,10 +173,13 @@ private:
     response_header header_;
     bool has_begun_ = false;
     bytes own_request_;
+    bytes user_; ///< of a call about leases
     std::size_t size_max_;
     std::variant<std::monostate, range_request, txn_request> request_;
-    std::variant<std::monostate, range_walk, hash_walk, txn_run> part_;
+    std::variant<std::monostate, range_walk, hash_walk, txn_run, lease_keys_walk, lease_list_walk>
+        part_;
     bytes answer_;
+    rows::stepwise_growth growth_;
     error failed_ = error::none;
     std::shared_ptr<const std::int64_t> kept_;
 };
@@ -161,6 +196,10 @@ reading::reading(
 reading::~reading() = default;
 reading::reading(reading&&) noexcept = default;
 reading& reading::operator=(reading&&) noexcept = default;
+
+void reading::set_lease_context(bytes_view user, bytes_view known_fields) {
+    content_->set_lease_context(user, known_fields);
+}
 
 void reading::own_request() {
     content_->own_request();

@@ -9,8 +9,8 @@
 
 namespace conclave::kv {
 
-/// A Range, a RangeStream, a HashKV or a Txn without writes, at the revision that is the newest at
-/// the first call of `work`.
+/// A Range, a RangeStream, a HashKV, a Txn without writes, a LeaseLeases or the keys of a
+/// LeaseTimeToLive, at the revision that is the newest at the first call of `work`.
 ///
 /// It is carried out in steps, so that a list of a million keys does not delay other clients. A
 /// compaction removes nothing that it needs.
@@ -30,6 +30,9 @@ public:
     ~reading();
     reading(reading&&) noexcept;
     reading& operator=(reading&&) noexcept;
+
+    /// For the calls about leases, before `work`. `known_fields` of the response follow its header.
+    void set_lease_context(bytes_view user, bytes_view known_fields);
 
     /// Copies the request, because its memory is about to be reused. No effect after the first
     /// call.

@@ -44,8 +44,6 @@ public:
             return check_as<lease_request>(request);
         case method::lease_time_to_live:
             return check_as<lease_time_to_live_request>(request);
-        case method::lease_leases:
-            return may_list_leases() ? error::none : error::permission_denied;
         case method::alarm:
             return check_as<alarm_request>(request);
         case method::user_get:
@@ -62,6 +60,7 @@ public:
         case method::proclaim:
         case method::resign:
         case method::lease_grant:
+        case method::lease_leases: // `lease_list_walk` checks each lease
         case method::status:
         case method::member_list:
             return error::none;
@@ -148,24 +147,16 @@ private:
 
     // ---- keys ----
 
-    /// `range_set::end_of` for any role that has the key.
     [[nodiscard]] std::optional<bytes_view> end_of(right needed, bytes_view key) const {
-        for (const bytes& name : user_.roles) {
-            const role_record* const role = access_.find_role(name);
-            if (const auto end = role != nullptr ? (role->*needed).end_of(key) : std::nullopt) {
-                return end;
-            }
+        if (united_ == nullptr) {
+            united_ = &access_.united_roles(name_);
         }
-        return std::nullopt;
+        return (united_->*needed).end_of(key);
     }
 
-    /// Several roles may cover the range together.
     [[nodiscard]] bool may(right needed, const key_range& keys) const {
-        std::optional<bytes_view> end = end_of(needed, keys.first());
-        while (end && !end->empty() && keys.contains(*end)) {
-            end = end_of(needed, *end);
-        }
-        return end.has_value();
+        const std::optional<bytes_view> end = end_of(needed, keys.first());
+        return end && (end->empty() || !keys.contains(*end));
     }
 
     /// Looks at one key for each permitted range, because a lease may have a million keys.
@@ -184,23 +175,11 @@ private:
         return end.has_value();
     }
 
-    /// As in etcd, the user must be able to read the keys of all leases.
-    [[nodiscard]] bool may_list_leases() const {
-        constexpr bytes_view zero_byte{"\0", 1};
-        if (may(read, {zero_byte, zero_byte})) {
-            return true;
-        }
-        std::optional<lease_id> next = leases_.next_after({});
-        while (next && may_keys_of(read, next->value)) {
-            next = leases_.next_after(*next);
-        }
-        return !next;
-    }
-
     const access_table& access_;
     const lease_table& leases_;
     bytes_view name_;
     const user_record& user_;
+    mutable const role_record* united_ = nullptr; ///< null until a key is checked
 };
 
 struct checked_login {

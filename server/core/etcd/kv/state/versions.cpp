@@ -78,7 +78,7 @@ bool versions::walk(const key_range& range, bytes& next, std::size_t& steps, vis
         return true;
     }
     bool is_complete = true;
-    keys_.for_each(next.empty() ? range.first() : next, [&](bytes_view key, const key_row& row) {
+    const auto pass = [&](bytes_view key) {
         if (!range.contains(key)) {
             return false;
         }
@@ -88,8 +88,13 @@ bool versions::walk(const key_range& range, bytes& next, std::size_t& steps, vis
             return false;
         }
         --steps;
-        return visit(key, row);
-    });
+        return true;
+    };
+    keys_.for_each(
+        next.empty() ? range.first() : next,
+        [&](bytes_view key, const key_row& row) { return pass(key) && visit(key, row); },
+        pass
+    );
     return is_complete;
 }
 

@@ -26,11 +26,16 @@ bool history_walk::by_place::operator()(const watch* left, const watch* right) c
 }
 
 history_walk::history_walk(
-    const state& keys, change_place begin, const walk_limits& limits, std::vector<watch*>& displaced
+    const state& keys,
+    change_place begin,
+    const walk_limits& limits,
+    std::vector<watch*>& displaced,
+    bool is_newest
 )
     : keys_(keys)
     , limits_(limits)
     , displaced_(displaced)
+    , is_newest_(is_newest)
     , position_(begin)
     , index_(limits.hash_seed) {
     keep_history();
@@ -55,24 +60,29 @@ void history_walk::add(watch& added) {
     later_.insert(&added);
 }
 
-void history_walk::admit(receiver receive) {
-    while (!later_.empty() && (*later_.begin())->next <= position_) {
-        watch& admitted = **later_.begin();
-        later_.erase(later_.begin());
-        if (!gathered_.empty()) {
-            send_before(admitted, receive);
-        }
-        index_.add(admitted);
-    }
+bool history_walk::has_due_watch() const {
+    return !later_.empty() && (*later_.begin())->next <= position_;
 }
 
-/// Sends the events that are gathered for the group that the watch will join. They are not for it.
-void history_walk::send_before(const watch& joining, receiver receive) {
-    const watch_group* group = index_.find_group(joining);
-    if (group != nullptr && group->batch != watch_group::no_batch &&
-        !gathered_[group->batch].events.empty()) {
-        send(gathered_[group->batch], receive);
+bool history_walk::admit(std::size_t& steps, receiver receive) {
+    while (deliver(steps, receive)) {
+        if (!has_due_watch() || steps == 0) {
+            return !has_due_watch();
+        }
+        watch& admitted = **later_.begin();
+        // The events that are gathered for the group that the watch will join are not for it.
+        const watch_group* group = gathered_.empty() ? nullptr : index_.find_group(admitted);
+        if (group != nullptr && group->batch != watch_group::no_batch &&
+            !gathered_[group->batch].empty()) {
+            queue(gathered_[group->batch]);
+            continue;
+        }
+        later_.erase(later_.begin());
+        index_.add(admitted);
+        admitted.stream->live_count += is_newest_ ? 1 : 0;
+        --steps;
     }
+    return false;
 }
 
 void history_walk::remove(watch& removed) {
@@ -97,8 +107,16 @@ watch& history_walk::take_any() {
 /// @return false if the group is gone
 bool history_walk::leave_group(watch& leaving) {
     const std::uint32_t batch = leaving.group->batch;
+    const std::uint32_t queued = leaving.group->delivery;
+    if (next_watch_ == &leaving) {
+        next_watch_ = leaving.following;
+    }
+    leaving.stream->live_count -= is_newest_ ? 1 : 0;
     if (index_.remove(leaving)) {
         return true;
+    }
+    if (queued != watch_group::no_batch) {
+        deliveries_[queued].group = nullptr;
     }
     if (batch != watch_group::no_batch) {
         gathered_size_ -= gathered_[batch].events.size();
@@ -130,15 +148,16 @@ void history_walk::keep_history() {
 // ---- events ----
 
 void history_walk::read(change_place end, std::size_t& steps, receiver receive) {
-    admit(receive);
-    if (index_.watch_count() == 0) { // no change matters before the next watch begins
-        const change_place next = later_.empty() ? end : std::min((*later_.begin())->next, end);
-        position_ = std::max(position_, next);
+    if (admit(steps, receive)) {
+        if (index_.watch_count() == 0) { // no change matters before the next watch begins
+            const change_place next = later_.empty() ? end : std::min((*later_.begin())->next, end);
+            position_ = std::max(position_, next);
+        }
+        if (position_ < end && read_changes(end, steps, receive)) {
+            position_ = end;
+        }
+        admit(steps, receive);
     }
-    if (position_ < end && read_changes(end, steps, receive)) {
-        position_ = end;
-    }
-    admit(receive);
     keep_history();
 }
 
@@ -149,37 +168,63 @@ bool history_walk::read_changes(change_place end, std::size_t& steps, receiver r
         if (each.at >= end) {
             return false;
         }
-        if (steps == 0) {
-            is_at_end = false;
+        is_at_end = steps != 0 && deliver(steps, receive);
+        if (!is_at_end) {
+            return false;
+        }
+        if (gathered_size_ > limits_.gathered_size_max) {
+            save_memory();
+        }
+        position_ = each.at;
+        if (is_between_revisions() && gathered_size_ >= limits_.batch_size) {
+            queue_gathered();
+        }
+        is_at_end = admit(steps, receive);
+        if (!is_at_end) {
             return false;
         }
         spend(steps, 1 + each.now.value.size() / bytes_per_step);
-        position_ = each.at;
-        if (is_between_revisions() && gathered_size_ >= limits_.batch_size) {
-            send_gathered(receive);
-        }
-        admit(receive);
-        gather(each, receive);
+        gather(each, steps);
         ++position_.sub;
         return true;
     });
-    return is_at_end;
+    return is_at_end && deliver(steps, receive);
 }
 
-void history_walk::gather(const change& what, receiver receive) {
+void history_walk::gather(const change& what, std::size_t& steps) {
     matches_.clear();
     index_.find(what.now.key, matches_);
     for (bytes& each : encoded_) {
         each.clear();
     }
+    const auto is_gathering = [](const gathered_events& each) {
+        return each.group != nullptr && !each.empty();
+    };
+    const watch_group* kept = nullptr; // as in `save_memory`
+    bool is_first = true;
     for (watch_group* each : matches_) {
-        if (what.type == event_type::put ? each->need.puts : each->need.deletions) {
-            add_event(*each, encoded(what, each->need.prev_kv), receive);
+        if (!(what.type == event_type::put ? each->need.puts : each->need.deletions)) {
+            continue;
+        }
+        const bytes_view event = encoded(what, each->need.prev_kv);
+        if (!std::exchange(is_first, false) && try_share(*each, event)) {
+            continue;
+        }
+        if (kept == nullptr && gathered_size_ > limits_.gathered_size_max) {
+            kept = std::ranges::find_if(gathered_, is_gathering)->group;
+        }
+        if (kept != nullptr && kept != each) {
+            const gathered_events& batch = batch_of(*each);
+            const change_place next = batch.empty() ? position_ : batch.first;
+            each->watches.for_each([&](watch& leaving) { displace(leaving, next); });
+        } else {
+            add_event(*each, event);
+            spend(steps, event.size() / bytes_per_step);
         }
     }
-    if (gathered_size_ > limits_.gathered_size_max) {
-        save_memory();
-    }
+    shared_ = {};
+    constexpr std::size_t groups_per_step = 4;
+    spend(steps, matches_.size() / groups_per_step);
 }
 
 /// The event as all watches with that need get it. Valid until the next change.
@@ -192,17 +237,36 @@ bytes_view history_walk::encoded(const change& what, bool with_previous) {
     return into;
 }
 
-void history_walk::add_event(watch_group& to, bytes_view encoded, receiver receive) {
-    if (to.batch == watch_group::no_batch) {
-        to.batch = static_cast<std::uint32_t>(gathered_.size());
-        gathered_.push_back({&to, {}, {}, {}});
+/// A large event is not copied for a group that has no other.
+bool history_walk::try_share(watch_group& with, bytes_view event) {
+    constexpr std::size_t size_min = 256;
+    if (event.size() < size_min || !batch_of(with).empty()) {
+        return false;
     }
-    gathered_events& batch = gathered_[to.batch];
+    std::shared_ptr<const bytes>& copy = shared_[with.need.prev_kv ? 1 : 0];
+    copy = copy ? copy : std::make_shared<const bytes>(event);
+    batch_of(with) = {&with, position_, position_.revision, {}, copy};
+    return true;
+}
+
+history_walk::gathered_events& history_walk::batch_of(watch_group& group) {
+    if (group.batch == watch_group::no_batch) {
+        group.batch = static_cast<std::uint32_t>(gathered_.size());
+        gathered_.push_back({&group, {}, {}, {}});
+    }
+    return gathered_[group.batch];
+}
+
+void history_walk::add_event(watch_group& to, bytes_view encoded) {
+    gathered_events& batch = batch_of(to);
+    if (batch.shared) {
+        batch.events = *std::exchange(batch.shared, nullptr);
+        gathered_size_ += batch.events.size();
+    }
     const std::size_t size_max =
         to.need.fragment ? limits_.message_size_max : limits_.revision_size_max;
-    if (!batch.events.empty() && batch.events.size() + encoded.size() > size_max &&
-        !send(batch, receive)) {
-        return; // all of its watches have left, with the place of an earlier event
+    if (!batch.events.empty() && batch.events.size() + encoded.size() > size_max) {
+        queue(batch);
     }
     if (batch.events.empty()) {
         batch.first = position_;
@@ -212,44 +276,76 @@ void history_walk::add_event(watch_group& to, bytes_view encoded, receiver recei
     gathered_size_ += encoded.size();
 }
 
-void history_walk::send_gathered(receiver receive) {
+bool history_walk::send_gathered(std::size_t& steps, receiver receive) {
+    if (!deliver(steps, receive)) {
+        return false;
+    }
+    queue_gathered();
+    return deliver(steps, receive);
+}
+
+/// Precondition: there is no delivery.
+void history_walk::queue_gathered() {
     for (gathered_events& each : gathered_) {
         if (each.group != nullptr) {
             each.group->batch = watch_group::no_batch;
-            if (!each.events.empty()) {
-                send(each, receive);
+            if (!each.empty()) {
+                queue(each);
             }
         }
     }
     gathered_.clear();
 }
 
-/// Sends the events to all watches of the group.
-/// @return false if the group is gone, because none of them had room
-bool history_walk::send(gathered_events& batch, receiver receive) {
+/// Precondition: its group has no delivery.
+void history_walk::queue(gathered_events& batch) {
     const bool is_fragment = batch.last_revision == position_.revision;
-    const change_place first = batch.first;
     gathered_size_ -= batch.events.size();
-    const event_batch sent{
-        std::make_shared<const bytes>(std::exchange(batch.events, {})),
-        position_.revision - (is_fragment ? 0 : 1),
-        is_fragment};
-    std::size_t remaining = 0;
-    batch.group->watches.for_each([&](watch& each) {
-        if (receive(each, sent)) {
-            ++remaining;
-        } else {
-            displace(each, first);
+    batch.group->delivery = static_cast<std::uint32_t>(deliveries_.size());
+    deliveries_.push_back(
+        {batch.group,
+         batch.first,
+         {batch.shared ? std::exchange(batch.shared, nullptr)
+                       : std::make_shared<const bytes>(std::exchange(batch.events, {})),
+          position_.revision - (is_fragment ? 0 : 1),
+          is_fragment}}
+    );
+}
+
+/// @return true if there is no delivery any more
+bool history_walk::deliver(std::size_t& steps, receiver receive) {
+    constexpr std::size_t steps_per_message = 2;
+    for (; next_delivery_ < deliveries_.size(); ++next_delivery_) {
+        delivery& next = deliveries_[next_delivery_];
+        if (!next_watch_) {
+            next_watch_ = next.group != nullptr ? next.group->watches.first() : nullptr;
         }
-    });
-    return remaining != 0;
+        while (*next_watch_ != nullptr) {
+            if (steps == 0) {
+                return false;
+            }
+            spend(steps, steps_per_message);
+            watch& to = *std::exchange(*next_watch_, (*next_watch_)->following);
+            if (!receive(to, next.batch)) {
+                displace(to, next.first);
+            }
+        }
+        next_watch_.reset();
+        if (next.group != nullptr) {
+            next.group->delivery = watch_group::no_batch;
+        }
+        next = {};
+    }
+    deliveries_.clear();
+    next_delivery_ = 0;
+    return true;
 }
 
 /// Lets all but one group read this revision again later. Each time one more gets through.
 void history_walk::save_memory() {
     bool is_first = true;
     for (const gathered_events& batch : gathered_) {
-        if (batch.group == nullptr || batch.events.empty()) {
+        if (batch.group == nullptr || batch.empty()) {
             continue;
         }
         if (!std::exchange(is_first, false)) {

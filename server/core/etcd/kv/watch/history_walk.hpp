@@ -37,10 +37,10 @@ struct walk_limits {
 /// the walk to reach theirs.
 ///
 /// Events are gathered for each group of watches and sent when a revision is complete. A watch that
-/// cannot take them leaves the walk.
-/// While a walk has not reached the newest revision, it keeps the history that it needs from
-/// compaction.
-/// Owner: `watch_walks`.
+/// cannot take them leaves the walk. A group may have a million watches, so sending takes steps,
+/// and the walk neither reads on nor admits a watch until everything is sent. While a walk has not
+/// reached the newest revision, it keeps the history that it needs from compaction. Owner:
+/// `watch_walks`.
 class history_walk {
 public:
     /// Takes events; false if the watch has no room for them. Must not change the walk.
@@ -52,7 +52,8 @@ public:
         const state& keys,
         change_place begin,
         const walk_limits& limits,
-        std::vector<watch*>& displaced
+        std::vector<watch*>& displaced,
+        bool is_newest = false
     );
 
     /// The next change that it reads.
@@ -72,7 +73,11 @@ public:
     void add(watch& added);
 
     /// Begins to serve the watches whose place it has reached. `read` does the same.
-    void admit(receiver receive);
+    /// @return false if the steps did not suffice
+    bool admit(std::size_t& steps, receiver receive);
+
+    /// No events wait for steps to be sent, and no watch waits to be admitted.
+    [[nodiscard]] bool is_settled() const { return deliveries_.empty() && !has_due_watch(); }
 
     void remove(watch& removed);
 
@@ -84,7 +89,8 @@ public:
     void read(change_place end, std::size_t& steps, receiver receive);
 
     /// Sends what is gathered. Precondition: `is_between_revisions`.
-    void send_gathered(receiver receive);
+    /// @return false if the steps did not suffice
+    bool send_gathered(std::size_t& steps, receiver receive);
 
 private:
     struct gathered_events {
@@ -92,6 +98,16 @@ private:
         change_place first;
         std::int64_t last_revision{};
         bytes events;
+        std::shared_ptr<const bytes> shared{}; ///< instead of `events`: one that many groups get
+
+        [[nodiscard]] bool empty() const { return events.empty() && !shared; }
+    };
+
+    /// Events on their way to the watches of a group.
+    struct delivery {
+        watch_group* group{}; ///< none: it has no watch any more
+        change_place first;
+        event_batch batch;
     };
 
     struct by_place {
@@ -99,11 +115,15 @@ private:
     };
 
     bool read_changes(change_place end, std::size_t& steps, receiver receive);
-    void send_before(const watch& joining, receiver receive);
-    void gather(const change& what, receiver receive);
-    void add_event(watch_group& to, bytes_view encoded, receiver receive);
+    [[nodiscard]] bool has_due_watch() const;
+    void gather(const change& what, std::size_t& steps);
+    [[nodiscard]] bool try_share(watch_group& with, bytes_view event);
+    [[nodiscard]] gathered_events& batch_of(watch_group& group);
+    void add_event(watch_group& to, bytes_view encoded);
     [[nodiscard]] bytes_view encoded(const change& what, bool with_previous);
-    bool send(gathered_events& batch, receiver receive);
+    void queue(gathered_events& batch);
+    void queue_gathered();
+    bool deliver(std::size_t& steps, receiver receive);
     bool leave_group(watch& leaving);
     void displace(watch& leaving, change_place next);
     void save_memory();
@@ -112,17 +132,22 @@ private:
     const state& keys_;
     const walk_limits& limits_;
     std::vector<watch*>& displaced_;
+    bool is_newest_; ///< it keeps `watch_stream::live_count`
     change_place position_;
     watch_index index_;
     std::set<watch*, by_place> later_; ///< those whose place is not reached
 
     std::vector<gathered_events> gathered_;
     std::size_t gathered_size_ = 0;
+    std::vector<delivery> deliveries_; ///< one for a group at most
+    std::size_t next_delivery_ = 0;
+    std::optional<watch*> next_watch_; ///< of that delivery, once it has begun
     std::shared_ptr<const std::int64_t> kept_;
 
     // Of one change, kept to save allocations.
     std::vector<watch_group*> matches_;
-    std::array<bytes, 2> encoded_; ///< without and with the previous value
+    std::array<bytes, 2> encoded_;                       ///< without and with the previous value
+    std::array<std::shared_ptr<const bytes>, 2> shared_; ///< copies of these
 };
 
 } // namespace conclave::kv

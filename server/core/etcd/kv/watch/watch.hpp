@@ -44,8 +44,9 @@ struct watch {
     std::shared_ptr<const watched_range> range;
     watch_need need;
     bool notifies_progress = false;
-    bool had_event = false; ///< since the last time that its progress was due
-    change_place next;      ///< It has everything before that. Not kept up to date in a group.
+    bool had_event = false;     ///< since the last time that its progress was due
+    std::uint16_t counted_by{}; ///< the number of the counter that knows it
+    change_place next;          ///< It has everything before that. Not kept up to date in a group.
 
     history_walk* walk{}; ///< none: it is parked
     watch_group* group{}; ///< none: it is in no group
@@ -95,8 +96,9 @@ struct watch_group {
 
     std::shared_ptr<const watched_range> range;
     watch_need need;
-    std::uint32_t batch = no_batch; ///< index of the events that its walk has gathered for it
-    std::uint32_t number{};         ///< among the groups of its index
+    std::uint32_t batch = no_batch;    ///< index of the events that its walk has gathered for it
+    std::uint32_t delivery = no_batch; ///< index of the events that its walk is about to send
+    std::uint32_t number{};            ///< among the groups of its index
     watch_list watches;
 };
 

@@ -23,16 +23,17 @@ watch_group* watch_index::find_group(const watch& added) {
     if (!added.range->keys().is_one_key()) {
         return ranges_.find(*added.range, added.need);
     }
-    const auto [begin, end] = keys_.equal_range(added.range->key);
+    const auto [begin, end] = table_of(added.range->key).equal_range(added.range->key);
     const auto found =
         std::find_if(begin, end, [&](const auto& each) { return each.second.need == added.need; });
     return found != end ? &found->second : nullptr;
 }
 
 watch_group& watch_index::add_group(const watch& first) {
+    const bytes_view key = first.range->key;
     watch_group& added =
         first.range->keys().is_one_key()
-            ? keys_.emplace(first.range->key, watch_group{first.range, first.need})->second
+            ? table_of(key).emplace(key, watch_group{first.range, first.need})->second
             : ranges_.add(first.range, first.need);
     added.number = static_cast<std::uint32_t>(groups_.size());
     groups_.push_back(&added);
@@ -58,12 +59,13 @@ void watch_index::erase(const watch_group& empty) {
         ranges_.erase(empty);
         return;
     }
-    const auto [begin, end] = keys_.equal_range(empty.range->key);
-    keys_.erase(std::find_if(begin, end, [&](const auto& each) { return &each.second == &empty; }));
+    key_table& in = table_of(empty.range->key);
+    const auto [begin, end] = in.equal_range(empty.range->key);
+    in.erase(std::find_if(begin, end, [&](const auto& each) { return &each.second == &empty; }));
 }
 
 void watch_index::find(bytes_view key, std::vector<watch_group*>& into) {
-    const auto [begin, end] = keys_.equal_range(key);
+    const auto [begin, end] = table_of(key).equal_range(key);
     std::for_each(begin, end, [&](auto& each) { into.push_back(&each.second); });
     ranges_.find_all(key, into);
 }

@@ -3,6 +3,7 @@
 
 #include "server/core/etcd/kv/watch/range_tree.hpp"
 #include "server/core/etcd/kv/watch/watch.hpp"
+#include "server/core/rows/segmented_map.hpp"
 
 #include <cstddef>
 #include <unordered_map>
@@ -15,7 +16,7 @@ namespace conclave::kv {
 class watch_index {
 public:
     /// `hash_seed` keeps clients from choosing keys that collide; it never shows in a result.
-    explicit watch_index(std::uint64_t hash_seed) : keys_(0, key_hash{hash_seed}) {}
+    explicit watch_index(std::uint64_t hash_seed) : hash_{hash_seed} {}
 
     /// Adds the watch to the group with its range and its need.
     void add(watch& added);
@@ -43,11 +44,16 @@ private:
         std::size_t operator()(bytes_view key) const;
     };
 
+    /// Keys are views of the group's range. A key has one group for each need.
+    using key_table = std::unordered_multimap<bytes_view, watch_group, key_hash>;
+
+    [[nodiscard]] key_table& table_of(bytes_view key) { return keys_.of(hash_(key)); }
+
     [[nodiscard]] watch_group& add_group(const watch& first);
     void erase(const watch_group& empty);
 
-    /// Keys are views of the group's range. A key has one group for each need.
-    std::unordered_multimap<bytes_view, watch_group, key_hash> keys_;
+    key_hash hash_;
+    rows::hash_segments<key_table> keys_{key_table{0, hash_}};
     range_tree ranges_;
     std::vector<watch_group*> groups_; ///< all of them, each at its number
     std::size_t watch_count_ = 0;

@@ -5,6 +5,8 @@
 #include "server/core/etcd/kv/watch/watch.hpp"
 
 #include <chrono>
+#include <limits>
+#include <map>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -20,29 +22,26 @@ struct watch_stream {
     watch_stream(call_id number, watch_connection& of) : id(number), connection(of) {}
 
     call_id id;
-    bool is_closed = false;       ///< only its watches are left, until they are dropped
-    watch_connection& connection; ///< invalid once it is closed
-    std::vector<std::unique_ptr<watch>> watches; ///< in ascending order of their ids
-    std::int64_t next_id = 0;                    ///< the server's choice, if it is free
-    std::size_t cost = 0;                        ///< of all watches, see `watch_settings`
-    std::size_t unsent = 0;                      ///< bytes
-    std::size_t answers_unsent = 0;              ///< bytes of messages without events
-    watch_list parked;                           ///< watches for whose events there was no room
+    bool is_closed = false;                ///< only its watches are left, until they are dropped
+    watch_connection& connection;          ///< invalid once it is closed
+    std::map<std::int64_t, watch> watches; ///< by id
+    std::size_t live_count = 0;     ///< of those in a group of the walk at the newest revision
+    std::int64_t next_id = 0;       ///< the server's choice, if it is free
+    std::size_t cost = 0;           ///< of all watches, see `watch_settings`
+    std::size_t unsent = 0;         ///< bytes
+    std::size_t answers_unsent = 0; ///< bytes of messages without events
+    watch_list parked;              ///< watches for whose events there was no room
     std::optional<std::chrono::nanoseconds> progress_due;
 
-    [[nodiscard]] watch* find(std::int64_t watch_id) const;
+    std::int64_t progress_from = std::numeric_limits<std::int64_t>::min(); ///< the next id then
+
+    [[nodiscard]] watch* find(std::int64_t watch_id);
 
     /// An id that no watch has.
     [[nodiscard]] std::int64_t draw_id();
 
     /// Precondition: no watch has that id.
-    watch& add(std::unique_ptr<watch> added);
-
-    void erase(const watch& ended);
-
-private:
-    [[nodiscard]] std::vector<std::unique_ptr<watch>>::const_iterator place_of(std::int64_t watch_id
-    ) const;
+    watch& add(std::int64_t watch_id);
 };
 
 } // namespace conclave::kv

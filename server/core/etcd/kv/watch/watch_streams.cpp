@@ -1,5 +1,7 @@
 #include "server/core/etcd/kv/watch/watch_streams.hpp"
 
+#include "server/core/etcd/kv/state/steps.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -15,6 +17,9 @@ constexpr bytes_view compacted_start = "etcdserver: mvcc: required revision has 
 
 /// Clients compare these texts, and log in again after the first.
 bytes_view denial_text(error denied) {
+    if (denied == error::too_many_requests) {
+        return status_of(denied).text;
+    }
     return denied == error::invalid_token
                ? "rpc error: code = Unauthenticated desc = etcdserver: invalid auth token"
                : "rpc error: code = PermissionDenied desc = etcdserver: permission denied";
@@ -74,6 +79,7 @@ void watch_streams::close(call_id stream) {
     cost_ -= closed->cost;
     shares_.set(stream, 0);
     parked_.erase(stream);
+    waking_.erase(stream);
     asked_progress_.erase(stream);
     schedule_progress(*closed, std::nullopt);
     watch_connection& connection = closed->connection;
@@ -92,8 +98,9 @@ void watch_streams::close(call_id stream) {
 void watch_streams::drop_closed(std::size_t count_max) {
     for (; count_max != 0 && !closed_.empty(); --count_max) {
         auto& watches = closed_.back().mapped().watches;
-        detach(*watches.back());
-        watches.pop_back();
+        detach(watches.begin()->second);
+        discount(watches.begin()->second);
+        watches.erase(watches.begin());
         --watch_count_;
         if (watches.empty()) {
             closed_.pop_back();
@@ -132,16 +139,15 @@ void watch_streams::create(watch_stream& in, const watch_create_request& request
         return refuse(in, status_of(error::too_many_requests).text);
     }
     drop_closed(cost); // so that the limit holds for the memory of both
-    auto made = std::make_unique<watch>();
-    made->id = request.watch_id != 0 ? request.watch_id : in.draw_id();
-    made->range = std::make_shared<const watched_range>(std::move(range));
-    made->need = need_of(request);
-    made->notifies_progress = request.progress_notify;
-    made->next.revision =
+    watch& made = in.add(request.watch_id != 0 ? request.watch_id : in.draw_id());
+    made.range = std::make_shared<const watched_range>(std::move(range));
+    made.need = need_of(request);
+    made.notifies_progress = request.progress_notify;
+    made.next.revision =
         request.start_revision != 0 ? request.start_revision : keys_.revision() + 1;
     watch_response answer;
     answer.created = true;
-    answer.watch_id = made->id;
+    answer.watch_id = made.id;
     outbox_.add(in, keys_.revision(), std::move(answer));
 
     ++watch_count_;
@@ -151,7 +157,8 @@ void watch_streams::create(watch_stream& in, const watch_create_request& request
     if (request.progress_notify && !in.progress_due) {
         schedule_progress(in, now);
     }
-    place(in.add(std::move(made)));
+    count(made);
+    place(made);
     place_displaced();
 }
 
@@ -175,7 +182,7 @@ bytes_view watch_streams::objection_to(
     if (is_empty(range)) {
         return empty_range;
     }
-    if (request.watch_id != 0 && in.find(request.watch_id) != nullptr) {
+    if (request.watch_id != 0 && in.watches.contains(request.watch_id)) {
         return duplicate_id;
     }
     return {};
@@ -260,38 +267,100 @@ void watch_streams::forget(const watch& ended) {
     shares_.set(ended.stream->id, ended.stream->cost);
     cost_ -= cost;
     --watch_count_;
-    ended.stream->erase(ended);
+    discount(ended);
+    ended.stream->watches.erase(std::int64_t{ended.id});
 }
 
 /// Lets watches of the connection read on, if there is room again.
 void watch_streams::wake_parked(std::uint32_t connection) {
     auto each = parked_.lower_bound({connection, 0});
     while (each != parked_.end() && each->connection == connection) {
-        watch_stream& stream = streams_.at(*each);
-        if (!outbox_.has_room_again(stream)) {
+        if (outbox_.has_room_again(streams_.at(*each))) {
+            waking_.insert(*each);
+            each = parked_.erase(each);
+        } else {
             ++each;
-            continue;
         }
-        each = parked_.erase(each);
-        while (!stream.parked.empty()) {
+    }
+}
+
+/// Watches that are placed together share a walk.
+void watch_streams::continue_waking(std::size_t count_max) {
+    while (count_max != 0 && !waking_.empty()) {
+        // Streams take turns, so that one with few watches does not wait for one with many.
+        auto next = waking_.upper_bound(woken_last_);
+        next = next == waking_.end() ? waking_.begin() : next;
+        woken_last_ = *next;
+        watch_stream& stream = streams_.at(*next);
+        const bool has_room = outbox_.has_room(stream);
+        for (; has_room && count_max != 0 && !stream.parked.empty(); --count_max) {
             watch& woken = *stream.parked.first();
             stream.parked.remove(woken);
             place(woken);
         }
+        if (!has_room) {
+            parked_.insert(stream.id);
+        }
+        if (!has_room || stream.parked.empty()) {
+            waking_.erase(next);
+        }
     }
-    place_displaced();
+}
+
+// ---- counts ----
+
+void watch_streams::count_with(counter to) {
+    counter_ = std::move(to);
+    counter_number_ = std::max<std::uint16_t>(static_cast<std::uint16_t>(counter_number_ + 1), 1);
+    uncounted_.clear();
+    for (auto each = streams_.begin(); counter_ && each != streams_.end(); ++each) {
+        uncounted_.emplace_back(each->first, std::numeric_limits<std::int64_t>::min());
+    }
+    std::ranges::sort(uncounted_);
+}
+
+void watch_streams::continue_count(std::size_t count_max) {
+    for (; !uncounted_.empty() && count_max != 0; uncounted_.pop_back(), spend(count_max, 1)) {
+        auto& [id, from] = uncounted_.back();
+        watch_stream* const stream = find(id);
+        if (stream == nullptr) {
+            continue;
+        }
+        for (auto each = stream->watches.lower_bound(from); each != stream->watches.end(); ++each) {
+            if (count_max-- == 0) {
+                from = each->first;
+                return;
+            }
+            count(each->second);
+        }
+    }
+}
+
+void watch_streams::count(watch& which) {
+    if (counter_ && std::exchange(which.counted_by, counter_number_) != counter_number_) {
+        counter_(which.range->key, 1);
+    }
+}
+
+void watch_streams::discount(const watch& which) {
+    if (counter_ && which.counted_by == counter_number_) {
+        counter_(which.range->key, -1);
+    }
 }
 
 // ---- events ----
 
-void watch_streams::on_finished_order(time_point /*now*/) {
+std::size_t watch_streams::on_finished_order(time_point /*now*/) {
     std::size_t steps = settings_.reading.steps_per_turn;
     walks_.read_newest(steps, acceptor());
     place_displaced();
+    return settings_.reading.steps_per_turn - steps;
 }
 
 void watch_streams::work(std::size_t& steps, time_point /*now*/) {
     drop_closed(steps); // with steps of its own, so that it never delays the events of others
+    continue_count(steps);
+    continue_waking(settings_.reading.steps_per_turn);
     walks_.work(steps, acceptor());
     place_displaced();
 }
@@ -313,14 +382,14 @@ bool watch_streams::accept(watch& to, const event_batch& events) {
     return true;
 }
 
-void watch_streams::send_newest() {
-    walks_.send_newest(acceptor());
+bool watch_streams::send_newest() {
+    const bool is_sent = walks_.send_newest(acceptor());
     place_displaced();
+    return is_sent;
 }
 
 void watch_streams::take_output(std::vector<call_output>& into, const response_header& as) {
-    if (walks_.is_at_newest()) {
-        send_newest();
+    if (walks_.is_at_newest() && send_newest()) {
         answer_progress_requests();
     }
     outbox_.take(into, as, [this](call_id which) { return find(which); });
@@ -332,10 +401,7 @@ void watch_streams::take_output(std::vector<call_output>& into, const response_h
 void watch_streams::answer_progress_requests() {
     std::erase_if(asked_progress_, [this](call_id each) {
         const watch_stream& stream = *find(each);
-        const auto& watches = stream.watches;
-        if (!std::all_of(watches.begin(), watches.end(), [this](const auto& one) {
-                return walks_.is_live(*one);
-            })) {
+        if (stream.live_count != stream.watches.size()) {
             return false;
         }
         watch_response answer;
@@ -349,10 +415,15 @@ void watch_streams::on_tick(time_point now) {
     if (progress_due_.empty() || progress_due_.begin()->first > now || !walks_.is_at_newest()) {
         return;
     }
-    send_newest();
+    if (!send_newest()) {
+        return;
+    }
+    std::size_t steps = settings_.reading.steps_per_turn; // the rest is due at the next tick
     while (!progress_due_.empty() && progress_due_.begin()->first <= now) {
         watch_stream& due = streams_.at(progress_due_.begin()->second);
-        notify_progress(due);
+        if (!notify_progress(due, steps)) {
+            return;
+        }
         schedule_progress(due, now);
     }
 }
@@ -362,15 +433,24 @@ std::optional<time_point> watch_streams::next_deadline() const {
 }
 
 /// Sends the revision to watches that want to know it and had no event since the last time.
-void watch_streams::notify_progress(watch_stream& in) {
-    for (const auto& each : in.watches) {
-        if (each->notifies_progress && !std::exchange(each->had_event, false) &&
-            walks_.is_live(*each) && outbox_.has_room(in)) {
+/// @return false if the steps did not suffice
+bool watch_streams::notify_progress(watch_stream& in, std::size_t& steps) {
+    for (auto next = in.watches.lower_bound(in.progress_from); next != in.watches.end(); ++next) {
+        watch& each = next->second;
+        if (steps == 0) {
+            in.progress_from = each.id;
+            return false;
+        }
+        --steps;
+        if (each.notifies_progress && !std::exchange(each.had_event, false) &&
+            walks_.is_live(each) && outbox_.has_room(in)) {
             watch_response message;
-            message.watch_id = each->id;
+            message.watch_id = each.id;
             outbox_.add(in, keys_.revision(), std::move(message));
         }
     }
+    in.progress_from = std::numeric_limits<std::int64_t>::min();
+    return true;
 }
 
 /// `now`: when the interval begins; nothing: there is no next time.

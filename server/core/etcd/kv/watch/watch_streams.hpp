@@ -12,6 +12,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <set>
 #include <unordered_map>
@@ -75,7 +76,8 @@ public:
     [[nodiscard]] std::vector<call_id> take_evicted() { return std::exchange(evicted_, {}); }
 
     /// The state has finished an order. To be called after each one, before the next begins.
-    void on_finished_order(time_point now);
+    /// @return the steps that it has taken
+    std::size_t on_finished_order(time_point now);
 
     /// So many bytes of a stream's messages are sent, of those that `take_output` has given.
     void on_sent(call_id stream, std::size_t size);
@@ -85,13 +87,21 @@ public:
     void work(std::size_t& steps, time_point now);
 
     /// `work` has something to do now.
-    [[nodiscard]] bool has_work() const { return walks_.has_work() || !closed_.empty(); }
+    [[nodiscard]] bool has_work() const {
+        return walks_.has_work() || !closed_.empty() || !waking_.empty() || !uncounted_.empty();
+    }
 
     void on_tick(time_point now);
     [[nodiscard]] std::optional<time_point> next_deadline() const;
 
     /// Messages to send. `as`: their header, except for the revision.
     void take_output(std::vector<call_output>& into, const response_header& as);
+
+    /// Gets 1 when a watch begins, with the first key of its range, and -1 when it ends.
+    using counter = std::function<void(bytes_view key, int change)>;
+
+    /// Replaces the counter, which may be empty. `work` gives it the present watches.
+    void count_with(counter to);
 
     // ---- what metrics and listings show ----
 
@@ -127,6 +137,10 @@ private:
     void forget(const watch& ended);
     void drop_closed(std::size_t count_max);
     void wake_parked(std::uint32_t connection);
+    void continue_waking(std::size_t count_max);
+    void count(watch& which);
+    void discount(const watch& which);
+    void continue_count(std::size_t count_max);
 
     [[nodiscard]] bool accept(watch& to, const event_batch& events);
 
@@ -137,9 +151,9 @@ private:
         };
     }
 
-    void send_newest();
+    [[nodiscard]] bool send_newest();
     void answer_progress_requests();
-    void notify_progress(watch_stream& in);
+    [[nodiscard]] bool notify_progress(watch_stream& in, std::size_t& steps);
     void schedule_progress(watch_stream& in, std::optional<time_point> now);
 
     const state& keys_;
@@ -154,6 +168,13 @@ private:
     watch_outbox outbox_;
     watch_walks walks_;
     std::set<call_id> parked_; ///< streams with parked watches
+    std::set<call_id> waking_; ///< the same, with room again
+    call_id woken_last_;
+
+    counter counter_;
+    std::uint16_t counter_number_ = 0;
+    std::vector<std::pair<call_id, std::int64_t>> uncounted_; ///< streams, from a watch id on
+
     std::set<call_id> asked_progress_;
     std::set<std::pair<time_point, call_id>> progress_due_;
 };

@@ -1,5 +1,7 @@
 #include "server/core/etcd/kv/watch/watch_walks.hpp"
 
+#include "server/core/etcd/kv/state/steps.hpp"
+
 #include <algorithm>
 
 namespace conclave::kv {
@@ -9,16 +11,22 @@ namespace {
 /// Walks that are offered a watch. There are rarely more.
 constexpr std::size_t candidate_count_max = 16;
 
+/// Of placing a watch. If its group must first get its events, `work` admits it.
+constexpr std::size_t steps_per_watch_max = 8;
+
 } // namespace
 
 watch_walks::watch_walks(const state& keys, const walk_limits& limits)
-    : keys_(keys), limits_(limits), newest_(keys, {keys.revision() + 1, 0}, limits, displaced_) {}
+    : keys_(keys)
+    , limits_(limits)
+    , newest_(keys, {keys.revision() + 1, 0}, limits, displaced_, true) {}
 
 void watch_walks::place(watch& which, receiver receive) {
     const change_place end = newest_.position();
     if (which.next >= end) {
         newest_.add(which);
-        newest_.admit(receive);
+        std::size_t steps = steps_per_watch_max;
+        newest_.admit(steps, receive);
         return;
     }
     const std::size_t count = std::min(behind_.size(), candidate_count_max);
@@ -36,8 +44,9 @@ void watch_walks::read_newest(std::size_t& steps, receiver receive) {
 }
 
 void watch_walks::work(std::size_t& steps, receiver receive) {
-    if (!is_at_newest()) {
-        read_newest(steps, receive);
+    if (!is_at_newest() || !newest_.is_settled()) {
+        std::size_t own_steps = steps; // so that it cannot starve those that are behind
+        read_newest(own_steps, receive);
     }
     for (std::size_t turns = behind_.size(); turns != 0 && steps != 0; --turns) {
         std::unique_ptr<history_walk> walk = std::move(behind_.front());
@@ -56,16 +65,19 @@ void watch_walks::work(std::size_t& steps, receiver receive) {
 void watch_walks::continue_walk(history_walk& walk, std::size_t& steps, receiver receive) {
     const change_place end{newest_.position().revision, 0};
     walk.read(end, steps, receive);
-    if (walk.position() != end) {
+    std::size_t last_steps = limits_.steps_per_turn; // else it might always get here with none
+    if (walk.position() != end || !walk.send_gathered(last_steps, receive)) {
         return;
     }
-    walk.send_gathered(receive);
     if (newest_.is_between_revisions()) {
-        while (walk.watch_count() != 0) {
+        std::size_t moved_count = 0;
+        for (; walk.watch_count() != 0 && moved_count <= last_steps / 2; ++moved_count) {
             newest_.add(walk.take_any());
         }
-        newest_.admit(receive);
+        spend(steps, moved_count);
+        newest_.admit(moved_count, receive);
     }
+    spend(steps, limits_.steps_per_turn - last_steps);
 }
 
 } // namespace conclave::kv

@@ -27,14 +27,20 @@ public:
     void work(std::size_t& steps, receiver receive);
 
     /// Sends what is gathered for watches at the newest revision. Precondition: `is_at_newest`.
-    void send_newest(receiver receive) { newest_.send_gathered(receive); }
+    /// @return false if one turn did not suffice
+    [[nodiscard]] bool send_newest(receiver receive) {
+        std::size_t steps = limits_.steps_per_turn;
+        return newest_.send_gathered(steps, receive);
+    }
 
     /// No change waits to be read for the watches that are not behind.
     [[nodiscard]] bool is_at_newest() const {
         return newest_.position().revision > keys_.revision();
     }
 
-    [[nodiscard]] bool has_work() const { return !is_at_newest() || !behind_.empty(); }
+    [[nodiscard]] bool has_work() const {
+        return !is_at_newest() || !newest_.is_settled() || !behind_.empty();
+    }
 
     /// The watch has begun, and is not behind.
     [[nodiscard]] bool is_live(const watch& which) const {

@@ -9,9 +9,6 @@ namespace {
 /// So that times stay exact to a second; finer than a session's, of which there are many more.
 constexpr std::chrono::milliseconds tick{1};
 
-/// A time to live may be 285 years, which the sum with the present time could not hold.
-constexpr std::chrono::seconds timeout_max = std::chrono::hours{24 * 36500};
-
 void add_answer(
     std::vector<lease_registry::addressed_answers>& all, server_id to, const lease_answer& answer
 ) {
@@ -106,6 +103,25 @@ lease_registry::answer(std::uint64_t token, replica::time_point now) {
         } else {
             add_answer(answers, each.from, answer_of(each.what, now));
         }
+    }
+    return answers;
+}
+
+std::vector<lease_registry::addressed_answers> lease_registry::answer_renewals(
+    std::uint64_t token, replica::time_point now, function_ref<bool(kv::lease_id)> may_end
+) {
+    std::vector<addressed_answers> answers;
+    const auto try_answer = [&](const asked_lease& each) {
+        const kv::lease_id id{each.what.lease};
+        const replica::expiring_state* const known = leases_.find(id);
+        const bool lives = each.what.renews && known != nullptr && !known->closing && !may_end(id);
+        if (lives) {
+            add_answer(answers, each.from, answer_of(each.what, now));
+        }
+        return lives;
+    };
+    if (const auto confirmed = asked_.find(token); confirmed != asked_.end()) {
+        std::erase_if(confirmed->second, try_answer);
     }
     return answers;
 }

@@ -28,6 +28,9 @@ public:
     /// The answers for one server.
     using addressed_answers = std::pair<server_id, std::vector<lease_answer>>;
 
+    /// A time to live may be 285 years, which the sum with the present time could not hold.
+    static constexpr std::chrono::seconds timeout_max = std::chrono::hours{24 * 36500};
+
     lease_registry();
 
     // ---- every server ----
@@ -62,6 +65,12 @@ public:
     /// The barrier is confirmed, and what was committed before it is applied.
     [[nodiscard]] std::vector<addressed_answers>
     answer(std::uint64_t token, replica::time_point now);
+
+    /// Answers only the renewals of leases that live. The barrier is confirmed, but orders before
+    /// it are unfinished; `may_end` tells whether one of those revokes a lease.
+    [[nodiscard]] std::vector<addressed_answers> answer_renewals(
+        std::uint64_t token, replica::time_point now, function_ref<bool(kv::lease_id)> may_end
+    );
 
     /// The end of the lease is proposed.
     void mark_closing(kv::lease_id which);

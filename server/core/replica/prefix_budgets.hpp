@@ -1,0 +1,127 @@
+/// Rates and numbers of watches that operators allow for a prefix of znodes or keys.
+#pragma once
+
+#include "server/core/replica/instant.hpp"
+
+#include <conclave/types.hpp>
+
+#include <map>
+#include <optional>
+#include <vector>
+
+namespace conclave::replica {
+
+/// Each holds for one server. Rates are per second, and below 1 they are no limit.
+struct budget_limits {
+    std::int64_t read_rate = -1;
+    std::int64_t write_rate = -1;
+    std::int64_t byte_rate = -1;   ///< of requests, and of the answers to reads
+    std::int64_t watch_count = -1; ///< negative: no limit
+    bool refuses_watches = false;  ///< false: too many cause only a warning
+
+    [[nodiscard]] bool has_any() const {
+        return read_rate > 0 || write_rate > 0 || byte_rate > 0 || watch_count >= 0;
+    }
+
+    friend bool operator==(const budget_limits&, const budget_limits&) = default;
+};
+
+/// A token bucket that may go into debt, so that a request of any size passes in the end.
+class rate_bucket {
+public:
+    /// A full bucket holds the rate of this time. Over 5 s it adds a twentieth.
+    static constexpr std::chrono::milliseconds burst{250};
+
+    /// When the next request may pass.
+    [[nodiscard]] time_point due() const { return due_; }
+
+    void take(std::size_t count, std::int64_t rate, time_point now);
+
+private:
+    time_point due_ = time_point::min();
+};
+
+/// A name falls under the budget with the longest prefix.
+///
+/// Owner: a service; core thread only. As large as the quota nodes that it is made from.
+class prefix_budgets {
+public:
+    enum class names { paths, keys }; ///< the prefix of a path ends between two components
+
+    struct budget {
+        budget_limits limits;
+        rate_bucket reads{};
+        rate_bucket writes{};
+        rate_bucket sizes{};
+        std::int64_t watch_count = 0;
+        std::int64_t delayed_count = 0;                  ///< requests that had to wait
+        std::size_t answer_size = std::size_t{1} << 20U; ///< to be expected of the next read
+        std::optional<time_point> warned_at{};
+    };
+
+    using budget_map = std::map<bytes, budget, std::less<>>;
+
+    /// The demands of one request, which may have operations below several prefixes. Valid until
+    /// the next `set`.
+    class claim {
+    public:
+        explicit claim(prefix_budgets& on) : on_(on) {}
+
+        void add(bytes_view name, bool is_write, std::size_t size);
+
+        /// When all of its buckets let it pass.
+        [[nodiscard]] time_point due() const;
+
+        /// The share of a full bucket of bytes that its answer will probably take. The answer is
+        /// paid later, so only few such reads may be unanswered at a time.
+        [[nodiscard]] double answer_share() const;
+
+        /// The first budget that it falls under; empty if there is none.
+        [[nodiscard]] bytes_view prefix() const;
+
+        void pay(time_point now);
+        void note_delay();
+
+    private:
+        struct demand {
+            budget_map::value_type* on{};
+            std::size_t read_count = 0;
+            std::size_t write_count = 0;
+            std::size_t size = 0;
+        };
+
+        prefix_budgets& on_;
+        std::vector<demand> demands_;
+    };
+
+    explicit prefix_budgets(names of) : names_(of) {}
+
+    /// Limits without any remove the budget. A change begins with full buckets.
+    /// @return true if all watches must be counted again, because all counts are 0 now
+    [[nodiscard]] bool set(bytes_view prefix, const budget_limits& limits);
+
+    [[nodiscard]] bool empty() const { return budgets_.empty(); }
+
+    [[nodiscard]] const budget_map& all() const { return budgets_; }
+
+    /// Pays for the bytes of an answer, which are not known when its request passes.
+    void pay_answer(bytes_view name, std::size_t size, time_point now);
+
+    // ---- watches ----
+
+    [[nodiscard]] bool limits_watches() const { return watch_limit_count_ != 0; }
+
+    /// False if one more watch must be refused. Warns once a minute of a limit that is reached.
+    [[nodiscard]] bool admits_watch(bytes_view name, time_point now);
+
+    void count_watch(bytes_view name, int change);
+
+private:
+    [[nodiscard]] budget_map::value_type* covering(bytes_view name);
+
+    names names_;
+    budget_map budgets_;
+    std::size_t watch_limit_count_ = 0;
+};
+
+} // namespace conclave::replica

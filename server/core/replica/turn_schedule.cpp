@@ -1,0 +1,43 @@
+#include "server/core/replica/turn_schedule.hpp"
+
+#include <algorithm>
+
+namespace conclave::replica {
+
+/// Pauses begin at half of the limit. At the limit, one connection writes 4 MB a second.
+void turn_schedule::pace(turn_account& by, std::size_t write_size, time_point now) {
+    constexpr double pressure_min = 0.5;
+    constexpr std::size_t entry_overhead = 256; // bytes
+    constexpr double nanoseconds_per_byte_max = 250;
+    constexpr std::chrono::milliseconds pause_max{250}; // far below any session timeout
+    if (pressure_ <= pressure_min) {
+        return;
+    }
+    const double excess = std::min(1.0, (pressure_ - pressure_min) / (1 - pressure_min));
+    const time_point pause{static_cast<std::int64_t>(
+        static_cast<double>(write_size + entry_overhead) * nanoseconds_per_byte_max * excess *
+        excess
+    )};
+    by.paused_until = std::min(std::max(by.paused_until, now) + pause, now + pause_max);
+    paused_until_ = std::max(paused_until_, by.paused_until);
+}
+
+std::optional<time_point> turn_schedule::next_deadline(time_point now) const {
+    return paused_until_ > now + pause_min ? std::optional{now + pause_min} : std::nullopt;
+}
+
+void turn_schedule::end_batch(double pressure) {
+    constexpr unsigned idle_count_max = 16;
+    // If all that want to work are in debt, the rounds pass faster and faster.
+    idle_count_ = batch_steps_ == 0 ? std::min(idle_count_ + 1, idle_count_max) : 0;
+    // The single step keeps light connections going, however long the round lasts.
+    clock_ += batch_steps_ < limits_.batch_steps ? limits_.connection_steps << idle_count_ : 1;
+    batch_steps_ = 0;
+    ++batch_;
+    pressure_ = pressure;
+    was_preparing_cut_ = preparing_steps_ == 0;
+    preparing_steps_ = limits_.log_steps;
+    applying_steps_ = limits_.log_steps;
+}
+
+} // namespace conclave::replica

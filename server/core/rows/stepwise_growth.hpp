@@ -1,0 +1,41 @@
+/// Lets a large answer grow without a long copy.
+#pragma once
+
+#include "server/core/rows/steps.hpp"
+
+#include <conclave/types.hpp>
+
+namespace conclave::rows {
+
+/// A string of 64 MB takes tens of milliseconds to double. This class moves it in steps, before it
+/// is full.
+class stepwise_growth {
+public:
+    /// Makes room for what one turn can append. The text must not change until this returns true.
+    [[nodiscard]] bool make_room(bytes& text, std::size_t& steps) {
+        if (text.size() < small_size_max || text.capacity() - text.size() >= room_size) {
+            return true;
+        }
+        if (larger_.empty()) {
+            larger_.reserve(2 * (text.size() + room_size));
+        }
+        const std::size_t count = std::min(steps, text.size() / bytes_per_step + 1);
+        const bytes_view piece = bytes_view{text}.substr(larger_.size(), count * bytes_per_step);
+        larger_ += piece;
+        spend(steps, 1 + piece.size() / bytes_per_step);
+        if (larger_.size() < text.size()) {
+            return false;
+        }
+        text.swap(larger_);
+        bytes{}.swap(larger_);
+        return true;
+    }
+
+private:
+    static constexpr std::size_t small_size_max = std::size_t{512} << 10U;
+    static constexpr std::size_t room_size = std::size_t{4} << 20U;
+
+    bytes larger_;
+};
+
+} // namespace conclave::rows

@@ -1,0 +1,35 @@
+/// The clients that take the core's time, and the budgets that limit them.
+#pragma once
+
+#include "server/core/replica/load_profile.hpp"
+#include "server/core/replica/prefix_budgets.hpp"
+
+#include <vector>
+
+namespace conclave::admin {
+
+struct client_load {
+    replica::load_share taken; ///< without its prefix if the asker may not see that
+    double time_share = 0;     ///< of the period, from 0 to 1
+    double operation_rate = 0; ///< per second
+    bytes limited_prefix{};    ///< where a budget for it belongs: its own, or that of a quota above
+};
+
+struct budget_facts {
+    bool is_etcd = false;
+    bytes prefix;
+    replica::prefix_budgets::budget state;
+};
+
+struct load_facts {
+    std::chrono::milliseconds period{};
+    double busy_share = 0; ///< of the period, from 0 to 1
+    std::chrono::microseconds longest_stretch{};
+    std::vector<client_load> clients;  ///< the ten heaviest, the heaviest first
+    std::vector<budget_facts> budgets; ///< the first thousand of each protocol
+};
+
+/// The command of the shell that would halve the client's rate; empty if there is none.
+[[nodiscard]] bytes limiting_command(const client_load& of);
+
+} // namespace conclave::admin

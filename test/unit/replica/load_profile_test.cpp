@@ -1,0 +1,49 @@
+#include "server/core/replica/load_profile.hpp"
+
+#include <catch2/catch.hpp>
+
+namespace conclave::replica {
+
+namespace {
+
+void note_load(load_profile& in, const load_source& from, std::size_t steps, time_point now) {
+    if (in.count(steps)) {
+        in.add(from, 1, now);
+    }
+}
+
+} // namespace
+
+TEST_CASE("load profile: shares follow the steps and not the requests", "[profile]") {
+    const time_point now = std::chrono::hours{1};
+    load_profile profile;
+    for (int round = 0; round < 3000; ++round) {
+        for (int count = 0; count < 100; ++count) {
+            note_load(profile, {false, "10.0.0.1:1", {}, "/small"}, 1, now);
+        }
+        const bytes path = "/app/big/" + std::to_string(round);
+        const bytes address = "10.0.0.2:" + std::to_string(round);
+        note_load(profile, {false, address, {}, path}, 300, now);
+    }
+    const load_report report = profile.report(now);
+    REQUIRE(report.shares.size() == 2);
+    CHECK(report.shares[0].address.starts_with("10.0.0.2:"));
+    CHECK(report.shares[0].prefix == "/app/big");
+    CHECK(report.shares[0].steps * 100 / report.steps == Approx(75).margin(5));
+    CHECK(report.shares[1].prefix == "/small");
+    CHECK(profile.report(now + std::chrono::seconds{11}).shares.empty());
+}
+
+TEST_CASE("load profile: the prefix of keys ends with their last common slash", "[profile]") {
+    const auto prefix_of_keys = [](std::initializer_list<bytes_view> keys) {
+        load_profile profile;
+        for (const bytes_view each : keys) {
+            note_load(profile, {true, "10.0.0.1:1", {}, each}, 10'000, std::chrono::hours{1});
+        }
+        return profile.report(std::chrono::hours{1}).shares.at(0).prefix;
+    };
+    CHECK(prefix_of_keys({"/registry/pods/a1", "/registry/pods/a2"}) == "/registry/pods/");
+    CHECK(prefix_of_keys({"job-17", "job-28"}) == "job-");
+}
+
+} // namespace conclave::replica
