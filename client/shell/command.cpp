@@ -68,6 +68,9 @@ command as_called(command of, const std::vector<std::string>& words) {
     if (given && given->has("kv")) {
         of.needs_server = false;
         of.path_count = 0;
+    } else if (const auto all = parse_arguments(option_rules(of, false), words);
+               of.name.ends_with("quota") && all && all->has("kv")) {
+        of.path_count = 0; // the budget of keys is in a node, so it needs the server
     }
     return of;
 }

@@ -73,7 +73,7 @@ struct json_renderer {
         }
         const quota_figures limits = parse_quota(*told.limits);
         const quota_figures use = parse_quota(told.use);
-        return {
+        json report{
             {"path", told.path},
             {"quota",
              {{"count", limit_json(limits.count)},
@@ -81,6 +81,12 @@ struct json_renderer {
               {"count_hard", limit_json(limits.count_hard_limit)},
               {"size_bytes_hard", limit_json(limits.byte_hard_limit)}}},
             {"use", {{"count", use.count}, {"size_bytes", use.bytes}}}};
+        for (const budget_field& each : budget_fields) {
+            if (limits.*each.figure >= each.least) {
+                report["quota"][std::string{each.json_name}] = limits.*each.figure;
+            }
+        }
+        return report;
     }
 
     json operator()(const answer::named_text& told) const {

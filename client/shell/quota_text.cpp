@@ -27,18 +27,38 @@ quota_figures parse_quota(std::string_view text) {
         } else if (name == "byteHardLimit") {
             figures.byte_hard_limit = value;
         }
+        for (const budget_field& each : budget_fields) {
+            figures.*each.figure = name == each.name ? value : figures.*each.figure;
+        }
     }
     return figures;
 }
 
 std::string limits_text(const quota_figures& figures) {
-    return fmt::format(
+    std::string text = fmt::format(
         "count={},bytes={}=;byteHardLimit={};countHardLimit={}",
         figures.count,
         figures.bytes,
         figures.byte_hard_limit,
         figures.count_hard_limit
     );
+    for (const budget_field& each : budget_fields) {
+        if (figures.*each.figure >= 0) {
+            text += fmt::format(";{}={}", each.name, figures.*each.figure);
+        }
+    }
+    return text;
+}
+
+std::string path_of_key_prefix(std::string_view prefix) {
+    std::string path = "/zookeeper/keys/";
+    for (const char each : prefix) {
+        const bool is_plain = (each >= 'a' && each <= 'z') || (each >= 'A' && each <= 'Z') ||
+                              (each >= '0' && each <= '9') || each == '-';
+        path += is_plain ? std::string(1, each)
+                         : fmt::format("%{:02X}", static_cast<unsigned char>(each));
+    }
+    return path;
 }
 
 std::string use_text(const quota_figures& figures) {

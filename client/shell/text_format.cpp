@@ -141,18 +141,32 @@ public:
         }
         const quota_figures limits = parse_quota(*told.limits);
         const quota_figures use = parse_quota(told.use);
+        std::vector<std::vector<std::string>> budget;
+        for (const budget_field& each : budget_fields) {
+            if (limits.*each.figure >= each.least) {
+                budget.push_back({std::string{each.label}, limit_text(limits.*each.figure)});
+            }
+        }
+        const std::string budget_table =
+            budget.empty()
+                ? ""
+                : aligned_table({told.path, "limit on each server"}, budget, on_.colours);
+        if (told.use.empty() && !budget.empty()) { // of keys
+            return budget_table;
+        }
         return aligned_table(
-            {told.path, "used", "soft limit", "hard limit"},
-            {{"nodes",
-              limit_text(use.count),
-              limit_text(limits.count),
-              limit_text(limits.count_hard_limit)},
-             {"bytes",
-              limit_text(use.bytes),
-              limit_text(limits.bytes),
-              limit_text(limits.byte_hard_limit)}},
-            on_.colours
-        );
+                   {told.path, "used", "soft limit", "hard limit"},
+                   {{"nodes",
+                     limit_text(use.count),
+                     limit_text(limits.count),
+                     limit_text(limits.count_hard_limit)},
+                    {"bytes",
+                     limit_text(use.bytes),
+                     limit_text(limits.bytes),
+                     limit_text(limits.byte_hard_limit)}},
+                   on_.colours
+               ) +
+               budget_table;
     }
 
     std::string operator()(const answer::named_text& told) const {

@@ -66,6 +66,18 @@ outcome<quota_figures> with_options(quota_figures figures, const arguments& give
             figures.*figure = **chosen;
         }
     }
+    for (const budget_field& each : budget_fields) {
+        const std::string complaint = fmt::format(
+            "-{0} needs a whole number of at least {1}; to remove the limit, use delquota -{0}",
+            each.name,
+            each.least
+        );
+        const auto chosen = given.number(each.name, each.least, long_max, complaint);
+        if (!chosen) {
+            return unexpected{chosen.error()};
+        }
+        figures.*each.figure = chosen->value_or(figures.*each.figure);
+    }
     return figures;
 }
 
@@ -127,6 +139,9 @@ outcome<> write_limits(shell& in, const std::string& path, const arguments& give
         in.server().ask(operation::create{limits_path(path), limits_text(*figures), {}});
     if (!limits) {
         return failed_with(limits.error(), limits_path(path));
+    }
+    if (given.has("kv")) {
+        return {};
     }
     // The server fills in the real use when this one comes.
     const auto use =
@@ -198,12 +213,41 @@ outcome<> refused(shell& in, const failure& why) {
     return {};
 }
 
+/// The path that the quota is of.
+outcome<std::string> subject_of(const arguments& given) {
+    if (!given.has("kv")) {
+        return given.word(0);
+    }
+    if (given.has("n") || given.has("b") || given.has("N") || given.has("B")) {
+        return misused("a prefix of keys has no limits -n, -b, -N or -B, only rates and -watchLimit"
+        );
+    }
+    if (given.word(0).empty()) {
+        return misused("the prefix of keys must not be empty");
+    }
+    return path_of_key_prefix(given.word(0));
+}
+
+bool has_budget_option(const arguments& given) {
+    return std::ranges::any_of(budget_fields, [&](const auto& each) {
+        return given.has(each.name);
+    });
+}
+
 } // namespace
 
 outcome<> set_quota(shell& in, const arguments& given) {
-    const std::string& path = given.word(0);
-    if (!given.has("n") && !given.has("b") && !given.has("N") && !given.has("B")) {
-        return misused("setquota -n|-b|-N|-B val path");
+    const outcome<std::string> subject = subject_of(given);
+    if (!subject) {
+        return unexpected{subject.error()};
+    }
+    const std::string& path = *subject;
+    if (!given.has("n") && !given.has("b") && !given.has("N") && !given.has("B") &&
+        !has_budget_option(given)) {
+        return misused(
+            given.has("kv") ? "setquota -kv -readRate|-writeRate|-byteRate|-watchLimit N PREFIX"
+                            : "setquota -n|-b|-N|-B val path"
+        );
     }
     const bool is_of_quotas =
         in.is_zkcli() ? path.starts_with(quota_root) : path::is_at_or_below(path, quota_root);
@@ -212,6 +256,9 @@ outcome<> set_quota(shell& in, const arguments& given) {
     }
     if (const auto valid = with_options({}, given, in.is_zkcli()); !valid) {
         return refused(in, valid.error());
+    }
+    if (given.has("kv")) {
+        return write_limits(in, path, given);
     }
     const auto node = in.server().ask(operation::exists{path});
     if (!node) {
@@ -232,8 +279,12 @@ outcome<> set_quota(shell& in, const arguments& given) {
 }
 
 outcome<> list_quota(shell& in, const arguments& given) {
-    const std::string& path = given.word(0);
-    answer::quota_report report{path, limits_path(path), std::nullopt, {}};
+    const outcome<std::string> subject = subject_of(given);
+    if (!subject) {
+        return unexpected{subject.error()};
+    }
+    const std::string& path = *subject;
+    answer::quota_report report{given.word(0), limits_path(path), std::nullopt, {}};
     const auto limits = in.server().ask(operation::get{limits_path(path)});
     const auto use = in.server().ask(operation::get{use_path(path)});
     if (!limits && limits.error() != errc::no_node) {
@@ -248,10 +299,14 @@ outcome<> list_quota(shell& in, const arguments& given) {
 }
 
 outcome<> remove_quota(shell& in, const arguments& given) {
-    const std::string& path = given.word(0);
+    const outcome<std::string> subject = subject_of(given);
+    if (!subject) {
+        return unexpected{subject.error()};
+    }
+    const std::string& path = *subject;
     const auto limits = in.server().ask(operation::get{limits_path(path)});
     if (!limits && limits.error() == errc::no_node) {
-        in.print(answer::done{fmt::format("Quota does not exist for {}", path)});
+        in.print(answer::done{fmt::format("Quota does not exist for {}", given.word(0))});
         return {};
     }
     if (!limits) {
@@ -269,7 +324,11 @@ outcome<> remove_quota(shell& in, const arguments& given) {
             is_whole = false;
         }
     }
-    if (is_whole) {
+    for (const budget_field& each : budget_fields) {
+        figures.*each.figure = given.has(each.name) ? -1 : figures.*each.figure;
+    }
+    const bool leaves_nothing = given.has("kv") && figures == quota_figures{};
+    if ((is_whole && !has_budget_option(given)) || leaves_nothing) {
         return remove_whole_quota(in, path);
     }
     const auto written = in.server().ask(operation::set{

@@ -125,6 +125,44 @@ void print_rows(shell& in, const std::vector<std::string>& columns, const json& 
     }
 }
 
+/// A server that is nearly idle and delays no request has nothing to add.
+void print_load(shell& in, const json& core) {
+    constexpr int percent_min = 5;
+    const auto is_heavy = [](const json& each) {
+        return member_of(each, "core_percent") >= percent_min;
+    };
+    json heavy = json::array();
+    const json& clients = member_of(core, "clients");
+    std::copy_if(clients.begin(), clients.end(), std::back_inserter(heavy), is_heavy);
+    const json& budgets = member_of(core, "budgets");
+    if (member_of(core, "busy_percent") < percent_min && budgets.empty()) {
+        return;
+    }
+    print_sentences(in, core);
+    print_rows(in, {"address", "session_id", "prefix", "core_percent", "operations_per_s"}, heavy);
+    for (const json& each : heavy) {
+        if (const std::string command = text_of(each, "command"); !command.empty()) {
+            in.print(answer::done{fmt::format(
+                "to halve the rate of {}: {}",
+                cell_of(each, "address"),
+                text::without_controls(command)
+            )});
+        }
+    }
+    print_rows(
+        in,
+        {"prefix",
+         "protocol",
+         "read_rate",
+         "write_rate",
+         "byte_rate",
+         "watch_count",
+         "watch_limit",
+         "delayed_count"},
+        budgets
+    );
+}
+
 // ---- locks ----
 
 bool lacks_address(const json& contender) {
@@ -255,6 +293,7 @@ outcome<> why(shell& in, const arguments& given) {
         print_rows(
             in, {"method", "key", "total_ms", "error", "address"}, member_of(*told, "etcd_calls")
         );
+        print_load(in, member_of(*told, "core"));
     }
     return {};
 }
