@@ -234,12 +234,14 @@ disk_statistics storage::checkpoint_statistics() const {
 
 void storage::append(zab::operation_id operation, std::vector<zab::log_record> records) {
     for (const zab::log_record& record : records) {
-        if (backlog_.empty() || backlog_.back().records.body_size() >= batch_size_max) {
+        const bytes_view payload = zab::payload_of(record, scratch_);
+        // A batch that grows by a large record would copy all earlier ones.
+        if (backlog_.empty() ||
+            backlog_.back().records.body_size() + payload.size() > batch_size_max) {
             // Until it holds the last record of this operation, it completes the one before.
             backlog_.push_back({{}, appended_operation_});
         }
         txnlog::record_batch& batch = backlog_.back().records;
-        const bytes_view payload = zab::payload_of(record, scratch_);
         batch.add({static_cast<txnlog::record_type>(record.type), record.at, payload});
         if (record.type == zab::record_type::promise) {
             newest_promise_ = record.payload;

@@ -19,12 +19,12 @@ public:
     static constexpr std::size_t count = std::size_t{1} << bit_count;
 
     /// Segments fill evenly, so they would all grow at the same time with equal load factors.
-    explicit hash_segments(const Table& empty = {}) {
-        float load_factor = 1;
+    explicit hash_segments(const Table& empty = {}, float load_factor_min = 1) {
+        float load_factor = load_factor_min;
         for (Table& each : tables_) {
             each = empty;
             each.max_load_factor(load_factor);
-            load_factor += 1.0F / count;
+            load_factor += load_factor_min / count;
         }
     }
 

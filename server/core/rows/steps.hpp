@@ -13,7 +13,7 @@ namespace conclave::rows {
 inline constexpr std::size_t bytes_per_step = 4096;
 
 /// A log entry is copied several times: for the log, for each follower, and into the state.
-inline constexpr std::size_t entry_bytes_per_step = 1024;
+inline constexpr std::size_t entry_bytes_per_step = 512;
 
 /// The budget of callers for which no client waits.
 inline constexpr std::size_t unlimited_steps = std::numeric_limits<std::size_t>::max();

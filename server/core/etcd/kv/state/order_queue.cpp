@@ -43,7 +43,7 @@ order_queue::order_queue(rows::write_buffer& rows) : rows_(rows) {
 }
 
 void order_queue::push(zxid at, const order& what, bool wants_answer) {
-    constexpr std::size_t unsaved_size_max = std::size_t{1} << 20U;
+    constexpr std::size_t unsaved_size_max = std::size_t{512} << 10U;
     if (unsaved_size_ > unsaved_size_max) {
         save();
     }

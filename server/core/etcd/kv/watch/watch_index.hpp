@@ -47,13 +47,15 @@ private:
     /// Keys are views of the group's range. A key has one group for each need.
     using key_table = std::unordered_multimap<bytes_view, watch_group, key_hash>;
 
+    static constexpr float load_factor_min = 0.5F; ///< each row of a chain is a cache miss
+
     [[nodiscard]] key_table& table_of(bytes_view key) { return keys_.of(hash_(key)); }
 
     [[nodiscard]] watch_group& add_group(const watch& first);
     void erase(const watch_group& empty);
 
     key_hash hash_;
-    rows::hash_segments<key_table> keys_{key_table{0, hash_}};
+    rows::hash_segments<key_table> keys_{key_table{0, hash_}, load_factor_min};
     range_tree ranges_;
     std::vector<watch_group*> groups_; ///< all of them, each at its number
     std::size_t watch_count_ = 0;
