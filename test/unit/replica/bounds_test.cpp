@@ -345,7 +345,7 @@ TEST_CASE("bounds: nobody is over while the server itself does not listen", "[bo
     const auto gone = test.server.open(4000);
     test.server.disconnect(gone);
     test.server.settle();
-    const bytes write = create_frame(1, "/a"); // its pings would wait behind it
+    const bytes write = create_frame(1, "/a"); // later pings would wait with it
     REQUIRE_FALSE(test.server.server().zookeeper().wants_frame(silent, write));
     test.server.advance(seconds{20});
     CHECK(test.server.server().zookeeper().sessions().count() == 3);

@@ -372,7 +372,9 @@ TEST_CASE_METHOD(guarded_keys, "rights: the union of roles follows each change",
     };
     must(method::user_grant, kv::user_grant_request{{"reader"}, {"guest"}});
     CHECK_FALSE(may_read_a_to_c());
-    must(method::role_grant, kv::role_grant_request{{"guest"}, {{permission_type::read, "a0", "c"}}});
+    must(
+        method::role_grant, kv::role_grant_request{{"guest"}, {{permission_type::read, "a0", "c"}}}
+    );
     CHECK(may_read_a_to_c());
     must(method::user_grant, kv::user_grant_request{{"reader"}, {"writer"}});
     CHECK(may_read_a_to_c());

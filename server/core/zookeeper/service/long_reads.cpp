@@ -301,8 +301,8 @@ private:
     std::optional<progress> made_;
 };
 
-/// What a reconnecting client missed since `relative_zxid` is told at once; the rest is watched
-/// again (zookeeper-protocol 8.5).
+/// Sends a reconnecting client the events that it has missed since `relative_zxid`, and sets its
+/// other watches again (zookeeper-protocol 8.5).
 class watch_catch_up {
 public:
     watch_catch_up(reading& read, zxid since) : read_(read), since_(since) {}

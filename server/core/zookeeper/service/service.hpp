@@ -429,7 +429,7 @@ private:
     // Work that waits for its turn.
     std::vector<connection_id> awaiting_turn_; ///< in the order of their turns
     std::map<connection_id, std::unique_ptr<long_read>> long_reads_;
-    connection_id holder_; ///< whose long read keeps the entries of this service waiting; 0: none
+    connection_id holder_; ///< the entries of this service wait for its long read; 0: none
     const connection* borrower_ = nullptr; ///< works with the steps of the entry that waits for it
     std::vector<connection_id> dropped_;   ///< gone, except for some of their watches
 

@@ -98,7 +98,7 @@ private:
     /// One watcher of one path.
     struct holder {
         watcher_id watcher;
-        std::uint32_t position{};   ///< where the path stands in the list of this watcher
+        std::uint32_t position{};   ///< of the path in the list of this watcher
         kind_set kinds{};           ///< never empty
         std::uint16_t counted_by{}; ///< the number of the counter that knows it
     };
