@@ -39,7 +39,7 @@ inline drawn_limits draw_small_limits(function_ref<std::uint64_t(std::uint64_t)>
     draw(limits.waiting_content_max, 100, 5000);
     draw(drawn.log_room, 1, 50'000);
     draw(drawn.turns.batch_steps, 1, 30);
-    draw(drawn.turns.write_size_max, 100, 5000);
+    draw(drawn.turns.shared_write_size_max, 100, 10'000);
     draw(drawn.turns.light_steps, 1, 4);
     if (below(4) != 0) { // long reads and long entries are made of a few nodes then
         drawn.turns.connection_steps = 1 + below(8);

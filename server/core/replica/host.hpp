@@ -160,13 +160,13 @@ public:
     /// True if a client may submit a write of that size now. `sent_size`: the bytes of its writes
     /// in flight. Overload does not stop a client that sends one small write at a time.
     [[nodiscard]] bool
-    takes_write(const turn_account& by, std::size_t size, std::size_t sent_size) const {
-        constexpr std::size_t small_size_max = 4096;
-        if (sent_size >= configured().turns.write_size_max ||
-            turn_schedule::is_paused(by, time_of_input().monotonic)) {
+    takes_write(const turn_account& by, std::size_t size, std::size_t sent_size) {
+        const time_point now = time_of_input().monotonic;
+        if (turns().has_enough_in_flight(by, sent_size, now) || turn_schedule::is_paused(by, now)) {
             return false;
         }
-        return sent_size == 0 && size <= small_size_max ? !is_exhausted() : !is_overloaded();
+        const bool is_light = sent_size == 0 && size <= turn_schedule::small_write_size_max;
+        return is_light ? !is_exhausted() : !is_overloaded();
     }
 
     /// The member has a link of that version, or of a later one.

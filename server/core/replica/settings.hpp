@@ -39,6 +39,8 @@ struct turn_limits {
     /// Bytes of one connection's writes in flight from which on its next one waits. The writes of
     /// others wait for all that is in flight before them.
     std::size_t write_size_max = std::size_t{3} << 20U;
+    /// The same while another connection sends one small write at a time.
+    std::size_t shared_write_size_max = std::size_t{256} << 10U;
 };
 
 struct settings {

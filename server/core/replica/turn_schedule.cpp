@@ -1,8 +1,22 @@
 #include "server/core/replica/turn_schedule.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace conclave::replica {
+
+void turn_schedule::note_write(
+    turn_account& by, std::size_t size, std::size_t sent_size, time_point now
+) {
+    constexpr std::chrono::milliseconds shared_time{100};
+    if (sent_size == 0 && size <= small_write_size_max) {
+        if (std::exchange(light_writer_, &by) != &by) {
+            shared_earlier_until_ = shared_until_;
+        }
+        shared_until_ = now + shared_time;
+    }
+    pace(by, size, now);
+}
 
 /// Pauses begin at half of the limit. At the limit, one connection writes 4 MB a second.
 void turn_schedule::pace(turn_account& by, std::size_t write_size, time_point now) {

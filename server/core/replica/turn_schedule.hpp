@@ -62,6 +62,22 @@ public:
         latest_ = std::max(latest_, to.busy_until);
     }
 
+    // ---- writes in flight ----
+
+    /// A connection has sent a write. `sent_size`: of those that it had in flight before.
+    void note_write(turn_account& by, std::size_t size, std::size_t sent_size, time_point now);
+
+    /// Its next write must wait for an earlier one. The limit is lower beside a light writer,
+    /// because that waits for all that is in flight.
+    [[nodiscard]] bool
+    has_enough_in_flight(const turn_account& of, std::size_t sent_size, time_point now) const {
+        return sent_size >= limits_.write_size_max ||
+               (sent_size >= limits_.shared_write_size_max && now < shared_until(of));
+    }
+
+    /// A light writer has one write in flight at a time, of at most so many bytes.
+    static constexpr std::size_t small_write_size_max = 4096;
+
     // ---- writes under overload ----
 
     /// Each write is followed by a pause, which grows with its size and with the pressure.
@@ -98,6 +114,10 @@ public:
 private:
     static constexpr std::chrono::milliseconds pause_min{5};
 
+    [[nodiscard]] time_point shared_until(const turn_account& of) const {
+        return &of == light_writer_ ? shared_earlier_until_ : shared_until_;
+    }
+
     [[nodiscard]] std::size_t left_in_round(const turn_account& of) const {
         const std::uint64_t end = clock_ + limits_.connection_steps;
         return end - std::clamp(of.busy_until, clock_, end);
@@ -115,6 +135,10 @@ private:
     std::uint64_t batch_ = 1;
     std::size_t batch_steps_ = 0;
     unsigned idle_count_ = 0; ///< of the last batches, in which no connection has worked
+
+    const turn_account* light_writer_ = nullptr; ///< the latest; only compared, it may be gone
+    time_point shared_until_{};                  ///< a moment after its write
+    time_point shared_earlier_until_{};          ///< the same for the light writer before it
 
     double pressure_ = 0;
     time_point paused_until_{}; ///< the latest of all connections

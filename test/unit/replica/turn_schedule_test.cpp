@@ -77,4 +77,17 @@ TEST_CASE("turns: pauses grow with the pressure and the size of the writes", "[t
     CHECK(pause_after(1, 400) == 100us);
 }
 
+TEST_CASE("turn schedule: a heavy writer has less in flight beside a light one", "[turns]") {
+    constexpr std::size_t sent_size = 300'000;
+    turn_schedule schedule{turn_limits{}};
+    turn_account heavy;
+    turn_account light;
+    schedule.note_write(heavy, 100, 0, 1h);
+    CHECK_FALSE(schedule.has_enough_in_flight(heavy, sent_size, 1h));
+    schedule.note_write(light, 100, 0, 1h);
+    schedule.note_write(heavy, 100, 0, 1h + 10ms);
+    CHECK(schedule.has_enough_in_flight(heavy, sent_size, 1h + 99ms));
+    CHECK_FALSE(schedule.has_enough_in_flight(heavy, sent_size, 1h + 100ms));
+}
+
 } // namespace conclave::replica

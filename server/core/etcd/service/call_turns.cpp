@@ -102,7 +102,7 @@ void call_turns::begin_write(const kv::call& what) {
     constexpr std::size_t heavy_size_min = std::size_t{8} << 10U;
     account& by = writable_account(what.id.connection);
     std::size_t size = what.request.size();
-    schedule_.pace(by.calls, size, now_.monotonic);
+    schedule_.note_write(by.calls, size, by.write_size, now_.monotonic);
     if (what.what == kv::method::txn && size >= size_per_operation) {
         std::size_t count = 0;
         kv::for_each_operation(what.what, what.request, [&](auto&, std::size_t) { ++count; });

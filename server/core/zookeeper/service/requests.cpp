@@ -178,9 +178,10 @@ std::uint64_t service::submit(connection& from, opcode type, bytes_view body, tu
     notes->decoding = at.decoding;
     notes->is_resumption = at.is_resumption;
     // The many operations of a multi take longer than one value of their size.
-    notes->size = type == opcode::multi ? 2 * body.size() : body.size();
+    constexpr std::size_t size_per_write = 1024; // its own work takes as long as so many bytes
+    notes->size = size_per_write + (type == opcode::multi ? 2 * body.size() : body.size());
+    turns_.note_write(from.turn, body.size(), from.write_size, now_.monotonic);
     from.write_size += notes->size;
-    turns_.pace(from.turn, body.size(), now_.monotonic);
     if (server_.is_audited) {
         notes->audited = audit_of_request(type, body);
     }

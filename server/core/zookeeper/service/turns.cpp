@@ -64,7 +64,8 @@ void service::touch_unread_sessions() {
             return delayed_places_.at(each.id)->size >= settings_.limits.waiting_content_max;
         }
         const bool refuses_writes =
-            each.waiting.holds_back_writes() || each.write_size >= turns_.limits().write_size_max;
+            each.waiting.holds_back_writes() ||
+            turns_.has_enough_in_flight(each.turn, each.write_size, now_.monotonic);
         const bool logs_in =
             !each.waiting.empty() && is_authentication(each.waiting.front().header.type);
         return !logs_in && (refuses_writes || !can_take(each, {}));
