@@ -26,6 +26,7 @@
 #include "server/daemon/takeover_guard/takeover_record.hpp"
 #include "server/daemon/tls_settings.hpp"
 #include "server/daemon/wall_clock.hpp"
+#include "server/daemon/word_queue.hpp"
 #include "server/ports/admin/api/leadership_log.hpp"
 #include "server/ports/admin/commands/four_letter_words.hpp"
 #include "server/ports/admin/endpoint.hpp"
@@ -405,6 +406,9 @@ private:
             &admin::word_argument_size,
             [this](bytes_view word, bytes_view argument, replica::instant now) {
                 return words_.answer(word, argument, now);
+            },
+            [this](bytes_view word, const net::word_port::receiver& reply) {
+                return listed_words_.try_add(word, reply);
             }};
     }
 
@@ -569,6 +573,7 @@ private:
     admin::four_letter_words words_;
     net::core_loop loop_;
     disk_stopper disk_stopper_; ///< what comes behind uses the threads, and goes before them
+    word_queue listed_words_{words_, view_, loop_};
     std::unique_ptr<net::ensemble_links> links_;
     std::unique_ptr<history_service> history_;
     std::optional<sasl::login_service> logins_;

@@ -5,6 +5,7 @@ zookeeper-protocol 11.1 and 11.2. The texts are compared with the real server's 
 the truth about what clients did.
 """
 
+import concurrent.futures
 import re
 
 import harness
@@ -239,6 +240,21 @@ class WhatTheyTell(WithWords):
         for _ in range(2000):
             session.reply()
         self.assertEqual(srvr(self.server)["Outstanding"], "0")
+
+
+class LongAnswers(WithWords):
+
+    def test_all_who_ask_at_once_get_the_whole_listing(self):
+        session = self.session(self.server)
+        paths = [f"/{number:04}" for number in range(3000)]
+        session.must("multi", ops=[("create", {"path": each, "flags": 1}) for each in paths])
+        session.must("setWatches", relative=1 << 62, data=paths)
+        with concurrent.futures.ThreadPoolExecutor(12) as pool:
+            texts = list(pool.map(self.ask, ["wchp", "wchs", "dump"] * 4))
+        self.assertEqual(set(texts[0::3]), {"".join(f"{each}\n\t{session.session_id:#x}\n" for each in paths) + "\n"})
+        self.assertEqual(set(texts[1::3]), {"1 connections watching 3000 paths\nTotal watches:3000\n"})
+        for text in texts[2::3]:
+            self.assertIn("".join(f"\t{each}\n" for each in paths), text)
 
 
 class Members(harness.TestCase):

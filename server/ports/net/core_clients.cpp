@@ -97,12 +97,20 @@ void core_loop::on_word(const connection_pointer& from, bytes_view word, bytes_v
         return;
     }
     notes.is_closing = true;
-    bytes text;
-    const bool has_run = contain("answering a four-letter word", [&] {
+    const word_port::receiver reply = [this, from](std::optional<bytes> text) {
+        using step = delivery::next_step;
+        const step next = text ? step::close : step::close_at_once;
+        open_batch(); // its end sends what is delivered
+        network_.deliver({from, std::move(text).value_or(bytes{}), next});
+    };
+    if (words_.answer_later && words_.answer_later(word, reply)) {
+        return;
+    }
+    std::optional<bytes> text;
+    static_cast<void>(contain("answering a four-letter word", [&] {
         text = words_.answer(word, argument, now_).value_or(bytes{});
-    });
-    using step = delivery::next_step;
-    network_.deliver({from, std::move(text), has_run ? step::close : step::close_at_once});
+    }));
+    reply(std::move(text));
 }
 
 void core_loop::on_disconnect(const connection_pointer& gone) {

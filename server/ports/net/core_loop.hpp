@@ -27,6 +27,12 @@ struct word_port {
     /// The text; nothing: the connection is closed without one. Core thread.
     std::function<std::optional<bytes>(bytes_view word, bytes_view argument, replica::instant now)>
         answer;
+
+    /// Gets the text, or nothing if it could not be made. Core thread.
+    using receiver = std::function<void(std::optional<bytes> text)>;
+
+    /// Is asked first, unless it is empty. Returns true if it will answer the word later.
+    std::function<bool(bytes_view word, const receiver& reply)> answer_later{};
 };
 
 /// How long an orderly stop may take.

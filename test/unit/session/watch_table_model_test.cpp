@@ -1,4 +1,5 @@
 #include "server/core/zookeeper/sessions/watch_table.hpp"
+#include "test/unit/session/all_watches.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -95,9 +96,7 @@ private:
 };
 
 void require_equal(const watch_table& table, const naive_watch_table& model) {
-    std::vector<std::pair<bytes, watcher_id>> visited;
-    table.for_each([&](bytes_view path, watcher_id watcher) { visited.emplace_back(path, watcher); }
-    );
+    const auto visited = all_watches(table);
     const auto expected = model.pairs();
     std::set<bytes> paths;
     std::set<watcher_id> watchers;

@@ -1,4 +1,5 @@
 #include "server/core/zookeeper/sessions/watch_table.hpp"
+#include "test/unit/session/all_watches.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -35,10 +36,10 @@ watchers trigger(watch_table& table, event_type type, bytes_view path) {
 /// Everything that the table holds, as text: "/a:1 /b:1 /b:2".
 std::string pairs_of(const watch_table& table) {
     std::string text;
-    table.for_each([&](bytes_view path, watcher_id watcher) {
+    for (const auto& [path, watcher] : all_watches(table)) {
         text += text.empty() ? "" : " ";
         text += bytes{path} + ":" + std::to_string(watcher.value);
-    });
+    }
     return text;
 }
 
@@ -436,9 +437,7 @@ TEST_CASE("watch_table: counts tell connections and paths and watches", "[watch]
     CHECK(table.watch_count() == 4);
 }
 
-TEST_CASE(
-    "watch_table: for_each goes by path and then by watcher and tells each pair once", "[watch]"
-) {
+TEST_CASE("watch_table: a listing has each pair of path and watcher once", "[watch]") {
     watch_table table;
     table.add(bob, "/b", watch_kind::data);
     table.add(ann, "/b", watch_kind::recursive);

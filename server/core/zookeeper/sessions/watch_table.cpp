@@ -268,22 +268,6 @@ std::size_t watch_table::watch_count() const {
     return watch_count_;
 }
 
-void watch_table::for_each(function_ref<void(bytes_view path, watcher_id watcher)> visit) const {
-    std::vector<const row*> rows;
-    rows.reserve(paths_.size());
-    for (const path_map::segment& in : paths_.segments()) {
-        for (const row& at : in) {
-            rows.push_back(&at);
-        }
-    }
-    std::ranges::sort(rows, {}, [](const row* at) -> const bytes& { return at->first; });
-    for (const row* at : rows) {
-        for (const holder& held : at->second) {
-            visit(at->first, held.watcher);
-        }
-    }
-}
-
 std::size_t watch_table::visit_some(
     std::size_t position,
     std::size_t count,

@@ -78,10 +78,6 @@ public:
     [[nodiscard]] std::size_t path_count() const;
     [[nodiscard]] std::size_t watch_count() const; ///< (path, watcher, kind) triples
 
-    /// For `wchc` and `wchp`: visits each (path, watcher) pair that holds a watch of any kind,
-    /// paths ascending, and for each path watchers ascending.
-    void for_each(function_ref<void(bytes_view path, watcher_id watcher)> visit) const;
-
     /// For listings that must not take long at once: visits the pairs of at least `count` rows
     /// (fewer at the end), in no order, beginning at `position` (0 at first). What was added or
     /// removed between two calls is seen or not; if the table grew much, a pair may be seen twice.

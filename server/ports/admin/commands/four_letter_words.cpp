@@ -1,9 +1,7 @@
 #include "server/ports/admin/commands/four_letter_words.hpp"
 
-#include "server/ports/admin/commands/connection_text.hpp"
 #include "server/ports/admin/facts/server_text.hpp"
 #include "server/ports/admin/facts/values.hpp"
-#include "server/ports/admin/facts/watch_text.hpp"
 #include "server/ports/admin/metrics/metrics.hpp"
 #include "server/ports/admin/metrics/process_info.hpp"
 
@@ -15,7 +13,6 @@
 #include <algorithm>
 #include <array>
 #include <iterator>
-#include <unordered_map>
 #include <utility>
 
 namespace conclave::admin {
@@ -49,26 +46,11 @@ struct word_name {
     char letters[4]{};
 };
 
-bytes connection_lines(const server_view& view, bool is_long) {
-    bytes lines;
-    view.server().zookeeper().for_each_connection([&](const zookeeper::connection& each) {
-        lines += connection_line(each, view.facts_of(each).is_read, is_long);
-    });
-    return lines;
-}
-
-std::vector<watched_path> data_watches(const server_view& view) {
-    std::unordered_map<zookeeper::connection_id, session_id> sessions;
-    view.server().zookeeper().for_each_connection([&](const zookeeper::connection& each) {
-        sessions.emplace(each.id, each.session);
-    });
-    std::vector<watched_path> found;
-    view.server().zookeeper().watches().for_each([&](bytes_view path, session::watcher_id watcher) {
-        if (view.tells_of(path, watcher)) {
-            found.push_back({path, sessions[watcher]});
-        }
-    });
-    return found;
+bytes listed_text(bytes_view word, const word_request& asked) {
+    const std::unique_ptr<word_listing> listing = begin_listing(word);
+    while (!listing->step(asked.view, asked.now)) {
+    }
+    return listing->text();
 }
 
 /// The answer to the word `Name`: one function per row of `all_four_letter_words`.
@@ -94,7 +76,7 @@ bytes answer_to<"conf">(const word_request& asked) {
 
 template <>
 bytes answer_to<"cons">(const word_request& asked) {
-    return connection_lines(asked.view, true) + "\n";
+    return listed_text("cons", asked);
 }
 
 template <>
@@ -110,24 +92,7 @@ bytes answer_to<"dirs">(const word_request& asked) {
 
 template <>
 bytes answer_to<"dump">(const word_request& asked) {
-    const core::server& server = asked.view.server();
-    std::vector<connection_expiry> connections;
-    server.zookeeper().for_each_connection([&](const zookeeper::connection& each) {
-        connections.push_back({asked.view.expiry_wall_ms(each, asked.now), each.peer, each.session}
-        );
-    });
-    const session::session_table& sessions = server.zookeeper().sessions();
-    dump_facts facts{
-        asked.now, sessions.buckets(), server.zookeeper().nodes().ephemerals(), connections};
-    if (server.is_following()) {
-        auto& followed = facts.followed_sessions.emplace();
-        for (const auto& [deadline, ids] : sessions.buckets()) {
-            for (const session_id id : ids) {
-                followed[id] = sessions.find(id)->timeout;
-            }
-        }
-    }
-    return dump_text(facts);
+    return listed_text("dump", asked);
 }
 
 template <>
@@ -188,7 +153,7 @@ bytes answer_to<"srvr">(const word_request& asked) {
 
 template <>
 bytes answer_to<"stat">(const word_request& asked) {
-    return stat_text(asked.view.server_now(asked.now), connection_lines(asked.view, false));
+    return listed_text("stat", asked);
 }
 
 template <>
@@ -201,17 +166,17 @@ bytes answer_to<"stmk">(const word_request& asked) {
 
 template <>
 bytes answer_to<"wchc">(const word_request& asked) {
-    return wchc_text(data_watches(asked.view));
+    return listed_text("wchc", asked);
 }
 
 template <>
 bytes answer_to<"wchp">(const word_request& asked) {
-    return wchp_text(data_watches(asked.view));
+    return listed_text("wchp", asked);
 }
 
 template <>
 bytes answer_to<"wchs">(const word_request& asked) {
-    return wchs_text(data_watches(asked.view));
+    return listed_text("wchs", asked);
 }
 
 /// In the order of `all_four_letter_words`.
@@ -237,6 +202,10 @@ four_letter_words::four_letter_words(
 
 bool four_letter_words::is_allowed(bytes_view text) const {
     return is_allowed_ ? is_allowed_(text) : text == "srvr" || text == "admn";
+}
+
+bool four_letter_words::is_listing(bytes_view text) const {
+    return begin_listing(text) != nullptr && is_allowed(text) && view_.serves();
 }
 
 std::optional<bytes>

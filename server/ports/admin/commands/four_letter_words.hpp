@@ -1,6 +1,7 @@
 /// Answers four-letter words from the state of the replica.
 #pragma once
 
+#include "server/ports/admin/commands/word_listing.hpp"
 #include "server/ports/admin/view/server_view.hpp"
 
 #include <functional>
@@ -22,6 +23,9 @@ public:
     /// (`word_argument_size`).
     [[nodiscard]] std::optional<bytes>
     answer(bytes_view text, bytes_view argument, replica::instant now);
+
+    /// True if `answer` would make a whole `word_listing` at once.
+    [[nodiscard]] bool is_listing(bytes_view text) const;
 
 private:
     [[nodiscard]] bool is_allowed(bytes_view text) const;

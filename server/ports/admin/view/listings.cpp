@@ -52,6 +52,10 @@ bool session_listing::step(server_view& view, replica::instant now) {
 
 bool ephemeral_listing::step(server_view& view, replica::instant) {
     const auto& all = view.server().zookeeper().nodes().ephemerals();
+    if (found.empty()) { // growing would move all rows at once
+        found.reserve(static_cast<std::size_t>(view.server().zookeeper().nodes().ephemeral_count())
+        );
+    }
     const std::size_t end = found.size() + listed_at_once;
     auto owner = found.empty() ? all.begin() : all.lower_bound(found.back().first);
     for (; owner != all.end(); ++owner) {
@@ -73,6 +77,9 @@ bool watch_listing::step(server_view& view, replica::instant) {
     is_serving = view.serves();
     if (!is_serving) {
         return true;
+    }
+    if (position == 0) { // growing would move all rows at once
+        found.reserve(view.server().zookeeper().watches().watch_count());
     }
     const auto visit = [&](bytes_view path, session::watcher_id watcher) {
         if (view.tells_of(path, watcher)) {

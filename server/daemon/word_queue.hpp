@@ -1,0 +1,45 @@
+/// Answers the four-letter words that list connections, watches or ephemerals, between other work.
+#pragma once
+
+#include "server/ports/admin/commands/four_letter_words.hpp"
+#include "server/ports/net/core_loop.hpp"
+
+#include <boost/asio/thread_pool.hpp>
+
+#include <deque>
+#include <vector>
+
+namespace conclave {
+
+/// One listing is made at a time, and all who have asked for it before it began get the same text.
+/// A long text is written on a thread of its own.
+///
+/// Core thread only. All three arguments must outlive it.
+class word_queue {
+public:
+    word_queue(admin::four_letter_words& words, admin::server_view& view, net::core_loop& loop)
+        : words_(words), view_(view), loop_(loop) {}
+
+    /// @return false if the word lists nothing, and `reply` will not be called
+    [[nodiscard]] bool try_add(bytes_view word, const net::word_port::receiver& reply);
+
+private:
+    struct job {
+        bytes word;
+        std::vector<net::word_port::receiver> replies;
+        std::shared_ptr<admin::word_listing> listing{}; ///< null until it has begun
+        std::optional<bytes> text{};                    ///< nothing: it could not be made
+    };
+
+    void post(std::function<void()> work);
+    void gather();
+    void reply();
+
+    admin::four_letter_words& words_;
+    admin::server_view& view_;
+    net::core_loop& loop_;
+    std::deque<job> jobs_; ///< the first one is in work; the others have different words
+    std::optional<boost::asio::thread_pool> writer_; ///< started by the first long text
+};
+
+} // namespace conclave
