@@ -383,8 +383,8 @@ manual_section access_commands() {
               {"-byteRate N", "delay requests above N bytes per second, with replies", only_here},
               {"-watchLimit N", "warn above N watches; with enforceQuota, refuse more", only_here},
               {"-kv", "PATH is a prefix of keys of etcd clients", only_here}},
-             "Rates and watches count on each server by itself. A rate delays requests and never "
-             "fails them."},
+             "Rates and watches count on each server by itself. A rate delays requests and does "
+             "not fail them."},
             {known("delquota", "[-n|-b|-N|-B] path", 1, 1, 1, commands::remove_quota),
              "[-kv] [LIMIT]... PATH",
              "remove a quota, or one of its limits",

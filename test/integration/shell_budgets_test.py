@@ -54,6 +54,7 @@ class Nodes(WithBudgets):
         for _ in range(1000):
             self.client.start("exists", path="/slow")
         await_that(lambda: self.budget_of("/slow")["delayed_count"], "a request waits")
+        self.assertIn("the budget of /slow delays requests", self.get("/v1/why/slow")["core"]["answer"])
         self.must("delquota", "-readRate", "/slow")
         self.assertEqual({self.client.reply()["err"] for _ in range(1000)}, {0})
 
@@ -73,6 +74,15 @@ class Nodes(WithBudgets):
         self.assertIn(b'conclave_budget_watches{protocol="zookeeper",prefix="/slow"} 1\n', self.ask("/metrics").body)
         self.client.must("setData", path="/slow")
         self.assertEqual(self.client.call("exists", path="/slow/next", watch=True)["err"], NO_NODE)
+
+    def test_a_new_budget_is_as_protected_as_its_parent(self):
+        operator = ("--auth", "digest:operator:secret")
+        self.must(*operator, "setAcl", "/zookeeper/quota", "world:anyone:r,auth::cdrwa")
+        for subject in (("/slow",), ("-kv", "/slow/")):
+            self.must(*operator, "setquota", "-writeRate", "5", *subject)
+            self.assert_fails(6, "permission denied", "setquota", "-writeRate", "9", *subject)
+            self.assert_fails(6, "permission denied", "delquota", *subject)
+            self.assertEqual(self.budget_of(subject[-1])["write_rate"], 5)
 
     def test_the_shell_refuses_limits_that_would_have_no_effect(self):
         self.assert_fails(2, "use delquota -readRate", "setquota", "-readRate", "0", "/slow")

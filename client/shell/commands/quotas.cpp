@@ -68,9 +68,10 @@ outcome<quota_figures> with_options(quota_figures figures, const arguments& give
     }
     for (const budget_field& each : budget_fields) {
         const std::string complaint = fmt::format(
-            "-{0} needs a whole number of at least {1}; to remove the limit, use delquota -{0}",
+            "-{0} needs a whole number from {1} to {2}; to remove the limit, use delquota -{0}",
             each.name,
-            each.least
+            each.least,
+            long_max
         );
         const auto chosen = given.number(each.name, each.least, long_max, complaint);
         if (!chosen) {
@@ -103,11 +104,21 @@ outcome<> check_no_other_quota(shell& in, const std::string& path) {
     return !below && below.error().error == errc::no_node ? outcome<>{} : below;
 }
 
+/// A node of a quota gets the ACL of its parent, or anyone could change a protected quota.
+auto create_like_parent(shell& in, const std::string& path, bytes data) {
+    const auto parent = in.server().ask(operation::get_acl{std::string{path::parent_of(path)}});
+    operation::create asked{path, std::move(data), {}};
+    if (parent && path.size() > quota_root.size()) {
+        asked.options.with_acl(parent->entries);
+    }
+    return in.server().ask(std::move(asked));
+}
+
 /// Creates what is missing of the path, with each of its parents.
 outcome<> create_with_parents(shell& in, const std::string& path) {
     for (std::size_t end = path.find('/', 1); true; end = path.find('/', end + 1)) {
         const std::string part = path.substr(0, end);
-        const auto made = in.server().ask(operation::create{part, bytes{}, {}});
+        const auto made = create_like_parent(in, part, {});
         if (!made && made.error() != errc::node_exists) {
             return failed_with(made.error(), part);
         }
@@ -135,8 +146,7 @@ outcome<> write_limits(shell& in, const std::string& path, const arguments& give
     if (auto made = create_with_parents(in, quota_path(path)); !made) {
         return made;
     }
-    const auto limits =
-        in.server().ask(operation::create{limits_path(path), limits_text(*figures), {}});
+    const auto limits = create_like_parent(in, limits_path(path), limits_text(*figures));
     if (!limits) {
         return failed_with(limits.error(), limits_path(path));
     }
@@ -144,8 +154,7 @@ outcome<> write_limits(shell& in, const std::string& path, const arguments& give
         return {};
     }
     // The server fills in the real use when this one comes.
-    const auto use =
-        in.server().ask(operation::create{use_path(path), use_text(quota_figures{0, 0}), {}});
+    const auto use = create_like_parent(in, use_path(path), use_text(quota_figures{0, 0}));
     return use || use.error() == errc::node_exists
                ? outcome<>{}
                : outcome<>{failed_with(use.error(), use_path(path))};

@@ -74,8 +74,13 @@ void load_profile::add(const load_source& from, std::uint64_t operation_count, t
     sample.operation_count = operation_count;
 
     auto& shares = period_at(now).shares;
+    constexpr std::uint64_t short_steps_max = 250;
     const share_key key{
-        from.is_etcd, from.address.substr(0, from.address.rfind(':')), top_level_of(sample.prefix)};
+        from.is_etcd,
+        from.address.substr(0, from.address.rfind(':')),
+        top_level_of(sample.prefix),
+        from.is_write,
+        !from.is_write && sample.steps > short_steps_max * operation_count};
     if (shares.size() == share_count_max && !shares.contains(key)) {
         shares.erase(std::ranges::min_element(shares, {}, [](const auto& each) {
             return each.second.steps;

@@ -20,7 +20,7 @@ struct load_source {
     bool is_write = false;
 };
 
-/// One client's share of the recent work, below one top-level prefix.
+/// One client's share of the recent work, with one kind of request below one top-level prefix.
 struct load_share {
     bool is_etcd = false;
     bytes address; ///< of the connection that was seen last; all of one host count together
@@ -63,7 +63,9 @@ public:
     [[nodiscard]] load_report report(time_point now) const;
 
 private:
-    using share_key = std::tuple<bool, bytes, bytes>; ///< protocol, host, top-level prefix
+    /// Protocol, host, top-level prefix, and whether the requests are writes, and long. The cheap
+    /// requests of a host would blur the prefix and the rate of its long ones.
+    using share_key = std::tuple<bool, bytes, bytes, bool, bool>;
 
     struct period_figures {
         time_point begun{};

@@ -16,16 +16,15 @@ void rate_bucket::take(std::size_t count, std::int64_t rate, time_point now) {
 // ---- requests ----
 
 void prefix_budgets::claim::add(bytes_view name, bool is_write, std::size_t size) {
-    budget_map::value_type* const found = on_.covering(name);
-    if (found == nullptr) {
-        return;
-    }
-    if (demands_.empty() || demands_.back().on != found) {
-        demands_.push_back({found});
-    }
-    demand& last = demands_.back();
-    ++(is_write ? last.write_count : last.read_count);
-    last.size += size;
+    // Operations under the same budgets mostly follow each other.
+    constexpr std::ptrdiff_t searched_count_max = 4;
+    on_.for_each_covering(name, [&](budget_map::value_type& found) {
+        const auto first = demands_.end() - std::min(std::ssize(demands_), searched_count_max);
+        const auto known = std::ranges::find(first, demands_.end(), &found, &demand::on);
+        demand& own = known != demands_.end() ? *known : demands_.emplace_back(demand{&found});
+        ++(is_write ? own.write_count : own.read_count);
+        own.size += size;
+    });
 }
 
 time_point prefix_budgets::claim::due() const {
@@ -77,11 +76,11 @@ void prefix_budgets::pay_answer(bytes_view name, std::size_t size, time_point no
     // Requests pass in spite of a debt, so that their clients stay connected. Their answers must
     // not close the prefix for hours.
     constexpr std::chrono::seconds debt_max{10};
-    if (budget_map::value_type* const found = covering(name)) {
-        budget& of = found->second;
+    for_each_covering(name, [&](budget_map::value_type& found) {
+        budget& of = found.second;
         of.sizes.take(of.sizes.due() < now + debt_max ? size : 0, of.limits.byte_rate, now);
         of.answer_size = std::max(size, of.answer_size / 2);
-    }
+    });
 }
 
 // ---- the table ----
@@ -114,8 +113,9 @@ bool prefix_budgets::set(bytes_view prefix, const budget_limits& limits) {
 
 /// The last prefix that is not after the name either covers it, or has in common with it all that
 /// can.
-prefix_budgets::budget_map::value_type* prefix_budgets::covering(bytes_view name) {
-    for (bytes_view probe = name; !probe.empty();) {
+prefix_budgets::budget_map::value_type*
+prefix_budgets::covering(bytes_view name, std::size_t size_max) {
+    for (bytes_view probe = name.substr(0, size_max); !probe.empty();) {
         const auto after = budgets_.upper_bound(probe);
         if (after == budgets_.begin()) {
             break;
@@ -135,18 +135,28 @@ prefix_budgets::budget_map::value_type* prefix_budgets::covering(bytes_view name
     return nullptr;
 }
 
+void prefix_budgets::for_each_covering(
+    bytes_view name, function_ref<void(budget_map::value_type&)> visit
+) {
+    for (budget_map::value_type* found = covering(name, name.size()); found != nullptr;
+         found = found->first.empty() ? nullptr : covering(name, found->first.size() - 1)) {
+        visit(*found);
+    }
+}
+
 // ---- watches ----
 
 bool prefix_budgets::admits_watch(bytes_view name, time_point now) {
     constexpr std::chrono::minutes silence{1};
-    budget_map::value_type* const found = covering(name);
+    budget_map::value_type* found = nullptr;
+    for_each_covering(name, [&](budget_map::value_type& each) {
+        const std::int64_t limit = each.second.limits.watch_count;
+        found = limit >= 0 && each.second.watch_count >= limit ? &each : found;
+    });
     if (found == nullptr) {
         return true;
     }
     budget& of = found->second;
-    if (of.limits.watch_count < 0 || of.watch_count < of.limits.watch_count) {
-        return true;
-    }
     if (!of.warned_at || now - *of.warned_at >= silence) {
         of.warned_at = now;
         log(log_level::warning,
@@ -161,9 +171,7 @@ bool prefix_budgets::admits_watch(bytes_view name, time_point now) {
 }
 
 void prefix_budgets::count_watch(bytes_view name, int change) {
-    if (budget_map::value_type* const found = covering(name)) {
-        found->second.watch_count += change;
-    }
+    for_each_covering(name, [change](auto& found) { found.second.watch_count += change; });
 }
 
 } // namespace conclave::replica

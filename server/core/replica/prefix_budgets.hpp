@@ -3,6 +3,7 @@
 
 #include "server/core/replica/instant.hpp"
 
+#include <conclave/function_ref.hpp>
 #include <conclave/types.hpp>
 
 #include <map>
@@ -41,7 +42,7 @@ private:
     time_point due_ = time_point::min();
 };
 
-/// A name falls under the budget with the longest prefix.
+/// A name falls under the budgets of all its prefixes.
 ///
 /// Owner: a service; core thread only. As large as the quota nodes that it is made from.
 class prefix_budgets {
@@ -117,7 +118,11 @@ public:
     void count_watch(bytes_view name, int change);
 
 private:
-    [[nodiscard]] budget_map::value_type* covering(bytes_view name);
+    /// The budget with the longest prefix of the name, among those of at most `size_max` bytes.
+    [[nodiscard]] budget_map::value_type* covering(bytes_view name, std::size_t size_max);
+
+    /// Visits the budgets of the name, from the longest prefix on.
+    void for_each_covering(bytes_view name, function_ref<void(budget_map::value_type&)> visit);
 
     names names_;
     budget_map budgets_;

@@ -161,13 +161,18 @@ TEST_CASE_METHOD(budgeted_server, "budgets: a delayed close outlives its connect
     CHECK(server->call(operator_client, get_frame("/own")).header.error == errc::no_node);
 }
 
-TEST_CASE_METHOD(budgeted_server, "budgets: a silent client expires while it waits", "[budgets]") {
+TEST_CASE_METHOD(
+    budgeted_server, "budgets: a silent client lives until it is served", "[budgets]"
+) {
     set_limits("readRate=1");
     const auto client = server->open(6000);
-    for (int count = 0; count < 100; ++count) {
+    for (int count = 0; count < 20; ++count) {
         server->send(client, get_frame("/a"));
     }
-    run_for(10s);
+    run_for(20s);
+    CHECK(replies_to(client) == 20);
+    CHECK_FALSE(server->log_of(client).closed);
+    run_for(8s);
     CHECK(server->log_of(client).closed);
 }
 
@@ -234,6 +239,14 @@ TEST_CASE("budgets: a delayed call is checked again at its release", "[budgets]"
     keys.member().advance(1s);
     CHECK(keys.member().log_of(stream).messages.empty());
     CHECK(keys.member().log_of(stream).end.value() != kv::error::none);
+}
+
+TEST_CASE("budgets: an inner budget lifts no limit of the outer one", "[budgets]") {
+    etcd_ensemble keys;
+    keys.member().server().etcd().set_budget("a/", {.write_rate = 1});
+    keys.member().server().etcd().set_budget("a/b/", {.watch_count = 100});
+    keys.must(method::put, kv::put_request{"a/b/c"});
+    CHECK_FALSE(keys.call(method::put, kv::put_request{"a/b/c"}).end);
 }
 
 TEST_CASE("budgets: reads that wait for a barrier cannot exceed a byte rate", "[budgets]") {

@@ -34,6 +34,21 @@ TEST_CASE("load profile: shares follow the steps and not the requests", "[profil
     CHECK(profile.report(now + std::chrono::seconds{11}).shares.empty());
 }
 
+TEST_CASE("load profile: long reads count apart from a host's other requests", "[profile]") {
+    const time_point now = std::chrono::hours{1};
+    load_profile profile;
+    const auto note = [&](bytes_view path, bool is_write, std::size_t steps, std::uint64_t count) {
+        REQUIRE(profile.count(steps));
+        profile.add({false, "10.0.0.1:1", {}, path, is_write}, count, now);
+    };
+    note("/app/big", false, 100'000, 2);
+    note("/app/settings", false, 5000, 5000);
+    note("/app/big/1", true, 5000, 1000);
+    const load_share first = profile.report(now).shares.at(0);
+    CHECK(first.prefix == "/app/big");
+    CHECK(first.operation_count == 2);
+}
+
 TEST_CASE("load profile: the prefix of keys ends with their last common slash", "[profile]") {
     const auto prefix_of_keys = [](std::initializer_list<bytes_view> keys) {
         load_profile profile;

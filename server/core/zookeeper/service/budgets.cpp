@@ -139,6 +139,9 @@ bool service::try_release(delayed_requests& which) {
     which.size -= memory_size_of(frame);
     which.served_at = now_.monotonic;
     frame_arrived_ = now_.monotonic;
+    if (from.phase == connection_phase::established) {
+        note_activity(from); // kazoo sends no ping as long as replies arrive
+    }
     take_request(from, header, frame);
     return true;
 }

@@ -57,12 +57,6 @@ void service::touch_unread_sessions() {
         if (each.phase != connection_phase::established || each.is_held_back) {
             return false;
         }
-        if (turns_.allowance(each.turn) == 0) {
-            return true;
-        }
-        if (each.is_delayed) {
-            return delayed_places_.at(each.id)->size >= settings_.limits.waiting_content_max;
-        }
         const bool refuses_writes =
             each.waiting.holds_back_writes() ||
             turns_.has_enough_in_flight(each.turn, each.write_size, now_.monotonic);
@@ -200,6 +194,7 @@ void service::continue_read(connection& of) {
     }
     const waiting_request request = of.waiting.pop();
     --waiting_count_;
+    note_activity(of); // kazoo sends no ping as long as replies arrive
     const turn at{request.arrived, request.decoding, true};
     reply_to_read(of, request.header, bytes_view{request.content}.substr(header_size), at, &read);
     end_long_read(of.id);

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include <algorithm>
 #include <cmath>
 
 namespace conclave::admin {
@@ -68,6 +69,10 @@ bytes load_answer(const load_facts& facts) {
         percent_of(facts.busy_share),
         stretch_ms(facts)
     );
+    const auto used_up = std::ranges::find_if(facts.budgets, &budget_facts::is_used_up);
+    if (used_up != facts.budgets.end()) {
+        answer += fmt::format("; the budget of {} delays requests", kv::key_text(used_up->prefix));
+    }
     if (facts.clients.empty() || percent_of(facts.clients.front().time_share) == 0) {
         return answer;
     }

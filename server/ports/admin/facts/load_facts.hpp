@@ -19,6 +19,7 @@ struct budget_facts {
     bool is_etcd = false;
     bytes prefix;
     replica::prefix_budgets::budget state;
+    bool is_used_up = false; ///< a request would wait now
 };
 
 struct load_facts {

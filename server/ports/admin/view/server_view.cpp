@@ -120,7 +120,10 @@ load_facts server_view::load_now(replica::instant now, bool shows_paths, bool sh
     const auto add_budgets = [&](bool is_etcd, const replica::prefix_budgets& from) {
         auto next = from.all().begin();
         for (std::size_t count = 0; count < budget_count_max && next != from.all().end(); ++count) {
-            made.budgets.push_back({is_etcd, next->first, next->second});
+            const auto& [prefix, each] = *next;
+            const replica::time_point due =
+                std::max({each.reads.due(), each.writes.due(), each.sizes.due()});
+            made.budgets.push_back({is_etcd, prefix, each, due > now.monotonic});
             ++next;
         }
     };
