@@ -260,7 +260,7 @@ case(
 )
 case(
     "a TTL node is removed when its time is over",
-    create_ttl("~/t", ttl=50),
+    create_ttl("~/t", ttl=500),
     exists("~/t", watch=True),
     await_events("NodeDeleted ~/t"),
     exists("~/t").fails(-101),
@@ -268,28 +268,27 @@ case(
 )
 case(
     "a sequential TTL node is removed as well",
-    create_ttl("~/t", ttl=50, flags=6),
+    create_ttl("~/t", ttl=500, flags=6),
     children("~", watch=True),
     await_events("NodeChildrenChanged ~"),
     profile="fast",
 )
 case(
     "a TTL node with a child stays until the child goes",
-    create_ttl("~/t", ttl=1),
+    create_ttl("~/t", ttl=500),
     create("~/t/c"),
-    create_ttl("~/u", ttl=1),
+    create_ttl("~/u", ttl=500),
     exists("~/u", watch=True),
     await_events("NodeDeleted ~/u"),
-    exists("~/t"),
-    delete("~/t/c"),
     exists("~/t", watch=True),
+    delete("~/t/c"),
     await_events("NodeDeleted ~/t"),
     profile="fast",
 )
 case(
     "a TTL node with a long time stays",
     create_ttl("~/long", ttl=3600000),
-    create_ttl("~/t", ttl=1),
+    create_ttl("~/t", ttl=500),
     exists("~/t", watch=True),
     await_events("NodeDeleted ~/t"),
     exists("~/long"),
