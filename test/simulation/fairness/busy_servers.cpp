@@ -56,6 +56,7 @@ struct busy_servers::server {
     std::unique_ptr<core::server> running;
     std::vector<std::function<void(core::server&)>> inputs;
     nanoseconds busy_until{};
+    std::int64_t node_count = 0; ///< after the last batch
     nanoseconds armed_for = nanoseconds::max();
     bool is_awake = false;
 };
@@ -137,7 +138,10 @@ void busy_servers::run_batch(server& of) {
     }
     core::outputs made;
     running.take_outputs(made, now());
-    const std::size_t cost = std::exchange(of.tables.read_count, 0) + cost_of(made);
+    const std::int64_t node_count = running.zookeeper().nodes().node_count();
+    const auto changed_count =
+        static_cast<std::size_t>(std::abs(node_count - std::exchange(of.node_count, node_count)));
+    const std::size_t cost = std::exchange(of.tables.read_count, 0) + changed_count + cost_of(made);
     const nanoseconds took = static_cast<std::int64_t>(1 + cost) * time_per_cost;
     of.busy_until = events_.now() + took;
     of.is_awake = false;
