@@ -98,10 +98,16 @@ public:
         return find_or_add(key, [] { return node{}; });
     }
 
+    /// A large segment frees its buckets when it becomes empty.
     node extract(const row& which) {
         const hashed_key hashed{which.first};
         segment& in = segments_.of(hashed.hash);
-        return in.extract(in.find(hashed));
+        node taken = in.extract(in.find(hashed));
+        if (constexpr std::size_t kept_count_max = 200;
+            in.empty() && in.bucket_count() > kept_count_max) {
+            in.rehash(0);
+        }
+        return taken;
     }
 
     void clear() {

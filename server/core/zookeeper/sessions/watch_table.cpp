@@ -280,6 +280,7 @@ std::size_t watch_table::visit_some(
     for (std::size_t seen = 0, left = 4 * count + segments.size(); seen < count && left != 0;
          --left) {
         const path_map::segment& in = segments[index];
+        bucket = std::min(bucket, in.bucket_count() - 1); // it may have shrunk
         for (auto at = in.begin(bucket); at != in.end(bucket); ++at, ++seen) {
             for (const holder& held : at->second) {
                 visit(at->first, held.watcher);
