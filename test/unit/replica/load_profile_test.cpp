@@ -17,13 +17,18 @@ void note_load(load_profile& in, const load_source& from, std::size_t steps, tim
 TEST_CASE("load profile: shares follow the steps and not the requests", "[profile]") {
     const time_point now = std::chrono::hours{1};
     load_profile profile;
-    for (int round = 0; round < 3000; ++round) {
-        for (int count = 0; count < 100; ++count) {
-            note_load(profile, {false, "10.0.0.1:1", {}, "/small"}, 1, now);
+    std::uint64_t small_count = 0; // since the last sample of that client
+    for (int round = 0; round < 300; ++round) {
+        for (int count = 0; count < 1000; ++count) {
+            ++small_count;
+            if (profile.count(1)) {
+                profile.add({false, "10.0.0.1:1", {}, "/small"}, small_count, now);
+                small_count = 0;
+            }
         }
         const bytes path = "/app/big/" + std::to_string(round);
         const bytes address = "10.0.0.2:" + std::to_string(round);
-        note_load(profile, {false, address, {}, path}, 300, now);
+        note_load(profile, {false, address, {}, path}, 3000, now);
     }
     const load_report report = profile.report(now);
     REQUIRE(report.shares.size() == 2);

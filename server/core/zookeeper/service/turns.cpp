@@ -237,11 +237,17 @@ bool service::finish_reads_before(const replica::own_write* own) {
                 writer.waiting.front().is == state::deferred);
     };
     connection* const writer = own != nullptr ? clients_.find(connection_id{own->client}) : nullptr;
-    while (holder_ != connection_id{} || (writer != nullptr && must_precede(*writer))) {
+    const auto next_reader = [&]() -> connection* {
+        if (holder_ != connection_id{}) {
+            return clients_.find(holder_);
+        }
+        return writer != nullptr && must_precede(*writer) ? writer : nullptr;
+    };
+    while (connection* const reader = next_reader()) {
         if (turns_.applying_steps() == 0) {
             return false;
         }
-        lend_to(holder_ != connection_id{} ? *clients_.find(holder_) : *writer);
+        lend_to(*reader);
     }
     return true;
 }
