@@ -200,8 +200,10 @@ public:
                 );
             }
             made_->step_count += granted - steps;
-            const std::size_t size = made_->reply.size() - size_before;
-            read.context.budgets.pay_answer(made_->path, size, read.context.now);
+            if (!read.context.budgets.empty()) {
+                const std::size_t size = made_->reply.size() - size_before;
+                read.context.budgets.pay_answer(made_->path, size, read.context.now);
+            }
         }
         return made_->outcome.has_value();
     }

@@ -8,7 +8,7 @@ watch* watch_stream::find(std::int64_t watch_id) {
 }
 
 std::int64_t watch_stream::draw_id() {
-    while (watches.contains(next_id)) {
+    while (!watches.empty() && next_id <= watches.rbegin()->first && watches.contains(next_id)) {
         ++next_id;
     }
     return next_id++;

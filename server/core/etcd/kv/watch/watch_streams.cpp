@@ -98,9 +98,11 @@ void watch_streams::close(call_id stream) {
 void watch_streams::drop_closed(std::size_t count_max) {
     for (; count_max != 0 && !closed_.empty(); --count_max) {
         auto& watches = closed_.back().mapped().watches;
-        detach(watches.begin()->second);
-        discount(watches.begin()->second);
-        watches.erase(watches.begin());
+        // A client that reconnects sets the oldest again first, which then find their groups.
+        const auto newest = std::prev(watches.end());
+        detach(newest->second);
+        discount(newest->second);
+        watches.erase(newest);
         --watch_count_;
         if (watches.empty()) {
             closed_.pop_back();
