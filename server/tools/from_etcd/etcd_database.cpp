@@ -145,6 +145,11 @@ std::vector<kv::alarm_member> etcd_database::alarms() const {
     return all;
 }
 
+bool etcd_database::has_member(std::uint64_t id) const {
+    const bytes key = fmt::format("{:x}", id);
+    return file_.find("members", key) || file_.find("members_removed", key);
+}
+
 std::uint64_t etcd_database::number(bytes_view bucket, bytes_view key) const {
     const std::optional<bytes_view> row = file_.find(bucket, key);
     return row ? big_endian(*row) : 0;

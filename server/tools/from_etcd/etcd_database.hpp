@@ -1,4 +1,4 @@
-/// Reads the buckets of etcd 3.4 to 3.6, in a snapshot or in the file `member/snap/db`.
+/// Reads the buckets of etcd 3.4 to 3.7, in a snapshot or in the file `member/snap/db`.
 #pragma once
 
 #include "server/core/etcd/kv/messages/cluster_messages.hpp"
@@ -24,6 +24,9 @@ public:
 
     [[nodiscard]] lease_times leases() const;
     [[nodiscard]] std::vector<kv::alarm_member> alarms() const;
+
+    /// True if a change that the database contains has added that member, also if it is removed.
+    [[nodiscard]] bool has_member(std::uint64_t id) const;
 
     [[nodiscard]] bool has_torn_commit() const { return file_.has_torn_commit(); }
 

@@ -2,16 +2,14 @@
 
 #include "server/disk/archive/sha256.hpp"
 #include "server/tools/from_etcd/etcd_database.hpp"
-#include "server/tools/from_etcd/etcd_log.hpp"
 #include "server/tools/from_etcd/log_replay.hpp"
 #include "server/tools/from_etcd/mapped_file.hpp"
+#include "server/tools/from_etcd/member_directory.hpp"
 #include "server/tools/from_etcd/new_directory.hpp"
 #include "server/tools/from_etcd/v2_keys.hpp"
 #include "server/tools/from_zookeeper/import/zookeeper_files.hpp"
 
 #include <conclave/text.hpp>
-
-#include <set>
 
 namespace conclave::migration {
 
@@ -19,59 +17,11 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// Runs `read`, and names the file if it is damaged.
-auto reading(const fs::path& file, auto read) {
-    try {
-        return read();
-    } catch (const damage& found) {
-        refuse(
-            "{} is damaged: {}. Take a new snapshot with etcdctl snapshot save, or use the files "
-            "of another member. After a crash, let etcd repair its files: start it, and stop it",
-            file.string(),
-            found.what()
-        );
-    }
-}
-
-/// The names begin with a number of fixed width, so the newest file comes last.
-std::set<fs::path>
-files_in(const fs::path& directory, std::string_view extension, std::error_code& failed) {
-    std::set<fs::path> files;
-    for (const fs::directory_entry& each : fs::directory_iterator{directory, failed}) {
-        if (each.path().extension() == extension) {
-            files.insert(each.path());
-        }
-    }
-    return files;
-}
-
-etcd_log read_log(const fs::path& directory, std::uint64_t applied_index) {
-    std::error_code failed;
-    const std::set<fs::path> files = files_in(directory, ".wal", failed);
-    if (files.empty()) {
-        refuse(
-            "cannot read the write-ahead log of etcd in {}: {}. If etcd ran with --wal-dir, name "
-            "that directory after its data directory. --snapshot-only imports the database alone, "
-            "which may lack the last writes",
-            directory.string(),
-            failed ? failed.message() : "there is no .wal file"
-        );
-    }
-    etcd_log log{applied_index};
-    for (const fs::path& each : files) {
-        reading(each, [&] { log.read(mapped_file{each}.content(), each == *files.rbegin()); });
-    }
-    return log;
-}
-
 /// @param logged_key  see `etcd_log::v2_key`
 void note_v2_keys(const etcd_files& from, const bytes& logged_key, key_copy& to) {
-    const fs::path folder = from.database.parent_path();
-    std::error_code ignored; // the database in that folder was read
-    const std::set<fs::path> snapshots =
-        folder.filename() == "snap" ? files_in(folder, ".snap", ignored) : std::set<fs::path>{};
-    const bytes key = logged_key.empty() && !snapshots.empty()
-                          ? v2_key_in_snapshot(mapped_file{*snapshots.rbegin()}.content())
+    const std::optional<fs::path> snapshot = newest_raft_snapshot(from.database);
+    const bytes key = logged_key.empty() && snapshot
+                          ? v2_key_in_snapshot(mapped_file{*snapshot}.content())
                           : logged_key;
     if (!key.empty()) {
         to.note(fmt::format(

@@ -38,9 +38,13 @@ struct raft_entry {
 };
 
 struct hard_state {
+    std::uint64_t term{};
     std::uint64_t commit{};
 
-    static void fields(auto& archive, auto& message) { archive(3, "commit", message.commit); }
+    static void fields(auto& archive, auto& message) {
+        archive(1, "term", message.term);
+        archive(3, "commit", message.commit);
+    }
 };
 
 struct snapshot_mark {
@@ -112,12 +116,14 @@ bool etcd_log::take_record(bytes_view encoded) {
         take_entry(record->content);
         return true;
     case record_type::hard_state:
-        committed_index_ = decoded<hard_state>(record->content, "the state of Raft").commit;
+        take_hard_state(record->content);
         return true;
     case record_type::snapshot:
-        expect_entries_up_to(decoded<snapshot_mark>(record->content, "a snapshot record").index);
+        take_snapshot_mark(record->content);
         return true;
     case record_type::metadata:
+        owner_ = decoded<log_owner>(record->content, "the ids of the member and its cluster");
+        return true;
     case record_type::checksum:
         return true;
     }
@@ -130,12 +136,29 @@ void etcd_log::take_entry(bytes_view encoded) {
     if (v2_key_.empty() && !entry.changes_members) {
         v2_key_ = v2_key_written_by(entry.content);
     }
+    newest_entry_index_ = entry.index;
+    member_entries_.erase(member_entries_.lower_bound(entry.index), member_entries_.end());
+    if (entry.changes_members || publishes_member(entry.content)) {
+        member_entries_[entry.index] = {entry.changes_members, bytes{entry.content}};
+    }
     if (entry.index <= applied_index_) {
         return requests_.clear();
     }
     expect_entries_up_to(entry.index - 1);
     requests_.resize(entry.index - 1 - applied_index_);
     requests_.emplace_back(entry.changes_members ? bytes_view{} : entry.content);
+}
+
+void etcd_log::take_hard_state(bytes_view encoded) {
+    const auto state = decoded<hard_state>(encoded, "the state of Raft");
+    term_ = state.term;
+    committed_index_ = state.commit;
+}
+
+void etcd_log::take_snapshot_mark(bytes_view encoded) {
+    const std::uint64_t index = decoded<snapshot_mark>(encoded, "a snapshot record").index;
+    expect_entries_up_to(index);
+    snapshot_index_ = std::max(snapshot_index_, index);
 }
 
 void etcd_log::expect_entries_up_to(std::uint64_t index) const {

@@ -77,6 +77,12 @@ class Etcd(servers.Server):
 
     await_serving = await_health
 
+    def restore_options(self):
+        """The options with which `snapshot restore` writes the directory of this member."""
+        return (f"--name={self.member}", f"--data-dir={self.data_directory}",
+                f"--initial-advertise-peer-urls={self.peers[self.member]}",
+                "--initial-cluster=" + ",".join(f"{name}={url}" for name, url in self.peers.items()))
+
 
 class EtcdPort(servers.Conclave):
     """conclaved. `address` and `url` are those of its port for etcd clients."""
