@@ -73,7 +73,7 @@ MODULES = {
         "zookeeper-import prometheus",
         "fmt json xxhash os threads"),
     "server/tools/from_etcd": ("from-etcd", "common replica kv core log archive sockets maintenance zookeeper-import",
-                               "fmt crypt curl os threads"),
+                               "fmt json crypt curl os threads"),
     "server/tools/zookeeper_scripts": ("zookeeper-scripts", "common maintenance zookeeper-import", "fmt json zlib os"),
     "server/tools/commands": (
         "commands",
