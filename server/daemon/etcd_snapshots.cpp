@@ -34,9 +34,8 @@ void etcd_snapshots::after_batch(std::vector<kv::call_output>& answers) {
         if (transfers_.empty()) {
             start_timer();
         }
-        transfers_.emplace(
-            each, transfer{server_.last_applied(), std::chrono::steady_clock::now()}
-        );
+        const auto now = std::chrono::steady_clock::now();
+        transfers_.emplace(each, transfer{server_.last_applied(), now, now});
     }
     std::move(output_.begin(), output_.end(), std::back_inserter(answers));
     output_.clear();
@@ -102,7 +101,7 @@ kv::error etcd_snapshots::try_open(kv::call_id id, transfer& which) {
         log(log_level::warning, "snapshot for an etcd client failed: {}", view.error().text);
         return kv::error::unhealthy;
     }
-    which.source = std::make_shared<snapshot_messages>(id, *std::move(view));
+    which.source = std::make_shared<snapshot_messages>(id, *std::move(view), which.needed);
     read_more(id, which);
     return kv::error::none;
 }
@@ -127,6 +126,9 @@ void etcd_snapshots::on_read(kv::call_id id, std::vector<kv::call_output> messag
     }
     const bool is_over = !messages.empty() && messages.back().end;
     found->second.is_reading = false;
+    if (found->second.source->is_too_old()) {
+        return await_newer_checkpoint(found->second);
+    }
     for (kv::call_output& each : messages) {
         found->second.unsent_size += each.message.size();
         output_.push_back(std::move(each));
@@ -137,6 +139,13 @@ void etcd_snapshots::on_read(kv::call_id id, std::vector<kv::call_output> messag
         read_more(id, found->second);
     }
     begin_input_(); // the end of the batch sends the output
+}
+
+/// A long order may have been finished and acknowledged after the checkpoint, without a new zxid.
+void etcd_snapshots::await_newer_checkpoint(transfer& which) {
+    which.source.reset();
+    which.last_progress = which.begun; // the call ends in time if no checkpoint succeeds
+    server_.request_checkpoint(begin_input_());
 }
 
 void etcd_snapshots::on_sent(kv::call_id of, std::size_t size) {

@@ -44,6 +44,7 @@ public:
 private:
     struct transfer {
         zxid needed; ///< the checkpoint must reach so far
+        std::chrono::steady_clock::time_point begun;
         std::chrono::steady_clock::time_point last_progress;
         std::shared_ptr<snapshot_messages> source{}; ///< null while it waits for the checkpoint
         bool is_reading = false;                     ///< the thread uses `source`
@@ -58,6 +59,7 @@ private:
     [[nodiscard]] kv::error try_open(kv::call_id id, transfer& which);
     void read_more(kv::call_id id, transfer& which);
     void on_read(kv::call_id id, std::vector<kv::call_output> messages);
+    void await_newer_checkpoint(transfer& which);
 
     storage& disk_;
     core::server& server_;

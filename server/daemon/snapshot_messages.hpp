@@ -2,33 +2,41 @@
 #pragma once
 
 #include "server/core/etcd/kv/messages/call.hpp"
-#include "server/disk/archive/key_snapshot.hpp"
+#include "server/disk/archive/etcd_snapshot.hpp"
+#include "server/disk/archive/sha256.hpp"
 #include "server/disk/store/checkpoint_view.hpp"
 
 #include <memory>
+#include <optional>
 #include <vector>
 
 namespace conclave {
 
-/// Each message says how many bytes remain, so the checkpoint is read twice: first for its size.
-/// The last message has the checksum. One thread at a time; reads from the disk.
+/// Each message says how many bytes remain. The last one has the checksum.
+/// One thread at a time; `next` reads from the disk.
 class snapshot_messages {
 public:
     /// About so many bytes are read by one call of `next`.
     static constexpr std::size_t read_size = std::size_t{1} << 20U;
 
-    snapshot_messages(kv::call_id to, std::unique_ptr<store::checkpoint_view> of);
+    /// @param needed  the snapshot must contain all orders up to this one
+    snapshot_messages(kv::call_id to, std::unique_ptr<store::checkpoint_view> of, zxid needed);
 
-    /// Returns none while it measures. Precondition: no message has ended the call.
+    /// Returns none while it measures.
+    /// Precondition: no message has ended the call, and the checkpoint is not too old.
     [[nodiscard]] std::vector<kv::call_output> next();
+
+    /// True if `next` has found that a needed order is unfinished in this checkpoint.
+    [[nodiscard]] bool is_too_old() const { return file_ && !file_->has_orders_up_to(needed_); }
 
 private:
     [[nodiscard]] std::vector<kv::call_output> cut_blobs();
+    [[nodiscard]] static bytes encode_part(bytes_view blob, std::uint64_t remaining_size);
 
     kv::call_id to_;
+    zxid needed_;
     std::unique_ptr<store::checkpoint_view> view_;
-    archive::key_snapshot_writer measuring_;
-    archive::key_snapshot_writer sending_;
+    std::optional<archive::etcd_snapshot_writer> file_; ///< from the first call of `next` on
     archive::sha256 checksum_;
     bytes pending_; ///< read, and in no message yet
 };

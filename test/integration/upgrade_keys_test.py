@@ -112,9 +112,9 @@ class Files(Versions, BackupTest):
         self.fill(node)
         return node
 
-    def restored_with(self, program, *arguments):
+    def restored_with(self, program, source, command="restore"):
         node = self.node()
-        self.run_with(program, "restore", *arguments, node.data_directory)
+        self.run_with(program, command, source, node.data_directory)
         return self.start_with(program, node)
 
     def test_each_version_restores_the_backups_of_the_other(self):
@@ -129,13 +129,14 @@ class Files(Versions, BackupTest):
 
     def test_each_version_restores_the_key_snapshots_of_the_other(self):
         file = os.path.join(self.scratch, "keys.db")
-        for writer, reader in ((self.earlier, self.present), (self.present, self.earlier)):
+        # To the earlier version, the present file is a snapshot of etcd.
+        for writer, reader, command in ((self.earlier, self.present, "restore"), (self.present, self.earlier, "import")):
             keys = self.root(self.filled_server(writer))
             keys.connection.request("POST", "/v3/maintenance/snapshot", "{}", keys.headers)
             with open(file, "wb") as saved:
                 for line in keys.connection.getresponse().read().splitlines():
                     saved.write(base64.b64decode(json.loads(line)["result"]["blob"]))
-            self.assertEqual(self.root(self.restored_with(reader, file)).read(), keys.read())
+            self.assertEqual(self.root(self.restored_with(reader, file, command)).read(), keys.read())
 
 
 class ThreeServers(Versions):

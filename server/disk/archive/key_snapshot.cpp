@@ -9,48 +9,14 @@ namespace {
 constexpr std::int32_t key_snapshot_version = 1;
 constexpr std::uint8_t end_of_rows = 0;
 
-/// Version 1 holds the tables of etcd clients up to format 3. A later table needs a new version.
+/// The file has the tables of etcd clients up to format 3.
 bool is_in_snapshot(std::uint8_t table) {
     constexpr std::int32_t format_max = 3;
-    static_assert(std::ranges::none_of(rows::table_list, [](const rows::table_facts& each) {
-        return each.owner == rows::table_owner::etcd && each.format > format_max;
-    }));
-    return table < rows::table_count && rows::table_list[table].owner == rows::table_owner::etcd;
+    return table < rows::table_count && rows::table_list[table].owner == rows::table_owner::etcd &&
+           rows::table_list[table].format <= format_max;
 }
 
 } // namespace
-
-void key_snapshot_writer::write(bytes& out, std::size_t size) {
-    const std::size_t size_before = out.size();
-    if (written_size_ == 0) {
-        out += key_snapshot_signature;
-        jute::writer{out}(key_snapshot_version);
-    }
-    while (!is_complete() && out.size() < size) {
-        if (!is_in_snapshot(table_)) {
-            ++table_;
-            continue;
-        }
-        const bytes first = std::exchange(next_key_, {});
-        from_.scan_from(rows::table{table_}, {}, first, [&](bytes_view key, bytes_view value) {
-            if (out.size() >= size) {
-                next_key_ = key;
-                return false;
-            }
-            jute::writer{out}(table_, key, value);
-            return true;
-        });
-        if (next_key_.empty()) {
-            ++table_;
-        }
-    }
-    written_size_ += out.size() - size_before;
-    if (is_complete()) {
-        const std::size_t padding = snapshot_block_size - written_size_ % snapshot_block_size;
-        out.append(padding, end_of_rows);
-        written_size_ += padding;
-    }
-}
 
 result<void, std::string> read_key_snapshot(
     bytes_view file, function_ref<void(rows::table in, bytes_view key, bytes_view value)> visit

@@ -120,7 +120,7 @@ int run_import(int count, char** values) {
     bool is_snapshot_only = false;
     CLI::App command{
         "Create a data directory from the files of a stopped ZooKeeper server (3.4 to 3.9) or etcd "
-        "member (3.4 to 3.6): its newest valid snapshot and the transactions after it. These files "
+        "member (3.4 to 3.7): its newest valid snapshot and the transactions after it. These files "
         "are not changed. For an ensemble, import the same files on each server.",
         "conclaved import"};
     command

@@ -35,6 +35,10 @@ struct restore_order {
     std::optional<std::int64_t> skipped_revision_count;
 };
 
+bool is_of_keys(const restore_order& order) {
+    return migration::is_key_snapshot(order.backup) || migration::is_etcd_database(order.backup);
+}
+
 int restore_keys(const restore_order& order) {
     const std::string report = [&] {
         const progress_display display;
@@ -175,18 +179,14 @@ std::string parse_target(restore_order& order) {
 
 /// @return an error message if the options do not fit this kind of backup; else an empty string
 std::string check_kind(const restore_order& order) {
-    const bool is_of_keys = migration::is_key_snapshot(order.backup);
     const bool selects = order.target.at || order.target.time_ms || !order.subtree.empty();
     std::error_code failed;
     if (selects && std::filesystem::is_regular_file(order.backup, failed)) {
         return "--to-zxid, --to-time and --subtree need the directory of a backup, not a file";
     }
-    if (is_of_keys ? order.target.epochs_passed_over.has_value()
-                   : order.skipped_revision_count.has_value()) {
+    if (is_of_keys(order) ? order.target.epochs_passed_over.has_value()
+                          : order.skipped_revision_count.has_value()) {
         return "--bump-revision is for a file of etcdctl snapshot save, --epochs for other backups";
-    }
-    if (migration::is_etcd_database(order.backup)) {
-        return fmt::format("{} is a snapshot of etcd: use conclaved import", order.backup);
     }
     return {};
 }
@@ -233,7 +233,7 @@ int run_restore(int count, char** values) {
         return exit_bad_usage;
     }
     order.into = *into;
-    return migration::is_key_snapshot(order.backup) ? restore_keys(order) : restore_data(order);
+    return is_of_keys(order) ? restore_keys(order) : restore_data(order);
 }
 
 } // namespace conclave

@@ -1,25 +1,16 @@
 #include "server/tools/from_etcd/bolt_file.hpp"
 
+#include "server/disk/archive/bolt_format.hpp"
 #include "server/tools/from_etcd/stored_fields.hpp"
 
 namespace conclave::migration {
 
 namespace {
 
-constexpr std::uint32_t bolt_magic = 0xed0cdaed;
-constexpr std::uint32_t bolt_version = 2;
+namespace bolt = archive::bolt;
+
 constexpr std::uint64_t page_size_min = 128;
 constexpr int tree_depth_max = 64;
-
-// A page begins with its number (8 bytes), its type (2), the number of its elements (2) and the
-// number of further pages that it fills (4). The elements follow.
-constexpr std::uint64_t page_header_size = 16;
-constexpr std::uint64_t element_size = 16;
-constexpr std::uint16_t branch_page = 1;
-constexpr std::uint16_t leaf_page = 2;
-
-/// The row of a bucket has its root page (8 bytes) and a counter (8).
-constexpr std::uint64_t bucket_header_size = 16;
 
 struct meta_page {
     std::uint64_t page_size{};
@@ -28,26 +19,19 @@ struct meta_page {
     std::uint64_t transaction{};
 };
 
-std::uint64_t fnv1a(bytes_view of) {
-    std::uint64_t hash = 0xcbf29ce484222325U;
-    for (const char each : of) {
-        hash = (hash ^ static_cast<std::uint8_t>(each)) * 0x100000001b3U;
-    }
-    return hash;
-}
-
 /// Returns nothing if the page is missing or has a wrong checksum.
 std::optional<meta_page> read_meta(bytes_view content, std::uint64_t offset) {
     constexpr std::uint64_t checked_size = 56;
     if (content.size() < offset + page_size_min) {
         return std::nullopt;
     }
-    const bytes_view meta = content.substr(offset + page_header_size);
-    if (fnv1a(meta.substr(0, checked_size)) != little_endian<std::uint64_t>(meta, checked_size)) {
+    const bytes_view meta = content.substr(offset + bolt::page_header_size);
+    if (bolt::checksum(meta.substr(0, checked_size)) !=
+        little_endian<std::uint64_t>(meta, checked_size)) {
         return std::nullopt;
     }
-    if (const auto version = little_endian<std::uint32_t>(meta, 4); version != bolt_version) {
-        refuse<damage>("it has version {} of bbolt's format instead of {}", version, bolt_version);
+    if (const auto version = little_endian<std::uint32_t>(meta, 4); version != bolt::version) {
+        refuse<damage>("it has version {} of bbolt's format instead of {}", version, bolt::version);
     }
     return meta_page{
         .page_size = little_endian<std::uint32_t>(meta, 8),
@@ -70,8 +54,8 @@ std::optional<meta_page> find_second_meta(bytes_view content) {
 } // namespace
 
 bool bolt_file::has_signature(bytes_view beginning) {
-    return beginning.size() >= page_header_size + sizeof bolt_magic &&
-           little_endian<std::uint32_t>(beginning, page_header_size) == bolt_magic;
+    return beginning.size() >= bolt::page_header_size + sizeof bolt::magic &&
+           little_endian<std::uint32_t>(beginning, bolt::page_header_size) == bolt::magic;
 }
 
 bolt_file::bolt_file(bytes_view content) : content_(content) {
@@ -119,9 +103,10 @@ std::optional<bytes_view> bolt_file::find_bucket(bytes_view name) const {
     std::optional<bytes_view> found;
     visit_tree(page_at(root_), [&](bytes_view each, bytes_view row) {
         if (each == name) {
-            const auto root = little_endian<std::uint64_t>(slice(row, 0, bucket_header_size), 0);
+            const auto root =
+                little_endian<std::uint64_t>(slice(row, 0, bolt::bucket_header_size), 0);
             // A small bucket has its only page inside of its row.
-            found = root == 0 ? row.substr(bucket_header_size) : page_at(root);
+            found = root == 0 ? row.substr(bolt::bucket_header_size) : page_at(root);
         }
     });
     return found;
@@ -146,15 +131,15 @@ void bolt_file::visit_tree(bytes_view root, visitor visit) const {
 
 void bolt_file::visit_page(bytes_view page, int depth, walk& state) const {
     const auto number = little_endian<std::uint64_t>(page, 0);
-    const auto type = little_endian<std::uint16_t>(page, 8);
+    const bolt::page_type type{little_endian<std::uint16_t>(page, 8)};
     const auto count = little_endian<std::uint16_t>(page, 10);
     const bool is_in_cycle = depth > tree_depth_max || state.pages_left-- == 0;
-    if (is_in_cycle || (type != branch_page && type != leaf_page)) {
+    if (is_in_cycle || (type != bolt::page_type::branch && type != bolt::page_type::leaf)) {
         refuse<damage>("page {} does not belong into its tree", number);
     }
     for (std::uint64_t index = 0; index < count; ++index) {
-        const std::uint64_t element = page_header_size + index * element_size;
-        if (type == branch_page) {
+        const std::uint64_t element = bolt::page_header_size + index * bolt::element_size;
+        if (type == bolt::page_type::branch) {
             visit_page(page_at(little_endian<std::uint64_t>(page, element + 8)), depth + 1, state);
             continue;
         }

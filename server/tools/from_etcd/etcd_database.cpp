@@ -1,6 +1,6 @@
 #include "server/tools/from_etcd/etcd_database.hpp"
 
-#include "server/core/etcd/kv/messages/auth_messages.hpp"
+#include "server/disk/archive/etcd_records.hpp"
 #include "server/disk/archive/sha256.hpp"
 #include "server/tools/from_etcd/stored_fields.hpp"
 #include "server/tools/maintenance/progress.hpp"
@@ -14,39 +14,9 @@ namespace conclave::migration {
 
 namespace {
 
-struct stored_lease {
-    std::int64_t id{};
-    std::int64_t ttl{};
-
-    static void fields(auto& archive, auto& message) {
-        archive(1, "ID", message.id);
-        archive(2, "TTL", message.ttl);
-    }
-};
-
-struct stored_user {
-    kv::text_view name;
-    bytes_view password_hash;
-    std::vector<kv::text_view> roles;
-    std::optional<kv::user_options> options;
-
-    static void fields(auto& archive, auto& message) {
-        archive(1, "name", message.name);
-        archive(2, "password", message.password_hash);
-        archive(3, "roles", message.roles);
-        archive(4, "options", message.options);
-    }
-};
-
-struct stored_role {
-    kv::text_view name;
-    std::vector<kv::permission> permissions;
-
-    static void fields(auto& archive, auto& message) {
-        archive(1, "name", message.name);
-        archive(2, "keyPermission", message.permissions);
-    }
-};
+using archive::stored_lease;
+using archive::stored_role;
+using archive::stored_user;
 
 /// The key of a row is the revision (8 bytes), '_', the number of the change in it (8 bytes), and
 /// 't' for a deletion.
@@ -55,7 +25,7 @@ void copy_change(bytes_view place, bytes_view row, std::int64_t compacted, key_c
     const bool is_deletion = place.size() == put_size + 1 && place.ends_with('t');
     const auto revision = static_cast<std::int64_t>(big_endian(place));
     if (row.empty() && revision <= compacted) {
-        return; // written by `etcdutl snapshot restore --bump-revision`
+        return; // stands for revisions that a restore has skipped
     }
     auto changed = decoded<kv::key_value>(row, "a key");
     if (!is_deletion && (place.size() != put_size || changed.mod_revision != revision)) {
@@ -125,6 +95,17 @@ void etcd_database::copy_users(key_copy& to) const {
     });
     if (file_.find("auth", "authEnabled") == "\x01") {
         to.apply(kv::method::auth_enable, {}, "the authentication");
+    }
+}
+
+void etcd_database::copy_all(key_copy& to) const {
+    copy_keys(to);
+    to.add_leases(leases());
+    copy_users(to);
+    to.raise_access_revision(auth_revision());
+    for (const kv::alarm_member& each : alarms()) {
+        const kv::alarm_request raised{kv::alarm_action::activate, each.member_id, each.alarm};
+        to.apply(kv::method::set_alarm, kv::encode(raised), "an alarm");
     }
 }
 

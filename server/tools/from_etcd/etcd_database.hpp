@@ -22,6 +22,10 @@ public:
     /// Copies users with the hashes of their passwords, roles, and whether they are in force.
     void copy_users(key_copy& to) const;
 
+    /// Copies keys, leases and users, and also what an import leaves out: the alarms and the
+    /// revision of users and roles. Precondition: the copy is empty.
+    void copy_all(key_copy& to) const;
+
     [[nodiscard]] lease_times leases() const;
     [[nodiscard]] std::vector<kv::alarm_member> alarms() const;
 

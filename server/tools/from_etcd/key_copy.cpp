@@ -98,6 +98,11 @@ void key_copy::add_leases(const lease_times& all) {
     }
 }
 
+void key_copy::raise_access_revision(std::uint64_t revision) {
+    check_revision_range(static_cast<std::int64_t>(revision));
+    state_.adopt_access_revision(revision);
+}
+
 kv::error key_copy::try_apply(kv::method what, bytes_view request, bytes_view user) {
     auto unlimited = std::numeric_limits<std::size_t>::max();
     const kv::order order{kv::rules_of(what), what, user, request};

@@ -35,6 +35,9 @@ public:
     /// Grants all leases. To be called once, after the keys that are attached to them.
     void add_leases(const lease_times& all);
 
+    /// Advances to that revision of users and roles if the copy is older.
+    void raise_access_revision(std::uint64_t revision);
+
     /// Carries out a write as a server does.
     [[nodiscard]] kv::error
     try_apply(kv::method what, bytes_view request, bytes_view user = kv::server_caller);

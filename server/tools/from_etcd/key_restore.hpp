@@ -1,4 +1,4 @@
-/// Creates a data directory from the file that `etcdctl snapshot save` got from Conclave.
+/// Creates a data directory from a file of `etcdctl snapshot save`.
 #pragma once
 
 #include "server/tools/maintenance/data_place.hpp"
@@ -9,8 +9,10 @@
 
 namespace conclave::migration {
 
+/// Recognizes the format of release 0.2.0. Later ones write a database of etcd.
 [[nodiscard]] bool is_key_snapshot(const std::filesystem::path& file);
 
+/// Reads both formats.
 /// @param skipped_count  raises the revision by so much, and compacts there, so that clients that
 ///   have seen later revisions read their keys again. 0 keeps the revision and the history.
 /// @return the report for the operator

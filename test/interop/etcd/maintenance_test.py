@@ -6,6 +6,7 @@ import hashlib
 import json
 import os
 import re
+import tarfile
 from pathlib import Path
 
 from etcd_data import ALL_KEYS, TIMEOUT_S, Client, etcdctl, observe, run, write_keys, write_users
@@ -60,20 +61,52 @@ class Snapshots(ServerCase):
         self.assertEqual(hashlib.sha256(content).digest(), checksum)
         self.assertEqual([int(each.get("remaining_bytes", 0)) for each in parts],
                          [*range(len(content) - 32768, 0, -32768), 0, 0])
+        self.assertEqual({each["version"] for each in parts}, {"3.6.0"})
         self.assertNotIn(b"zookeeper", content)
         (self.scratch / "large.db").write_bytes(content + checksum)
+        self.assertEqual(json.loads(self.succeeds(run("etcdctl", "snapshot", "status", "-w=json", self.scratch / "large.db")))["revision"], 7)
         self.assertIn("restored 6 keys", self.succeeds(self.restore(self.scratch / "large.db")[1]))
 
-    def test_a_damaged_or_foreign_snapshot_is_refused(self):
+    def test_a_snapshot_has_a_long_deletion_that_was_finished_after_the_last_checkpoint(self):
+        server, file = self.make_conclave({"snapCount": 2}).start(), self.scratch / "saved.db"
+        client = Client(server)
+        for batch in range(40):
+            client.must("kv/txn", success=[{"request_put": {"key": b"%d/%d" % (batch, n)}} for n in range(128)])
+        client.must("maintenance/defragment")  # makes a checkpoint, so the next one begins with the deletion
+        client.put(b"last")
+        client.must("kv/deleterange", **ALL_KEYS)
+        self.succeeds(etcdctl(server, "snapshot", "save", file))
+        self.assertIn("restored 0 keys", self.succeeds(self.restore(file)[1]))
+
+    def test_a_snapshot_of_release_0_2_0_is_restored(self):
+        # That release has saved the file after write_keys and write_users.
+        with tarfile.open(Path(__file__).with_name("key_snapshot_1.tar.xz")) as archive:
+            archive.extractall(self.scratch)
+        file, seen = self.scratch / "snapshot.db", json.loads((self.scratch / "seen.json").read_text())
+        server, restoring = self.restore("--bump-revision=0", file)
+        self.succeeds(restoring)
+        self.assertEqual(observe(Client(server.start(), "root"), seen["compacted"]), seen)
+        self.fails(run(self.conclaved, "import", file, self.scratch / "data"), "use conclaved restore", 2)
+        file.write_bytes(file.read_bytes()[:-32])
+        self.fails(self.restore(file)[1], "truncated or damaged")
+
+    def test_both_commands_take_a_snapshot_of_either_server(self):
+        file = self.scratch / "saved.db"
+        for server in (self.make_conclave().start(), self.start_etcd()):
+            Client(server).put(b"/key")
+            self.succeeds(etcdctl(server, "snapshot", "save", file))
+            self.assertIn("as of revision 1000000002", self.succeeds(self.restore(file)[1]))
+            self.assertIn("as of revision 2", self.succeeds(run(self.conclaved, "import", file, self.make_conclave().data_directory)))
+
+    def test_a_damaged_snapshot_is_refused(self):
         file = self.scratch / "saved.db"
         self.succeeds(etcdctl(self.make_conclave().start(), "snapshot", "save", file))
         self.assertIn("restored 0 keys", self.succeeds(self.restore(file)[1]))
         self.fails(self.restore("--to-zxid=5", file)[1], "need the directory of a backup", 2)
-        self.fails(run(self.conclaved, "import", file, self.scratch / "data"), "use conclaved restore", 2)
-        file.write_bytes(file.read_bytes()[:-32])
-        self.fails(self.restore(file)[1], "truncated or damaged")
-        self.succeeds(etcdctl(self.start_etcd(), "snapshot", "save", file))
-        self.fails(self.restore(file)[1], "use conclaved import", 2)
+        whole = file.read_bytes()
+        for content in (whole[:-32], whole[:-1], whole[:20000] + b"x" + whole[20001:]):
+            file.write_bytes(content)
+            self.fails(self.restore(file)[1], "truncated or damaged")
 
 
 class Ensembles(ServerCase):

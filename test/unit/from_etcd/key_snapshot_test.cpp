@@ -1,6 +1,4 @@
-#include "server/core/rows/write_buffer.hpp"
 #include "server/disk/archive/key_snapshot.hpp"
-#include "test/support/memory_tables.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -31,20 +29,8 @@ bytes read_with_checksum(const bytes& content) {
 
 } // namespace
 
-TEST_CASE("key_snapshot: the file has only the rows of etcd clients", "[migration]") {
-    const bytes key = "\0\0\0\0\0\0\0\7k"s;
-    test::memory_tables tables;
-    rows::write_buffer buffer{tables};
-    buffer.put(rows::table::meta, "history", "secret");
-    buffer.put(rows::table::kv_attached, key, "");
-    tables.commit(*buffer.freeze());
-    buffer.release_frozen();
-    bytes content;
-    for (key_snapshot_writer writer{tables}; !writer.is_complete();) {
-        writer.write(content, content.size() + 1);
-    }
-    CHECK(content == example_content());
-    CHECK(read_with_checksum(content) == key);
+TEST_CASE("key_snapshot: the example of the format is read", "[migration]") {
+    CHECK(read_with_checksum(example_content()) == "\0\0\0\0\0\0\0\7k"s);
 }
 
 TEST_CASE("key_snapshot: a later version and a row of another table are refused", "[migration]") {

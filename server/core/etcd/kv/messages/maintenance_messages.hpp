@@ -30,11 +30,13 @@ struct snapshot_response {
     std::optional<response_header> header{};
     std::uint64_t remaining_bytes{};
     bytes_view blob{};
+    text_view version{}; ///< of the storage in the file
 
     static void fields(auto& archive, auto& message) {
         archive(1, "header", message.header);
         archive(2, "remaining_bytes", message.remaining_bytes);
         archive(3, "blob", message.blob);
+        archive(4, "version", message.version);
     }
 };
 

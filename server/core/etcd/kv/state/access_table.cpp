@@ -127,6 +127,14 @@ void access_table::disable() {
     }
 }
 
+void access_table::raise_revision(std::uint64_t to) {
+    if (to > head_.revision) {
+        has_begun_ = true;
+        head_.revision = to;
+        write_head();
+    }
+}
+
 // ---- the copy in memory ----
 
 void access_table::keep_user(bytes_view name, user_record user) {

@@ -77,6 +77,9 @@ public:
     /// Also ends all logins.
     void disable();
 
+    /// For a restore. No effect if the revision is that high already.
+    void raise_revision(std::uint64_t to);
+
     [[nodiscard]] bool has_begun() const { return has_begun_; }
 
     [[nodiscard]] bool is_enabled() const { return head_.is_enabled; }

@@ -186,6 +186,11 @@ void state::skip_revisions(std::int64_t count) {
     }
 }
 
+void state::adopt_access_revision(std::uint64_t revision) {
+    CONCLAVE_ASSERT(is_active() && !has_unfinished());
+    content_->adopt_access_revision(revision);
+}
+
 error state::adopt(const change& what, bool is_compacted) {
     CONCLAVE_ASSERT(is_active() && !has_unfinished());
     return content_->adopt(what, is_compacted);

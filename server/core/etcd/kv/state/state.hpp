@@ -164,6 +164,10 @@ public:
     /// and leases stay. No effect if it is not active. Precondition: no order is unfinished.
     void skip_revisions(std::int64_t count);
 
+    /// Raises the revision of users and roles to that of another store. Precondition: this state is
+    /// active, and no order is unfinished.
+    void adopt_access_revision(std::uint64_t revision);
+
     /// Adds a change of another store at the place that it has there, and advances to its revision.
     /// Its lease need not exist yet. Precondition: this state is active, no order is unfinished,
     /// and the place is after all others.

@@ -198,6 +198,13 @@ outcome state::content::change_users(const order& what) {
     return ended_with(refused);
 }
 
+void state::content::adopt_access_revision(std::uint64_t revision) {
+    const rows::digest before = access_.digest();
+    access_.raise_revision(revision);
+    changes_.replace_share(before, access_.digest());
+    changes_.finish();
+}
+
 outcome state::content::put(bytes_view request, bool wants_answer) {
     const auto what = decode<put_request>(request);
     if (!what) {

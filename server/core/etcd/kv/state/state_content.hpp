@@ -41,6 +41,8 @@ public:
 
     void skip_revisions(std::int64_t count) { changes_.skip_revisions(count); }
 
+    void adopt_access_revision(std::uint64_t revision);
+
     [[nodiscard]] error adopt(const change& what, bool is_compacted) {
         return changes_.adopt(what, is_compacted);
     }
