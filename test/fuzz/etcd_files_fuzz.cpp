@@ -54,6 +54,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
         copy.state().check_rows([] {});
         copy.compact(copy.state().revision());
         copy.state().check_rows([] {});
+        member_history members;
+        for (const auto& [index, entry] : log.member_entries()) {
+            members.apply(index, entry, [&](std::uint64_t id) { return database.has_member(id); });
+        }
         log.read(records, true);
     } catch (const refusal&) {
         return 0; // the only error that may occur
