@@ -1,6 +1,10 @@
 /// Declares the keys about etcd clients.
 #include "server/configuration/key_topics.hpp"
 
+#include <conclave/text.hpp>
+
+#include <algorithm>
+
 namespace conclave::configuration {
 
 using namespace rules;
@@ -17,6 +21,26 @@ key_rule compaction_mode(std::string name, bool& by_revision) {
                    return store(parse_choice(value, "revision", "periodic"), by_revision);
                }
     ).shown_by([&by_revision] { return by_revision ? "revision" : "periodic"; });
+}
+
+/// Go's client cannot parse a version with fewer parts, and the API server none with a leading
+/// zero.
+key_rule release_number(std::string name, bytes& target) {
+    const auto is_number = [](std::string_view part) {
+        const auto read = conclave::text::to_number<std::uint16_t>(part);
+        return read && std::to_string(*read) == part;
+    };
+    const auto apply = [is_number, &target](std::string_view, std::string_view value) {
+        const auto parts = conclave::text::split(value, '.');
+        if (parts.size() != 3 || !std::ranges::all_of(parts, is_number)) {
+            return key_rule::outcome{unexpected{fmt::format(
+                "'{}' is not a version of three numbers, such as {}", value, etcd::default_version
+            )}};
+        }
+        target = value;
+        return key_rule::outcome{};
+    };
+    return custom(std::move(name), apply).shown_by([&target] { return target; });
 }
 
 std::string retention_text(const settings& values) {
@@ -59,6 +83,9 @@ key_topic etcd_keys(draft& into) {
          "URLs of this server for clients that ask for the members, separated by commas: "
          "http://host:2379. Not set: the address in this server's own server line, or the "
          "address above, with the ports above."},
+        {release_number("etcd.announcedVersion", service.announced_version),
+         "The version of etcd that Status, /version and the metrics show. Change it only for a "
+         "client that demands another one; the server serves the same calls."},
         {flag("etcd.reconfigEnabled", service.reconfig_enabled),
          "Allows etcd clients to change the members of the ensemble (etcdctl member add, remove, "
          "update, promote). A new member receives all keys and all znodes, so enable "

@@ -3,7 +3,6 @@
 #include "server/core/etcd/service/member_numbers.hpp"
 #include "server/ports/admin/metrics/process_info.hpp"
 #include "server/ports/etcd/metrics_text.hpp"
-#include "server/ports/etcd/plain_routes.hpp"
 #include "server/version.hpp"
 
 #include <fmt/format.h>
@@ -87,23 +86,20 @@ void add_ensemble(exposition& to, const admin::measured_facts& from) {
 }
 
 void add_keys(exposition& to, const admin::key_facts& keys, const kv::watch_streams& watches) {
+    const std::int64_t size = etcd::shown_size(keys.stored_size);
     to.gauge(
         "etcd_server_quota_backend_bytes",
         "Limit for the size of the keys with their history",
         keys.quota
     );
+    to.gauge("etcd_mvcc_db_total_size_in_bytes", "Size of all keys with their history", size);
     to.gauge(
-        "etcd_mvcc_db_total_size_in_bytes", "Size of all keys with their history", keys.stored_size
-    );
-    to.gauge(
-        "etcd_mvcc_db_total_size_in_use_in_bytes",
-        "Size of all keys with their history",
-        keys.stored_size
+        "etcd_mvcc_db_total_size_in_use_in_bytes", "Size of all keys with their history", size
     );
     to.gauge(
         "etcd_debugging_mvcc_db_total_size_in_bytes",
         "Older name of etcd_mvcc_db_total_size_in_bytes",
-        keys.stored_size
+        size
     );
     to.gauge("etcd_debugging_mvcc_current_revision", "Revision of the store", keys.revision);
     to.gauge(
@@ -204,7 +200,7 @@ bytes etcd_metrics_text(
     );
     exposition made;
     add_label(
-        made, "etcd_server_version", "Version of etcd's API", {"server_version", etcd::api_version}
+        made, "etcd_server_version", "Version of etcd's API", {"server_version", port.web().version}
     );
     add_label(made, "conclave_build_info", "Version of the server", {"version", program_version});
     add_label(made, "etcd_server_id", "Id of the server among the members", {"server_id", id});

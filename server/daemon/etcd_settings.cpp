@@ -32,6 +32,7 @@ etcd::endpoint_settings make_etcd_settings(const configuration::settings& config
     network.keep_alive_interval = std::chrono::seconds{30};
     network.replaces_silent_connections = true;
     network.connection_count_max_per_address = 0;
+    made.sessions.web.version = configured.core.keys.announced_version;
     made.sessions.web.message_size_max =
         configured.core.keys.request_size_max + message_overhead_max;
     return made;

@@ -1,5 +1,6 @@
 #include "server/ports/etcd/plain_routes.hpp"
 
+#include "server/core/etcd/kv/messages/cluster_messages.hpp"
 #include "server/ports/etcd/health_check.hpp"
 #include "server/ports/etcd/web_refusal.hpp"
 
@@ -16,7 +17,11 @@ public:
         respond(
             200,
             "application/json",
-            fmt::format(R"({{"etcdserver":"{}","etcdcluster":"3.5.0"}})", api_version)
+            fmt::format(
+                R"({{"etcdserver":"{0}","etcdcluster":"{1}","storage":"{1}"}})",
+                settings.version,
+                kv::first_of_series(settings.version)
+            )
         );
     }
 };

@@ -5,9 +5,6 @@
 
 namespace conclave::etcd {
 
-/// The version of etcd whose API this server has. Clients take features from it.
-inline constexpr bytes_view api_version = "3.5.21";
-
 [[nodiscard]] std::unique_ptr<web_exchange> begin_plain_exchange(
     std::uint32_t stream,
     const web_request& request,

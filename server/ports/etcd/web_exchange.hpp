@@ -49,6 +49,7 @@ struct health_counts {
 };
 
 struct web_settings {
+    bytes version{};                                      ///< of etcd, for /version
     bytes server = "Conclave";                            ///< the field `server` of each response
     std::size_t message_size_max = std::size_t{2} << 20U; ///< of a request, in protobuf
     std::shared_ptr<health_counts> health = std::make_shared<health_counts>();

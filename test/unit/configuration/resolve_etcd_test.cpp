@@ -93,6 +93,16 @@ TEST_CASE("etcd keys: a value that cannot work is refused with a reason", "[etcd
     CHECK_THAT(complaint_about("etcd.heartbeatInterval=100\n"), Contains("no such setting"));
 }
 
+TEST_CASE("etcd keys: the announced version has three numbers", "[etcd]") {
+    const loaded read = parse_keys("etcd.announcedVersion=3.8.0\n");
+    CHECK(read.values.core.keys.announced_version == "3.8.0");
+    const std::string wrong = GENERATE("3.8", "v3.8.0", "3.08.0", "3.8.0.1", "3..0", "3.8.\"");
+    CHECK_THAT(
+        complaint_about("etcd.announcedVersion=" + wrong + "\n"),
+        Catch::Matchers::Contains("is not a version")
+    );
+}
+
 TEST_CASE("etcd keys: TLS needs a trust store only if clients show certificates", "[etcd]") {
     const std::string keys = "etcd.secureClientPort=9\nssl.keyStore.location=/k\n";
     CHECK(complaint_about(keys).empty());

@@ -28,7 +28,7 @@ public:
         return out;
     }
 
-    web_settings settings;
+    web_settings settings{.version = "3.7.4"};
     http1_session session{settings};
     session_requests asked;
     http1_session::time_point now{1h};
@@ -46,8 +46,8 @@ bytes post_request(bytes_view path, bytes_view body, bytes_view more = "") {
 
 const bytes get_version = "GET /version HTTP/1.1\r\nHost: x\r\n\r\n";
 const bytes version_response = "HTTP/1.1 200 OK\r\nContent-Type: application/json\r\n"
-                               "Server: Conclave\r\nContent-Length: 45\r\n\r\n"
-                               R"({"etcdserver":"3.5.21","etcdcluster":"3.5.0"})";
+                               "Server: Conclave\r\nContent-Length: 62\r\n\r\n"
+                               R"({"etcdserver":"3.7.4","etcdcluster":"3.7.0","storage":"3.7.0"})";
 
 std::size_t count_of(bytes_view needle, bytes_view in) {
     std::size_t count = 0;

@@ -28,7 +28,9 @@ bytes check(bytes target, kv::error reading, const std::vector<kv::alarm_type>& 
 
 TEST_CASE("plain_routes: /version announces the API that clients know", "[etcd][routes]") {
     web_client client{"GET", "/version"};
-    CHECK(client.response() == R"(200 {"etcdserver":"3.5.21","etcdcluster":"3.5.0"})");
+    CHECK(
+        client.response() == R"(200 {"etcdserver":"3.7.4","etcdcluster":"3.7.0","storage":"3.7.0"})"
+    );
     CHECK(
         client.exchange->response()->fields ==
         name_values{{"content-type", "application/json"}, {"server", "Conclave"}}

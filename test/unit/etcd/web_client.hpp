@@ -61,7 +61,7 @@ public:
         return text;
     }
 
-    web_settings settings;
+    web_settings settings{.version = "3.7.4"};
     session_requests asked;
     std::unique_ptr<web_exchange> exchange;
 };

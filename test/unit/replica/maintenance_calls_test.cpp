@@ -284,4 +284,17 @@ TEST_CASE_METHOD(maintained_server, "range stream: it has the errors of Range", 
     );
 }
 
+TEST_CASE("maintenance: Status of an empty store has sizes and the fields of 3.6", "[replica]") {
+    core::settings configured;
+    configured.keys.announced_version = "3.8.12";
+    test::etcd_ensemble all{1, configured};
+    const auto status = all.must<kv::status_response>(kv::method::status, kv::empty_request{});
+    CHECK(status->version.value == "3.8.12");
+    CHECK(status->storage_version.value == "3.8.0");
+    CHECK(status->db_size > 0);
+    CHECK(status->db_size_in_use > 0);
+    CHECK(status->db_size_quota == configured.keys.quota);
+    CHECK_FALSE(status->downgrade_info.value().enabled);
+}
+
 } // namespace conclave::replica

@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <limits>
 
 #include "conclave/server_list.hpp"
 
@@ -17,9 +18,6 @@ namespace conclave::etcd {
 using kv::method;
 
 namespace {
-
-/// Clients look at the version to find out what the server can do.
-constexpr bytes_view announced_version = "3.5.21";
 
 bytes name_of(server_id member) {
     return fmt::format("server.{}", member.value);
@@ -128,9 +126,14 @@ void key_calls::on_members_changed(kv::call_id by, method how, bytes_view reques
 void key_calls::answer_status(kv::call_id for_whom) {
     const replica::ensemble_place place = host_.place();
     kv::status_response told;
-    told.version = {announced_version};
-    told.db_size = keys_.stored_size();
+    const bytes storage_version = kv::first_of_series(settings_.announced_version);
+    told.version = {settings_.announced_version};
+    told.storage_version = {storage_version};
+    told.downgrade_info.emplace();
+    told.db_size = shown_size(keys_.stored_size());
     told.db_size_in_use = told.db_size;
+    const bool has_quota = settings_.quota != std::numeric_limits<std::int64_t>::max();
+    told.db_size_quota = has_quota ? settings_.quota : -1;
     told.leader = place.is_serving() ? number_of(place.leader) : 0;
     told.raft_index = static_cast<std::uint64_t>(owner_.orders_finished_up_to().value);
     told.raft_applied_index = told.raft_index;

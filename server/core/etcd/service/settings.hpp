@@ -3,13 +3,26 @@
 
 #include "server/core/etcd/kv/watch/watch_streams.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <vector>
 
 namespace conclave::etcd {
 
+/// The newest release of etcd whose calls are all served. Clients refuse a server by this number,
+/// or choose features by it.
+inline constexpr bytes_view default_version = "3.7.4";
+
+/// Returns the size of the store as clients and metrics show it. etcd's file is never empty, so its
+/// tools divide by this number.
+[[nodiscard]] constexpr std::int64_t shown_size(std::int64_t stored_size) {
+    constexpr std::int64_t page_size = 4096;
+    return std::max(stored_size, page_size);
+}
+
 struct key_settings {
-    std::vector<bytes> client_urls; ///< where clients reach this server; empty: nowhere
+    bytes announced_version{default_version}; ///< MAJOR.MINOR.PATCH
+    std::vector<bytes> client_urls;           ///< where clients reach this server; empty: nowhere
     std::int64_t quota = std::int64_t{2} << 30U; ///< bytes of the keys with their history
     std::size_t request_size_max = 1'572'864;    ///< bytes
     /// Old revisions are removed when they are older than this; 0: never.

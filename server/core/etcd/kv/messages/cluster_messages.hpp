@@ -41,6 +41,21 @@ struct member_list_response {
     }
 };
 
+/// Returns "3.7.0" for "3.7.4". etcd gives its cluster and its storage such a version.
+[[nodiscard]] inline bytes first_of_series(bytes_view version) {
+    return bytes{version.substr(0, version.rfind('.'))} + ".0";
+}
+
+struct downgrade_state {
+    bool enabled{};
+    text_view target_version{};
+
+    static void fields(auto& archive, auto& message) {
+        archive(1, "enabled", message.enabled);
+        archive(2, "targetVersion", message.target_version);
+    }
+};
+
 struct status_response {
     std::optional<response_header> header{};
     text_view version{};
@@ -52,6 +67,9 @@ struct status_response {
     std::vector<text_view> errors{};
     std::int64_t db_size_in_use{};
     bool is_learner{};
+    text_view storage_version{};
+    std::int64_t db_size_quota{};
+    std::optional<downgrade_state> downgrade_info{};
 
     static void fields(auto& archive, auto& message) {
         archive(1, "header", message.header);
@@ -64,6 +82,9 @@ struct status_response {
         archive(8, "errors", message.errors);
         archive(9, "dbSizeInUse", message.db_size_in_use);
         archive(10, "isLearner", message.is_learner);
+        archive(11, "storageVersion", message.storage_version);
+        archive(12, "dbSizeQuota", message.db_size_quota);
+        archive(13, "downgradeInfo", message.downgrade_info);
     }
 };
 
