@@ -147,7 +147,7 @@ int finish_mirror(const mirror_order& order, const maintenance::data_place& into
 int run_mirror(int count, char** values) {
     mirror_order order;
     CLI::App command{
-        "Copy a running etcd (3.4 to 3.6) into a new data directory, with revisions, history, "
+        "Copy a running etcd (3.4 to 3.7) into a new data directory, with revisions, history, "
         "leases, users and roles, and follow its writes until a second command with --finish ends "
         "the copy. For an ensemble, run it on one server; the others start empty.",
         "conclaved mirror"};

@@ -43,7 +43,8 @@ def main():
             return SKIPPED
         for name in missing_programs():
             path = os.path.join(FOLDER, name)
-            subprocess.run(["go", "build", "-o", f"{path}.new", PACKAGES[name]], cwd=SOURCES, check=True, timeout=COMPILE_TIMEOUT_S)
+            command = ["go", "build", "-o", f"{path}.new", PACKAGES[name]]
+            subprocess.run(command, cwd=SOURCES, check=True, timeout=COMPILE_TIMEOUT_S)
             os.rename(f"{path}.new", path)  # last, so that it shows a complete build
     return 0
 

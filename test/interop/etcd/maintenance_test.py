@@ -64,7 +64,8 @@ class Snapshots(ServerCase):
         self.assertEqual({each["version"] for each in parts}, {"3.6.0"})
         self.assertNotIn(b"zookeeper", content)
         (self.scratch / "large.db").write_bytes(content + checksum)
-        self.assertEqual(json.loads(self.succeeds(run("etcdctl", "snapshot", "status", "-w=json", self.scratch / "large.db")))["revision"], 7)
+        status = self.succeeds(run("etcdctl", "snapshot", "status", "-w=json", self.scratch / "large.db"))
+        self.assertEqual(json.loads(status)["revision"], 7)
         self.assertIn("restored 6 keys", self.succeeds(self.restore(self.scratch / "large.db")[1]))
 
     def test_a_snapshot_has_a_long_deletion_that_was_finished_after_the_last_checkpoint(self):
@@ -96,7 +97,8 @@ class Snapshots(ServerCase):
             Client(server).put(b"/key")
             self.succeeds(etcdctl(server, "snapshot", "save", file))
             self.assertIn("as of revision 1000000002", self.succeeds(self.restore(file)[1]))
-            self.assertIn("as of revision 2", self.succeeds(run(self.conclaved, "import", file, self.make_conclave().data_directory)))
+            importing = run(self.conclaved, "import", file, self.make_conclave().data_directory)
+            self.assertIn("as of revision 2", self.succeeds(importing))
 
     def test_a_damaged_snapshot_is_refused(self):
         file = self.scratch / "saved.db"

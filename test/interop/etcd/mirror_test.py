@@ -131,9 +131,16 @@ class Mirror(ServerCase):
         for arguments in ([], [], ["--check"]):
             self.fails(run(self.conclaved, *arguments, configuration), "still running or was killed", 2)
 
+    def test_conclave_can_be_the_source(self):
+        server = self.make_conclave().start()
+        source = Client(server)
+        compacted = write_keys(source)
+        self.start_mirror(server.url)
+        source.put(b"/followed", lease=8)
+        self.assertEqual(observe(Client(self.finish()), compacted), observe(source, compacted))
+
     def test_mistakes_are_explained(self):
         self.fails(self.run_mirror(f"{LOOPBACK}:{free_port()}"), "Check the client URL")
-        self.fails(self.run_mirror(self.make_conclave().start().url), "The source must be etcd")
         self.fails(self.run_mirror(f"{LOOPBACK}:port"), "invalid endpoint", 2)
         self.fails(self.run_mirror(), "expected ENDPOINTS and DATADIR", 2)
         self.fails(self.run_mirror("--finish"), "cannot reach a mirror")

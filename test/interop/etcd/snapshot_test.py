@@ -113,7 +113,8 @@ class TheWayBack(SnapshotCase):
         conclave.kill()
 
         status = self.ask_etcdutl("snapshot", "status", file=file)
-        self.assertEqual((status["revision"], status["totalKey"], status["version"]), (seen["revision"], len(seen["keys"][-1]), "3.6.0"))
+        self.assertEqual((status["revision"], status["totalKey"], status["version"]),
+                         (seen["revision"], len(seen["keys"][-1]), "3.6.0"))
         for version in PROGRAMS:
             with self.subTest(version):
                 back = self.restore(version, file, names=names)
@@ -151,7 +152,8 @@ class TheWayBack(SnapshotCase):
         server = self.make_conclave().start()
         client = Client(server)
         for batch in range(3):
-            client.must("kv/txn", success=[{"request_put": {"key": b"/%d/%d" % (batch, n), "value": b"v" * 3600}} for n in range(100)])
+            puts = [{"request_put": {"key": b"/%d/%d" % (batch, n), "value": b"v" * 3600}} for n in range(100)]
+            client.must("kv/txn", success=puts)
         client.put(b"/large", b"x" * 1_400_000)
         file, keys = self.save(server), client.must("kv/range", **ALL_KEYS)["kvs"]
         for version in PROGRAMS:
