@@ -15,7 +15,7 @@ import harness
 from backup_test import BackupTest
 from ensembles import Ensemble, pause
 from harness import await_that, main
-from key_clients import Keys, Refused, keys_of, open_port
+from key_clients import Refused, keys_of, open_port
 from releases import program_of
 from steady_writers import ZnodeWriter
 
@@ -183,26 +183,34 @@ class ThreeServers(Programs):
         except Refused:
             return None
 
-    def test_the_first_write_waits_for_a_member_that_is_away(self):
-        open_port(*self.ensemble.nodes)
+    def test_the_first_write_waits_for_a_member_that_has_left_with_the_earlier_program(self):
+        for node in self.ensemble.nodes:
+            self.becomes_earlier(node)
         self.ensemble.start()
-        away = self.ensemble.followers()[0]
+        *upgraded, away = self.ensemble.nodes
+        for node in upgraded:
+            self.upgrade(node)
         away.kill()
-        leader = self.ensemble.leader()
-        await_that(lambda: self.is_refused(leader), "the loss of the member is noticed")
-        self.assert_says(leader.log(), f"refused member={self.ensemble.index(away) + 1}")
-        away.start()
-        client = keys_of(self, leader)
-        await_that(lambda: self.is_put(client), "the first write of an etcd client")
-        away.kill()
-        self.assertGreater(client.put(b"second", b"2"), 2)
+        await_that(lambda: any(self.ensemble.mode(node) == "leader" for node in upgraded), "an upgraded server leads")
+        for node in upgraded:
+            self.assert_not_capable(node)
+            self.assertEqual((self.status_of(node, "/health"), self.status_of(node, "/readyz")), (503, 200))
+        self.assert_says("".join(node.log() for node in upgraded), f"refused member={self.ensemble.index(away) + 1}")
 
-    def is_refused(self, node):
-        try:
-            Keys(node).put(b"early", b"1")
-        except Refused as refusal:
-            return "not capable" in str(refusal)
-        raise AssertionError("the first write was accepted without a member")
+        self.becomes_present(away)
+        away.start()
+        for node in upgraded:
+            await_that(lambda node=node: self.status_of(node, "/health") == 200, "the upgrade is noticed")
+        away.kill()
+        client = keys_of(self, upgraded[0])
+        client.put(b"first", b"1")
+        client.call("auth/role/add", name="first")
+
+    def status_of(self, node, path):
+        connection = keys_of(self, node).connection
+        connection.request("GET", path)
+        with connection.getresponse() as response:
+            return response.status
 
     def test_a_member_that_returns_with_the_earlier_program_is_told_to_upgrade(self):
         open_port(*self.ensemble.nodes)

@@ -26,6 +26,15 @@ history_row read_history(const rows::write_buffer& rows) {
     return *std::move(read);
 }
 
+/// Precondition: `read_history` accepts the row. Earlier releases and tools write no versions.
+member_versions read_versions(const rows::write_buffer& rows) {
+    jute::reader in{rows.get(rows::table::meta, history_key).value_or(bytes_view{})};
+    history_row skipped;
+    member_versions read;
+    in(skipped, read);
+    return in.ok() ? read : member_versions{};
+}
+
 } // namespace
 
 std::optional<history_row> decode_history_row(bytes_view encoded) {
@@ -42,6 +51,9 @@ bytes encode(const epoch_start& from) {
     jute::writer{out}(
         bytes_view{from.password_key.data(), from.password_key.size()}, from.boot, from.leader
     );
+    if (from.peer_version != 0) {
+        jute::writer{out}(from.peer_version);
+    }
     return out;
 }
 
@@ -54,6 +66,9 @@ std::optional<epoch_start> decode_epoch_start(bytes_view body) {
         return std::nullopt;
     }
     std::copy(key.begin(), key.end(), read.password_key.begin());
+    if (in.rest().size() >= sizeof read.peer_version) {
+        in(read.peer_version);
+    }
     return read;
 }
 
@@ -67,7 +82,7 @@ void diverged(zxid at, std::string_view what) {
 }
 
 applied_history::applied_history(rows::write_buffer& rows)
-    : rows_(rows), history_(read_history(rows)) {}
+    : rows_(rows), history_(read_history(rows)), versions_(read_versions(rows)) {}
 
 /// The key in the first EpochStart that an ensemble ever commits becomes its secret.
 bool applied_history::advance_to(const zab::entry& next) {
@@ -82,6 +97,9 @@ bool applied_history::advance_to(const zab::entry& next) {
             begin ? decode_epoch_start(begin->application) : std::nullopt;
         if (!start) {
             return false;
+        }
+        if (begin->founds) {
+            versions_.note_founder(start->peer_version);
         }
         if (history_.password_key.empty()) {
             history_.password_key.assign(start->password_key.begin(), start->password_key.end());
@@ -104,6 +122,12 @@ std::optional<secret> applied_history::password_key() const {
     secret key{};
     std::copy(history_.password_key.begin(), history_.password_key.end(), key.begin());
     return key;
+}
+
+void applied_history::save() {
+    bytes encoded;
+    jute::writer{encoded}(history_, versions_);
+    rows_.put(rows::table::meta, history_key, encoded);
 }
 
 void applied_history::save(const history_row& row) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "server/core/replica/history_row.hpp"
+#include "server/core/replica/member_versions.hpp"
 #include "server/core/rows/write_buffer.hpp"
 
 #include <conclave/identity.hpp>
@@ -17,6 +18,7 @@ struct epoch_start {
     secret password_key{};
     std::uint64_t boot{};
     server_id leader;
+    std::uint16_t peer_version{}; ///< the highest that the leader speaks; 0: not said
 
     friend bool operator==(const epoch_start&, const epoch_start&) = default;
 };
@@ -41,8 +43,15 @@ public:
     /// The members until an entry names them: the configuration does.
     void found(const zab::membership& founders);
 
-    /// Writes `row` into the rows, for the next checkpoint.
+    /// Writes the history and the versions into the rows, for the next checkpoint.
+    void save();
+
+    /// Writes `row` alone, for data that other servers will begin with.
     void save(const history_row& row);
+
+    [[nodiscard]] member_versions& versions() { return versions_; }
+
+    [[nodiscard]] const member_versions& versions() const { return versions_; }
 
     /// How far the history is applied, with the members at that place.
     [[nodiscard]] const zab::base_state& reached() const { return history_.applied; }
@@ -63,6 +72,7 @@ public:
 private:
     rows::write_buffer& rows_;
     history_row history_;
+    member_versions versions_;
 };
 
 } // namespace conclave::replica

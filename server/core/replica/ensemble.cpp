@@ -13,6 +13,7 @@ namespace conclave::replica {
 void replica::on_link_up(server_id peer, instant now, std::uint16_t version) {
     now_ = now;
     link_versions_[peer] = version;
+    history_.versions().note_link(peer, version);
     if (version >= 2) {
         port_.send(peer, encode_message(configured_members_message{settings_.ensemble}));
     }

@@ -85,11 +85,11 @@ void replica::start(instant now) {
     recovery_.reset();
     check_storage();
     check_beginning();
-    core_->start(
-        now.monotonic,
-        now.wall_ms,
-        encode(epoch_start{settings_.fresh_password_key, settings_.boot, settings_.self})
-    );
+    epoch_start own{settings_.fresh_password_key, settings_.boot, settings_.self};
+    if (settings_.tells_version) {
+        own.peer_version = peer_version_max;
+    }
+    core_->start(now.monotonic, now.wall_ms, encode(own));
 }
 
 void replica::on_persisted(zab::operation_id operation, instant now) {
@@ -200,7 +200,7 @@ void replica::start_checkpoint_if_due() {
     for (service* each : services_) {
         each->save();
     }
-    history_.save(history_.row());
+    history_.save();
     pending_.checkpoint = rows_.freeze();
 }
 

@@ -61,6 +61,8 @@ struct settings {
     /// Every quorum has the data that the ensemble begins with, so its first election need not wait
     /// for the other voters.
     bool bootstraps_at_once = false;
+    /// Its EpochStart names its version. Tests clear this to found an ensemble as earlier releases.
+    bool tells_version = true;
     checkpoint_settings checkpoint;
     flow_limits flow;
     turn_limits turns;

@@ -82,6 +82,7 @@ void key_world::configure(core::settings& of) const {
     if (clients_.empty()) {
         return;
     }
+    of.tells_version = !plan_.is_upgrade;
     of.keys.steps_at_once = plan_.steps_at_once;
     of.keys.sweep_pause = std::chrono::milliseconds{plan_.steps_at_once % 2};
     of.keys.client_urls = {fmt::format("http://host-{}:2379", of.self.value)};

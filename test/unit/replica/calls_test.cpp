@@ -237,8 +237,13 @@ TEST_CASE("calls: any server takes writes and shows them at once", "[replica][ca
     }
 }
 
-TEST_CASE("calls: the first write needs all members", "[replica][calls][ensemble]") {
-    replica_ensemble all{3};
+TEST_CASE(
+    "calls: the first write of an earlier ensemble needs the version of each member",
+    "[replica][calls][ensemble]"
+) {
+    core::settings earlier;
+    earlier.tells_version = false;
+    replica_ensemble all{3, earlier};
     all.start(1);
     all.start(2);
     const std::uint32_t leader = all.elect();

@@ -145,7 +145,11 @@ void key_calls::begin_alarm_call(const kv::call& what) {
         std::erase_if(raised.alarms, [&](const kv::alarm_member& each) {
             return asked->alarm != alarm_type::none && each.alarm != asked->alarm;
         });
-        return answer(what.id, kv::encode(raised));
+        answer(what.id, kv::encode(raised));
+        if (what.user == kv::server_caller && owner_.awaits_upgrade()) {
+            output_.back().end = kv::error::not_capable; // for /health
+        }
+        return;
     }
     // The first order about an alarm excludes earlier versions, so none is given in vain.
     const bool ends_quota_alarm = asked->alarm == alarm_type::no_space && owner_.quota_.has_alarm();

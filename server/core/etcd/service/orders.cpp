@@ -128,7 +128,8 @@ decision service::decide(const replica::write_request& asked) {
     }
     const bool begins_access =
         kv::rules_of(what) >= kv::rules_of_access && !keys_.access().has_begun();
-    if ((begins_access && !do_all_members_know(what)) || (!keys_.is_active() && !begin_keys())) {
+    if ((begins_access && !do_all_members_know(peer_version_of_access, "users and alarms")) ||
+        (!keys_.is_active() && !begin_keys())) {
         return verdict::not_capable;
     }
     switch (quota_.admit({what, body, host_.place().newest}, orders_finished_up_to())) {
@@ -175,31 +176,48 @@ result<zab::membership, verdict> service::plan_members(const replica::write_requ
     return unexpected{verdict::no_quorum};
 }
 
-bool service::do_all_members_know(method what) {
+/// A member that is away counts with the version that it has shown last. If it returns with an
+/// earlier one than the state needs, the others refuse its link (`peer_version_needed`).
+std::optional<server_id> service::find_member_before(std::uint16_t version) const {
     for (const server_id each : host_.members().servers()) {
-        if (!host_.has_version(each, peer_version_of(what))) {
-            complaints_.line(
-                std::chrono::steady_clock::time_point{now_.monotonic},
-                log_level::info,
-                "write of an etcd client refused member={} reason=\"the first {} needs all members "
-                "to be connected and to run a version with {}\"",
-                each.value,
-                what == method::begin ? "write" : "change of users, roles or alarms",
-                what == method::begin ? "the etcd API" : "these"
-            );
-            return false;
+        const std::uint16_t assumed = settings_.has_no_earlier_members
+                                          ? replica::peer_version_max
+                                          : host_.history().versions().of(each);
+        if (host_.version_of(each).value_or(assumed) < version) {
+            return each;
         }
     }
-    return true;
+    return std::nullopt;
+}
+
+bool service::do_all_members_know(std::uint16_t version, bytes_view feature) {
+    const std::optional<server_id> earlier = find_member_before(version);
+    if (earlier) {
+        complaints_.line(
+            std::chrono::steady_clock::time_point{now_.monotonic},
+            log_level::info,
+            "write of an etcd client refused member={} reason=\"the member has not shown a version "
+            "with {}: upgrade and start it, or remove it\"",
+            earlier->value,
+            feature
+        );
+    }
+    return !earlier;
+}
+
+/// True while every write fails with `not_capable`, as far as this server knows.
+bool service::awaits_upgrade() const {
+    return host_.place().is_serving() && !has_begun_keys() &&
+           find_member_before(peer_version_of_keys);
 }
 
 /// The first write of an etcd client is a step that versions without this API cannot follow. So the
-/// leader takes it only if all members are connected and know the API.
+/// leader takes it only if all members know the API.
 bool service::begin_keys() {
     if (keys_begun_in_ == host_.place().current) {
         return true;
     }
-    if (!do_all_members_know(method::begin)) {
+    if (!do_all_members_know(peer_version_of_keys, "the etcd API")) {
         return false;
     }
     log(log_level::info, "etcd API in use: earlier versions cannot join this ensemble any more");

@@ -155,7 +155,9 @@ private:
     [[nodiscard]] decision decide(const replica::write_request& asked);
     [[nodiscard]] result<zab::membership, verdict> plan_members(const replica::write_request& asked
     );
-    [[nodiscard]] bool do_all_members_know(kv::method what);
+    [[nodiscard]] std::optional<server_id> find_member_before(std::uint16_t version) const;
+    [[nodiscard]] bool do_all_members_know(std::uint16_t version, bytes_view feature);
+    [[nodiscard]] bool awaits_upgrade() const;
     [[nodiscard]] bool begin_keys();
     void propose_order(kv::method what, bytes_view request);
     [[nodiscard]] bool takes(const zab::entry& committed) const override;

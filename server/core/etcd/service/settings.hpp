@@ -30,6 +30,8 @@ struct key_settings {
     std::int64_t compaction_revision_count = 0; ///< or when there are more than this; 0: never
     kv::watch_settings watches;
     bool reconfig_enabled = false; ///< etcd clients may change the members
+    /// No earlier release can be a member, so no write waits for the version of one that is away.
+    bool has_no_earlier_members = false;
     std::chrono::milliseconds token_time_to_live{300'000};
     bool lists_members_without_login = false;
     /// Bytes of memory for calls of Lock and Election from which on no more may wait.
