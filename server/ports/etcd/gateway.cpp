@@ -1,8 +1,11 @@
 #include "server/ports/etcd/gateway.hpp"
 
+#include "server/core/etcd/kv/messages/answer_size.hpp"
 #include "server/ports/etcd/gateway_exchange.hpp"
 #include "server/ports/etcd/gateway_stream.hpp"
 #include "server/ports/etcd/web_refusal.hpp"
+
+#include <conclave/log_line.hpp>
 
 #include <algorithm>
 #include <array>
@@ -57,6 +60,14 @@ public:
         on_call_ended(what.to.stream);
         if (*what.end != kv::error::none) {
             return fail(grpc_status_of(*what.end, method().what));
+        }
+        if (answer_.size() > kv::default_answer_size_max) { // it is converted in one go
+            log(log_level::warning,
+                "answer to an etcd client refused size_bytes={} reason=\"the limit for JSON is {} "
+                "bytes: read fewer keys at once, or use gRPC\"",
+                std::exchange(answer_, {}).size(),
+                kv::default_answer_size_max);
+            return fail(grpc_status_of(kv::error::request_too_large));
         }
         count_end(kv::grpc_code::ok);
         bytes json;

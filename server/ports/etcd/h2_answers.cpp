@@ -48,6 +48,10 @@ void h2_session::deliver(kv::call_output what, session_requests& into) {
         if (of != nullptr && std::exchange(of->is_delayed, false)) {
             set_deadline(*of, std::min(of->asked_deadline, now_ + call_timeout));
         }
+    } else if (what.delay == kv::delay_news::under_way) {
+        if (of != nullptr && of->deadline != time_point::max()) {
+            set_deadline(*of, of->asked_deadline);
+        }
     } else if (of != nullptr && of->exchange != nullptr) {
         of->exchange->deliver(std::move(what), requests_);
         send_web(*of);

@@ -49,8 +49,9 @@ void http1_session::deliver(kv::call_output what, session_requests& into) {
     if (exchange_ != nullptr && exchange_of(what.to.stream) == stream_) {
         if (what.delay != kv::delay_news::none) {
             if (exchange_->time_limit() == call_timeout) { // else it is the client's
-                const bool waits = what.delay == kv::delay_news::begins;
-                deadline_ = waits ? time_point::max() : now_ + call_timeout;
+                const bool is_limited = what.delay == kv::delay_news::ends;
+                deadline_ = is_limited ? now_ + call_timeout : time_point::max();
+                is_read_under_way_ = what.delay == kv::delay_news::under_way;
             }
         } else {
             exchange_->deliver(std::move(what), into);
@@ -269,6 +270,7 @@ void http1_session::write_body(bytes& to, std::size_t size_max) {
 void http1_session::end_exchange() {
     exchange_.reset();
     deadline_ = time_point::max();
+    is_read_under_way_ = false;
     if (!keeps_alive_) {
         is_finished_ = true;
         input_.clear();
@@ -307,7 +309,7 @@ bool http1_session::is_busy() const {
 }
 
 bool http1_session::has_deadline() const {
-    return deadline_ != time_point::max() || (is_stopping_ && !is_over()) ||
+    return deadline_ != time_point::max() || is_read_under_way_ || (is_stopping_ && !is_over()) ||
            (exchange_ == nullptr && !is_finished_ && !lacks_input_);
 }
 

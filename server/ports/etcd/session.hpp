@@ -39,7 +39,7 @@ struct session_requests {
 };
 
 /// etcd gives up a call of one request and one answer after this time: 5 s, and twice its election
-/// timeout. Its client may ask for less.
+/// timeout. Its client may ask for less. A read that has begun has only its client's deadline.
 inline constexpr std::chrono::seconds call_timeout{7};
 
 /// About the memory of a lease renewal that waits for the leader. It counts as a request.

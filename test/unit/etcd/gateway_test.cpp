@@ -1,6 +1,8 @@
+#include "server/core/etcd/kv/messages/answer_size.hpp"
 #include "server/core/etcd/kv/messages/kv_messages.hpp"
 #include "server/core/etcd/kv/messages/lease_messages.hpp"
 #include "server/core/etcd/kv/messages/watch_messages.hpp"
+#include "test/support/log_capture.hpp"
 #include "test/unit/etcd/web_client.hpp"
 
 #include <catch2/catch.hpp>
@@ -286,6 +288,17 @@ TEST_CASE("gateway: streams end when the server stops and answers do not", "[etc
     web_client put = post("/v3/kv/put", "{}");
     put.exchange->stop(put.asked);
     CHECK(put.response() == "none");
+}
+
+TEST_CASE("gateway: an answer above the usual limit is refused and logged", "[etcd][gateway]") {
+    const test::log_capture logged;
+    web_client client{"POST", "/v3/kv/range", {}, "{}"};
+    bytes answer(kv::default_answer_size_max + 1, '\0');
+    client.exchange->deliver(
+        {{1, web_client::stream}, std::move(answer), nullptr, kv::error::none}, client.asked
+    );
+    CHECK_THAT(client.response(), Catch::Contains("request is too large"));
+    CHECK(test::log_capture::count("answer to an etcd client refused") == 1);
 }
 
 } // namespace conclave::etcd

@@ -165,6 +165,22 @@ TEST_CASE("h2: a call that is given up while it waits frees its request", "[h2]"
     CHECK(pair.asked.gone.empty());
 }
 
+TEST_CASE("h2: only the deadline of its client ends a read that is under way", "[h2]") {
+    h2_pair pair;
+    const std::uint32_t read =
+        pair.client.call("/etcdserverpb.KV/Range", as_message("a"), {{"grpc-timeout", "60S"}});
+    pair.run();
+    pair.server.deliver(
+        {{1, read}, {}, nullptr, std::nullopt, kv::delay_news::under_way}, pair.asked
+    );
+    pair.server.on_time(pair.now += 59s, pair.asked);
+    pair.run();
+    CHECK_FALSE(pair.client.answer_to(read).is_closed);
+    pair.server.on_time(pair.now += 1s, pair.asked);
+    pair.run();
+    CHECK(pair.client.answer_to(read).is_closed);
+}
+
 TEST_CASE("h2: a call that waits for its client to read is late only once that stops", "[h2]") {
     h2_pair pair{{.output_size_max = 1'000, .web = {}}, 0};
     const std::uint32_t slow = pair.client.call(put, as_message("a"));

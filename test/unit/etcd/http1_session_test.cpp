@@ -290,6 +290,20 @@ TEST_CASE(
     CHECK(client.output().starts_with("HTTP/1.1 503"));
 }
 
+TEST_CASE("http1_session: a read that is under way has no time limit", "[etcd][http1]") {
+    web_connection client;
+    client.send(post_request("/v3/kv/range", "{}"));
+    const kv::call_id call{1, client.asked.calls.back().stream};
+    client.session.deliver(
+        {call, {}, nullptr, std::nullopt, kv::delay_news::under_way}, client.asked
+    );
+    client.session.on_time(client.now + 1h, client.asked);
+    CHECK(client.session.has_deadline()); // a client that has closed its side gets the answer
+    client.answer();
+    CHECK(client.output().starts_with("HTTP/1.1 200"));
+    CHECK_FALSE(client.session.has_deadline());
+}
+
 TEST_CASE("http1_session: a closed connection gives up its call", "[etcd][http1]") {
     web_connection client;
     client.send(post_request("/v3/watch", "{}"));

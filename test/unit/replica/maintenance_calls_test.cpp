@@ -1,7 +1,9 @@
 #include "server/core/etcd/kv/messages/kv_messages.hpp"
 #include "server/core/etcd/kv/messages/lease_messages.hpp"
 #include "server/core/etcd/kv/messages/maintenance_messages.hpp"
+#include "test/support/log_capture.hpp"
 #include "test/support/replica_driver.hpp"
+#include "test/unit/replica/etcd_ensemble.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -273,6 +275,79 @@ TEST_CASE_METHOD(
         reads.take_output(output);
     }
     CHECK(output.size() == 20);
+}
+
+namespace {
+
+/// Reads of 3 MB in small steps, with a usual limit of 500 kB.
+struct long_reads : maintained_server {
+    explicit long_reads(std::size_t range_size_max = 5'000'000)
+        : reads{server->server().etcd().keys(), ample.turns, 10, 1, {500'000, range_size_max}} {
+        put_several_parts();
+    }
+
+    void begin(kv::call_id as) { reads.begin({as, method::range, kv::encode(all_keys)}, {}); }
+
+    std::vector<kv::call_output> finish() {
+        std::vector<kv::call_output> output;
+        while (reads.has_work()) {
+            reads.work({});
+            reads.take_output(output);
+        }
+        return output;
+    }
+
+    ample_turns ample;
+    etcd::key_reads reads;
+};
+
+} // namespace
+
+TEST_CASE_METHOD(long_reads, "reads: a long one is reported once as under way", "[maintenance]") {
+    begin({1, 1});
+    begin({2, 1});
+    reads.forget({2, 1});
+    std::vector<kv::call_output> news;
+    reads.take_news(news);
+    reads.take_news(news);
+    REQUIRE(news.size() == 1);
+    CHECK(news.front().to == kv::call_id{1, 1});
+    CHECK(news.front().delay == kv::delay_news::under_way);
+}
+
+TEST_CASE_METHOD(long_reads, "reads: Ranges pass the usual limit one by one", "[maintenance]") {
+    begin({1, 1});
+    begin({2, 1});
+    std::vector<kv::call_output> output;
+    std::vector<int> rounds;
+    for (int round = 0; reads.has_work(); ++round) {
+        reads.work({});
+        reads.take_output(output);
+        rounds.resize(output.size(), round);
+    }
+    REQUIRE(output.size() == 2);
+    CHECK(output.front().message.size() > 3'000'000);
+    CHECK(output.back().message == output.front().message);
+    CHECK(rounds.back() > rounds.front() * 3 / 2);
+}
+
+TEST_CASE_METHOD(
+    long_reads, "reads: a connection holds one unread answer above the usual limit", "[maintenance]"
+) {
+    begin({1, 1});
+    begin({1, 3});
+    const std::vector<kv::call_output> output = finish();
+    REQUIRE(output.size() == 2);
+    CHECK(output.front().end == kv::error::none);
+    CHECK(output.back().end == kv::error::too_many_requests);
+}
+
+TEST_CASE("reads: a Range above its own limit is refused and logged", "[maintenance]") {
+    long_reads limited{2'000'000};
+    const test::log_capture logged;
+    limited.begin({1, 1});
+    CHECK(limited.finish().at(0).end == kv::error::request_too_large);
+    CHECK(test::log_capture::count("answer to an etcd client refused") == 1);
 }
 
 TEST_CASE_METHOD(maintained_server, "range stream: it has the errors of Range", "[maintenance]") {

@@ -7,6 +7,8 @@
 #include "server/core/etcd/service/service.hpp"
 #include "server/core/zab/core.hpp"
 
+#include <conclave/log_line.hpp>
+
 #include <algorithm>
 #include <iterator>
 #include <utility>
@@ -212,6 +214,7 @@ void key_calls::take_output(std::vector<kv::call_output>& into) {
         into.push_back(std::move(each));
     }
     output_.clear();
+    reads_.take_news(into); // after the news that their delay has ended
     deliver_inner_output(into);
     if (delayed_.has_running()) {
         for (const kv::call_output& each : std::span{into}.subspan(std::min(first, into.size()))) {
@@ -259,6 +262,14 @@ std::size_t key_calls::on_finished_order(finished_order what, time_point now) {
 
 void key_calls::answer_order(finished_order& what) {
     constexpr std::size_t copied_size_max = std::size_t{1} << 20U;
+    if (what.result.is_answer_too_large) {
+        log(log_level::warning,
+            "answer to an etcd client refused method={} reason=\"it exceeds {} bytes; the write "
+            "has "
+            "taken effect\"",
+            kv::describe(what.what).name(),
+            kv::default_answer_size_max);
+    }
     if (what.result.failed != kv::error::none) {
         end(what.from, what.result.failed);
     } else if (what.is_physical && keys_.has_to_sweep()) {

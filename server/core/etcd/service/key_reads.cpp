@@ -5,6 +5,8 @@
 #include "server/core/replica/containment.hpp"
 #include "server/core/rows/steps.hpp"
 
+#include <conclave/log_line.hpp>
+
 #include <algorithm>
 #include <iterator>
 #include <utility>
@@ -53,7 +55,9 @@ void key_reads::try_read(
     if (denied != kv::error::none) {
         return answers_.push_back({what.id, {}, nullptr, denied});
     }
-    kv::reading begun{keys_, what.what, what.request, as};
+    const std::size_t size_max =
+        what.what == kv::method::range ? limits_.range_size_max : limits_.usual_size_max;
+    kv::reading begun{keys_, what.what, what.request, as, size_max};
     if (what.what == kv::method::lease_leases || what.what == kv::method::lease_time_to_live) {
         begun.set_lease_context(what.user, known_fields);
     }
@@ -72,6 +76,9 @@ void key_reads::try_read(
     const bytes_view key = describe().key.substr(0, key_size_max);
     of.running.push_back({what.id, std::move(begun), bytes{key}});
     ++running_count_;
+    if (!is_inner(what.id)) {
+        unreported_.push_back(what.id);
+    }
     review(what.id.connection);
 }
 
@@ -134,7 +141,7 @@ bool key_reads::continue_one(lane& of) {
     const bool may_add_large =
         large_count_ < large_count_max && std::ranges::none_of(of.running, &running_read::is_large);
     const auto next = std::ranges::find_if(of.running, [&](const running_read& each) {
-        return each.is_large || each.what.size() < small_size_max || may_add_large;
+        return may_continue(each, may_add_large);
     });
     if (next == of.running.end()) {
         return false;
@@ -142,6 +149,20 @@ bool key_reads::continue_one(lane& of) {
     if (!next->is_large && next->what.size() >= small_size_max) {
         next->is_large = true;
         ++large_count_;
+    }
+    if (!next->is_huge && next->what.size() > limits_.usual_size_max) {
+        // It must not wait for its client to read: it would keep the place of a large read.
+        if (of.unsent_size > limits_.usual_size_max) {
+            refuse(
+                next->from,
+                next->key,
+                kv::error::too_many_requests,
+                "its connection has not read another very large answer yet"
+            );
+            end_running(of, next);
+            return true;
+        }
+        next->is_huge = has_huge_ = true;
     }
     if (advance(next->from, next->what, [&] { return kv::call_summary{next->key, false}; })) {
         end_running(of, next);
@@ -151,7 +172,24 @@ bool key_reads::continue_one(lane& of) {
     return true;
 }
 
+bool key_reads::may_continue(const running_read& which, bool may_add_large) const {
+    const std::size_t size = which.what.size();
+    return (which.is_large || size < small_size_max || may_add_large) &&
+           (which.is_huge || size <= limits_.usual_size_max || !has_huge_);
+}
+
+/// Needs no limit for its rate: each line follows the work for a very large answer.
+void key_reads::refuse(kv::call_id of, bytes_view key, kv::error why, bytes_view reason) {
+    log(log_level::warning,
+        "answer to an etcd client refused key=\"{}\" reason=\"{}\"",
+        kv::key_text(key),
+        reason);
+    answers_.push_back({of, {}, nullptr, why});
+}
+
 void key_reads::end_running(lane& of, std::list<running_read>::iterator which) {
+    std::erase(unreported_, which->from);
+    has_huge_ = has_huge_ && !which->is_huge;
     large_count_ -= which->is_large ? 1 : 0;
     --running_count_;
     of.running.erase(which);
@@ -170,6 +208,15 @@ bool key_reads::advance(kv::call_id of, kv::reading& read, call_turns::describer
         return false;
     }
     const kv::error failed = read.failed();
+    if (failed == kv::error::request_too_large) {
+        const bytes reason = fmt::format(
+            "a Range may return {} bytes, another call {}: read fewer keys at once",
+            limits_.range_size_max,
+            limits_.usual_size_max
+        );
+        refuse(of, describe().key, failed, reason);
+        return true;
+    }
     answers_.push_back(
         {of, failed == kv::error::none ? read.take_answer() : bytes{}, nullptr, failed}
     );
@@ -244,6 +291,13 @@ void key_reads::take_output(std::vector<kv::call_output>& into) {
     std::move(answers_.begin(), answers_.end(), std::back_inserter(into));
     answers_.clear();
     untaken_size_ = 0;
+}
+
+void key_reads::take_news(std::vector<kv::call_output>& into) {
+    for (const kv::call_id each : unreported_) {
+        into.push_back({each, {}, nullptr, std::nullopt, kv::delay_news::under_way});
+    }
+    unreported_.clear();
 }
 
 std::size_t key_reads::waiting_size_of(std::uint32_t connection) const {

@@ -14,11 +14,17 @@
 
 namespace conclave::etcd {
 
+/// Bytes of one answer.
+struct answer_limits {
+    std::size_t usual_size_max = kv::default_answer_size_max;
+    std::size_t range_size_max = kv::range_answer_size_max; ///< for one Range at a time
+};
+
 /// A read waits for a barrier, so that it sees every write that was acknowledged before it, then
 /// for the turn of its connection. A short one is answered at once, and long ones in parts.
 ///
-/// Answers need memory. So only a few may grow large at a time, and no read begins while its
-/// connection has too many unsent answers.
+/// Answers need memory. So only a few may grow large at a time, only one of them beyond the usual
+/// limit, and no read begins while its connection has too many unsent answers.
 ///
 /// Invariant: a read is in one of these places.
 /// Owner: the service; core thread only.
@@ -29,12 +35,14 @@ public:
         const kv::state& keys,
         call_turns& turns,
         std::size_t steps_at_once,
-        std::size_t unsent_size_max
+        std::size_t unsent_size_max,
+        answer_limits limits = {}
     )
         : keys_(keys)
         , turns_(turns)
         , steps_at_once_(steps_at_once)
-        , unsent_size_max_(unsent_size_max) {}
+        , unsent_size_max_(unsent_size_max)
+        , limits_(limits) {}
 
     /// The read waits for the next barrier.
     void await_barrier(const kv::call& what);
@@ -65,6 +73,9 @@ public:
     void forget(kv::call_id which);
 
     void take_output(std::vector<kv::call_output>& into);
+
+    /// Reports the reads that have begun to run since the last time, and have not ended.
+    void take_news(std::vector<kv::call_output>& into);
 
     /// Bytes of the requests that wait for a barrier.
     [[nodiscard]] std::size_t waiting_size() const { return waiting_size_; }
@@ -101,6 +112,7 @@ private:
         kv::reading what;
         bytes key; ///< its first bytes, for the profile and the budgets
         bool is_large = false;
+        bool is_huge = false; ///< it has passed the usual limit
     };
 
     /// The reads and the answers of one connection.
@@ -118,6 +130,8 @@ private:
     void add_waiting(read_queue lane::*to, const kv::call& what, bytes_view known_fields);
     void take_turn(std::uint32_t connection, lane& of, const kv::response_header& as);
     [[nodiscard]] bool continue_one(lane& of);
+    [[nodiscard]] bool may_continue(const running_read& which, bool may_add_large) const;
+    void refuse(kv::call_id of, bytes_view key, kv::error why, bytes_view reason);
     void end_running(lane& of, std::list<running_read>::iterator which);
     [[nodiscard]] bool advance(kv::call_id of, kv::reading& read, call_turns::describer describe);
 
@@ -135,6 +149,7 @@ private:
     call_turns& turns_;
     std::size_t steps_at_once_;
     std::size_t unsent_size_max_;
+    answer_limits limits_;
 
     std::vector<waiting_read> unasked_;
     std::map<std::uint64_t, std::vector<waiting_read>> asked_; ///< by the token of their barrier
@@ -144,6 +159,8 @@ private:
     std::vector<std::uint32_t> turn_order_; ///< of the connections that may have work
     std::size_t running_count_ = 0;
     std::size_t large_count_ = 0;
+    bool has_huge_ = false;
+    std::vector<kv::call_id> unreported_; ///< of the running reads
 
     std::vector<kv::call_output> answers_;
     std::size_t untaken_size_ = 0; ///< of `answers_`

@@ -9,6 +9,14 @@
 
 namespace conclave::kv {
 
+/// An answer that is larger fails with `request_too_large`. If it is the answer to a write, the
+/// write has taken effect.
+inline constexpr std::size_t default_answer_size_max = std::size_t{512} << 20U;
+
+/// The answer to a Range may be as large as a message that gRPC's clients take. Unlike that to a
+/// Txn, it cannot hold more than is stored.
+inline constexpr std::size_t range_answer_size_max = (std::size_t{2} << 30U) - 1;
+
 /// The service makes the answer to a read only while its connection has few unsent ones. For that,
 /// the network reports each last message of a call that has at least so many bytes as sent, once
 /// the connection has room for more.

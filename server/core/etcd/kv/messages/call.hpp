@@ -42,8 +42,8 @@ struct call {
 };
 
 /// While a call waits for a budget, or for the end of a compaction, the server must not give it up
-/// as late.
-enum class delay_news : std::uint8_t { none, begins, ends };
+/// as late. Neither must it give up a read that is `under_way`: its client would only repeat it.
+enum class delay_news : std::uint8_t { none, begins, ends, under_way };
 
 struct call_output {
     call_id to;

@@ -78,6 +78,7 @@ bool execution::work(std::size_t& steps) {
     limit_answer();
     if (is_finished && is_answer_too_large_ && outcome_.failed == error::none) {
         outcome_.failed = error::request_too_large;
+        outcome_.is_answer_too_large = true;
     }
     return is_finished;
 }

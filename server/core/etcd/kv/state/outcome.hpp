@@ -1,6 +1,7 @@
 /// The result of an order.
 #pragma once
 
+#include "server/core/etcd/kv/messages/answer_size.hpp"
 #include "server/core/etcd/kv/messages/error.hpp"
 #include "server/core/etcd/kv/state/lease_table.hpp"
 
@@ -10,16 +11,13 @@
 
 namespace conclave::kv {
 
-/// An answer that is larger fails with `request_too_large`. If it is the answer to a write, the
-/// write has taken effect.
-inline constexpr std::size_t default_answer_size_max = std::size_t{512} << 20U;
-
 struct outcome {
     error failed = error::none;
     bytes answer; ///< the response without its header, if it was asked for
     std::optional<granted_lease> granted;
     std::optional<lease_id> revoked;
-    std::optional<lease_id> spared; ///< the caller had no right to revoke it
+    std::optional<lease_id> spared;   ///< the caller had no right to revoke it
+    bool is_answer_too_large = false; ///< it has failed for that reason alone
 };
 
 } // namespace conclave::kv
