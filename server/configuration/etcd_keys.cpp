@@ -11,9 +11,6 @@ using namespace rules;
 
 namespace {
 
-/// A record of the log holds a request of an etcd client, and something more.
-constexpr std::int64_t request_size_max = (std::int64_t{2} << 20) - 8'192;
-
 key_rule compaction_mode(std::string name, bool& by_revision) {
     return custom(
                std::move(name),
@@ -96,8 +93,13 @@ key_topic etcd_keys(draft& into) {
          "Maximum size in bytes of all keys and values with their history. A write that would "
          "exceed it raises the alarm NOSPACE: then only reads, deletions and compactions are "
          "possible. 0: the default; -1: no limit."},
-        {number("etcd.maxRequestBytes", service.request_size_max, 1'024, request_size_max),
-         "Maximum size in bytes of a request that changes keys. At most 2088960."},
+        {number("etcd.maxRequestBytes", service.request_size_max, 1'024, kv::write_size_ceiling),
+         "Maximum size in bytes of a request that changes keys. At most 33554432. Other clients "
+         "wait while a large one is written. After the first one above 2088960, release 0.2.0 "
+         "cannot join the ensemble."},
+        {number("etcd.maxTxnOps", service.txn_operation_count_max, 1, kv::operation_count_ceiling),
+         "Maximum number of comparisons in a transaction, and of operations on each of its "
+         "branches. At most 100000. Other clients wait while a large one is checked."},
         {compaction_mode("etcd.autoCompactionMode", etcd.compacts_by_revision),
          "The unit of etcd.autoCompactionRetention. periodic: a time; revision: a number of "
          "revisions."},

@@ -2,6 +2,8 @@
 
 #include "server/daemon/tls_settings.hpp"
 
+#include <algorithm>
+
 namespace conclave {
 
 namespace {
@@ -35,6 +37,11 @@ etcd::endpoint_settings make_etcd_settings(const configuration::settings& config
     made.sessions.web.version = configured.core.keys.announced_version;
     made.sessions.web.message_size_max =
         configured.core.keys.request_size_max + message_overhead_max;
+    // A client may send as many of the largest requests at once as with the default limit.
+    constexpr std::size_t large_request_count = 32;
+    std::size_t& input_size_max = made.sessions.input_size_max;
+    input_size_max =
+        std::max(input_size_max, large_request_count * made.sessions.web.message_size_max);
     return made;
 }
 

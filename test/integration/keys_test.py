@@ -7,6 +7,7 @@ Killed servers, damaged disks, snapshots for other servers, backups and restored
 import json
 import os
 import random
+import shutil
 import unittest
 
 import harness
@@ -21,6 +22,11 @@ try:
     import lmdb
 except ImportError:
     lmdb = None
+
+try:
+    import grpc
+except ImportError:
+    grpc = None
 
 # Small enough that segments are filled, checkpoints are written and old segments are purged all the time.
 BUSY_STORAGE = {"preAllocSize": 1, "checkpointSizeInKb": 256, "checkpointIntervalMs": 200, "logRetentionInKb": 0}
@@ -176,6 +182,51 @@ class OfAnEnsemble(harness.TestCase):
         stream = Stream(node.settings["admin.serverPort"], "/v1/watch/app?recursive", {"Last-Event-ID": hex(first)})
         self.addCleanup(stream.close)
         self.assertEqual(stream.next()[1]["path"], "/app/b")
+
+
+@unittest.skipIf(grpc is None, "needs python3-grpcio")
+class LargestRequests(BackupTest):
+    """In gRPC, because a debug build takes too long for so much JSON."""
+
+    KEY = b"\x0a\x01a"
+    VALUE = os.urandom((32 << 20) - 8)
+    PUT = KEY + b"\x12\xf8\xff\xff\x0f" + VALUE   # 32 MiB
+
+    def call(self, node, method, request):
+        """The answer, or the text of the error. A call that a busy machine has made late is repeated."""
+        options = [("grpc.max_receive_message_length", -1), ("grpc.enable_http_proxy", 0)]
+        with grpc.insecure_channel(f"{harness.LOOPBACK}:{node.settings['etcd.clientPort']}", options) as channel:
+            for _ in range(5):
+                try:
+                    return channel.unary_unary("/etcdserverpb.KV/" + method)(request, harness.WAIT_S, wait_for_ready=True)
+                except grpc.RpcError as error:
+                    if error.code() != grpc.StatusCode.UNAVAILABLE:
+                        return error.details().encode()
+        raise AssertionError(f"{method} timed out 5 times")
+
+    def assert_holds_value(self, node):
+        self.assertTrue(self.VALUE in self.call(node, "Range", self.KEY))
+
+    def test_a_request_of_32_mib_passes_links_logs_and_backups(self):
+        ensemble = Ensemble(self, {"4lw.commands.whitelist": "*", "logRetentionInKb": 0, "checkpointIntervalMs": 200})
+        asked, saved, emptied = ensemble.nodes
+        open_port(*ensemble.nodes)
+        asked.settings["etcd.maxRequestBytes"] = len(self.PUT)
+        saved.settings.update(self.settings())
+        ensemble.start()
+
+        self.assertEqual(self.call(asked, "Put", self.PUT + self.KEY), b"etcdserver: request is too large")
+        self.call(asked, "Put", self.PUT)
+        self.assert_holds_value(saved)
+
+        emptied.stop()
+        shutil.rmtree(emptied.own_directory)
+        self.assert_holds_value(emptied.start())
+
+        self.take(saved)
+        restored = self.restored()[0]
+        open_port(restored)
+        self.assert_holds_value(restored.start())
 
 
 class Doctor(harness.TestCase):

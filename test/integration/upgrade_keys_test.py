@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """From release 0.2.0 to this program, and back at any time: upgrade_keys_test.py CONCLAVED
 
-Both store the same formats, for znodes and for keys.
+Both store the same formats, for znodes and for keys. Only a request above 2 MiB ends the way back.
 """
 
 import base64
@@ -17,7 +17,7 @@ import harness
 from backup_test import BackupTest, tree_of
 from ensembles import Ensemble
 from harness import await_that, main
-from key_clients import Keys, Refused, keys_of, open_port
+from key_clients import Keys, Refused, keys_of, open_port, to_json
 from releases import program_of
 from steady_writers import KeyWriters, ZnodeWriter
 
@@ -184,6 +184,27 @@ class ThreeServers(Versions):
             revisions = {key: record.mod for key, record in keys_of(self, node).read().items()}
             self.assertEqual({key: revisions.get(key) for key in writers[1].acknowledged}, writers[1].acknowledged)
             self.assertFalse([name for name in os.listdir(node.own_directory) if ".damaged-" in name])
+
+    def test_a_large_request_waits_for_the_last_upgrade_and_ends_the_way_back(self):
+        *upgraded, last = self.ensemble.nodes
+        for node in upgraded:
+            node.settings.update({"etcd.maxRequestBytes": 32 << 20, "etcd.maxTxnOps": 1000})
+            self.replace(node, self.present)
+        await_that(lambda: self.accepts_put(upgraded[0]), "the first write of an etcd client")
+        client, large = keys_of(self, upgraded[0]), b"x" * 2_100_000
+        client.call("kv/txn", success=[{"requestPut": to_json({"key": b"%d" % each})} for each in range(1000)])
+        self.assertEqual(keys_of(self, last).read(), client.read())
+        with self.assertRaisesRegex(Refused, "not capable"):
+            client.put(b"large", large)
+
+        self.replace(last, self.present)
+        client.put(b"large", large)
+        self.assertEqual([len(keys_of(self, node).values()[b"large"]) for node in self.ensemble.nodes], [len(large)] * 3)
+
+        last.stop()
+        last.binary = self.earlier
+        last.launch()
+        last.await_log("upgrade that server")
 
     def test_this_version_takes_the_state_from_the_earlier_one(self):
         self.assert_catches_up(self.present)

@@ -73,7 +73,7 @@ void replica::on_message(server_id from, peer_message message) {
 }
 
 std::uint16_t replica::peer_version_needed() const {
-    std::uint16_t needed = peer_version_min;
+    std::uint16_t needed = std::max(peer_version_min, history_.versions().required());
     for (const service* each : services_) {
         needed = std::max(needed, each->peer_version_needed());
     }

@@ -37,7 +37,7 @@ enum class checkpoint_state { current, behind, running };
 
 /// Port: implemented by `service_port`, and by a fake in tests. Returned references stay valid and
 /// current as long as the host lives. While the log is replayed, only the facts,
-/// `request_checkpoint` and `audit` may be used. Core thread only.
+/// `request_checkpoint`, `require_version` and `audit` may be used. Core thread only.
 class host {
 public:
     virtual ~host() = default;
@@ -132,6 +132,9 @@ public:
 
     /// Of the protocol between servers. Nothing if there is no link to the member.
     [[nodiscard]] virtual std::optional<std::uint16_t> version_of(server_id member) const = 0;
+
+    /// Servers of an earlier version get no new link from now on, also after a restart.
+    virtual void require_version(std::uint16_t version) = 0;
 
     [[nodiscard]] virtual bool is_caught_up(server_id follower) const = 0;
 

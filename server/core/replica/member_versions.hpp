@@ -24,6 +24,11 @@ public:
         shown_.push_back({peer, version});
     }
 
+    /// The log holds an entry that only this version and later ones can take.
+    void require(std::uint16_t version) { required_ = std::max(required_, version); }
+
+    [[nodiscard]] std::uint16_t required() const { return required_; }
+
     /// Returns the version of the last link with the member. One that never had a link counts as
     /// being as new as the founder.
     [[nodiscard]] std::uint16_t of(server_id member) const {
@@ -31,7 +36,9 @@ public:
         return found != shown_.end() ? found->version : of_founder_;
     }
 
-    static void fields(auto& archive, auto& record) { archive(record.of_founder_, record.shown_); }
+    static void fields(auto& archive, auto& record) {
+        archive(record.of_founder_, record.required_, record.shown_);
+    }
 
 private:
     struct shown {
@@ -42,6 +49,7 @@ private:
     };
 
     std::uint16_t of_founder_ = 0;
+    std::uint16_t required_ = 0;
     std::vector<shown> shown_; ///< one for each server id at most
 };
 

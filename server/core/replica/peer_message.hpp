@@ -144,9 +144,10 @@ struct report_message {
 
 /// Of the protocol between servers, which a handshake agrees on for each link. Version 2 has added
 /// `configured_members_message`; version 3 the writes of etcd clients, the messages about leases
-/// and `report_message`; version 4 the orders of `kv::rules_of_access`, and the caller of an order.
+/// and `report_message`; version 4 the orders of `kv::rules_of_access`, and the caller of an order;
+/// version 5 large orders.
 inline constexpr std::uint16_t peer_version_min = 1;
-inline constexpr std::uint16_t peer_version_max = 4;
+inline constexpr std::uint16_t peer_version_max = 5;
 
 using peer_message = std::variant<
     zab::message,

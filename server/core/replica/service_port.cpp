@@ -157,6 +157,10 @@ std::optional<std::uint16_t> service_port::version_of(server_id member) const {
     return link == replica_.link_versions_.end() ? std::nullopt : std::optional{link->second};
 }
 
+void service_port::require_version(std::uint16_t version) {
+    replica_.history_.versions().require(version);
+}
+
 bool service_port::is_caught_up(server_id follower) const {
     return replica_.core_->is_caught_up(follower);
 }

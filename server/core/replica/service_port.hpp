@@ -43,6 +43,7 @@ public:
     void request_checkpoint() override;
     [[nodiscard]] const zab::membership_state& members() const override;
     [[nodiscard]] std::optional<std::uint16_t> version_of(server_id member) const override;
+    void require_version(std::uint16_t version) override;
     [[nodiscard]] bool is_caught_up(server_id follower) const override;
     [[nodiscard]] bool can_change_members() const override;
     [[nodiscard]] std::optional<zab::membership> with_quorum(zab::membership next) const override;

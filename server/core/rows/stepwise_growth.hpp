@@ -5,6 +5,8 @@
 
 #include <conclave/types.hpp>
 
+#include <algorithm>
+
 namespace conclave::rows {
 
 /// A string of 64 MB takes tens of milliseconds to double. This class moves it in steps, before it
@@ -13,6 +15,7 @@ class stepwise_growth {
 public:
     /// Makes room for what one turn can append. The text must not change until this returns true.
     [[nodiscard]] bool make_room(bytes& text, std::size_t& steps) {
+        const std::size_t room_size = std::clamp(text.size() / 2, room_size_min, room_size_max);
         if (text.size() < small_size_max || text.capacity() - text.size() >= room_size) {
             return true;
         }
@@ -33,7 +36,8 @@ public:
 
 private:
     static constexpr std::size_t small_size_max = std::size_t{512} << 10U;
-    static constexpr std::size_t room_size = std::size_t{4} << 20U;
+    static constexpr std::size_t room_size_min = std::size_t{4} << 20U;
+    static constexpr std::size_t room_size_max = std::size_t{36} << 20U; ///< for the largest value
 
     bytes larger_;
 };

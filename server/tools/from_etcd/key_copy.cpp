@@ -1,7 +1,9 @@
 #include "server/tools/from_etcd/key_copy.hpp"
 
+#include "server/core/etcd/kv/messages/examination.hpp"
 #include "server/core/etcd/kv/messages/kv_messages.hpp"
 #include "server/core/etcd/kv/messages/lease_messages.hpp"
+#include "server/core/etcd/kv/state/call_summary.hpp"
 #include "server/core/etcd/kv/state/steps.hpp"
 
 #include <conclave/text.hpp>
@@ -94,6 +96,33 @@ void key_copy::add_leases(const lease_times& all) {
             "keys are attached to the lease {:x}, which etcd has lost. As in etcd, they do not "
             "expire: etcdctl lease revoke deletes them",
             each.value
+        ));
+    }
+}
+
+void key_copy::note_large_values() {
+    constexpr std::size_t named_count_max = 5;
+    constexpr std::size_t other_fields_size = 32;
+    std::size_t count = 0;
+    std::size_t largest_size = 0;
+    std::string names;
+    kv::key_table{rows_}.for_each({}, [&](bytes_view key, const kv::key_row& row) {
+        const std::size_t size = key.size() + row.record().value_size + other_fields_size;
+        if (size > kv::write_size_max && !row.is_deleted()) {
+            largest_size = std::max(largest_size, size);
+            if (++count <= named_count_max) {
+                names += (names.empty() ? "" : ", ") + kv::key_text(key);
+            }
+        }
+        return true;
+    });
+    if (count != 0) {
+        note(fmt::format(
+            "clients need etcd.maxRequestBytes={} or more to write the values of these keys "
+            "again: {}{}",
+            largest_size,
+            names,
+            count > named_count_max ? fmt::format(" and {} more", count - named_count_max) : ""
         ));
     }
 }

@@ -45,6 +45,9 @@ public:
     /// The same for a write that must succeed. `subject` names it in the error.
     void apply(kv::method what, bytes_view request, std::string_view subject);
 
+    /// Adds a note if a client could not put some of the values again with the default limit.
+    void note_large_values();
+
     /// Adds a sentence for the report.
     void note(std::string sentence) { notes_.push_back(std::move(sentence)); }
 

@@ -88,6 +88,7 @@ void new_directory::flush() {
 std::string new_directory::finish(secret_origin origin) {
     keys().compact(keys().state().compacted()); // removes the rows that it has left
     keys().state().save();
+    keys().note_large_values();
     std::string report;
     zxid last;
     {

@@ -88,8 +88,9 @@ TEST_CASE("etcd keys: a value that cannot work is refused with a reason", "[etcd
     );
     CHECK_THAT(complaint_about("etcd.secureClientPort=9\n"), Contains("ssl.keyStore.location"));
     CHECK_THAT(
-        complaint_about("etcd.maxRequestBytes=10000000\n"), Contains("etcd.maxRequestBytes")
+        complaint_about("etcd.maxRequestBytes=33554433\n"), Contains("etcd.maxRequestBytes")
     );
+    CHECK_THAT(complaint_about("etcd.maxTxnOps=100001\n"), Contains("etcd.maxTxnOps"));
     CHECK_THAT(complaint_about("etcd.heartbeatInterval=100\n"), Contains("no such setting"));
 }
 

@@ -64,4 +64,18 @@ TEST_CASE_METHOD(copy_in_memory, "key_copy: a key whose lease is lost stays", "[
     CHECK_THAT(copy.notes().at(0), Catch::Contains("lease ab"));
 }
 
+TEST_CASE_METHOD(
+    copy_in_memory, "key_copy: values above the default limit are named", "[migration]"
+) {
+    const bytes large(3'000'000, 'x');
+    copy.add(put, {"shrunk", 2, 2, 1, large});
+    copy.add(put, {"shrunk", 2, 3, 2, "x"});
+    copy.note_large_values();
+    CHECK(copy.notes().empty());
+    copy.add(put, {"large", 4, 4, 1, large});
+    copy.note_large_values();
+    CHECK_THAT(copy.notes().at(0), Catch::Contains("etcd.maxRequestBytes=3000037"));
+    CHECK_THAT(copy.notes().at(0), Catch::EndsWith("again: large"));
+}
+
 } // namespace conclave::migration

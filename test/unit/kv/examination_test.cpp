@@ -4,6 +4,8 @@
 
 #include <catch2/catch.hpp>
 
+#include <deque>
+
 namespace conclave::kv {
 
 namespace {
@@ -134,6 +136,39 @@ TEST_CASE("examination: a Txn has at most 16384 operations on all levels", "[kv]
     CHECK(objection_to(most) == error::none);
     most.push_back(range("a"));
     CHECK(objection_to(most) == error::too_many_operations);
+}
+
+TEST_CASE("examination: the limit of operations can be raised", "[kv][examination]") {
+    const auto objection_with = [](std::size_t count, std::size_t count_max) {
+        std::deque<bytes> keys;
+        txn_request asked;
+        while (keys.size() < count) {
+            asked.success.push_back(txn({put(keys.emplace_back(std::to_string(keys.size())))}));
+        }
+        return examine(method::txn, encode(asked), write_size_ceiling, count_max).objection;
+    };
+    CHECK(objection_with(19'999, 20'000) == error::none);
+    CHECK(objection_with(20'000, 20'000) == error::too_many_operations);
+}
+
+TEST_CASE("examination: a large Txn has few long keys and comparisons", "[kv][examination]") {
+    const auto objection_if_large = [](bytes_view encoded) {
+        return examine(method::txn, encoded, write_size_ceiling, operation_count_ceiling).objection;
+    };
+    const bytes first(1'500'000, 'a');
+    const bytes second(1'500'000, 'b');
+    CHECK(objection_if_large(encode(txn_request{{}, {put(first)}, {}})) == error::none);
+    CHECK(
+        objection_if_large(encode(txn_request{{}, {put(first), put(second)}, {}})) ==
+        error::request_too_large
+    );
+
+    txn_request inner;
+    inner.compare.resize(90'000, with_key<compare>("a"));
+    const bytes one = encode(txn_request{{}, {{inner}}, {}});
+    const bytes five = one + one + one + one + one; // protobuf joins their lists
+    CHECK(objection_if_large(five) == error::none);
+    CHECK(objection_if_large(five + one) == error::too_many_operations);
 }
 
 TEST_CASE("examination: an operation without content is refused", "[kv][examination]") {

@@ -147,7 +147,7 @@ TEST_CASE("peer intruder: a bad frame ends the link and reaches nobody", "[net][
         CHECK(captured.count("reason=\"it sent a damaged frame\"") == 1);
     }
     SECTION("too long") {
-        peer.send(on_the_wire("good") + bytes("\x01\x00\x00\x05", 4) + "xxxx");
+        peer.send(on_the_wire("good") + bytes("\x02\x40\x00\x05", 4) + "xxxx");
         REQUIRE(loop.await([&] { return two.network->counters().bad_lengths == 1; }));
         CHECK(captured.count("a frame with an invalid length") == 1);
     }

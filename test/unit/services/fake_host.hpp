@@ -183,6 +183,8 @@ private:
         return versions.contains(member) ? std::optional{versions.at(member)} : std::nullopt;
     }
 
+    void require_version(std::uint16_t version) override { history_.versions().require(version); }
+
     [[nodiscard]] bool is_caught_up(server_id /*follower*/) const override { return true; }
 
     [[nodiscard]] bool can_change_members() const override { return false; }

@@ -87,8 +87,10 @@ void key_calls::dispatch(const kv::call& what, time_point now) {
 }
 
 void key_calls::begin_key_call(const kv::call& what) {
+    const std::size_t count_max =
+        is_inner(what.id) ? kv::operation_count_max : settings_.txn_operation_count_max;
     const kv::examined_request found =
-        kv::examine(what.what, what.request, settings_.request_size_max);
+        kv::examine(what.what, what.request, settings_.request_size_max, count_max);
     if (found.objection != kv::error::none) {
         return end(what.id, found.objection);
     }

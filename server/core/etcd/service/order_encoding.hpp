@@ -18,8 +18,17 @@ inline constexpr std::uint16_t peer_version_of_keys = 3;
 /// The first version with their users and roles.
 inline constexpr std::uint16_t peer_version_of_access = 4;
 
+/// The first version whose log and frames take every request up to `kv::write_size_ceiling`.
+inline constexpr std::uint16_t peer_version_of_large_orders = 5;
+
+/// Bytes of a request that certainly fit into a record of the log of earlier versions.
+inline constexpr std::size_t small_order_size_max = (std::size_t{2} << 20U) - 8'192;
+
 /// The first version of the protocol between servers that knows the write.
-[[nodiscard]] constexpr std::uint16_t peer_version_of(kv::method what) {
+[[nodiscard]] constexpr std::uint16_t peer_version_of(kv::method what, bytes_view request) {
+    if (request.size() > small_order_size_max) {
+        return peer_version_of_large_orders;
+    }
     return kv::rules_of(what) >= kv::rules_of_access ? peer_version_of_access
                                                      : peer_version_of_keys;
 }

@@ -11,6 +11,7 @@
 #include <conclave/assert.hpp>
 #include <conclave/log_line.hpp>
 
+#include <algorithm>
 #include <bit>
 #include <limits>
 #include <utility>
@@ -31,6 +32,12 @@ bool is_physical(const kv::order& what) {
     }
     const auto asked = kv::decode<kv::compaction_request>(what.request);
     return asked && asked->physical;
+}
+
+/// The member that was asked has checked the limits, which may be higher than those of this one.
+bool needs_space(method what, bytes_view request) {
+    return kv::examine(what, request, kv::write_size_ceiling, kv::operation_count_ceiling)
+        .needs_space;
 }
 
 kv::lease_id lease_revoked_by(bytes_view request) {
@@ -54,7 +61,7 @@ void service::submit_order(kv::call_id from, method what, bytes_view user, bytes
         return calls_.end(from, kv::error::no_space);
     }
     if (host_.place().is_following &&
-        host_.lacks_version(host_.place().leader, peer_version_of(what))) {
+        host_.lacks_version(host_.place().leader, peer_version_of(what, request))) {
         return calls_.end(from, kv::error::not_capable);
     }
     replica::own_write write;
@@ -72,8 +79,7 @@ bool service::refuses_order(kv::method what, bytes_view request) const {
     const bool enables_compaction =
         is_full && what == kv::method::put && request.size() <= small_put_size_max &&
         keys_.compacted() == keys_.revision() && host_.write_count() == 0;
-    const bool is_growth = is_full && !enables_compaction &&
-                           kv::examine(what, request, settings_.request_size_max).needs_space;
+    const bool is_growth = is_full && !enables_compaction && needs_space(what, request);
     return is_growth || !host_.has_room_for(request.size());
 }
 
@@ -88,8 +94,8 @@ void service::forget_orders(bool is_new_epoch) {
         if (is_new_epoch && each.client == 0) {
             return true;
         }
-        const bool is_unknown =
-            host_.lacks_version(host_.place().leader, peer_version_of(method_of(each.request)));
+        const std::uint16_t needed = peer_version_of(method_of(each.request), each.request.body);
+        const bool is_unknown = host_.lacks_version(host_.place().leader, needed);
         if (is_unknown) {
             calls_.end(call_of(each), kv::error::not_capable);
         }
@@ -126,11 +132,18 @@ decision service::decide(const replica::write_request& asked) {
     if (what == method::set_alarm && calls_.disarms_quota_alarm(body)) {
         return verdict::alarm_disarmed;
     }
+    const bool is_large = body.size() > small_order_size_max;
+    if (is_large && !do_all_members_know(peer_version_of_large_orders, "large requests")) {
+        return verdict::not_capable;
+    }
     const bool begins_access =
         kv::rules_of(what) >= kv::rules_of_access && !keys_.access().has_begun();
     if ((begins_access && !do_all_members_know(peer_version_of_access, "users and alarms")) ||
         (!keys_.is_active() && !begin_keys())) {
         return verdict::not_capable;
+    }
+    if (escapes_alarm(what, body)) {
+        return verdict::meets_alarm;
     }
     switch (quota_.admit({what, body, host_.place().newest}, orders_finished_up_to())) {
     case key_quota::admission::exceeds_quota:
@@ -140,10 +153,30 @@ decision service::decide(const replica::write_request& asked) {
     case key_quota::admission::admitted:
         break;
     }
+    if (is_large) {
+        exclude_small_logs();
+    }
     if (what == method::lease_revoke) {
         calls_.mark_closing(*proposed_revocations_.insert(lease_revoked_by(body)));
     }
     return kv::order{kv::rules_of(what), what, caller_of(asked.request), body};
+}
+
+/// True for a Txn with a put that a stored NOSPACE would not stop (`alarm_table::objection_to`).
+bool service::escapes_alarm(method what, bytes_view request) const {
+    const std::vector<kv::alarm_member>& raised = keys_.alarms();
+    return std::ranges::count(raised, kv::alarm_type::no_space, &kv::alarm_member::alarm) != 0 &&
+           !kv::examine(what, request).needs_space && needs_space(what, request);
+}
+
+/// A member of an earlier version would stop at a large order, also one that it catches up with.
+void service::exclude_small_logs() {
+    if (host_.history().versions().required() < peer_version_of_large_orders) {
+        log(log_level::info,
+            "etcd requests above {} bytes in use: release 0.2.0 cannot join any more",
+            small_order_size_max);
+        host_.require_version(peer_version_of_large_orders);
+    }
 }
 
 /// The members also hold the znodes, and rights on keys say nothing about those. So an etcd client
@@ -276,6 +309,9 @@ void service::apply_order(const zab::entry& committed, const kv::order& what, kv
         proposed_revocations_.extract(lease_revoked_by(what.request));
     }
     quota_.on_order(what);
+    if (what.request.size() > small_order_size_max) {
+        exclude_small_logs();
+    }
     // At the start no client waits.
     const std::size_t granted = !has_started ? rows::unlimited_steps : settings_.steps_at_once;
     std::size_t steps = granted;

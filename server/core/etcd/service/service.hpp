@@ -153,6 +153,8 @@ private:
     [[nodiscard]] bool changes_members(const replica::forwarded_request& request) const override;
     [[nodiscard]] bool prepare(const replica::write_request& asked) override;
     [[nodiscard]] decision decide(const replica::write_request& asked);
+    [[nodiscard]] bool escapes_alarm(kv::method what, bytes_view request) const;
+    void exclude_small_logs();
     [[nodiscard]] result<zab::membership, verdict> plan_members(const replica::write_request& asked
     );
     [[nodiscard]] std::optional<server_id> find_member_before(std::uint16_t version) const;

@@ -1,6 +1,7 @@
 /// The settings of the service for etcd clients.
 #pragma once
 
+#include "server/core/etcd/kv/messages/examination.hpp"
 #include "server/core/etcd/kv/watch/watch_streams.hpp"
 
 #include <algorithm>
@@ -23,8 +24,9 @@ inline constexpr bytes_view default_version = "3.7.4";
 struct key_settings {
     bytes announced_version{default_version}; ///< MAJOR.MINOR.PATCH
     std::vector<bytes> client_urls;           ///< where clients reach this server; empty: nowhere
-    std::int64_t quota = std::int64_t{2} << 30U; ///< bytes of the keys with their history
-    std::size_t request_size_max = 1'572'864;    ///< bytes
+    std::int64_t quota = std::int64_t{2} << 30U;       ///< bytes of the keys with their history
+    std::size_t request_size_max = kv::write_size_max; ///< bytes
+    std::size_t txn_operation_count_max = kv::operation_count_max; ///< on each branch
     /// Old revisions are removed when they are older than this; 0: never.
     std::chrono::milliseconds compaction_period{0};
     std::int64_t compaction_revision_count = 0; ///< or when there are more than this; 0: never

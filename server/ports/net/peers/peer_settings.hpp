@@ -27,8 +27,10 @@ struct peer_endpoint {
 
 /// Bounds of what peers may cost, and the times that are waited for them.
 struct peer_limits {
-    /// Payload of a frame, in octets. The same on all servers: a larger one ends the link.
-    std::size_t frame_size_max = std::size_t{16} << 20U;
+    /// Payload of a frame, in bytes. The same on all servers: a larger one ends the link. It
+    /// holds a batch and the largest request of an etcd client, whatever this server's own limit
+    /// is.
+    std::size_t frame_size_max = std::size_t{36} << 20U;
     /// Unsent octets of a link from which on the sender should wait for `on_writable`.
     std::size_t queue_soft_size = std::size_t{1} << 20U;
     /// Unsent octets of a link with which it is dropped.

@@ -2,24 +2,22 @@
 
 #include "server/core/etcd/kv/messages/txn_parts.hpp"
 
-#include <algorithm>
-#include <iterator>
+#include <set>
+#include <utility>
 
 namespace conclave::kv {
 
 namespace {
 
-/// In ascending order, each once.
-using key_set = std::vector<bytes_view>;
+using key_set = std::set<bytes_view>;
 
+/// Moves the smaller set, because a branch may unite its keys with those of 100,000 Txns in it.
 key_set united(key_set left, key_set right) {
-    if (left.empty() || right.empty()) {
-        return left.empty() ? std::move(right) : std::move(left);
+    if (left.size() < right.size()) {
+        left.swap(right);
     }
-    key_set all;
-    all.reserve(left.size() + right.size());
-    std::set_union(left.begin(), left.end(), right.begin(), right.end(), std::back_inserter(all));
-    return all;
+    left.merge(right);
+    return left;
 }
 
 struct deletion {
@@ -28,7 +26,7 @@ struct deletion {
 
     /// It takes "\0" literally, so that a deletion from a key on meets none.
     [[nodiscard]] bool meets(const key_set& keys) const {
-        const auto first = std::lower_bound(keys.begin(), keys.end(), key);
+        const auto first = keys.lower_bound(key);
         return first != keys.end() && (range_end.empty() ? *first == key : *first < range_end);
     }
 };
@@ -69,16 +67,13 @@ branch_changes changes_of(bytes_view txn, txn_part branch, int depth) {
         }
         const encoded_operation read = read_operation(content, depth);
         if (const auto* put = std::get_if<put_request>(&read.request)) {
-            changes.puts.push_back(put->key);
+            changes.has_duplicates |= !changes.puts.insert(put->key).second;
         } else if (const auto* range = std::get_if<delete_range_request>(&read.request)) {
             deletions.push_back({range->key, range->range_end});
         } else if (!read.txns.empty()) {
             nested.push_back(read.txns.front());
         }
     });
-    std::sort(changes.puts.begin(), changes.puts.end());
-    changes.has_duplicates =
-        std::adjacent_find(changes.puts.begin(), changes.puts.end()) != changes.puts.end();
     // From the last to the first: a deletion meets only the puts of Txns after its own.
     for (auto each = nested.rbegin(); each != nested.rend() && !changes.has_duplicates; ++each) {
         add_nested(changes, *each, depth + 2);

@@ -14,6 +14,14 @@ namespace {
 
 constexpr std::int64_t lease_ttl_max = 9'000'000'000; ///< seconds
 
+// Only a request of more than 2.5 MiB can reach the following bounds.
+
+/// All comparisons of a Txn, with those of Txns inside it. A decoded one takes about 100 bytes.
+constexpr std::size_t compare_total_max = std::size_t{1} << 19U;
+
+/// Bytes of the long keys that a Txn puts. They may share one row, which each put writes whole.
+constexpr std::size_t long_keys_size_max = std::size_t{5} << 19U;
+
 template <class Enumeration>
 bool is_known(Enumeration value) {
     const auto number = static_cast<std::int32_t>(value);
@@ -68,7 +76,12 @@ error check(const role_grant_request& grant) {
 class txn_check {
 public:
     /// @throws protozero::exception unless it is a Txn
-    explicit txn_check(bytes_view txn) : objection_(check_txn(txn, operation_count_max, 0)) {
+    txn_check(bytes_view txn, std::size_t count_max)
+        : total_max_(std::max(operation_total_max, 2 * count_max))
+        , objection_(check_txn(txn, count_max, 0)) {
+        if (objection_ == error::none && long_keys_size_ > long_keys_size_max) {
+            objection_ = error::request_too_large;
+        }
         if (objection_ == error::none && put_count_ + deletion_count_ > 1 && has_duplicates(txn)) {
             objection_ = error::duplicate_key;
         }
@@ -109,14 +122,17 @@ private:
         return *std::max_element(counts.begin(), counts.end());
     }
 
-    static error check_compare(bytes_view encoded, int depth) {
+    error check_compare(bytes_view encoded, int depth) {
+        if (++compare_count_ > compare_total_max) {
+            return error::too_many_operations;
+        }
         compare read;
         wire::read_message({encoded.data(), encoded.size()}, read, depth + 1);
         return read.key.empty() ? error::empty_key : error::none;
     }
 
     error check_operation(bytes_view encoded, std::size_t room, int depth) {
-        if (++operation_count_ > operation_total_max) {
+        if (++operation_count_ > total_max_) {
             return error::too_many_operations;
         }
         const encoded_operation read = read_operation(encoded, depth);
@@ -127,6 +143,7 @@ private:
         }
         if (const auto* put = std::get_if<put_request>(&read.request)) {
             ++put_count_;
+            long_keys_size_ += put->key.size() >= long_key_size ? put->key.size() : 0;
             return check(*put);
         }
         if (const auto* deletion = std::get_if<delete_range_request>(&read.request)) {
@@ -139,6 +156,9 @@ private:
         return error::key_not_found; // an operation without content
     }
 
+    std::size_t total_max_;
+    std::size_t compare_count_ = 0;
+    std::size_t long_keys_size_ = 0;
     std::size_t operation_count_ = 0;
     std::size_t range_count_ = 0;
     std::size_t serializable_count_ = 0;
@@ -160,15 +180,15 @@ examined_request examine_range(bytes_view request) {
                 : examined_request{error::malformed_request, true};
 }
 
-examined_request examine_txn(bytes_view request) {
+examined_request examine_txn(bytes_view request, std::size_t count_max) {
     try {
-        return txn_check{request}.result();
+        return txn_check{request, count_max}.result();
     } catch (const protozero::exception&) {
         return {error::malformed_request};
     }
 }
 
-examined_request examine_content(method what, bytes_view request) {
+examined_request examine_content(method what, bytes_view request, std::size_t count_max) {
     switch (what) {
     case method::range:
         return examine_range(request);
@@ -177,7 +197,7 @@ examined_request examine_content(method what, bytes_view request) {
     case method::delete_range:
         return examine_message<delete_range_request>(request, {});
     case method::txn:
-        return examine_txn(request);
+        return examine_txn(request, count_max);
     case method::compact:
         return examine_message<compaction_request>(request, {});
     case method::lease_grant:
@@ -193,8 +213,9 @@ examined_request examine_content(method what, bytes_view request) {
 
 } // namespace
 
-examined_request examine(method what, bytes_view request, std::size_t size_max) {
-    examined_request result = examine_content(what, request);
+examined_request
+examine(method what, bytes_view request, std::size_t size_max, std::size_t count_max) {
+    examined_request result = examine_content(what, request, count_max);
     // Last, as in etcd. A read does not get into the log, so that it may be larger.
     if (result.objection == error::none && !result.is_read && request.size() > size_max) {
         result.objection = error::request_too_large;

@@ -5,6 +5,9 @@
 
 namespace conclave::kv {
 
+/// Keys of that size or more may share a row of the state (`key_table`).
+inline constexpr std::size_t long_key_size = 480;
+
 /// All keys from `key` up to and without `range_end`, in byte order. An empty `range_end` means the
 /// key alone, and a single zero byte all keys from `key` on. A view of both.
 class key_range {

@@ -59,6 +59,8 @@ error alarm_table::objection_to(const order& what) const {
     if (has(alarm_type::corrupt)) {
         return error::corrupt;
     }
+    // The default limits belong to the rules of the order. A Txn beyond them may pass here, as in
+    // earlier releases, so the leader refuses it.
     return examine(what.what, what.request).needs_space ? error::no_space : error::none;
 }
 

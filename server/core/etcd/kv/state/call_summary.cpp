@@ -287,7 +287,8 @@ bool is_audited(method what, const call_summary& summary) {
 std::vector<audited_action>
 audited_actions(method what, bytes_view request, std::optional<bytes_view> answer) {
     if (what != method::txn ||
-        examine(what, request, std::numeric_limits<std::int32_t>::max()).objection != error::none) {
+        examine(what, request, std::numeric_limits<std::int32_t>::max(), operation_count_ceiling)
+                .objection != error::none) {
         try {
             return {{what, audit_target(what, request, answer.value_or(""))}};
         } catch (const protozero::exception&) {

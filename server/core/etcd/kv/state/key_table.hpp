@@ -1,6 +1,7 @@
 /// The keys that exist, and those whose deletion is still in the history.
 #pragma once
 
+#include "server/core/etcd/kv/messages/key_range.hpp"
 #include "server/core/etcd/kv/state/key_row.hpp"
 #include "server/core/rows/write_buffer.hpp"
 
@@ -22,7 +23,7 @@ namespace conclave::kv {
 class key_table {
 public:
     /// Keys of that size or more may share a row.
-    static constexpr std::size_t long_key_size = 480;
+    static constexpr std::size_t long_key_size = kv::long_key_size;
 
     /// Bytes of a row that several keys share. A single key may have more.
     static constexpr std::size_t shared_row_size_max = std::size_t{256} << 10U;
