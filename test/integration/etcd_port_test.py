@@ -19,7 +19,7 @@ import urllib.request
 import harness
 from certificates import Authority
 from h2_client import (CONTINUATION, DATA, END_HEADERS, END_STREAM, GOAWAY, HEADERS, PING, PREFACE, RST_STREAM,
-                       SETTINGS, Client, call_head, field, frame)
+                       SETTINGS, Client, call_head, call_with_gzip, field, frame)
 from harness import LOOPBACK, TestCase, await_that, free_port, is_instrumented
 
 PUT, WATCH = b"/etcdserverpb.KV/Put", b"/etcdserverpb.Watch/Watch"
@@ -121,6 +121,16 @@ class Protocols(EtcdPort):
         client = self.client(port)
         client.send(frame(PING, payload=b"12345678"))
         self.assertEqual(client.await_frame(PING), b"12345678")
+
+    def test_calls_with_gzip_that_arrive_together_are_all_answered(self):
+        _, port = self.serve()
+        client = self.client(port)
+        put = b"\n\1a\x12\x80\x80\x20" + bytes(1 << 19)  # a value of 512 KiB
+        streams = range(1, 100, 2)
+        client.send(*(call_with_gzip(each, PUT, put) for each in streams))
+        for _ in streams:
+            client.await_frame(DATA)
+        self.assertIn('"version":50', etcdctl(port, "get", "a", "--keys-only", "-w", "json"))
 
     def test_the_preface_may_come_byte_by_byte(self):
         _, port = self.serve()

@@ -1,5 +1,6 @@
 """The frames of HTTP/2, written and read by hand, so that they can also be wrong."""
 
+import gzip
 import socket
 import struct
 import time
@@ -31,6 +32,13 @@ def call_head(path, *more):
     return b"".join([field(b":method", b"POST"), field(b":scheme", b"http"), field(b":path", path),
                      field(b":authority", b"test"), field(b"content-type", b"application/grpc"),
                      field(b"te", b"trailers"), *more])
+
+
+def call_with_gzip(stream, path, content):
+    """The frames of a whole call, whose message must fit one frame when it is packed."""
+    packed = b"\x01" + message(gzip.compress(content))[1:]
+    return frame(HEADERS, END_HEADERS, stream, call_head(path, field(b"grpc-encoding", b"gzip"))) + \
+        frame(DATA, END_STREAM, stream, packed)
 
 
 class Client:

@@ -15,7 +15,7 @@ conclave_unit_test(log USES conclave-log conclave-test-support)
 conclave_unit_test(store USES conclave-store)
 conclave_unit_test(tls USES conclave-tls conclave-test-support)
 conclave_unit_test(net USES conclave-net conclave-test-support)
-conclave_unit_test(etcd USES conclave-etcd conclave-test-support NGHTTP2)
+conclave_unit_test(etcd USES conclave-etcd conclave-test-support NGHTTP2 ZLIB::ZLIB)
 target_sources(unit-etcd PRIVATE etcd/h2_client.cpp)
 conclave_unit_test(admin USES conclave-admin conclave-test-support OpenSSL::SSL)
 # After a file with `using namespace conclave`, the name `stat` would be ambiguous in this header.

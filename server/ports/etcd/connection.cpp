@@ -211,9 +211,25 @@ bool connection::wants_input() const {
 }
 
 void connection::read_on() {
-    if (!is_reading_ && wants_input()) {
+    if (is_reading_ || !wants_input()) {
+        return;
+    }
+    if (phase_ == phase::open && session_ != nullptr && session_->holds_input()) {
+        read_held_input_later();
+    } else {
         wait_readable();
     }
+}
+
+void connection::read_held_input_later() {
+    is_reading_ = true;
+    net::asio::post(lane_.shard.context(), [self = shared_from_this()] {
+        self->is_reading_ = false;
+        if (self->phase_ == phase::open) {
+            self->on_input({});
+        }
+        self->read_on();
+    });
 }
 
 void connection::on_input(bytes_view data) {

@@ -115,6 +115,7 @@ private:
     void hand_over();
     [[nodiscard]] bool wants_input() const;
     void read_on();
+    void read_held_input_later();
     void resume_later();
     void continue_session(time_point now);
 
@@ -156,7 +157,7 @@ private:
     time_point last_read_ = std::chrono::steady_clock::now();
     time_point deadline_ = time_point::max(); ///< of output that makes no progress, or of draining
     phase phase_ = phase::open;
-    bool is_reading_ = false;     ///< waits for readability
+    bool is_reading_ = false;     ///< waits for readability, or for its turn with held input
     bool is_writing_ = false;     ///< waits until it may write again
     bool is_resuming_ = false;    ///< `resume_later` is under way
     bool is_watched_ = false;     ///< by the sweep of its shard

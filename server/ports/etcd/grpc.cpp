@@ -1,5 +1,7 @@
 #include "server/ports/etcd/grpc.hpp"
 
+#include "server/ports/etcd/grpc_health.hpp"
+
 #include <conclave/assert.hpp>
 
 #include <fmt/format.h>
@@ -16,8 +18,7 @@ bool is_service(bytes_view prefix) {
     const auto has_prefix = [prefix](const kv::method_description& each) {
         return each.path.starts_with(prefix);
     };
-    return health_check_path.starts_with(prefix) ||
-           std::ranges::any_of(kv::public_methods(), has_prefix);
+    return prefix == health_service_path || std::ranges::any_of(kv::public_methods(), has_prefix);
 }
 
 } // namespace
@@ -113,11 +114,6 @@ bytes percent_encoded(bytes_view text) {
     return encoded;
 }
 
-bool asks_for_server(bytes_view request) {
-    // HealthCheckRequest has one field, the name of the service.
-    return request.empty() || request == bytes_view{"\x0a\x00", 2};
-}
-
 // ---- messages ----
 
 message_reader::result message_reader::read(bytes_view& from, std::size_t size_max) {
@@ -133,17 +129,38 @@ message_reader::result message_reader::read(bytes_view& from, std::size_t size_m
     if (const result checked = check_prefix(size_max); checked != result::whole) {
         return checked;
     }
-    const std::size_t missing = announced_size() - message_.size();
-    message_ += from.substr(0, missing);
-    from.remove_prefix(std::min(missing, from.size()));
-    return message_.size() == announced_size() ? result::whole : result::need_more;
+    const bytes_view piece = from.substr(0, announced_size() - arrived_size_);
+    from.remove_prefix(piece.size());
+    arrived_size_ += piece.size();
+    if (flag() == 1) {
+        return unpack(piece, size_max);
+    }
+    message_ += piece;
+    return arrived_size_ == announced_size() ? result::whole : result::need_more;
+}
+
+message_reader::result message_reader::unpack(bytes_view piece, std::size_t size_max) {
+    if (!gzip_) {
+        gzip_.emplace();
+    }
+    const std::size_t size_before = message_.size();
+    const gzip_reader::result outcome = gzip_->read(piece, message_, size_max);
+    unpacked_size_ += message_.size() - size_before;
+    if (outcome != gzip_reader::result::good) {
+        return outcome == gzip_reader::result::damaged ? result::damaged
+                                                       : result::too_large_unpacked;
+    }
+    if (arrived_size_ < announced_size()) {
+        return result::need_more;
+    }
+    return gzip_->is_complete() ? result::whole : result::damaged;
 }
 
 message_reader::result message_reader::check_prefix(std::size_t size_max) const {
-    if (flag() == 1) {
+    if (flag() == 1 && !accepts_gzip_) {
         return result::compressed;
     }
-    if (flag() != 0) {
+    if (flag() > 1) {
         return result::unknown_flag;
     }
     return announced_size() > size_max ? result::too_large : result::whole;
@@ -159,6 +176,8 @@ std::size_t message_reader::announced_size() const {
 
 bytes message_reader::take() {
     prefix_size_ = 0;
+    arrived_size_ = 0;
+    gzip_.reset();
     return std::exchange(message_, {});
 }
 

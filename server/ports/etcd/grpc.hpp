@@ -4,6 +4,7 @@
 
 #include "server/core/etcd/kv/messages/error.hpp"
 #include "server/core/etcd/kv/messages/method.hpp"
+#include "server/ports/etcd/gzip_reader.hpp"
 
 #include <conclave/types.hpp>
 
@@ -45,30 +46,25 @@ struct grpc_status {
 /// The value of `grpc-message`: characters outside of printable ASCII are escaped.
 [[nodiscard]] bytes percent_encoded(bytes_view text);
 
-/// The path of the standard health check, which load balancers call.
-inline constexpr bytes_view health_check_path = "/grpc.health.v1.Health/Check";
-
-/// Whether `request`, a message for the health check, asks for the server as a whole and not for
-/// one of its services, of which there are none.
-[[nodiscard]] bool asks_for_server(bytes_view request);
-
-/// The answer to that: SERVING.
-inline constexpr bytes_view health_check_answer = "\x08\x01";
-
 /// Before each message: a flag, which is 0 for one that is not compressed, and the length.
 inline constexpr std::size_t message_prefix_size = 5;
 
-/// Cuts messages out of the bytes of a stream. Its memory grows with what has arrived, not with
-/// what a prefix promises.
+/// Cuts messages out of the bytes of a stream, and unpacks compressed ones as they arrive. Its
+/// memory grows with what has arrived, not with what a prefix promises.
 class message_reader {
 public:
     enum class result {
         need_more,
-        whole,        ///< `take` returns the message
-        too_large,    ///< final, as the following
+        whole,     ///< `take` returns the message
+        too_large, ///< final, as the following
+        too_large_unpacked,
+        damaged,      ///< it cannot be unpacked
         compressed,   ///< with an encoding that was not announced
         unknown_flag, ///< neither compressed nor not
     };
+
+    /// The client has announced gzip. It may still leave any message uncompressed.
+    void accept_gzip() { accepts_gzip_ = true; }
 
     /// Takes bytes off the front of `from`, up to the end of a message.
     [[nodiscard]] result read(bytes_view& from, std::size_t size_max);
@@ -82,17 +78,27 @@ public:
     /// Of the current message, as its prefix says. Precondition: the prefix is whole.
     [[nodiscard]] std::size_t announced_size() const;
 
-    /// Bytes of the current message that have arrived.
-    [[nodiscard]] std::size_t size() const { return message_.size(); }
+    /// Bytes of memory for the current message.
+    [[nodiscard]] std::size_t size() const {
+        return message_.size() + (gzip_ ? gzip_reader::memory_size : 0);
+    }
+
+    /// Bytes that all compressed messages have yielded so far.
+    [[nodiscard]] std::size_t unpacked_size() const { return unpacked_size_; }
 
     [[nodiscard]] int flag() const { return prefix_[0]; }
 
 private:
     [[nodiscard]] result check_prefix(std::size_t size_max) const;
+    [[nodiscard]] result unpack(bytes_view piece, std::size_t size_max);
 
     std::array<std::uint8_t, message_prefix_size> prefix_{};
     std::size_t prefix_size_ = 0;
+    std::size_t arrived_size_ = 0; ///< of the current message, without its prefix
     bytes message_;
+    bool accepts_gzip_ = false;
+    std::optional<gzip_reader> gzip_; ///< within a compressed message
+    std::size_t unpacked_size_ = 0;
 };
 
 /// The messages of a stream that wait to be sent.

@@ -131,7 +131,12 @@ void h2_session::begin_request(h2_stream& of) {
     if (of.what) {
         of.counted.emplace(*settings_.web.calls, *of.what);
     }
-    if (of.what && !of.encoding.empty()) {
+    if (of.is_grpc && of.head != nullptr) {
+        of.health = find_health_call(of.head->target);
+    }
+    if (of.encoding == "gzip") {
+        of.input.accept_gzip();
+    } else if ((of.what || of.health) && !of.encoding.empty()) {
         return end(
             of,
             {kv::grpc_code::unimplemented,
@@ -155,7 +160,7 @@ void h2_session::begin_request(h2_stream& of) {
     if (!of.head->field("content-type").starts_with("application/grpc")) {
         return begin_web(of);
     }
-    if (of.head->target == health_check_path) {
+    if (of.health) {
         of.is = role::health;
         return;
     }
@@ -206,7 +211,9 @@ void h2_session::on_body(h2_stream& of, bytes_view data) {
     if (!has_room) {
         return end(of, grpc_status_of(kv::error::too_many_requests));
     }
+    const std::size_t unpacked_before = of.input.unpacked_size();
     read_messages(of, data);
+    unpacked_size_ += of.input.unpacked_size() - unpacked_before;
     recount(of);
 }
 
@@ -230,6 +237,20 @@ void h2_session::read_messages(h2_stream& of, bytes_view data) {
                      of.input.announced_size(),
                      size_max
                  )}
+            );
+        case result::too_large_unpacked:
+            return end(
+                of,
+                {kv::grpc_code::resource_exhausted,
+                 fmt::format(
+                     "grpc: received message after decompression larger than max {}", size_max
+                 )}
+            );
+        case result::damaged:
+            return end(
+                of,
+                {kv::grpc_code::internal,
+                 "grpc: failed to decompress the message: invalid gzip data"}
             );
         case result::compressed:
             return end(
@@ -255,8 +276,25 @@ void h2_session::on_message(h2_stream& of, bytes message) {
         of.unanswered += of.what == kv::method::lease_keep_alive ? 1 : 0;
         requests_.messages.push_back({of.id, kv::normalized(*of.what, std::move(message))});
         open_window(of);
-    } else if (asks_for_server(message)) {
-        push(of, {{}, bytes{health_check_answer}, nullptr, std::nullopt});
+    } else {
+        answer_health(of, message);
+    }
+}
+
+/// As in etcd, the state is SERVING as long as the server takes calls.
+void h2_session::answer_health(h2_stream& of, bytes_view request) {
+    const bool is_known = of.health == health_call::list || asks_for_server(request);
+    if (of.health == health_call::watch) {
+        of.is = role::ignored;
+        of.watches_server = is_known;
+        set_deadline(of, time_point::max()); // the client itself ends it
+        open_window(of);
+        of.output.push(bytes{is_known ? health_serving : health_service_unknown}, nullptr);
+        send(of);
+    } else if (is_known) {
+        of.output.push(
+            bytes{of.health == health_call::list ? health_list : health_serving}, nullptr
+        );
         end(of, {});
     } else {
         end(of, {kv::grpc_code::not_found, "unknown service"});

@@ -25,6 +25,11 @@ constexpr std::size_t control_frame_count_max = 10'000;
 /// With so much unsent output, a stream must read before it may ask for more.
 constexpr std::size_t stream_output_size_max = std::size_t{64} << 10U;
 
+/// One call of `receive` reads no further slice of its input once it has unpacked so much. A slice
+/// yields at most 2 MiB.
+constexpr std::size_t unpacked_size_max = std::size_t{256} << 10U;
+constexpr std::size_t gzip_slice_size = std::size_t{2} << 10U;
+
 /// As etcd: clients may send a ping every 5 s, and more if they got data since the last one.
 constexpr std::chrono::seconds ping_interval_min{5};
 constexpr int ping_strike_count_max = 2;
@@ -66,24 +71,41 @@ h2_session::~h2_session() = default;
 
 void h2_session::receive(bytes_view data, time_point now, session_requests& into) {
     now_ = now;
-    filter_.read(data, [this](bytes_view part) { read_frames(part); });
+    unpacked_size_ = 0;
+    read_within_turn(std::exchange(held_input_, {}));
+    filter_.read(data, [this](bytes_view part) { read_within_turn(part); });
     hand_over(into);
 }
 
-void h2_session::read_frames(bytes_view data) {
-    if (!is_broken_) {
-        const ssize_t taken = nghttp2_session_mem_recv(
-            native_.get(), reinterpret_cast<const std::uint8_t*>(data.data()), data.size()
-        );
-        if (taken < 0) {
-            is_broken_ = true;
-            fail(nghttp2_strerror(static_cast<int>(taken)));
-        } else if (nghttp2_session_get_outbound_queue_size(native_.get()) >
-                   control_frame_count_max + 2 * streams_.size()) {
-            is_broken_ = true;
-            fail("it does not read the replies to its frames");
+/// Keeps for the next turn what this one has no time for.
+void h2_session::read_within_turn(bytes_view data) {
+    while (!data.empty() && unpacked_size_ < unpacked_size_max) {
+        const bool had_gzip = has_gzip_;
+        data.remove_prefix(read_frames(has_gzip_ ? data.substr(0, gzip_slice_size) : data));
+        if (has_gzip_ != had_gzip) {
+            read_frames(data.substr(0, 0)); // nghttp2 has paused, perhaps at the end of a frame
         }
     }
+    held_input_ += data;
+}
+
+/// @return how many bytes are done with: all, unless nghttp2 has paused
+std::size_t h2_session::read_frames(bytes_view data) {
+    if (is_broken_) {
+        return data.size();
+    }
+    const ssize_t taken = nghttp2_session_mem_recv(
+        native_.get(), reinterpret_cast<const std::uint8_t*>(data.data()), data.size()
+    );
+    if (taken < 0) {
+        is_broken_ = true;
+        fail(nghttp2_strerror(static_cast<int>(taken)));
+    } else if (nghttp2_session_get_outbound_queue_size(native_.get()) >
+               control_frame_count_max + 2 * streams_.size()) {
+        is_broken_ = true;
+        fail("it does not read the replies to its frames");
+    }
+    return is_broken_ ? data.size() : static_cast<std::size_t>(taken);
 }
 
 void h2_session::on_begun(std::uint32_t stream) {
@@ -168,7 +190,10 @@ void h2_session::stop() {
         0
     );
     for (h2_stream& each : streams_) {
-        if (each.what && kv::is_open_ended(*each.what)) {
+        if (std::exchange(each.watches_server, false)) {
+            each.output.push(bytes{health_not_serving}, nullptr);
+        }
+        if (each.health == health_call::watch || (each.what && kv::is_open_ended(*each.what))) {
             end(each, grpc_status_of(kv::error::stopped));
         } else if (each.exchange != nullptr) {
             each.exchange->stop(requests_);

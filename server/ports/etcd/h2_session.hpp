@@ -57,13 +57,15 @@ public:
 
     [[nodiscard]] bytes_view failure() const override { return failure_; }
 
+    [[nodiscard]] bool holds_input() const override { return !held_input_.empty(); }
+
     [[nodiscard]] bool awaits_rest_of_request() const override {
         return total_.unfinished_count > 0;
     }
 
     /// The size of what `h2_settings::input_size_max` bounds.
     [[nodiscard]] std::size_t input_size() const override {
-        return total_.input_size + gate_.size();
+        return total_.input_size + gate_.size() + held_input_.size();
     }
 
     [[nodiscard]] std::size_t answer_size() const override { return total_.answer_size; }
@@ -85,7 +87,8 @@ private:
     using role = h2_stream::role;
 
     // h2_session.cpp: the connection
-    void read_frames(bytes_view data);
+    void read_within_turn(bytes_view data);
+    std::size_t read_frames(bytes_view data);
     [[nodiscard]] h2_stream* find(std::uint32_t stream);
     [[nodiscard]] h2_stream* stream_of(std::int32_t id);
     void fail(bytes_view why);
@@ -118,6 +121,7 @@ private:
     void on_body(h2_stream& of, bytes_view data);
     void read_messages(h2_stream& of, bytes_view data);
     void on_message(h2_stream& of, bytes message);
+    void answer_health(h2_stream& of, bytes_view request);
     void on_request(h2_stream& of, bytes message);
     void on_request_end(h2_stream& of);
     void begin(h2_stream& of, bytes request);
@@ -138,6 +142,9 @@ private:
     const h2_settings& settings_;
     std::unique_ptr<nghttp2_session, deleter> native_;
     h2_frame_filter filter_;
+    bytes held_input_; ///< not read yet, because the input before it took long to unpack
+    std::size_t unpacked_size_ = 0; ///< by the current call of `receive`
+    bool has_gzip_ = false;         ///< a stream has announced it, so input is read in slices
     std::list<h2_stream> streams_;
     h2_stream* recent_ = nullptr; ///< the one found last: most callbacks come in rows for a stream
     call_gate gate_;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "server/ports/etcd/grpc.hpp"
+#include "server/ports/etcd/grpc_health.hpp"
 #include "server/ports/etcd/web_exchange.hpp"
 
 #include <chrono>
@@ -45,7 +46,8 @@ struct h2_stream {
     // The request.
     role is = role::undecided;
     std::optional<kv::method> what;
-    bool is_grpc = false; ///< by its content type
+    std::optional<health_call> health; ///< instead of `what`
+    bool is_grpc = false;              ///< by its content type
     bool needs_leader = false;
     bytes token;
     bool has_ended = false; ///< nothing more of it will come
@@ -62,6 +64,7 @@ struct h2_stream {
     bool is_open = false; ///< the replica has it and has not ended it
     std::optional<counted_call> counted;
     std::uint32_t unanswered = 0; ///< lease renewals
+    bool watches_server = false;  ///< a Watch of the health service has reported SERVING
 
     // The answer.
     message_queue output;

@@ -60,6 +60,10 @@ public:
     /// False while the socket should not be read. Ask again after each call that is not const.
     [[nodiscard]] virtual bool wants_input() const { return true; }
 
+    /// True if `receive` has left work for later, so that other connections get their turn. Call it
+    /// again without data before the socket is read.
+    [[nodiscard]] virtual bool holds_input() const { return false; }
+
     /// True in the middle of a request: the connection may be closed if the rest does not come
     /// soon. A client that waits for answers, or has nothing to ask, may be silent for any time.
     [[nodiscard]] virtual bool awaits_rest_of_request() const { return false; }

@@ -176,7 +176,7 @@ void h2_pair::run() {
         bytes answer;
         server.take_output(answer, std::size_t{1} << 30U);
         client.receive(answer);
-        if (request.empty() && answer.empty()) {
+        if (request.empty() && answer.empty() && !server.holds_input()) {
             return;
         }
     }

@@ -100,14 +100,14 @@ TEST_CASE("h2: a malformed call gets the answer of etcd", "[h2]") {
     CHECK_FALSE(pair.server.is_over());
 }
 
-TEST_CASE("h2: a compressed request is refused", "[h2]") {
+TEST_CASE("h2: an unknown compression is refused", "[h2]") {
     h2_pair pair;
     const std::uint32_t stream =
-        pair.client.call(put, as_message("x"), {{"grpc-encoding", "gzip"}});
+        pair.client.call(put, as_message("x"), {{"grpc-encoding", "snappy"}});
     pair.run();
     CHECK(
         status_of(pair.client.answer_to(stream)) ==
-        "12 grpc: Decompressor is not installed for grpc-encoding \"gzip\""
+        "12 grpc: Decompressor is not installed for grpc-encoding \"snappy\""
     );
 }
 
@@ -133,6 +133,33 @@ TEST_CASE("h2: the health check says that the server serves", "[h2]") {
                        "a")
         ) == "5 unknown service"
     );
+}
+
+TEST_CASE("h2: the health service lists the server", "[h2]") {
+    h2_pair pair;
+    const std::uint32_t stream = pair.client.call("/grpc.health.v1.Health/List", as_message(""));
+    pair.run();
+    CHECK(pair.client.answer_to(stream).body == as_message({"\n\6\n\0\x12\2\x08\1", 8}));
+    CHECK(status_of(pair.client.answer_to(stream)) == "0");
+}
+
+TEST_CASE("h2: a watch of the health gets the present state and the stop", "[h2]") {
+    const std::string path = "/grpc.health.v1.Health/Watch";
+    h2_pair pair;
+    const std::uint32_t server = pair.client.call(path, as_message(""));
+    const std::uint32_t unknown = pair.client.call(path, as_message("\n\1a"));
+    pair.run();
+    CHECK(pair.client.answer_to(server).body == as_message("\x08\1"));
+    CHECK(pair.client.answer_to(unknown).body == as_message("\x08\3"));
+    CHECK_FALSE(pair.client.answer_to(server).is_closed);
+    CHECK_FALSE(pair.client.answer_to(unknown).is_closed);
+    CHECK_FALSE(pair.server.awaits_rest_of_request());
+
+    pair.server.stop();
+    pair.run();
+    CHECK(pair.client.answer_to(server).body == as_message("\x08\1") + as_message("\x08\2"));
+    CHECK(pair.client.answer_to(unknown).body == as_message("\x08\3"));
+    CHECK(pair.server.is_over());
 }
 
 // ---- streams ----
