@@ -6,6 +6,8 @@
 #include <boost/beast/http/basic_parser.hpp>
 #include <boost/beast/http/error.hpp>
 
+#include <algorithm>
+
 namespace conclave::etcd {
 
 namespace {
@@ -18,6 +20,16 @@ constexpr int version_1_1 = 11;
 
 bytes_view view_of(string_view text) {
     return {text.data(), text.size()};
+}
+
+/// Removes scheme and host from a whole URL, which proxies send (RFC 9112, 3.2.2).
+bytes path_and_query_of(bytes_view target) {
+    const std::size_t scheme_size = target.starts_with('/') ? bytes_view::npos : target.find("://");
+    if (scheme_size == bytes_view::npos) {
+        return bytes{target};
+    }
+    target.remove_prefix(std::min(target.find_first_of("/?", scheme_size + 3), target.size()));
+    return (target.starts_with('/') ? "" : "/") + bytes{target};
 }
 
 } // namespace
@@ -41,7 +53,7 @@ private:
     ) override {
         version = requested;
         head.method = view_of(method);
-        head.target = view_of(target);
+        head.target = path_and_query_of(view_of(target));
     }
 
     void on_response_impl(

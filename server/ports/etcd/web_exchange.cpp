@@ -2,6 +2,7 @@
 
 #include "server/ports/etcd/gateway.hpp"
 #include "server/ports/etcd/plain_routes.hpp"
+#include "server/ports/etcd/web_origin.hpp"
 
 #include <algorithm>
 
@@ -14,6 +15,15 @@ constexpr std::size_t unsent_size_max = std::size_t{1} << 20U;
 
 /// A buffer that has grown beyond this is released once it is empty.
 constexpr std::size_t kept_capacity_max = std::size_t{1} << 10U;
+
+/// etcd answers OPTIONS on every path. Browsers send it before a call, and HAProxy as its check.
+class options_page final : public web_exchange {
+public:
+    options_page(std::uint32_t stream, const web_settings& settings)
+        : web_exchange(stream, settings) {
+        respond(200, bytes_view{}, bytes{});
+    }
+};
 
 } // namespace
 
@@ -76,8 +86,26 @@ bool web_exchange::wants_body() const {
 
 void web_exchange::begin_response(unsigned status, bytes_view content_type, name_values more) {
     response_ = {status, std::move(more), std::nullopt};
-    response_->fields.emplace_back("content-type", content_type);
+    if (!content_type.empty()) {
+        response_->fields.emplace_back("content-type", content_type);
+    }
     response_->fields.emplace_back("server", settings_.server);
+    add_cors_fields();
+}
+
+void web_exchange::allow_origin(bytes_view origin) {
+    allowed_origin_ = origin;
+    add_cors_fields();
+}
+
+void web_exchange::add_cors_fields() {
+    if (!response_ || allowed_origin_.empty()) {
+        return;
+    }
+    name_values& fields = response_->fields;
+    fields.emplace_back("access-control-allow-headers", "accept, content-type, authorization");
+    fields.emplace_back("access-control-allow-methods", "POST, GET, OPTIONS, PUT, DELETE");
+    fields.emplace_back("access-control-allow-origin", allowed_origin_);
 }
 
 void web_exchange::append_body(bytes_view text, std::size_t message_size) {
@@ -123,8 +151,16 @@ std::unique_ptr<web_exchange> begin_exchange(
     const web_settings& settings,
     session_requests& into
 ) {
-    return is_gateway_path(request.path()) ? begin_gateway_exchange(stream, request, settings)
-                                           : begin_plain_exchange(stream, request, settings, into);
+    std::unique_ptr<web_exchange> begun;
+    if (request.method == "OPTIONS") {
+        begun = std::make_unique<options_page>(stream, settings);
+    } else if (is_gateway_path(request.path())) {
+        begun = begin_gateway_exchange(stream, request, settings);
+    } else {
+        begun = begin_plain_exchange(stream, request, settings, into);
+    }
+    begun->allow_origin(allowed_origin(request, settings));
+    return begun;
 }
 
 } // namespace conclave::etcd

@@ -52,6 +52,8 @@ struct web_settings {
     bytes version{};                                      ///< of etcd, for /version
     bytes server = "Conclave";                            ///< the field `server` of each response
     std::size_t message_size_max = std::size_t{2} << 20U; ///< of a request, in protobuf
+    /// The origins whose pages may read responses, such as "https://example.org". "*" allows all.
+    std::vector<bytes> cors_origins{"*"};
     std::shared_ptr<health_counts> health = std::make_shared<health_counts>();
     std::shared_ptr<call_statistics> calls = std::make_shared<call_statistics>();
 };
@@ -112,6 +114,9 @@ public:
 
     // ---- the response ----
 
+    /// Gives the response the header fields of CORS. `origin` must outlive the exchange.
+    void allow_origin(bytes_view origin);
+
     /// Null until the response begins. Valid as long as the exchange.
     [[nodiscard]] const web_response* response() const { return response_ ? &*response_ : nullptr; }
 
@@ -156,6 +161,7 @@ protected:
     /// Gives up the calls that have not ended, as if the replica had ended them with `why`.
     void end_calls(kv::error why, session_requests& into);
 
+    /// `content_type` is empty for a response without a body.
     void begin_response(unsigned status, bytes_view content_type, name_values more = {});
 
     /// Continues the body of the response. `message_size`: see `take_sent`.
@@ -170,7 +176,10 @@ protected:
     void respond(unsigned status, bytes_view line, name_values more = {});
 
 private:
+    void add_cors_fields();
+
     const web_settings& settings_;
+    bytes_view allowed_origin_; ///< empty: none
     std::uint32_t stream_;
     std::vector<std::uint32_t> open_calls_;
     std::optional<std::chrono::nanoseconds> time_limit_;

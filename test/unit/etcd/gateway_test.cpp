@@ -119,7 +119,6 @@ TEST_CASE("gateway: unknown paths and other methods are refused", "[etcd][gatewa
     CHECK(post("/v3/kv/range/", "").response() == "404 Not Found\n");
     CHECK(post("/v3/auth/none", "").response() == "404 Not Found\n");
     CHECK(web_client{"GET", "/v3/kv/range"}.response() == "405 Method Not Allowed\n");
-    CHECK(web_client{"OPTIONS", "/v3/kv/range"}.response() == "405 Method Not Allowed\n");
 }
 
 TEST_CASE("gateway: a message may have the size that gRPC allows and no more", "[etcd][gateway]") {

@@ -44,9 +44,14 @@ bytes post_request(bytes_view path, bytes_view body, bytes_view more = "") {
     );
 }
 
+const bytes cors_lines = "Access-Control-Allow-Headers: accept, content-type, authorization\r\n"
+                         "Access-Control-Allow-Methods: POST, GET, OPTIONS, PUT, DELETE\r\n"
+                         "Access-Control-Allow-Origin: *\r\n";
 const bytes get_version = "GET /version HTTP/1.1\r\nHost: x\r\n\r\n";
 const bytes version_response = "HTTP/1.1 200 OK\r\nContent-Type: application/json\r\n"
-                               "Server: Conclave\r\nContent-Length: 62\r\n\r\n"
+                               "Server: Conclave\r\n" +
+                               cors_lines +
+                               "Content-Length: 62\r\n\r\n"
                                R"({"etcdserver":"3.7.4","etcdcluster":"3.7.0","storage":"3.7.0"})";
 
 std::size_t count_of(bytes_view needle, bytes_view in) {
@@ -58,6 +63,46 @@ std::size_t count_of(bytes_view needle, bytes_view in) {
 }
 
 } // namespace
+
+TEST_CASE("http1_session: OPTIONS gets 200 on every path", "[etcd][http1]") {
+    for (const char* const path : {"/", "*", "/health", "/v3/kv/range"}) {
+        web_connection client;
+        client.send(fmt::format("OPTIONS {} HTTP/1.1\r\nHost: x\r\n\r\n", path));
+        CHECK(
+            client.output() ==
+            "HTTP/1.1 200 OK\r\nServer: Conclave\r\n" + cors_lines + "Content-Length: 0\r\n\r\n"
+        );
+        CHECK(client.asked.calls.empty());
+    }
+}
+
+TEST_CASE("http1_session: only the listed origins get the fields of CORS", "[etcd][http1]") {
+    web_connection client;
+    client.settings.cors_origins = {"https://a.example", "https://b.example"};
+    const auto response_to = [&](bytes_view origin_line) {
+        client.send(post_request("/v3/kv/put", "{}", origin_line));
+        client.answer();
+        return client.output();
+    };
+    CHECK_THAT(
+        response_to("Origin: https://b.example\r\n"),
+        Catch::Contains("Access-Control-Allow-Origin: https://b.example\r\n")
+    );
+    CHECK_THAT(response_to("Origin: https://c.example\r\n"), !Catch::Contains("Access-Control"));
+    CHECK_THAT(response_to(""), !Catch::Contains("Access-Control"));
+}
+
+TEST_CASE("http1_session: the request line may have a whole URL", "[etcd][http1]") {
+    const auto response_to = [](bytes_view target) {
+        web_connection client;
+        client.send(fmt::format("GET {} HTTP/1.1\r\nHost: x\r\n\r\n", target));
+        return client.output();
+    };
+    CHECK(response_to("http://x:2379/version?a=b") == version_response);
+    CHECK(response_to("/version?from=http://x/y") == version_response);
+    CHECK(response_to("http://x").starts_with("HTTP/1.1 404 "));
+    CHECK(response_to("http://x?/version").starts_with("HTTP/1.1 404 "));
+}
 
 TEST_CASE("http1_session: requests may arrive in pieces of any size", "[etcd][http1]") {
     for (std::size_t size = 1; size <= get_version.size(); ++size) {

@@ -31,10 +31,8 @@ TEST_CASE("plain_routes: /version announces the API that clients know", "[etcd][
     CHECK(
         client.response() == R"(200 {"etcdserver":"3.7.4","etcdcluster":"3.7.0","storage":"3.7.0"})"
     );
-    CHECK(
-        client.exchange->response()->fields ==
-        name_values{{"content-type", "application/json"}, {"server", "Conclave"}}
-    );
+    CHECK(first_value(client.exchange->response()->fields, "content-type") == "application/json");
+    CHECK(first_value(client.exchange->response()->fields, "server") == "Conclave");
 }
 
 TEST_CASE("plain_routes: other methods and paths are refused", "[etcd][routes]") {

@@ -1,0 +1,27 @@
+#include "server/ports/etcd/web_origin.hpp"
+
+#include <algorithm>
+
+namespace conclave::etcd {
+
+namespace {
+
+bytes_view find_origin(const web_settings& in, bytes_view origin) {
+    const auto found = std::ranges::find(in.cors_origins, origin);
+    return found == in.cors_origins.end() ? bytes_view{} : bytes_view{*found};
+}
+
+} // namespace
+
+bytes_view allowed_origin(const web_request& request, const web_settings& settings) {
+    const bytes_view any = find_origin(settings, "*");
+    return any.empty() ? find_origin(settings, request.field("origin")) : any;
+}
+
+bool is_from_unnamed_site(const web_request& request, const web_settings& settings) {
+    const bytes_view origin = request.field("origin");
+    return !origin.empty() && !origin.ends_with("://" + bytes{request.field("host")}) &&
+           find_origin(settings, origin).empty();
+}
+
+} // namespace conclave::etcd
