@@ -21,7 +21,7 @@ using namespace conclave::etcd;
 class scene {
 public:
     void send(bytes_view piece) {
-        session_.receive(piece, now_, asked_);
+        session_->receive(piece, now_, asked_);
         while (!asked_.calls.empty() || !asked_.metrics.empty()) {
             answer();
         }
@@ -30,11 +30,11 @@ public:
     }
 
     void finish() {
-        session_.stop();
-        session_.on_time(now_ + call_timeout, asked_);
+        session_->stop();
+        session_->on_time(now_ + call_timeout, asked_);
         take_output();
-        session_.on_closed(asked_);
-        CONCLAVE_ASSERT(session_.is_over());
+        session_->on_closed(asked_);
+        CONCLAVE_ASSERT(session_->is_over());
     }
 
 private:
@@ -47,26 +47,31 @@ private:
                 CONCLAVE_ASSERT(kv::decode<kv::txn_request>(each.request).has_value());
             }
             const bool is_good = ++call_count_ % 2 == 0;
-            session_.deliver(
+            session_->deliver(
                 {{1, each.stream}, {}, nullptr, is_good ? kv::error::none : kv::error::timeout},
                 asked_
             );
         }
         for (const std::uint32_t each : now.metrics) {
-            session_.deliver_metrics(each, std::make_shared<const bytes>("a 1\n"));
+            session_->deliver_metrics(each, std::make_shared<const bytes>("a 1\n"));
             take_output();
-            session_.on_time(now_, asked_);
+            session_->on_time(now_, asked_);
         }
     }
 
     void take_output() {
         bytes out;
-        session_.take_output(out, std::numeric_limits<std::size_t>::max());
-        CONCLAVE_ASSERT(out.empty() || out.starts_with("HTTP/1.1 "));
+        session_->take_output(out, std::numeric_limits<std::size_t>::max());
+        CONCLAVE_ASSERT(is_websocket_ || out.empty() || out.starts_with("HTTP/1.1 "));
+        if (auto next = session_->take_successor()) {
+            session_ = std::move(next);
+            is_websocket_ = true;
+        }
     }
 
     web_settings settings_;
-    http1_session session_{settings_};
+    std::unique_ptr<session> session_ = std::make_unique<http1_session>(settings_);
+    bool is_websocket_ = false;
     http1_session::time_point now_{std::chrono::hours{1}};
     session_requests asked_;
     std::set<std::uint32_t> streams_;

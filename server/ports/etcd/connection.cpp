@@ -306,6 +306,9 @@ void connection::flush() {
         return;
     }
     report_sent();
+    if (std::unique_ptr<session> next = session_->take_successor()) {
+        session_ = std::move(next);
+    }
     report_cost();
     if (!is_resuming_ && !session_->is_over() && session_->can_resume()) {
         resume_later();

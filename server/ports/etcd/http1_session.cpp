@@ -1,5 +1,8 @@
 #include "server/ports/etcd/http1_session.hpp"
 
+#include "server/ports/etcd/websocket_handshake.hpp"
+#include "server/ports/etcd/websocket_session.hpp"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -83,11 +86,13 @@ void http1_session::on_closed(session_requests& into) {
         exchange_->abandon(into);
     }
     exchange_.reset();
+    successor_.reset();
     is_finished_ = true;
 }
 
 void http1_session::stop() {
     is_stopping_ = true;
+    successor_.reset(); // it has begun no call
     keeps_alive_ = false;
     const bool is_between_requests =
         exchange_ == nullptr && (parser_ == nullptr || parser_->is_done());
@@ -125,6 +130,11 @@ bool http1_session::read_some(session_requests& into) {
         return false;
     }
     if (!had_head && parser_->has_head()) {
+        stream_ += stream_ == 0 ? 1 : 2; // odd, as `begin_exchange` wants it
+        if (!is_stopping_ && asks_for_websocket(parser_->head())) {
+            switch_to_websocket(rest, into);
+            return false;
+        }
         begin_exchange_of(parser_->head(), into);
     }
     read_body(into);
@@ -139,7 +149,6 @@ bool http1_session::read_some(session_requests& into) {
 }
 
 void http1_session::begin_exchange_of(const web_request& head, session_requests& into) {
-    stream_ += stream_ == 0 ? 1 : 2; // odd, as `begin_exchange` wants it
     keeps_alive_ = parser_->keeps_alive() && !is_stopping_ && stream_ != last_stream;
     has_body_ = head.method != "HEAD";
     is_head_written_ = false;
@@ -151,6 +160,23 @@ void http1_session::begin_exchange_of(const web_request& head, session_requests&
             keeps_alive_ = false; // the client may send the body or not
         }
     }
+}
+
+/// `rest`: the input after the request.
+void http1_session::switch_to_websocket(bytes_view rest, session_requests& into) {
+    if (const auto refusal = objection_to_websocket(*parser_, settings_)) {
+        return refuse(*refusal, into);
+    }
+    const web_request request = request_in_websocket(parser_->head(), settings_);
+    output_ += websocket_acceptance(request);
+    successor_ = std::make_unique<websocket_session>(
+        stream_, begin_exchange(stream_, request, settings_, into), bytes{rest}
+    );
+    is_finished_ = true;
+}
+
+std::unique_ptr<session> http1_session::take_successor() {
+    return unsent_size() == 0 ? std::move(successor_) : nullptr;
 }
 
 void http1_session::read_body(session_requests& into) {
@@ -281,7 +307,7 @@ void http1_session::end_exchange() {
 
 bool http1_session::wants_input() const {
     const bool has_room = input_.size() < input_size_max && unsent_size() < output_size_max;
-    return has_room && (exchange_ == nullptr || exchange_->wants_body());
+    return has_room && successor_ == nullptr && (exchange_ == nullptr || exchange_->wants_body());
 }
 
 bool http1_session::awaits_rest_of_request() const {
@@ -314,7 +340,7 @@ bool http1_session::has_deadline() const {
 }
 
 bool http1_session::is_over() const {
-    return is_finished_ && exchange_ == nullptr && unsent_size() == 0;
+    return is_finished_ && exchange_ == nullptr && successor_ == nullptr && unsent_size() == 0;
 }
 
 } // namespace conclave::etcd

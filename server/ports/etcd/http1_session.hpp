@@ -28,6 +28,7 @@ public:
     void on_time(time_point now, session_requests& into) override;
     void on_closed(session_requests& into) override;
     void stop() override;
+    [[nodiscard]] std::unique_ptr<session> take_successor() override;
 
     [[nodiscard]] bool wants_input() const override;
     [[nodiscard]] bool awaits_rest_of_request() const override;
@@ -42,6 +43,7 @@ private:
     void advance(session_requests& into);
     [[nodiscard]] bool read_some(session_requests& into);
     void begin_exchange_of(const web_request& head, session_requests& into);
+    void switch_to_websocket(bytes_view rest, session_requests& into);
     void read_body(session_requests& into);
     void refuse(const http1_refusal& why, session_requests& into);
 
@@ -75,6 +77,7 @@ private:
     bytes output_;               ///< complete responses
     std::size_t taken_size_ = 0; ///< of `output_`
     std::vector<std::pair<std::uint32_t, std::size_t>> sent_;
+    std::unique_ptr<session> successor_; ///< waits until the output is taken
     bool is_stopping_ = false;
     bool is_finished_ = false; ///< no further request is read
 };

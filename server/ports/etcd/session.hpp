@@ -1,8 +1,9 @@
 /// The protocol of one connection of an etcd client, as a state machine: bytes and answers in,
 /// calls and bytes out.
 ///
-/// `h2_session` speaks HTTP/2, `http1_session` HTTP/1.1. Neither knows a socket, a thread or a
-/// clock: `connection` has these, and gives the time with each input that needs it.
+/// `h2_session` speaks HTTP/2, `http1_session` HTTP/1.1, and `websocket_session` may follow that.
+/// None knows a socket, a thread or a clock: `connection` has these, and gives the time with each
+/// input that needs it.
 #pragma once
 
 #include "server/core/etcd/kv/messages/call.hpp"
@@ -22,7 +23,8 @@ struct started_call {
     bytes request; ///< in protobuf; the messages of a stream come by `call_message`
     bool needs_leader = false;
     bytes token{};
-    bool is_health_check = false; ///< the server itself asks, so it needs no login
+    bool is_health_check = false;     ///< the server itself asks, so it needs no login
+    bool ignores_certificate = false; ///< the client certificate names no user for this call
 };
 
 struct call_message {
@@ -113,6 +115,10 @@ public:
 
     /// The server stops: asks the client to end, and refuses new calls.
     virtual void stop() = 0;
+
+    /// The session that replaces this one, once the client has switched protocols and all output is
+    /// taken. Null until then.
+    [[nodiscard]] virtual std::unique_ptr<session> take_successor() { return nullptr; }
 
     [[nodiscard]] virtual bool has_deadline() const = 0;
 

@@ -17,9 +17,10 @@
 namespace conclave::etcd {
 
 struct web_request {
-    bytes method;       ///< as it came: "POST"
-    bytes target;       ///< path and query as they came: "/health?serializable=true"
-    name_values fields; ///< names in lower case
+    bytes method;                     ///< as it came: "POST"
+    bytes target;                     ///< path and query as they came: "/health?serializable=true"
+    name_values fields;               ///< names in lower case
+    bool ignores_certificate = false; ///< see `started_call`
 
     /// About the memory that a field takes apart from its text.
     static constexpr std::size_t field_size = 64;

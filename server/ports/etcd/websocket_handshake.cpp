@@ -1,0 +1,96 @@
+#include "server/ports/etcd/websocket_handshake.hpp"
+
+#include "server/ports/etcd/gateway.hpp"
+#include "server/ports/etcd/web_origin.hpp"
+
+#include <conclave/identity.hpp>
+#include <conclave/text.hpp>
+
+#include <fmt/format.h>
+#include <openssl/sha.h>
+
+#include <algorithm>
+#include <array>
+
+namespace conclave::etcd {
+
+namespace {
+
+bool lists_word(bytes_view field, bytes_view word) {
+    const bytes lower = text::lower_case(field);
+    const std::vector<bytes_view> words = text::split(lower, ',');
+    return std::ranges::find(words, word) != words.end();
+}
+
+/// Nothing if the client offers other subprotocols than "Bearer" and a token.
+std::optional<bytes_view> token_in_subprotocols(const web_request& request) {
+    const std::vector<bytes_view> offered =
+        text::split(request.field("sec-websocket-protocol"), ',');
+    if (offered.empty() || offered.front() != "Bearer") {
+        return std::nullopt;
+    }
+    return offered.size() > 1 ? offered[1] : bytes_view{};
+}
+
+std::optional<bytes_view> token_in_cookie(const web_request& request) {
+    constexpr bytes_view start = "token=";
+    for (const bytes_view each : text::split(request.field("cookie"), ';')) {
+        if (each.starts_with(start)) {
+            return each.substr(start.size());
+        }
+    }
+    return std::nullopt;
+}
+
+} // namespace
+
+bool asks_for_websocket(const web_request& request) {
+    return request.method == "GET" && is_gateway_path(request.path()) &&
+           lists_word(request.field("upgrade"), "websocket") &&
+           lists_word(request.field("connection"), "upgrade");
+}
+
+std::optional<http1_refusal>
+objection_to_websocket(const http1_parser& parsed, const web_settings& settings) {
+    constexpr std::size_t key_size = 16;
+    const web_request& request = parsed.head();
+    if (!parsed.understands_chunks() || !parsed.is_done() || !parsed.body().empty()) {
+        return http1_refusal{400, "400 Bad Request: a WebSocket needs HTTP/1.1 without a body"};
+    }
+    if (request.field("sec-websocket-version") != "13") {
+        return http1_refusal{400, "400 Bad Request: Sec-WebSocket-Version must be 13"};
+    }
+    if (base64_decoded(request.field("sec-websocket-key")).value_or("").size() != key_size) {
+        return http1_refusal{400, "400 Bad Request: Sec-WebSocket-Key must be 16 bytes in base64"};
+    }
+    if (is_from_unnamed_site(request, settings) && allowed_origin(request, settings).empty()) {
+        return http1_refusal{403, "403 Forbidden: the origin is not among those allowed for CORS"};
+    }
+    return std::nullopt;
+}
+
+bytes websocket_acceptance(const web_request& request) {
+    const bytes key =
+        bytes{request.field("sec-websocket-key")} + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
+    std::array<unsigned char, SHA_DIGEST_LENGTH> hash{};
+    SHA1(reinterpret_cast<const unsigned char*>(key.data()), key.size(), hash.data());
+    return fmt::format(
+        "HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
+        "Sec-WebSocket-Accept: {}\r\n{}\r\n",
+        base64({reinterpret_cast<const char*>(hash.data()), hash.size()}),
+        token_in_subprotocols(request) ? "Sec-WebSocket-Protocol: Bearer\r\n" : ""
+    );
+}
+
+web_request request_in_websocket(web_request request, const web_settings& settings) {
+    request.method = "POST";
+    request.ignores_certificate = is_from_unnamed_site(request, settings);
+    const auto cookie = request.ignores_certificate ? std::nullopt : token_in_cookie(request);
+    if (const auto token = cookie ? cookie : token_in_subprotocols(request)) {
+        std::pair<bytes, bytes> field{"authorization", *token};
+        request.fields.insert(request.fields.begin(), std::move(field));
+    }
+    return request;
+}
+
+} // namespace conclave::etcd
