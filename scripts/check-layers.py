@@ -52,7 +52,8 @@ MODULES = {
     "server/ports/net": ("net", "common rows replica session zookeeper-service core tls addresses",
                          "fmt boost liburing os threads"),
     "server/ports/http": ("http", "common", ""),
-    "server/ports/etcd": ("etcd", "common replica kv net tls prometheus http", "fmt boost json nghttp2 crypt openssl zlib os threads"),
+    "server/ports/etcd": ("etcd", "common replica kv net tls prometheus http",
+                          "fmt boost json nghttp2 crypt openssl zlib os threads"),
     "server/ports/admin": (
         "admin",
         "common replica session kv entries zookeeper-service core tls addresses prometheus znode-json http",

@@ -62,6 +62,9 @@ std::vector<admin::link_facts> make_link_facts(const std::vector<net::peer_statu
         admin::link_facts& made = facts.emplace_back();
         made.id = each.id;
         made.last_error = each.last_error;
+        made.sent_size = each.totals.sent_size;
+        made.received_size = each.totals.received_size;
+        made.failure_count = each.totals.failure_count;
         if (each.link) {
             made.is_up = true;
             made.address = each.link->address;

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 
 namespace conclave {
 
@@ -51,11 +52,11 @@ void add_ensemble(exposition& to, const admin::measured_facts& from) {
         has_leader && ensemble.leader == ensemble.self
     );
     to.gauge("etcd_server_is_learner", "1 if the server has no vote", !ensemble.is_voter);
-    // Each epoch has one leader.
+    // Each epoch has one leader. The current epoch would fall to 0 during an election.
     to.counter(
         "etcd_server_leader_changes_seen_total",
         "Leader changes that the server has seen",
-        ensemble.current_epoch.value
+        from.server.status.last_applied.in_epoch().value
     );
     to.gauge(
         "etcd_server_proposals_committed_total", "Entries of the log that are committed", commits
@@ -71,6 +72,11 @@ void add_ensemble(exposition& to, const admin::measured_facts& from) {
         "Requests that took longer than the threshold for slow requests",
         from.talk.slow_count
     );
+    to.counter(
+        "etcd_server_read_indexes_failed_total",
+        "Checks with a quorum before reads that failed",
+        ensemble.counted.barriers_failed
+    );
     etcd::add_durations(
         to,
         "etcd_disk_wal_fsync_duration_seconds",
@@ -85,27 +91,107 @@ void add_ensemble(exposition& to, const admin::measured_facts& from) {
     );
 }
 
-void add_keys(exposition& to, const admin::key_facts& keys, const kv::watch_streams& watches) {
-    const std::int64_t size = etcd::shown_size(keys.stored_size);
+/// The id of a member in hexadecimal, as `etcdctl member list` shows it.
+bytes member_label(const core::server& server, server_id of) {
+    const auto cluster = server.cluster();
+    return fmt::format(
+        "{:x}", cluster ? etcd::member_number(etcd::cluster_number(*cluster), of) : 0
+    );
+}
+
+/// Another member, as this server sees it.
+struct labelled_peer {
+    bytes id;
+    admin::link_facts link;
+    zab::round_trips heartbeat_times; ///< empty unless this server has led
+};
+
+/// Members have no ids until the cluster has one.
+std::vector<labelled_peer> peers_of(const admin::measured_facts& from, const core::server& server) {
+    const replica::ensemble_status& ensemble = from.ensemble;
+    std::vector<labelled_peer> peers;
+    for (const admin::link_facts& each : from.links) {
+        const auto member =
+            std::ranges::find(ensemble.members, each.id, &replica::member_status::id);
+        if (member != ensemble.members.end() && server.cluster()) {
+            const auto times = ensemble.heartbeat_times.find(each.id);
+            peers.push_back(
+                {member_label(server, each.id),
+                 each,
+                 times == ensemble.heartbeat_times.end() ? zab::round_trips{} : times->second}
+            );
+        }
+    }
+    return peers;
+}
+
+void add_peer_links(exposition& to, const std::vector<labelled_peer>& peers, bytes_view own_id) {
+    using admin::link_facts;
+    const auto add = [&](bytes_view name, bytes_view help, bytes_view label, auto link_facts::*count
+                     ) {
+        to.head(name, "counter", help);
+        for (const labelled_peer& each : peers) {
+            to.sample(name, {{label, each.id}}, each.link.*count);
+        }
+    };
+    add("etcd_network_peer_sent_bytes_total", "Bytes sent to a member", "To", &link_facts::sent_size
+    );
+    add("etcd_network_peer_received_bytes_total",
+        "Bytes received from a member",
+        "From",
+        &link_facts::received_size);
+    add("etcd_network_peer_sent_failures_total",
+        "Failed attempts to connect to a member, and lost connections",
+        "To",
+        &link_facts::failure_count);
+    to.head("etcd_network_active_peers", "gauge", "1 if a member is connected");
+    for (const labelled_peer& each : peers) {
+        to.sample(
+            "etcd_network_active_peers", {{"Local", own_id}, {"Remote", each.id}}, each.link.is_up
+        );
+    }
+}
+
+void add_round_trips(exposition& to, const std::vector<labelled_peer>& peers) {
+    constexpr bytes_view name = "etcd_network_peer_round_trip_time_seconds";
+    std::array<std::chrono::microseconds, zab::round_trips::bound_count> bounds{};
+    for (std::size_t index = 0; index < bounds.size(); ++index) {
+        bounds[index] = zab::round_trips::bound(index);
+    }
+    to.head(name, "histogram", "Time until a member answers a heartbeat of this leader");
+    for (const labelled_peer& each : peers) {
+        const zab::round_trips& times = each.heartbeat_times;
+        to.histogram(name, {{"To", each.id}}, bounds, times.counts, times.sum);
+    }
+}
+
+void add_keys(exposition& to, const admin::measured_facts& from, const kv::watch_streams& watches) {
+    const admin::key_facts& keys = from.keys;
+    // The newest changes are in the log, and not yet in the file.
+    const std::int64_t used_size = etcd::shown_size(keys.stored_size);
+    const std::int64_t file_size = std::max(static_cast<std::int64_t>(from.sizes.data), used_size);
     to.gauge(
         "etcd_server_quota_backend_bytes",
         "Limit for the size of the keys with their history",
         keys.quota
     );
-    to.gauge("etcd_mvcc_db_total_size_in_bytes", "Size of all keys with their history", size);
+    to.gauge("etcd_mvcc_db_total_size_in_bytes", "Size of the database file", file_size);
     to.gauge(
-        "etcd_mvcc_db_total_size_in_use_in_bytes", "Size of all keys with their history", size
+        "etcd_mvcc_db_total_size_in_use_in_bytes", "Size of all keys with their history", used_size
     );
     to.gauge(
         "etcd_debugging_mvcc_db_total_size_in_bytes",
         "Older name of etcd_mvcc_db_total_size_in_bytes",
-        size
+        file_size
     );
     to.gauge("etcd_debugging_mvcc_current_revision", "Revision of the store", keys.revision);
     to.gauge(
         "etcd_debugging_mvcc_compact_revision",
         "Revision up to which the history is compacted",
         keys.compacted
+    );
+    to.counter(
+        "etcd_debugging_server_lease_expired_total", "Leases that expired", keys.expired_lease_count
     );
     to.gauge("etcd_debugging_mvcc_keys_total", "Keys that exist", keys.key_count);
     to.gauge(
@@ -177,6 +263,9 @@ void add_process(exposition& to, std::int64_t started_ms) {
         "process_resident_memory_bytes", "Resident memory of the process", process.memory_resident
     );
     to.gauge("process_open_fds", "Open file descriptors", process.open_descriptor_count);
+    to.gauge(
+        "process_max_fds", "Limit for open file descriptors", process.open_descriptor_count_max
+    );
     to.counter("process_cpu_seconds_total", "CPU time of the process", process.cpu_seconds);
     to.gauge(
         "process_start_time_seconds",
@@ -193,11 +282,8 @@ bytes etcd_metrics_text(
     const etcd::endpoint& port,
     replica::instant now
 ) {
-    const auto cluster = server.cluster();
-    const bytes id = fmt::format(
-        "{:x}",
-        cluster ? etcd::member_number(etcd::cluster_number(*cluster), measured.ensemble.self) : 0
-    );
+    const bytes id = member_label(server, measured.ensemble.self);
+    const std::vector<labelled_peer> peers = peers_of(measured, server);
     exposition made;
     add_label(
         made, "etcd_server_version", "Version of etcd's API", {"server_version", port.web().version}
@@ -205,7 +291,9 @@ bytes etcd_metrics_text(
     add_label(made, "conclave_build_info", "Version of the server", {"version", program_version});
     add_label(made, "etcd_server_id", "Id of the server among the members", {"server_id", id});
     add_ensemble(made, measured);
-    add_keys(made, measured.keys, server.etcd().key_watches());
+    add_peer_links(made, peers, id);
+    add_round_trips(made, peers);
+    add_keys(made, measured, server.etcd().key_watches());
     add_operations(made, measured.server.counters);
     add_port(made, port);
     add_process(made, now.wall_ms - measured.server.status.uptime_ms);

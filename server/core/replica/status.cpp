@@ -51,6 +51,7 @@ ensemble_status replica::current_ensemble_status() const {
     told.unsaved_size = rows_.active_size();
     told.other_lines = other_lines_;
     told.counted = core_->statistics();
+    told.heartbeat_times = core_->heartbeat_times();
     for (const server_id id : core_->members().servers()) {
         const zab::member& known = *core_->members().find(id);
         member_status& added = told.members.emplace_back();

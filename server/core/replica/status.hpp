@@ -9,9 +9,11 @@
 #include "server/core/zab/election_view.hpp"
 #include "server/core/zab/message.hpp"
 #include "server/core/zab/progress.hpp"
+#include "server/core/zab/round_trips.hpp"
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <optional>
 #include <vector>
 
@@ -106,6 +108,7 @@ struct ensemble_status {
     std::vector<member_status> members;
     bytes other_lines; ///< how the server lines of the configuration differ; empty if they do not
     zab::core_counters counted;
+    std::map<server_id, zab::round_trips> heartbeat_times; ///< from the times in which it has led
 };
 
 } // namespace conclave::replica

@@ -46,6 +46,7 @@
 #include "server/core/zab/message.hpp"
 #include "server/core/zab/recovery.hpp"
 #include "server/core/zab/role_state.hpp"
+#include "server/core/zab/round_trips.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -316,6 +317,11 @@ public:
 
     [[nodiscard]] const core_counters& statistics() const { return counters_; }
 
+    /// Has an entry for each server that has answered heartbeats of this one since the start.
+    [[nodiscard]] const std::map<server_id, round_trips>& heartbeat_times() const {
+        return heartbeat_times_;
+    }
+
     /// The election as this server and the others have reported it, for operators.
     [[nodiscard]] election_view election() const;
 
@@ -404,6 +410,7 @@ private:
     void welcome(server_id peer, attachment number, const follower_state& state);
     void replicate();
     void feed(progress& peer, bool is_round_wanted);
+    void time_answer_of(const progress& peer);
     void send_batch(progress& peer, std::vector<shared_entry> entries);
     void send_beat(progress& peer);
     void drop_stalled();
@@ -499,6 +506,7 @@ private:
 
     // For operators.
     core_counters counters_;
+    std::map<server_id, round_trips> heartbeat_times_;
     std::map<server_id, heard_status> last_statuses_; ///< of members
     std::map<server_id, heard_vote> last_votes_;      ///< of members
 };

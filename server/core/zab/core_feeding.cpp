@@ -202,6 +202,17 @@ void core::history_gone(server_id peer, attachment number) {
     }
 }
 
+/// A follower that is late answers only the newest round, so the time counts from the oldest round
+/// that it has not answered. Its first answer does not count: rounds began before it attached.
+void core::time_answer_of(const progress& peer) {
+    const auto oldest = std::ranges::partition_point(leading_.rounds, [&](const auto& each) {
+        return each.first <= peer.beat;
+    });
+    if (peer.beat != round{} && oldest != leading_.rounds.end()) {
+        heartbeat_times_[peer.id].add(now_ - oldest->second);
+    }
+}
+
 void core::on(server_id from, const acknowledge_message& what) {
     progress* peer = is_leading(role_) && what.in == epoch_ ? find(from, what.number) : nullptr;
     if (peer == nullptr) {
@@ -217,6 +228,7 @@ void core::on(server_id from, const acknowledge_message& what) {
         peer->in_flight.pop_front();
     }
     if (what.beat > peer->beat) {
+        time_answer_of(*peer);
         peer->beat = what.beat;
         for (const auto& [number, began] : leading_.rounds) {
             if (number == what.beat) {

@@ -1,5 +1,6 @@
 #include "server/ports/etcd/metrics_text.hpp"
 
+#include <algorithm>
 #include <array>
 
 namespace conclave::etcd {
@@ -49,6 +50,35 @@ void add_call(
     );
 }
 
+void add_call_durations(exposition& to, const std::vector<call_counts>& calls) {
+    constexpr bytes_view name = "grpc_server_handling_seconds";
+    to.head(name, "histogram", "Duration of calls, without streams and waits for locks");
+    for (const call_counts& each : calls) {
+        if (kv::is_open_ended(each.what)) {
+            continue;
+        }
+        const kv::method_description called = kv::describe(each.what);
+        to.histogram(
+            name,
+            {{"grpc_method", called.name()},
+             {"grpc_service", called.service()},
+             {"grpc_type", grpc_type_of(each.what)}},
+            call_duration_bounds,
+            each.durations,
+            each.duration_sum
+        );
+    }
+}
+
+/// etcd's dashboard subtracts the series of these streams, and shows nothing if one is missing.
+void add_missing_streams(std::vector<call_counts>& calls) {
+    for (const kv::method each : {kv::method::watch, kv::method::lease_keep_alive}) {
+        if (std::ranges::find(calls, each, &call_counts::what) == calls.end()) {
+            calls.push_back({each});
+        }
+    }
+}
+
 } // namespace
 
 void add_durations(
@@ -65,7 +95,9 @@ void add_durations(
     to.histogram(name, {}, *durations, bounds);
 }
 
-void add_calls(exposition& to, const std::vector<call_counts>& calls) {
+void add_calls(exposition& to, std::vector<call_counts> calls) {
+    add_missing_streams(calls);
+    add_call_durations(to, calls);
     to.head("grpc_server_started_total", "counter", "Calls that have begun");
     for (const call_counts& each : calls) {
         add_call(to, "grpc_server_started_total", {}, each.what, each.started);
@@ -73,7 +105,8 @@ void add_calls(exposition& to, const std::vector<call_counts>& calls) {
     to.head("grpc_server_handled_total", "counter", "Calls that have ended, by their outcome");
     for (const call_counts& each : calls) {
         for (std::size_t code = 0; code < code_names.size(); ++code) {
-            if (code == 0 || each.ended[code] != 0) {
+            // A rate needs a series before the first failure, and most failures have this code.
+            if (code == 0 || code_names[code] == "Unavailable" || each.ended[code] != 0) {
                 add_call(
                     to, "grpc_server_handled_total", code_names[code], each.what, each.ended[code]
                 );

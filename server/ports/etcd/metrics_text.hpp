@@ -17,6 +17,6 @@ void add_durations(
 );
 
 /// Writes the metrics of a gRPC server.
-void add_calls(prometheus::exposition& to, const std::vector<call_counts>& calls);
+void add_calls(prometheus::exposition& to, std::vector<call_counts> calls);
 
 } // namespace conclave::etcd

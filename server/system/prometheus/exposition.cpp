@@ -6,6 +6,7 @@
 
 #include <array>
 #include <iterator>
+#include <vector>
 
 namespace conclave::prometheus {
 
@@ -38,7 +39,7 @@ void exposition::head(bytes_view name, bytes_view type, bytes_view help) {
     fmt::format_to(std::back_inserter(text_), "# HELP {0} {2}\n# TYPE {0} {1}\n", name, type, help);
 }
 
-void exposition::begin_sample(bytes_view name, labels with) {
+void exposition::begin_sample(bytes_view name, labels with, bytes_view bound) {
     text_ += name;
     char separator = '{';
     for (const auto& [label, value] : with) {
@@ -48,6 +49,10 @@ void exposition::begin_sample(bytes_view name, labels with) {
             );
             separator = ',';
         }
+    }
+    if (!bound.empty()) {
+        fmt::format_to(std::back_inserter(text_), "{}le=\"{}\"", separator, bound);
+        separator = ',';
     }
     text_ += separator == ',' ? "} " : " ";
 }
@@ -90,14 +95,36 @@ void exposition::histogram(
     const replica::latency_histogram& of,
     bounds buckets
 ) {
-    const bytes bucket = fmt::format("{}_bucket", name);
+    std::vector<std::int64_t> counts;
+    std::int64_t below = 0;
     for (const std::chrono::microseconds bound : buckets) {
-        const bytes text = fmt::format("{}", std::chrono::duration<double>{bound}.count());
-        sample(bucket, {with, {"le", text}}, of.count_within(bound));
+        counts.push_back(of.count_within(bound) - below);
+        below += counts.back();
     }
-    sample(bucket, {with, {"le", "+Inf"}}, of.count());
-    sample(fmt::format("{}_sum", name), {with}, std::chrono::duration<double>(of.sum()).count());
-    sample(fmt::format("{}_count", name), {with}, of.count());
+    counts.push_back(of.count() - below);
+    histogram(name, {with}, buckets, counts, of.sum());
+}
+
+void exposition::histogram(
+    bytes_view name,
+    labels with,
+    bounds buckets,
+    std::span<const std::int64_t> counts,
+    std::chrono::duration<double> sum
+) {
+    using seconds = std::chrono::duration<double>;
+    const bytes bucket = fmt::format("{}_bucket", name);
+    std::int64_t count = 0;
+    for (std::size_t index = 0; index < counts.size(); ++index) {
+        const bool is_last = index == buckets.size();
+        begin_sample(
+            bucket, with, is_last ? "+Inf" : fmt::format("{}", seconds{buckets[index]}.count())
+        );
+        count += counts[index];
+        fmt::format_to(std::back_inserter(text_), "{}\n", count);
+    }
+    sample(fmt::format("{}_sum", name), with, sum.count());
+    sample(fmt::format("{}_count", name), with, count);
 }
 
 } // namespace conclave::prometheus

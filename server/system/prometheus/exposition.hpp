@@ -52,10 +52,20 @@ public:
         bounds buckets = usual_bounds()
     );
 
+    /// The same from the count of each bucket. `counts` has one more than `buckets`, for the rest.
+    void histogram(
+        bytes_view name,
+        labels with,
+        bounds buckets,
+        std::span<const std::int64_t> counts,
+        std::chrono::duration<double> sum
+    );
+
     [[nodiscard]] bytes take() { return std::move(text_); }
 
 private:
-    void begin_sample(bytes_view name, labels with);
+    /// `bound`: that of a bucket; empty for other samples.
+    void begin_sample(bytes_view name, labels with, bytes_view bound = {});
 
     bytes text_;
 };

@@ -47,4 +47,23 @@ TEST_CASE("metrics_text: calls are counted by method and outcome", "[etcd][metri
     CHECK(text.find(R"(grpc_service="etcdserverpb.Watch",grpc_type="bidi_stream")") != bytes::npos);
 }
 
+TEST_CASE("metrics_text: calls are timed unless they may wait for any time", "[etcd][metrics]") {
+    call_statistics statistics;
+    counted_call{statistics, kv::method::lock}.end(kv::grpc_code::ok);
+    statistics.on_begin(kv::method::put);
+    for (const int took_ms : {5, 6, 11'000}) {
+        statistics.on_duration(kv::method::put, std::chrono::milliseconds{took_ms});
+    }
+    prometheus::exposition page;
+    add_calls(page, statistics.read());
+    const bytes text = page.take();
+    const bytes name = "grpc_server_handling_seconds";
+    const bytes put = R"({grpc_method="Put",grpc_service="etcdserverpb.KV",grpc_type="unary")";
+    CHECK(has_line(text, name + "_bucket" + put + R"(,le="0.005"} 1)"));
+    CHECK(has_line(text, name + "_bucket" + put + R"(,le="10"} 2)"));
+    CHECK(has_line(text, name + "_bucket" + put + R"(,le="+Inf"} 3)"));
+    CHECK(has_line(text, name + "_sum" + put + "} 11.011"));
+    CHECK(text.find(name + R"(_count{grpc_method="Lock")") == bytes::npos);
+}
+
 } // namespace conclave::etcd

@@ -183,3 +183,21 @@ TEST_CASE("2.10: a hand-over that nobody takes ends", "[zab][election]") {
     CHECK(servers[1].can_propose());
     CHECK(servers[1].statistics().transfers_abandoned == 1);
 }
+
+TEST_CASE("zab: a late answer is timed from the oldest heartbeat that it covers", "[zab]") {
+    using std::chrono::milliseconds;
+    ensemble servers{voters(3)};
+    servers.begin();
+    REQUIRE(servers.leader() == 1);
+    servers.run_for(milliseconds{500});
+    const auto time_of = [&](server_id follower) {
+        return servers[1].heartbeat_times().at(follower).sum;
+    };
+    const auto before = time_of(server_id{3});
+    servers.hold(1, 3);
+    servers.run_for(milliseconds{400});
+    servers.release(1, 3);
+    servers.run_for(milliseconds{200});
+    CHECK(time_of(server_id{3}) - before >= milliseconds{300});
+    CHECK(time_of(server_id{2}) < milliseconds{100});
+}

@@ -82,6 +82,9 @@ struct link_facts {
     bool is_up = false;
     std::string last_error;      ///< of dialing, or of the last link; empty: none yet
     std::size_t queued_size = 0; ///< octets that wait to be sent
+    std::uint64_t sent_size = 0; ///< over all links with that server, as the following
+    std::uint64_t received_size = 0;
+    std::uint64_t failure_count = 0; ///< attempts to connect that failed, and lost links
 };
 
 /// Who asks for what.

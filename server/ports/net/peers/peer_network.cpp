@@ -69,6 +69,7 @@ void peer_network::set_peers(const std::vector<peer_endpoint>& peers) {
         return !known.contains(each.first);
     };
     std::erase_if(troubles_, is_unknown);
+    std::erase_if(totals_, is_unknown);
     std::erase_if(absent_since_, is_unknown);
     std::erase_if(dialed_addresses_, is_unknown);
     std::erase_if(dialers_, [&](const auto& each) {
@@ -294,10 +295,12 @@ void peer_network::end_link(
 ) {
     const server_id peer = link.peer.server;
     const link_generation generation = link.generation;
+    const peer_traffic traffic = link.connection->traffic();
     links_.remove(peer);
     note_trouble(peer, sentence);
     if (dialers_.contains(peer)) {
         absent_since_[peer] = clock::now();
+        totals_[peer].add(traffic);
     }
     link_log_.line(
         clock::now(),

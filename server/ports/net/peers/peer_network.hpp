@@ -139,6 +139,7 @@ private:
     std::map<server_id, std::shared_ptr<peer_dialer>> dialers_; ///< of the known peers
     std::map<server_id, asio::ip::address> dialed_addresses_;   ///< where each was last reached
     std::map<server_id, std::string> troubles_;                 ///< of the known peers
+    std::map<server_id, peer_totals> totals_;                   ///< likewise, without open links
     std::map<server_id, clock::time_point> absent_since_;       ///< known peers without a link
     std::vector<peer_connection_pointer> handshakes_;           ///< and refusals; the oldest first
 };

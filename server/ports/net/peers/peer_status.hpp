@@ -22,11 +22,24 @@ struct peer_link_status {
     std::size_t queued_size{};
 };
 
+/// The sums of all links with one peer, since it is known.
+struct peer_totals {
+    std::uint64_t sent_size{};
+    std::uint64_t received_size{};
+    std::uint64_t failure_count{}; ///< attempts to connect that failed, and links that were lost
+
+    void add(const peer_traffic& link) {
+        sent_size += link.octets_out;
+        received_size += link.octets_in;
+    }
+};
+
 struct peer_status {
     server_id id;
     std::vector<peer_endpoint> endpoints; ///< that are dialed; empty for a stranger
     std::optional<peer_link_status> link;
     std::string last_error; ///< of dialing, of a handshake, or of the last link; empty: none yet
+    peer_totals totals{};
 };
 
 /// Since the start.

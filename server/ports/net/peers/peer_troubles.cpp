@@ -138,6 +138,7 @@ void peer_network::on_dial_refused(server_id peer) {
 void peer_network::note_trouble(server_id peer, const std::string& sentence) {
     if (dialers_.contains(peer)) {
         troubles_[peer] = sentence;
+        ++totals_[peer].failure_count;
     }
 }
 
@@ -207,8 +208,12 @@ std::vector<peer_status> peer_network::status() const {
     for (const auto& [id, last] : troubles_) {
         all[id].last_error = last;
     }
+    for (const auto& [id, totals] : totals_) {
+        all[id].totals = totals;
+    }
     add_listening_trouble(all);
     for (const auto& [id, link] : links_.all()) {
+        all[id].totals.add(link.connection->traffic());
         all[id].link = peer_link_status{
             link.generation,
             link.number,
