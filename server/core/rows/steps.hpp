@@ -12,6 +12,9 @@ namespace conclave::rows {
 /// Bytes of values that take about as long as one step.
 inline constexpr std::size_t bytes_per_step = 4096;
 
+/// The core thread also writes an answer to its socket.
+inline constexpr std::size_t sent_bytes_per_step = 1024;
+
 /// A log entry is copied several times: for the log, for each follower, and into the state.
 inline constexpr std::size_t entry_bytes_per_step = 512;
 

@@ -139,8 +139,7 @@ void service::reply_to_read(
         append_reply(out, {answered_as, last_applied(), outcome});
     }
     const std::size_t size = out.size() - start;
-    constexpr std::size_t sent_bytes_per_step = 1024; // the core thread also writes the socket
-    if (const std::size_t steps = read.acl_steps + size / sent_bytes_per_step; steps != 0) {
+    if (const std::size_t steps = read.acl_steps + size / rows::sent_bytes_per_step; steps != 0) {
         spend(from, steps, header.type, body);
     }
     if (!budgets_.empty() && header.type != opcode::multi_read) { // that one pays by operation
