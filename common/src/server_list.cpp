@@ -177,6 +177,9 @@ std::string to_string(const ensemble_server& server) {
     if (server.client) {
         text += ";" + to_string(*server.client);
     }
+    if (!server.etcd_identity.empty()) {
+        text += (server.client ? ";;" : ";;;") + server.etcd_identity;
+    }
     return text;
 }
 
@@ -190,11 +193,12 @@ result<server_id, std::string> parse_server_id(std::string_view text) {
 
 result<ensemble_server, std::string> parse_server(std::string_view text) {
     std::vector<std::string_view> parts = split_as_java(text, ';');
-    if (parts.size() > 3) {
+    if (parts.size() > 4 || (parts.size() == 4 && !parts[3].starts_with("etcd:"))) {
         return unexpected{fmt::format("\"{}\" has more than two semicolons", printable(text))};
     }
-    parts.resize(3);
+    parts.resize(4);
     ensemble_server server;
+    server.etcd_identity = parts[3];
     for (const std::string_view part : split_as_java(parts[0], '|')) {
         auto peer = parse_peer_address(part);
         if (!peer) {

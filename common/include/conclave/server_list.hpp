@@ -45,6 +45,9 @@ struct ensemble_server {
     bool client_host_is_given = false;
     /// The port for TLS after a second semicolon. The host is empty if the line contains none.
     std::optional<endpoint> secure_client{};
+    /// The text after a third semicolon, which begins with "etcd:". Only the members that the
+    /// program `etcd` starts have it (docs/formats/named-members.md).
+    std::string etcd_identity{};
 
     friend bool operator==(const ensemble_server&, const ensemble_server&) = default;
 };

@@ -31,13 +31,18 @@ void replica::take_over_lone_data() {
     const std::vector<zab::member>& known = before.stable.members;
     const bool is_lone = !before.is_joint && before.stable.version > zxid{} && known.size() == 1 &&
                          known.front().storage == settings_.storage;
-    if (!is_lone || known.front().id == settings_.self) {
+    if (settings_.forces_members) {
+        log(log_level::warning,
+            "the data continue without the other members count={}",
+            known.size() - 1);
+    } else if (is_lone && known.front().id != settings_.self) {
+        log(log_level::info,
+            "data of a standalone server continues under another server id before={} now={}",
+            known.front().id.value,
+            settings_.self.value);
+    } else {
         return;
     }
-    log(log_level::info,
-        "data of a standalone server continues under another server id before={} now={}",
-        known.front().id.value,
-        settings_.self.value);
     recovery_->found_anew(settings_.ensemble, [&](const zab::entry& committed) {
         apply(committed);
     });

@@ -39,16 +39,6 @@ bytes group_lines(const zab::membership& members) {
     return lines + weights;
 }
 
-server_list list_of(const zab::membership& members) {
-    server_list list;
-    for (const zab::member& each : members.members) {
-        if (auto server = parse_server(each.address)) {
-            list.servers.emplace(each.id, *std::move(server));
-        }
-    }
-    return list;
-}
-
 /// The parts that are not empty: trailing commas and the like do no harm.
 std::vector<std::string_view> words_of(bytes_view text, std::string_view separators) {
     std::vector<std::string_view> words;
@@ -121,7 +111,9 @@ bool has_shared_address(const server_list& list) {
         std::set<std::pair<std::string, std::uint16_t>> own;
         for (const conclave::peer_address& each : server.addresses) {
             own.emplace(each.host, each.quorum_port);
-            own.emplace(each.host, each.election_port);
+            if (server.etcd_identity.empty()) { // otherwise that port is a placeholder
+                own.emplace(each.host, each.election_port);
+            }
         }
         if (server.client) {
             const std::string& host = server.client->host;
@@ -165,7 +157,38 @@ bool are_addresses_allowed(const server_list& list, const reconfig_rules& rules)
     });
 }
 
+/// Servers of earlier releases cannot read a line with an identity, and no client can name a member
+/// without one in a cluster that has them.
+bool are_identities_uniform(const server_list& list, const zab::membership& current) {
+    return std::ranges::all_of(list.servers, [&](const auto& each) {
+        return each.second.etcd_identity.empty() != has_named_members(current);
+    });
+}
+
 } // namespace
+
+bool has_named_members(const zab::membership& members) {
+    return !members.members.empty() &&
+           members.members.front().address.find(";etcd:") != bytes::npos;
+}
+
+bool awaits_vote(const zab::member& which) {
+    if (which.is_voter) {
+        return false;
+    }
+    const auto line = parse_server(which.address);
+    return line && line->role == server_role::participant;
+}
+
+server_list list_of(const zab::membership& members) {
+    server_list list;
+    for (const zab::member& each : members.members) {
+        if (auto server = parse_server(each.address)) {
+            list.servers.emplace(each.id, *std::move(server));
+        }
+    }
+    return list;
+}
 
 bytes config_text(const zab::membership& from) {
     bytes lines;
@@ -239,7 +262,8 @@ result<zab::membership, membership_error> reconfigured(
     const std::size_t voters_min = rules.standalone_enabled ? 2 : 1;
     const bool is_decidable = next.is_quorum([](const zab::member&) { return true; });
     if (next.voter_count() < voters_min || !is_decidable || !are_groups_whole(list) ||
-        has_shared_address(list) || !are_addresses_allowed(list, rules)) {
+        has_shared_address(list) || !are_addresses_allowed(list, rules) ||
+        !are_identities_uniform(list, current)) {
         return unexpected{membership_error::bad_arguments};
     }
     return next;

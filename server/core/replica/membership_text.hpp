@@ -17,6 +17,15 @@ namespace conclave::replica {
 /// where there are groups, as in ZooKeeper.
 [[nodiscard]] zab::membership membership_of(const server_list& from);
 
+/// The lines of the members, without groups and weights. A server that ran alone has none.
+[[nodiscard]] server_list list_of(const zab::membership& members);
+
+/// True for a cluster that the program `etcd` has founded. All its lines have an `etcd_identity`.
+[[nodiscard]] bool has_named_members(const zab::membership& members);
+
+/// True for a participant that observes until it has caught up. The leader then gives it its vote.
+[[nodiscard]] bool awaits_vote(const zab::member& which);
+
 /// Which memberships an operator may ask for; each is a key of the configuration.
 struct reconfig_rules {
     bool standalone_enabled = true; ///< then fewer than two voters are refused

@@ -71,7 +71,8 @@ bool ran_alone(const zab::membership& members) {
 /// the files may be out of date. A membership from the files has the first zxid of an epoch as its
 /// version, which no `reconfig` can have.
 bool replica::may_files_change(const zab::membership& in_force) const {
-    return !settings_.reconfig_enabled && in_force.configured.counter() == 0;
+    return !settings_.reconfig_enabled && in_force.configured.counter() == 0 &&
+           !has_named_members(in_force);
 }
 
 /// Changes the members to those of the configuration files: at once if this server was standalone
@@ -105,11 +106,33 @@ void replica::adopt_configured_members() {
     core_->propose_membership(zab::origin{settings_.self, settings_.boot, 0}, *std::move(next));
 }
 
+/// Until then the quorum does not depend on a server that may never be started.
+void replica::give_awaited_vote() {
+    if (!is_leading() || !core_->can_change_membership()) {
+        return;
+    }
+    const std::vector<zab::member>& members = core_->members().stable.members;
+    const auto ready = std::ranges::find_if(members, [this](const zab::member& each) {
+        return !each.is_voter && core_->is_caught_up(each.id) && awaits_vote(each);
+    });
+    if (ready == members.end()) {
+        return;
+    }
+    zab::membership next = core_->members().stable;
+    next.configured = {};
+    next.members[static_cast<std::size_t>(ready - members.begin())].is_voter = true;
+    next = core_->with_storages(std::move(next));
+    if (core_->could_decide(next)) {
+        log(log_level::info, "new member has caught up and gets its vote id={}", ready->id.value);
+        core_->propose_membership(zab::origin{settings_.self, settings_.boot, 0}, std::move(next));
+    }
+}
+
 /// Warns an operator who has edited the server lines that they are not in force.
 void replica::warn_of_other_lines() {
     zab::membership expected = history_.members().stable;
     const bool is_settled = expected.version > zxid{} && !history_.members().is_joint &&
-                            !ran_alone(expected) && !is_alone();
+                            !ran_alone(expected) && !is_alone() && !has_named_members(expected);
     const zab::member* const own = configured_.own().find(settings_.self);
     const bool is_joining =
         own != nullptr && !may_files_change(expected) && expected.find(settings_.self) == nullptr;

@@ -77,9 +77,9 @@ void replica::start(instant now) {
     core.may_found = settings_.may_found;
     core.may_begin_empty = settings_.may_begin_empty;
     core.has_all_data = settings_.has_all_data;
-    if (settings_.bootstraps_at_once) {
-        core.times.bootstrap = {};
-    }
+    core.times.bootstrap = settings_.bootstraps_at_once ? time_point{} : settings_.bootstrap_wait;
+    core.times.empty_start = settings_.empty_start_wait;
+    core.times.lease = settings_.election_timeout;
     take_over_lone_data();
     core_ = std::make_unique<zab::core>(std::move(core), std::move(*recovery_).finish());
     recovery_.reset();
@@ -152,6 +152,7 @@ void replica::on_tick(instant now) {
     pump();
     expiry_.on_input(has_too_much_in_flight(), now.monotonic);
     adopt_configured_members();
+    give_awaited_vote();
     const bool may_propose = may_propose_own();
     for (service* each : services_) {
         each->on_tick();

@@ -259,6 +259,7 @@ private:
     void announce_members(bytes text);
     [[nodiscard]] bool may_files_change(const zab::membership& in_force) const;
     void adopt_configured_members();
+    void give_awaited_vote();
     void warn_of_other_lines();
 
     // ensemble.cpp

@@ -61,6 +61,11 @@ struct settings {
     /// Every quorum has the data that the ensemble begins with, so its first election need not wait
     /// for the other voters.
     bool bootstraps_at_once = false;
+    std::chrono::nanoseconds bootstrap_wait = std::chrono::seconds{10}; ///< see `zab::timing`
+    std::chrono::nanoseconds empty_start_wait{};                        ///< the same
+    std::chrono::milliseconds election_timeout{1000}; ///< the `lease` of `zab::timing`
+    /// The data continue with the members of `ensemble`, whichever members the log names.
+    bool forces_members = false;
     /// Its EpochStart names its version. Tests clear this to found an ensemble as earlier releases.
     bool tells_version = true;
     checkpoint_settings checkpoint;

@@ -73,6 +73,8 @@ struct timing {
     /// How long the first election of an ensemble waits for voters that have not answered, because
     /// one of them may hold its data.
     std::chrono::nanoseconds bootstrap = std::chrono::seconds{10};
+    /// How long a server with an empty log waits after its start before it campaigns.
+    std::chrono::nanoseconds empty_start{};
     /// The leader gives up a follower that makes no progress for so long.
     std::chrono::nanoseconds stall = std::chrono::seconds{10};
 };

@@ -43,7 +43,7 @@ membership_state members_after(const membership_state& before, const entry& next
     } else if (next.kind == entry_kind::epoch_start) {
         if (std::optional<epoch_start> start = decode_epoch_start(next.body);
             start && start->founds) {
-            after.stable = numbered(std::move(start->founded), next.at);
+            after = {numbered(std::move(start->founded), next.at), {}, false};
         }
     } else if (next.kind == entry_kind::activation && before.is_joint) {
         after.stable = std::exchange(after.pending, {});

@@ -2,8 +2,11 @@
 #include "server/core/etcd/kv/messages/caller.hpp"
 #include "server/core/etcd/kv/messages/maintenance_messages.hpp"
 #include "server/core/etcd/service/member_change.hpp"
+#include "server/core/etcd/service/member_identity.hpp"
+#include "server/core/etcd/service/member_list.hpp"
 #include "server/core/etcd/service/member_numbers.hpp"
 #include "server/core/etcd/service/service.hpp"
+#include "server/core/replica/membership_text.hpp"
 
 #include <fmt/format.h>
 
@@ -19,16 +22,6 @@ using kv::method;
 
 namespace {
 
-bytes name_of(server_id member) {
-    return fmt::format("server.{}", member.value);
-}
-
-bytes url_of(const conclave::peer_address& address) {
-    const bool is_ip_v6 = address.host.find(':') != std::string::npos;
-    const bytes host = is_ip_v6 ? fmt::format("[{}]", address.host) : address.host;
-    return fmt::format("http://{}:{}", host, address.quorum_port);
-}
-
 /// In the text format of protobuf, which leaves out a zero.
 bytes alarm_text(const kv::alarm_member& raised) {
     const bytes member = raised.member_id == 0 ? "" : fmt::format("memberID:{} ", raised.member_id);
@@ -39,61 +32,88 @@ bytes alarm_text(const kv::alarm_member& raised) {
 } // namespace
 
 std::uint64_t key_calls::number_of(server_id member) const {
+    if (member == server_.self) {
+        return own_number_;
+    }
+    const zab::member* const known = host_.history().members().find(member);
+    if (known != nullptr) {
+        return member_number(cluster_, *known);
+    }
     return member == server_id{} ? 0 : member_number(cluster_, member);
 }
 
+/// The ids of a cluster with named members are known from the start. Others follow from the secret
+/// of the ensemble.
+void key_calls::settle_numbers(std::uint64_t cluster_by_secret) {
+    const zab::member* const own = server_.ensemble.find(server_.self);
+    const auto named = own != nullptr ? identity_in(own->address) : std::nullopt;
+    cluster_ = named ? named->cluster : cluster_by_secret;
+    own_number_ = named ? named->id : member_number(cluster_, server_.self);
+}
+
+bytes key_calls::own_name() const {
+    return settings_.member_name.empty() ? default_name_of(server_.self) : settings_.member_name;
+}
+
+bool key_calls::is_published() const {
+    const std::optional<kv::member> known = keys_.find_member(own_number_);
+    if (!known) {
+        return settings_.client_urls.empty();
+    }
+    const auto is_same = [](const kv::text_view& one, const bytes& other) {
+        return one.value == other;
+    };
+    return known->name.value == own_name() &&
+           std::ranges::equal(known->client_urls, settings_.client_urls, is_same);
+}
+
+/// The first write of an etcd client shuts earlier releases out, so a server of an ensemble that
+/// may have such members does not make it.
 void key_calls::publish_client_urls() {
-    if (!keys_.is_active()) {
+    if ((!keys_.is_active() && !replica::has_named_members(server_.ensemble)) || is_published()) {
         return;
     }
-    kv::member own;
-    const bytes name = name_of(server_.self);
-    own.id = number_of(server_.self);
+    kv::member own = keys_.find_member(own_number_).value_or(kv::member{own_number_});
+    const bytes name = own_name();
     own.name = {name};
+    own.client_urls.clear();
     for (const bytes& each : settings_.client_urls) {
         own.client_urls.push_back({each});
     }
-    const std::optional<kv::member> known = keys_.find_member(own.id);
-    const bool is_published =
-        known ? known->client_urls == own.client_urls : own.client_urls.empty();
-    if (!is_published) {
-        owner_.submit_order({}, method::publish, kv::server_caller, kv::encode(own));
-    }
+    owner_.submit_order({}, method::publish, kv::server_caller, kv::encode(own));
 }
 
 /// With `added`, it is the answer to MemberAdd.
 void key_calls::list_members(kv::call_id for_whom, server_id added) {
-    std::deque<bytes> texts; // the message holds views of them
-    const auto kept = [&texts](bytes text) {
-        return kv::text_view{texts.emplace_back(std::move(text))};
-    };
-    kv::member_list_response all;
+    member_list all{cluster_, settings_.peer_scheme};
     for (const zab::member& each : host_.history().members().stable.members) {
-        kv::member& listed = all.members.emplace_back();
-        listed.id = number_of(each.id);
-        listed.name = kept(name_of(each.id));
-        listed.is_learner = !each.is_voter;
-        if (const auto server = parse_server(each.address)) {
-            for (const conclave::peer_address& address : server->addresses) {
-                listed.peer_urls.push_back(kept(url_of(address)));
-            }
-        }
+        all.add(each, keys_.find_member(member_number(cluster_, each)));
         if (each.id == server_.self) {
-            for (const bytes& url : settings_.client_urls) {
-                listed.client_urls.push_back({url});
-            }
-        } else if (const auto published = keys_.find_member(listed.id)) {
-            for (const kv::text_view& url : published->client_urls) {
-                listed.client_urls.push_back(kept(bytes{url.value}));
-            }
+            all.correct_last(own_name(), settings_.client_urls);
         }
     }
-    const auto found = std::ranges::find(all.members, number_of(added), &kv::member::id);
-    answer(
-        for_whom,
-        found == all.members.end() ? kv::encode(all)
-                                   : kv::encode(kv::member_add_response{{}, *found, all.members})
-    );
+    answer(for_whom, added == server_id{} ? all.encode() : all.encode_addition(added));
+}
+
+/// Removed servers may still run, so their ids stay unused as long as possible.
+newcomer key_calls::choose_newcomer() const {
+    const zab::membership& members = host_.history().members().stable;
+    server_id id{members.members.back().id.value + 1};
+    if (!replica::has_named_members(members)) {
+        while (keys_.find_member(number_of(id))) {
+            id = server_id{id.value + 1};
+        }
+        return {id, number_of(id)};
+    }
+    // A removed member with a name exits, so its id is free again after a while. The version
+    // spreads the choice.
+    const auto version = static_cast<std::uint64_t>(members.version.value);
+    const std::uint64_t number = member_number(server_.boot + version, id);
+    id = server_id{static_cast<std::uint32_t>(1 + number % server_id_max_with_ttl)};
+    for (std::uint32_t tried = 0; members.find(id) != nullptr && tried < server_id_max; ++tried) {
+        id = server_id{1 + id.value % server_id_max_with_ttl};
+    }
+    return {members.find(id) == nullptr ? id : server_id{server_id_max + 1}, number};
 }
 
 void key_calls::change_members(const kv::call& what) {
@@ -101,14 +121,14 @@ void key_calls::change_members(const kv::call& what) {
     if (!host_.place().is_serving()) {
         return end(what.id, kv::error::unhealthy);
     }
-    // Removed servers may still run, so the ids of all that are known stay unused.
-    server_id free_id{members.members.back().id.value + 1};
-    while (keys_.find_member(number_of(free_id))) {
-        free_id = server_id{free_id.value + 1};
-    }
-    const auto planned = plan_member_change(what, members, cluster_, free_id);
+    auto planned = plan_member_change(what, members, cluster_, choose_newcomer());
     if (!planned || host_.place().is_alone) {
         return end(what.id, planned ? kv::error::reconfig_disabled : planned.error());
+    }
+    if (!replica::has_named_members(members)) {
+        const std::uint64_t number = number_of(planned->subject);
+        planned->published =
+            row_after_change(what, number, planned->subject, keys_.find_member(number));
     }
     bytes request;
     jute::writer{request}(*planned);
@@ -138,7 +158,8 @@ void key_calls::answer_status(kv::call_id for_whom) {
     told.raft_index = static_cast<std::uint64_t>(owner_.orders_finished_up_to().value);
     told.raft_applied_index = told.raft_index;
     told.raft_term = place.current.value;
-    told.is_learner = !host_.history().members().stable.is_voter(server_.self);
+    const zab::member* const own = host_.history().members().stable.find(server_.self);
+    told.is_learner = own == nullptr || is_learner(*own);
     std::deque<bytes> texts; // the message holds views of them
     for (const kv::alarm_member& each : alarms()) {
         told.errors.push_back({texts.emplace_back(alarm_text(each))});

@@ -17,13 +17,6 @@ namespace conclave::etcd {
 
 using kv::method;
 
-namespace {
-
-/// A server that is connected to a leader hears from it more often.
-constexpr time_point leader_silence_max = zab::timing{}.lease;
-
-} // namespace
-
 key_calls::key_calls(
     const kv::state& keys, const key_settings& configured, replica::host& host, service& owner
 )
@@ -39,6 +32,7 @@ key_calls::key_calls(
     , is_auth_enabled_(keys.access().is_enabled())
     , locks_(keys, make_lock_host(), configured.lock_size_max) {
     keys_.for_each_lease([&](const kv::granted_lease& each) { leases_.open(each, {}); });
+    settle_numbers(0);
 }
 
 // ---- inputs ----
@@ -311,7 +305,7 @@ void key_calls::on_applied(time_point now) {
 }
 
 void key_calls::begin_epoch(epoch begun, const cluster_id& cluster, time_point now) {
-    cluster_ = cluster_number(cluster);
+    settle_numbers(cluster_number(cluster));
     leases_.restart(begun, now);
     questions_.send_again();
     late_answers_.clear();
@@ -377,7 +371,7 @@ void key_calls::on_swept() {
 
 void key_calls::on_tick(std::optional<time_point> leaderless_since, time_point now) {
     watches_.on_tick(now);
-    if (!leaderless_since || now - *leaderless_since < leader_silence_max) {
+    if (!leaderless_since || now - *leaderless_since < server_.election_timeout) {
         return;
     }
     for (const kv::call_id each : std::exchange(leader_bound_, {})) {
@@ -393,7 +387,7 @@ std::optional<time_point> key_calls::next_deadline(std::optional<time_point> lea
         next = std::min(next.value_or(*due), *due);
     }
     if (leaderless_since && !leader_bound_.empty()) {
-        const time_point ends = *leaderless_since + leader_silence_max;
+        const time_point ends = *leaderless_since + server_.election_timeout;
         next = std::min(next.value_or(ends), ends);
     }
     return next;

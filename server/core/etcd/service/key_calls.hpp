@@ -31,6 +31,7 @@ namespace conclave::etcd {
 using replica::time_point;
 
 class service;
+struct newcomer;
 
 /// The calls of one kind that arrive in a batch share a barrier.
 enum class barrier_use { key_reads, lease_questions };
@@ -116,6 +117,10 @@ public:
 
     /// Tells all members where clients reach this one, unless they know it.
     void publish_client_urls();
+    [[nodiscard]] bool is_published() const;
+
+    /// The id by which etcd clients know that server.
+    [[nodiscard]] std::uint64_t number_of(server_id member) const;
 
     /// The change of the members that a call has asked for is in force. `request`: its
     /// `member_change`.
@@ -245,7 +250,9 @@ private:
     void answer_about(const lease_questions::question& asked, const lease_answer& answered);
 
     // cluster_calls.cpp
-    [[nodiscard]] std::uint64_t number_of(server_id member) const;
+    void settle_numbers(std::uint64_t cluster_by_secret);
+    [[nodiscard]] bytes own_name() const;
+    [[nodiscard]] newcomer choose_newcomer() const;
     void list_members(kv::call_id for_whom, server_id added = {});
     void change_members(const kv::call& what);
     void answer_status(kv::call_id for_whom);
@@ -265,6 +272,7 @@ private:
     replica::turn_schedule& schedule_ = host_.turns();
     service& owner_;
     std::uint64_t cluster_ = 0;
+    std::uint64_t own_number_ = 0;
     call_turns turns_{schedule_, host_.profile(), host_.time_of_input()};
     delayed_calls delayed_{turns_.budgets(), settings_.delayed_size_max};
     key_reads reads_;

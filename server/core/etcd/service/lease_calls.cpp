@@ -186,7 +186,7 @@ bytes key_calls::with_lease_id(bytes_view request) {
 std::int64_t key_calls::draw_lease_id() {
     std::int64_t id = 0;
     while (id == 0) {
-        const std::uint64_t start = member_number(server_.boot, {});
+        const std::uint64_t start = member_number(server_.boot, server_id{});
         const std::uint64_t drawn = member_number(start + ++drawn_lease_count_, server_.self);
         id = static_cast<std::int64_t>(drawn & std::numeric_limits<std::int64_t>::max());
     }

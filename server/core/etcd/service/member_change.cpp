@@ -1,12 +1,11 @@
 #include "server/core/etcd/service/member_change.hpp"
 
 #include "server/core/etcd/kv/messages/maintenance_messages.hpp"
+#include "server/core/etcd/service/member_identity.hpp"
 #include "server/core/etcd/service/member_numbers.hpp"
 #include "server/core/replica/membership_text.hpp"
 
 #include <algorithm>
-
-#include "conclave/text.hpp"
 
 namespace conclave::etcd {
 
@@ -17,44 +16,10 @@ static_assert(
 
 namespace {
 
-/// Reads "http://HOST:PORT". The scheme has no effect: `sslQuorum` decides about TLS.
-std::optional<endpoint> parse_peer_url(bytes_view url) {
-    if (!url.starts_with("http://") && !url.starts_with("https://")) {
-        return std::nullopt;
-    }
-    url.remove_prefix(url.find('/') + 2);
-    const std::size_t colon = url.rfind(':');
-    const auto host = text::parse_host(url.substr(0, colon));
-    const auto port = text::parse_port(url.substr(colon + 1));
-    return colon != bytes_view::npos && host && port ? std::optional{endpoint{*host, *port}}
-                                                     : std::nullopt;
-}
-
 /// A standalone server has no line, and gets an empty one.
 ensemble_server line_of(const zab::member& member) {
     const auto parsed = parse_server(member.address);
     return parsed ? *parsed : ensemble_server{};
-}
-
-bool is_port_taken(const zab::membership& members, server_id except, const endpoint& wanted) {
-    return std::ranges::any_of(members.members, [&](const zab::member& each) {
-        const ensemble_server line = line_of(each);
-        const bool is_client_port = line.client && line.client->port == wanted.port;
-        return each.id != except && std::ranges::any_of(line.addresses, [&](const auto& at) {
-                   return at.host == wanted.host &&
-                          (is_client_port || at.quorum_port == wanted.port ||
-                           at.election_port == wanted.port);
-               });
-    });
-}
-
-/// A line needs an election port, although no server listens there. 2888 gets the usual 3888.
-std::uint16_t choose_election_port(const zab::membership& members, server_id of, endpoint quorum) {
-    constexpr int distance = 1000;
-    do {
-        quorum.port = static_cast<std::uint16_t>(quorum.port + distance);
-    } while (quorum.port == 0 || is_port_taken(members, of, quorum));
-    return quorum.port;
 }
 
 kv::error set_peer_urls(
@@ -64,29 +29,53 @@ kv::error set_peer_urls(
     const zab::membership& among
 ) {
     constexpr std::size_t url_count_max = 8;
+    constexpr std::size_t url_size_max = 300;
     if (urls.empty() || urls.size() > url_count_max) {
         return kv::error::bad_member_urls;
     }
-    line.addresses.clear();
+    server_list others = replica::list_of(among);
+    others.servers.erase(of);
+    std::optional<member_identity> named = identity_in(line);
+    std::vector<endpoint> addresses;
+    std::vector<bytes> given;
     for (const kv::text_view& each : urls) {
-        const std::optional<endpoint> at = parse_peer_url(each.value);
-        if (!at || is_port_taken(among, of, *at)) {
+        const std::optional<endpoint> at =
+            each.value.size() <= url_size_max ? parse_url(each.value) : std::nullopt;
+        if (!at || is_port_taken(others, *at)) {
             return at ? kv::error::peer_urls_exist : kv::error::bad_member_urls;
         }
-        line.addresses.push_back({at->host, at->port, choose_election_port(among, of, *at)});
+        addresses.push_back(*at);
+        given.emplace_back(each.value);
+    }
+    set_addresses(line, addresses, others);
+    if (named) {
+        named->peer_urls = std::move(given);
+        line.etcd_identity = to_string(*named);
     }
     return kv::error::none;
 }
 
+/// The links of a running member would not follow: an https URL would stand for plain ones.
+bool changes_scheme(const ensemble_server& line, const std::vector<kv::text_view>& urls) {
+    const std::optional<member_identity> named = identity_in(line);
+    return named && std::ranges::any_of(urls, [&](const kv::text_view& each) {
+               return each.value.starts_with("https:") !=
+                      named->peer_urls.front().starts_with("https:");
+           });
+}
+
 // These change the lines only, because the leader reads nothing else.
 
-kv::error add_member(zab::membership& to, server_id id, const kv::member_add_request& asked) {
+kv::error add_member(zab::membership& to, newcomer ids, const kv::member_add_request& asked) {
     ensemble_server line;
     line.role = asked.is_learner ? server_role::observer : server_role::participant;
-    const kv::error refused = set_peer_urls(line, id, asked.peer_urls, to);
+    if (const auto other = identity_in(to.members.front().address)) {
+        line.etcd_identity = to_string(member_identity{other->cluster, ids.number, {}, {""}});
+    }
+    const kv::error refused = set_peer_urls(line, ids.id, asked.peer_urls, to);
     if (refused == kv::error::none) {
         zab::member& added = to.members.emplace_back();
-        added.id = id;
+        added.id = ids.id;
         added.address = to_string(line);
     }
     return refused;
@@ -102,7 +91,9 @@ change_member(zab::membership& in, server_id id, kv::method how, const kv::membe
     ensemble_server line = line_of(*changed);
     kv::error refused = kv::error::none;
     if (how == kv::method::member_update) {
-        refused = set_peer_urls(line, id, asked.peer_urls, in);
+        refused = changes_scheme(line, asked.peer_urls) && in.members.size() > 1
+                      ? kv::error::bad_member_urls
+                      : set_peer_urls(line, id, asked.peer_urls, in);
     } else if (std::exchange(line.role, server_role::participant) != server_role::observer) {
         refused = kv::error::not_learner;
     }
@@ -117,19 +108,19 @@ change_member(zab::membership& in, server_id id, kv::method how, const kv::membe
 const zab::member*
 find_by_number(const zab::membership& members, std::uint64_t cluster, std::uint64_t number) {
     const auto found = std::ranges::find_if(members.members, [&](const zab::member& each) {
-        return member_number(cluster, each.id) == number;
+        return member_number(cluster, each) == number;
     });
     return found == members.members.end() ? nullptr : &*found;
 }
 
 result<member_change, kv::error> plan_member_change(
-    const kv::call& what, zab::membership members, std::uint64_t cluster, server_id free_id
+    const kv::call& what, zab::membership members, std::uint64_t cluster, newcomer added
 ) {
-    server_id subject = free_id;
+    server_id subject = added.id;
     kv::error refused = kv::error::malformed_request;
     if (what.what == kv::method::member_add) {
         const auto asked = kv::decode<kv::member_add_request>(what.request);
-        refused = asked ? add_member(members, subject, *asked) : refused;
+        refused = asked ? add_member(members, added, *asked) : refused;
     } else if (const auto asked = kv::decode<kv::member_request>(what.request)) {
         const zab::member* const named = find_by_number(members, cluster, asked->id);
         if (named == nullptr) {
@@ -142,6 +133,12 @@ result<member_change, kv::error> plan_member_change(
         return unexpected{refused};
     }
     return member_change{members.configured, replica::config_text(members), subject};
+}
+
+void postpone_votes(zab::membership& wanted, const zab::membership& current, server_id promoted) {
+    for (zab::member& each : wanted.members) {
+        each.is_voter = each.is_voter && (current.is_voter(each.id) || each.id == promoted);
+    }
 }
 
 } // namespace conclave::etcd

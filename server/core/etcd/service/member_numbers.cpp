@@ -1,5 +1,7 @@
 #include "server/core/etcd/service/member_numbers.hpp"
 
+#include "server/core/etcd/service/member_identity.hpp"
+
 namespace conclave::etcd {
 
 namespace {
@@ -27,6 +29,11 @@ std::uint64_t cluster_number(const cluster_id& of) {
 
 std::uint64_t member_number(std::uint64_t cluster, server_id of) {
     return without_zero(mixed(cluster + of.encoded()));
+}
+
+std::uint64_t member_number(std::uint64_t cluster, const zab::member& of) {
+    const std::optional<member_identity> named = identity_in(of.address);
+    return named ? named->id : member_number(cluster, of.id);
 }
 
 } // namespace conclave::etcd

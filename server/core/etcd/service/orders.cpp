@@ -118,6 +118,11 @@ bool service::prepare(const replica::write_request& asked) {
         host_.propose(asked, encode_decision(decide(asked)));
     } else if (auto next = plan_members(asked)) {
         host_.propose_members(asked, *std::move(next));
+        member_change change;
+        jute::reader{asked.body}(change);
+        if (!change.published.empty() && keys_.is_active()) {
+            propose_order(method::publish, change.published);
+        }
     } else {
         host_.propose(asked, encode_decision(next.error()));
     }
@@ -200,8 +205,15 @@ result<zab::membership, verdict> service::plan_members(const replica::write_requ
     if (!wanted || !replica::are_ids_possible(*wanted, rules)) {
         return unexpected{verdict::bad_members};
     }
-    if (method_of(asked.request) == method::member_promote && !host_.is_caught_up(change.subject)) {
+    const bool is_promotion = method_of(asked.request) == method::member_promote;
+    if (is_promotion && !host_.is_caught_up(change.subject)) {
         return unexpected{verdict::learner_not_ready};
+    }
+    // A single voter would lose its quorum to a second one that does not run yet. Other ensembles
+    // may have a leader of an earlier release later, which would never give the vote.
+    const zab::membership& current = host_.members().stable;
+    if (current.voter_count() == 1 || replica::has_named_members(current)) {
+        postpone_votes(*wanted, current, is_promotion ? change.subject : host_.configured().self);
     }
     if (std::optional<zab::membership> next = host_.with_quorum(*std::move(wanted))) {
         return *std::move(next);

@@ -54,6 +54,14 @@ public:
         calls_.set_budget(prefix, limits);
     }
 
+    /// The id by which etcd clients know that server.
+    [[nodiscard]] std::uint64_t number_of(server_id member) const {
+        return calls_.number_of(member);
+    }
+
+    /// True if the replicated state has the name and the client URLs of this server.
+    [[nodiscard]] bool is_published() const { return calls_.is_published(); }
+
     /// The name that the token or certificate of a call proves, for operators; empty: none.
     [[nodiscard]] bytes user_of(const kv::call& what) const { return calls_.user_of(what); }
 

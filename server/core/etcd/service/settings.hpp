@@ -22,8 +22,10 @@ inline constexpr bytes_view default_version = "3.7.4";
 }
 
 struct key_settings {
-    bytes announced_version{default_version}; ///< MAJOR.MINOR.PATCH
+    bytes member_name;                        ///< empty: "server.N"
     std::vector<bytes> client_urls;           ///< where clients reach this server; empty: nowhere
+    bytes peer_scheme = "http";               ///< of the peer URLs that follow from server lines
+    bytes announced_version{default_version}; ///< MAJOR.MINOR.PATCH
     std::int64_t quota = std::int64_t{2} << 30U;       ///< bytes of the keys with their history
     std::size_t request_size_max = kv::write_size_max; ///< bytes
     std::size_t txn_operation_count_max = kv::operation_count_max; ///< on each branch
