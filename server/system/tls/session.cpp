@@ -134,4 +134,9 @@ bool session::is_peer_named(const std::string& host) const {
             ) == 1);
 }
 
+bool session::is_peer_nameless() const {
+    const X509* const certificate = SSL_get0_peer_certificate(native_.get());
+    return certificate != nullptr && X509_get_ext_by_NID(certificate, NID_subject_alt_name, -1) < 0;
+}
+
 } // namespace conclave::tls

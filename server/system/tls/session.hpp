@@ -65,6 +65,9 @@ public:
     /// Whether the certificate of the other side is for that host, which is a name or an address.
     [[nodiscard]] bool is_peer_named(const std::string& host) const;
 
+    /// Whether the other side has a certificate without alternative names.
+    [[nodiscard]] bool is_peer_nameless() const;
+
 private:
     progress outcome_of(int returned);
 

@@ -13,6 +13,7 @@ struct store_settings {
     std::string password_file{}; ///< its first line is the password; goes before `password`
     /// The beginning of its configuration keys, such as "ssl.keyStore", for messages; may be empty.
     std::string key_prefix{};
+    std::string key_file{}; ///< PEM with the private key, if `location` has only certificates
 };
 
 /// What an acceptor asks of the other side. Whatever certificate is shown must be trusted.

@@ -307,7 +307,16 @@ own_identity pair_up(std::vector<key_pointer> keys, std::vector<certificate_poin
 
 own_identity parse_pem(const store_settings& store, const std::string& content) {
     const std::string lines = pem_text_of(store, content);
-    return pair_up(read_keys(store, lines), read_certificates(store, lines));
+    if (store.key_file.empty()) {
+        return pair_up(read_keys(store, lines), read_certificates(store, lines));
+    }
+    const store_settings of_key{store.key_file, store.password, store.password_file};
+    std::vector<key_pointer> keys =
+        read_keys(of_key, pem_text_of(of_key, read_file(file_of(of_key))));
+    if (keys.empty()) {
+        fail(of_key, "it contains no private key in PEM format");
+    }
+    return pair_up(std::move(keys), read_certificates(store, lines));
 }
 
 trust parse_pkcs12_trust(const store_settings& store, const std::string& content) {
@@ -366,7 +375,12 @@ own_identity load_own_identity(const store_settings& from) {
     }
     if (X509_check_private_key(found.certificate.get(), found.key.get()) != 1) {
         (void)take_error_text();
-        fail(from, "its private key does not match its certificate");
+        fail(
+            from,
+            from.key_file.empty()
+                ? "its private key does not match its certificate"
+                : fmt::format("the private key in {} does not match its certificate", from.key_file)
+        );
     }
     return found;
 }
@@ -381,7 +395,7 @@ trust load_trust(const store_settings& from) {
 
 std::vector<std::string> files_of(const store_settings& store) {
     std::vector<std::string> files;
-    for (const std::string& each : {store.location, store.password_file}) {
+    for (const std::string& each : {store.location, store.password_file, store.key_file}) {
         if (!each.empty()) {
             files.push_back(each);
         }
