@@ -1,4 +1,4 @@
-conclave_library(conclave-configuration USES conclave-common PRIVATE_USES conclave-files)
+conclave_library(conclave-configuration USES conclave-common PRIVATE_USES conclave-etcd-service conclave-files)
 
 # With a sanitizer, g++ 12 reports uninitialized values inside <regex> that are none.
 conclave_compile_alone(name_rules.cpp)

@@ -17,15 +17,26 @@ constexpr std::int64_t jute_buffer_max = std::int64_t{1} << 30;
 constexpr named<read_mode> read_modes[] = {
     {"sequential", read_mode::sequential}, {"linearizable", read_mode::linearizable}};
 
+key_rule client_port(draft& into) {
+    key_rule rule =
+        port("clientPort", into.client_port, into.values.listeners, port_rule::required);
+    rule.apply = [&into,
+                  as_number = std::move(rule.apply)](std::string_view key, std::string_view value) {
+        into.client_port_is_off = value == "off";
+        return into.client_port_is_off ? key_rule::outcome{} : as_number(key, value);
+    };
+    return rule;
+}
+
 } // namespace
 
 key_topic connection_keys(draft& into) {
     settings& values = into.values;
     net::network_settings& network = values.network;
     std::vector<key_row> keys{
-        {port("clientPort", into.client_port, values.listeners, port_rule::required)
-             .set_in_sample("2181"),
-         "Port for clients. 1 to 65535."},
+        {client_port(into).set_in_sample("2181"),
+         "Port for clients. 1 to 65535, or off for a server that serves only etcd clients, or only "
+         "clients with TLS."},
         {address("clientPortAddress", into.client_port_address, values.listeners)
              .set_in_sample("127.0.0.1"),
          "Address for clients: a name, an IPv4 or an IPv6 address; * means all IPv4 addresses. "

@@ -9,6 +9,7 @@
 #include "server/ports/admin/api/backup_port.hpp"
 #include "server/ports/admin/http/http_limits.hpp"
 #include "server/ports/admin/routing/authorization.hpp"
+#include "server/ports/net/peers/peer_settings.hpp"
 #include "server/ports/net/sockets/settings.hpp"
 
 #include <conclave/log_line.hpp>
@@ -47,12 +48,25 @@ struct tls_options : tls::settings {
 struct etcd_options {
     std::vector<endpoint> listeners{};
     std::vector<endpoint> secure_listeners{}; ///< for TLS only
-    bool port_is_optional = false;            ///< it was not asked for: it may be taken
-    bool ports_are_unified = false;           ///< `listeners` take TLS as well
+    std::vector<std::string> listen_urls{};   ///< as written; the two lists above include them
+    std::vector<std::string> metrics_urls{};  ///< as written
+    std::vector<endpoint> metrics_listeners{};
+    std::vector<endpoint> secure_metrics_listeners{};
+    bool certificate_is_login = true;
+    std::vector<std::string> cors_origins{"*"};
+    bool port_is_optional = false;  ///< it was not asked for: it may be taken
+    bool ports_are_unified = false; ///< `listeners` take TLS as well
     client_auth authentication = client_auth::none;
     bool compacts_by_revision = false; ///< else by time
     int bcrypt_cost = 10;
     net::network_settings network; ///< apart from what the daemon derives
+};
+
+/// The settings of a member that the program `etcd` starts. No key of a file sets them.
+struct named_member_options {
+    net::cluster_mark mark; ///< all zero: the server is no such member
+    std::vector<endpoint> peer_listeners;
+    tls::store_settings dialing_keys; ///< no location: those of `quorum_tls`
 };
 
 /// A checked configuration: `load` and its siblings fill it, nothing changes it afterwards, any
@@ -131,6 +145,7 @@ struct settings {
     std::uint16_t metrics_port = 7000; ///< 0: any that is free
 
     etcd_options etcd;
+    named_member_options named;
     takeover_options takeover;
 
     // The ensemble; empty for a server that runs alone.

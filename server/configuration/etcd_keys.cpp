@@ -71,15 +71,30 @@ key_topic etcd_keys(draft& into) {
         {port("etcd.secureClientPort", into.etcd_secure_client_port, etcd.secure_listeners),
          "Port for etcd clients with TLS, in addition to etcd.clientPort or instead of it. "
          "Requires ssl.keyStore.location."},
+        {words("etcd.listenClientUrls", etcd.listen_urls),
+         "Further addresses for etcd clients, separated by commas: "
+         "https://10.0.0.1:2379,http://127.0.0.1:2379. An https URL requires "
+         "ssl.keyStore.location."},
+        {words("etcd.listenMetricsUrls", etcd.metrics_urls),
+         "Addresses that serve only /metrics, /health, /livez and /readyz, in the same form. With "
+         "http, probes need no certificate."},
         {flag("etcd.portUnification", etcd.ports_are_unified),
          "Accept TLS on etcd.clientPort as well."},
         {choice("etcd.clientAuth", etcd.authentication, client_auths),
          "Whether etcd clients must present a certificate: need, want or none, as "
          "ssl.clientAuth. need and want require ssl.trustStore.location."},
+        {flag("etcd.certificateIsLogin", etcd.certificate_is_login),
+         "Whether the common name of such a certificate is the user. With false, a certificate "
+         "only opens the connection, and gives no rights."},
+        {words("etcd.cors", etcd.cors_origins),
+         "The origins of the web pages that may call the JSON gateway, separated by commas: "
+         "https://example.org. *: all."},
+        {text("etcd.name", service.member_name),
+         "The name of this server in the list of members. Not set: server.N."},
         {words("etcd.advertiseClientUrls", service.client_urls),
          "URLs of this server for clients that ask for the members, separated by commas: "
-         "http://host:2379. Not set: the address in this server's own server line, or the "
-         "address above, with the ports above."},
+         "http://host:2379. Not set: the ports above, with the address in this server's own server "
+         "line, or with the address above if there is no line or that is a loopback address."},
         {release_number("etcd.announcedVersion", service.announced_version),
          "The version of etcd that Status, /version and the metrics show. Change it only for a "
          "client that demands another one; the server serves the same calls."},

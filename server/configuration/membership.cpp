@@ -25,6 +25,14 @@ void check_servers(
                 fmt::format("server.{}: several addresses need multiAddress.enabled=true", id.value)
             );
         }
+        if (!server.etcd_identity.empty()) {
+            out.error(
+                at,
+                fmt::format(
+                    "server.{}: only the program etcd starts a member with that line", id.value
+                )
+            );
+        }
         if (options.extended_types_enabled && id.value > server_id_max_with_ttl) {
             out.error(
                 at,

@@ -34,6 +34,7 @@ public:
         settle_server();
         settle_listeners();
         settle_etcd(from_, out_);
+        check_any_listener();
         settle_tls(from_, out_);
         check_security();
         check_four_letter_words();
@@ -194,7 +195,7 @@ private:
             take_secure_part(*own->secure_client);
         }
         const bool port_is_given = from_.client_port.has_value() || line_has_client;
-        if (port_is_given || !from_.secure_client_port) {
+        if (!from_.client_port_is_off && (port_is_given || !from_.secure_client_port)) {
             settle_host(listener, "clientPort", port_is_given);
             values_.listeners = {std::move(listener)};
         }
@@ -210,6 +211,16 @@ private:
                 );
             }
             values_.secure_listeners = {std::move(secure)};
+        }
+    }
+
+    void check_any_listener() {
+        if (from_.client_port_is_off && values_.secure_listeners.empty() &&
+            values_.etcd.listeners.empty() && values_.etcd.secure_listeners.empty()) {
+            out_.error(
+                at("clientPort"),
+                "clientPort=off leaves no port for clients; set etcd.clientPort or secureClientPort"
+            );
         }
     }
 

@@ -1,5 +1,7 @@
 #include "server/configuration/resolve_etcd.hpp"
 
+#include "server/core/etcd/service/member_identity.hpp"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -37,6 +39,44 @@ private:
             constexpr std::string_view key = "etcd.secureClientPort";
             check_port(secure, key, values_.listeners, "clientPort");
             check_port(secure, key, etcd_.listeners, "etcd.clientPort");
+        }
+        add_urls(
+            "etcd.listenClientUrls", etcd_.listen_urls, etcd_.listeners, etcd_.secure_listeners
+        );
+        add_urls(
+            "etcd.listenMetricsUrls",
+            etcd_.metrics_urls,
+            etcd_.metrics_listeners,
+            etcd_.secure_metrics_listeners
+        );
+        if (!etcd_.metrics_urls.empty() && etcd_.listeners.empty() &&
+            etcd_.secure_listeners.empty()) {
+            out_.error(
+                at("etcd.listenMetricsUrls"),
+                "etcd.listenMetricsUrls needs a port for etcd clients; set etcd.clientPort"
+            );
+        }
+    }
+
+    void add_urls(
+        std::string_view key,
+        const std::vector<std::string>& urls,
+        std::vector<endpoint>& plain,
+        std::vector<endpoint>& secure
+    ) {
+        for (const std::string& each : urls) {
+            if (const std::optional<endpoint> found = etcd::parse_url(each)) {
+                (each.starts_with("https:") ? secure : plain).push_back(*found);
+            } else {
+                out_.error(
+                    at(key),
+                    fmt::format(
+                        "{}: \"{}\" is not a URL; write one such as http://127.0.0.1:2379",
+                        key,
+                        printable(each)
+                    )
+                );
+            }
         }
     }
 
@@ -108,7 +148,9 @@ private:
     [[nodiscard]] std::string url_of(std::string_view scheme, const endpoint& listener) const {
         const auto own = values_.members.servers.find(values_.server);
         std::string host = listener.host;
-        if (own != values_.members.servers.end() && !own->second.addresses.empty()) {
+        const bool is_loopback = host.starts_with("127.") || host == "::1" || host == "localhost";
+        if (own != values_.members.servers.end() && !own->second.addresses.empty() &&
+            !is_loopback) {
             host = own->second.addresses.front().host;
         } else if (host == "0.0.0.0" || host == "::") {
             host = "localhost";

@@ -35,10 +35,19 @@ public:
 private:
     [[nodiscard]] const place& at(std::string_view key) const { return from_.given.of(key); }
 
+    /// Empty if there is none.
+    [[nodiscard]] std::string_view etcd_key_that_needs_tls() const {
+        if (!values_.etcd.secure_listeners.empty()) {
+            return from_.etcd_secure_client_port ? "etcd.secureClientPort"
+                                                 : "etcd.listenClientUrls";
+        }
+        return values_.etcd.secure_metrics_listeners.empty() ? "" : "etcd.listenMetricsUrls";
+    }
+
     void settle_clients() {
         const bool is_wanted = from_.secure_client_port || values_.secure_clients.unifies_ports;
         const bool is_used =
-            is_wanted || from_.etcd_secure_client_port || values_.etcd.ports_are_unified;
+            is_wanted || !etcd_key_that_needs_tls().empty() || values_.etcd.ports_are_unified;
         const bool needs_trust = values_.client_tls.authentication != client_auth::none;
         family clients{"ssl.", values_.client_tls, needs_trust, "ssl.clientAuth", is_used};
         settle(clients);
@@ -63,8 +72,8 @@ private:
         etcd_options& etcd = values_.etcd;
         const bool needs_trust = etcd.authentication != client_auth::none;
         const family clients{"ssl.", values_.client_tls, needs_trust, "etcd.clientAuth", true};
-        if (from_.etcd_secure_client_port) {
-            check_stores(clients, "etcd.secureClientPort");
+        if (const std::string_view key = etcd_key_that_needs_tls(); !key.empty()) {
+            check_stores(clients, key);
         } else if (etcd.ports_are_unified && !has_stores(clients)) {
             warn_of_missing_stores(
                 clients, "etcd.portUnification", "etcd clients can connect only without TLS"

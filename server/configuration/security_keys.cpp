@@ -48,6 +48,9 @@ with_tls_keys(std::vector<key_row> keys, const std::string& prefix, tls_options&
          "File with the server's private key and certificate. PEM (the key, its certificate, "
          "then intermediate certificates) or PKCS12. Convert Java's own formats (JKS, BCFKS): "
          "the error message contains the command."},
+        {path(prefix + "keyStore.keyLocation", tls.key_store.key_file),
+         "PEM file with the private key, if the file above holds only certificates. During a "
+         "renewal, the old pair stays in use until both new files match."},
         {text(prefix + "keyStore.type", tls.key_store_type),
          "No effect: the server recognizes the format by the content. ZooKeeper's values (PEM, "
          "PKCS12, JKS, BCFKS) are accepted."},

@@ -51,15 +51,20 @@ namespace conclave {
 
 namespace {
 
-core::settings
-make_settings(const configuration::settings& configured, const storage& disk, bool has_sasl) {
+core::settings make_settings(
+    const configuration::settings& configured,
+    const storage& disk,
+    bool has_sasl,
+    bool is_first_start
+) {
     core::settings made = make_replica_settings(configured, wall_clock_ms());
+    made.forces_members = made.forces_members && is_first_start; // others may have joined since
     const txnlog::unique_id& storage = disk.identity().storage;
     bytes_view octets{reinterpret_cast<const char*>(storage.data()), storage.size()};
     jute::reader{octets}(made.storage);
     // What was set aside may have belonged to an ensemble.
     made.may_found = made.may_found && !disk.has_lost_history();
-    made.may_begin_empty = !find_old_data(configured);
+    made.may_begin_empty = made.may_begin_empty && !find_old_data(configured);
     // After a takeover, only servers with a finished copy vote, and clients are waiting.
     if (configuration::is_ensemble(configured) &&
         fence::takeover_folder{configured.data_directory}.read_record()) {
@@ -101,13 +106,15 @@ private:
 /// In order of construction; destroyed in reverse.
 class daemon::parts {
 public:
-    explicit parts(const configuration::loaded& read) : parts(read, read.values) {}
-
-    parts(const configuration::loaded& read, const configuration::settings& configured)
+    parts(
+        const configuration::loaded& read,
+        const configuration::settings& configured,
+        bool is_first_start
+    )
         : configured_(configured)
         , mechanism_(sasl::load_mechanism(configured))
         , storage_(configured)
-        , settings_(make_settings(configured, storage_, mechanism_.has_value()))
+        , settings_(make_settings(configured, storage_, mechanism_.has_value(), is_first_start))
         , replica_(settings_, storage_.tables())
         , view_(replica_, make_view_settings(configured))
         , words_(
@@ -165,11 +172,13 @@ public:
     parts(const parts&) = delete;
     parts& operator=(const parts&) = delete;
 
-    void run() {
+    void run(const member_observer& observer) {
+        if (observer) {
+            show_members_after({}, observer);
+        }
         signals_.async_wait([this](const boost::system::error_code& error, int number) {
             if (!error) {
                 log(log_level::info, "stopping signal={}", number);
-                storage_timer_.cancel();
                 stop();
             }
         });
@@ -181,6 +190,10 @@ public:
 
     /// Clients of both protocols get the same time for the answers to their writes.
     void stop() {
+        if (std::exchange(is_stopping_, true)) {
+            return;
+        }
+        storage_timer_.cancel();
         const net::stop_limits limits;
         if (etcd_) {
             has_etcd_clients_ = true;
@@ -190,6 +203,10 @@ public:
             });
         }
         loop_.stop(limits);
+    }
+
+    [[nodiscard]] std::size_t member_count() const {
+        return replica_.members_in_force().members.size();
     }
 
     [[nodiscard]] bool needs_restart() const { return replica_.needs_restart(); }
@@ -205,6 +222,26 @@ public:
     }
 
 private:
+    void show_members_after(std::chrono::milliseconds pause, const member_observer& observer) {
+        observer_timer_.expires_after(pause);
+        observer_timer_.async_wait([this, &observer](const boost::system::error_code& error) {
+            if (error || is_stopping_) {
+                return;
+            }
+            member_view now{
+                replica_.members_in_force(),
+                replica_.is_serving() && replica_.etcd().is_published(),
+                {}};
+            for (const net::peer_status& each : links_->network().status()) {
+                if (each.link) {
+                    now.linked.push_back(each.id);
+                }
+            }
+            const std::optional<std::chrono::milliseconds> next = observer(now);
+            next ? show_members_after(*next, observer) : stop();
+        });
+    }
+
     void report_old_data(const configuration::settings& configured) const {
         const auto found = replica_.has_history() ? std::nullopt : find_old_data(configured);
         if (found && found->prevents_start) {
@@ -239,7 +276,9 @@ private:
             make_peer_addresses(configured),
             replica_,
             [this] { return loop_.begin_input(); },
-            make_peer_streams(configured)
+            make_peer_streams(
+                configured, [this]() -> auto& { return loop_.tls_context(); }, loop_.context()
+            )
         );
         history_ = std::make_unique<history_service>(
             storage_.files(),
@@ -283,19 +322,6 @@ private:
             [this, folder](const zab::base_state& with) {
                 return may_replace_state(folder, with);
             }};
-    }
-
-    net::peer_stream_factory make_peer_streams(const configuration::settings& configured) {
-        const std::optional<tls::settings> keys = peer_tls_settings(configured);
-        if (!keys) {
-            return net::make_plain_stream;
-        }
-        const auto read =
-            std::make_shared<net::tls_keys>(loop_.tls_context(), loop_.context(), *keys, "servers");
-        if (configured.quorum_certificates_are_reloaded) {
-            read->follow_files();
-        }
-        return net::make_tls_streams(loop_.context(), read, peer_tls_policy(configured));
     }
 
     /// A port that is taken does not keep clients from being served, as with ZooKeeper.
@@ -362,12 +388,9 @@ private:
             );
         } catch (const std::runtime_error& problem) {
             if (!options.port_is_optional) {
-                const char* const keys = options.secure_listeners.empty() ? "etcd.clientPort"
-                                         : options.listeners.empty()
-                                             ? "etcd.secureClientPort"
-                                             : "etcd.clientPort, etcd.secureClientPort";
-                throw std::runtime_error{
-                    fmt::format("the port for etcd clients ({}): {}", keys, problem.what())};
+                throw std::runtime_error{fmt::format(
+                    "the port for etcd clients ({}): {}", etcd_port_keys(configured), problem.what()
+                )};
             }
             missing_ports_.etcd = problem.what();
             log(log_level::warning, "running without the port for etcd clients: {}", problem.what()
@@ -581,7 +604,9 @@ private:
     std::unique_ptr<snapshot_service> snapshots_;
     boost::asio::signal_set signals_;
     boost::asio::steady_timer storage_timer_;
+    boost::asio::steady_timer observer_timer_{loop_.context()};
     bool has_started_ = false;
+    bool is_stopping_ = false;
     bool has_etcd_clients_ = false; ///< during a stop: not all of their connections are closed
     bool is_takeover_proved_ = false;
     std::chrono::steady_clock::time_point disk_report_due_;
@@ -616,7 +641,8 @@ daemon::~daemon() = default;
 void daemon::open() {
     while (parts_ == nullptr) {
         try {
-            parts_ = std::make_unique<parts>(read_);
+            parts_ =
+                std::make_unique<parts>(read_, configured_, std::exchange(is_first_start_, false));
         } catch (const damaged_state& problem) {
             set_aside(problem.what());
         } catch (const rows::corrupt_state& problem) {
@@ -626,7 +652,8 @@ void daemon::open() {
 }
 
 void daemon::set_aside(const std::string& reason) {
-    if (!configuration::is_ensemble(configured_)) {
+    const bool is_only_member = configured_.named.mark != net::cluster_mark{} && member_count_ == 1;
+    if (!configuration::is_ensemble(configured_) || is_only_member) {
         throw std::runtime_error{reason};
     }
     log(log_level::error,
@@ -636,11 +663,11 @@ void daemon::set_aside(const std::string& reason) {
     set_state_aside(configured_, reason);
 }
 
-void daemon::run() {
+void daemon::run(const member_observer& observer) {
     while (true) {
         std::string reason;
         try {
-            parts_->run();
+            parts_->run(observer);
             if (!parts_->needs_restart()) {
                 return;
             }
@@ -651,6 +678,7 @@ void daemon::run() {
         } catch (const rows::corrupt_state& problem) {
             reason = problem.what();
         }
+        member_count_ = parts_->member_count();
         parts_.reset();          // first of all: they own the data directory and the ports
         std::error_code ignored; // the data of the others replaces the copy that the file is about
         std::filesystem::remove(

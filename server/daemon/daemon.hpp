@@ -2,11 +2,26 @@
 #pragma once
 
 #include "server/configuration/load.hpp"
+#include "server/core/zab/membership.hpp"
 
+#include <chrono>
+#include <functional>
 #include <memory>
+#include <optional>
 #include <string>
+#include <vector>
 
 namespace conclave {
+
+/// The place of a running server in its ensemble.
+struct member_view {
+    const zab::membership& members; ///< as applied
+    bool is_ready = false;          ///< it has a leader, and has published its client URLs
+    std::vector<server_id> linked;
+};
+
+/// Runs on the core thread. Returns the time until its next call, or nothing to stop the server.
+using member_observer = std::function<std::optional<std::chrono::milliseconds>(const member_view&)>;
 
 class daemon {
 public:
@@ -20,8 +35,8 @@ public:
     /// Serves until SIGTERM or SIGINT, then stops cleanly: no new connections, everything
     /// acknowledged is durable, a checkpoint spares the next start the replay. In between it may
     /// start anew by itself: on a snapshot that another server has sent, or with nothing, to get
-    /// one.
-    void run();
+    /// one. Only the member of an ensemble may have an `observer`.
+    void run(const member_observer& observer = {});
 
 private:
     class parts;
@@ -31,6 +46,8 @@ private:
 
     const configuration::loaded& read_;
     const configuration::settings& configured_; ///< of `read_`
+    bool is_first_start_ = true;
+    std::size_t member_count_ = configured_.members.servers.size(); ///< as last known
     std::unique_ptr<parts> parts_;
 };
 

@@ -1,6 +1,7 @@
 #include "server/daemon/etcd_metrics.hpp"
 
 #include "server/core/etcd/service/member_numbers.hpp"
+#include "server/core/replica/membership_text.hpp"
 #include "server/ports/admin/metrics/process_info.hpp"
 #include "server/ports/etcd/metrics_text.hpp"
 #include "server/version.hpp"
@@ -94,8 +95,17 @@ void add_ensemble(exposition& to, const admin::measured_facts& from) {
 /// The id of a member in hexadecimal, as `etcdctl member list` shows it.
 bytes member_label(const core::server& server, server_id of) {
     const auto cluster = server.cluster();
+    if (!cluster) {
+        return fmt::format(
+            "{:x}",
+            replica::has_named_members(server.members().stable) ? server.etcd().number_of(of) : 0
+        );
+    }
+    const zab::member* const known = server.members().find(of);
+    const std::uint64_t number = etcd::cluster_number(*cluster);
     return fmt::format(
-        "{:x}", cluster ? etcd::member_number(etcd::cluster_number(*cluster), of) : 0
+        "{:x}",
+        known != nullptr ? etcd::member_number(number, *known) : etcd::member_number(number, of)
     );
 }
 

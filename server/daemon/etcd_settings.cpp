@@ -11,6 +11,27 @@ namespace {
 /// As etcd: a message may be so much larger than a request that the log takes.
 constexpr std::size_t message_overhead_max = std::size_t{512} << 10U;
 
+net::network_settings
+probe_settings(const configuration::etcd_options& options, net::network_settings of_clients) {
+    net::network_settings made = std::move(of_clients);
+    made.client_name = "probes and metrics";
+    made.listeners.clear();
+    made.secure_listeners.clear();
+    for (const configuration::endpoint& each : options.metrics_listeners) {
+        made.listeners.push_back({each.host, each.port});
+    }
+    for (const configuration::endpoint& each : options.secure_metrics_listeners) {
+        made.secure_listeners.push_back({each.host, each.port});
+    }
+    if (made.secure_listeners.empty()) {
+        made.tls.reset();
+    } else if (made.tls) {
+        made.tls->unifies_ports = false;
+        made.tls->keys.application_protocols = "\x08http/1.1";
+    }
+    return made;
+}
+
 } // namespace
 
 etcd::endpoint_settings make_etcd_settings(const configuration::settings& configured) {
@@ -34,6 +55,9 @@ etcd::endpoint_settings make_etcd_settings(const configuration::settings& config
     network.keep_alive_interval = std::chrono::seconds{30};
     network.replaces_silent_connections = true;
     network.connection_count_max_per_address = 0;
+    made.probes = probe_settings(options, network);
+    made.sessions.web.cors_origins = options.cors_origins;
+    made.sessions.web.certificate_is_login = options.certificate_is_login;
     made.sessions.web.version = configured.core.keys.announced_version;
     made.sessions.web.message_size_max =
         configured.core.keys.request_size_max + message_overhead_max;

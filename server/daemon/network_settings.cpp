@@ -35,6 +35,7 @@ net::peer_network_settings make_peer_settings(
     made.own = configured.server;
     made.storage = storage;
     made.boot = boot;
+    made.mark = configured.named.mark;
     made.listen_attempt_count_max = configured.election_port_bind_retry;
     made.limits.handshake_count_max = plan_descriptors(configured).peer_handshake_count_max;
     // A message may hold a batch and one entry more than fits.
@@ -49,7 +50,14 @@ net::peer_addresses make_peer_addresses(const configuration::settings& configure
             made.push_back({id, each.host, each.quorum_port});
         }
     }
-    return {configured.server, std::move(made), configured.quorum_listens_on_all_addresses};
+    net::peer_addresses all{
+        configured.server, std::move(made), configured.quorum_listens_on_all_addresses};
+    std::vector<net::listen_address> listeners;
+    for (const configuration::endpoint& each : configured.named.peer_listeners) {
+        listeners.push_back({each.host, each.port});
+    }
+    all.listen_on(std::move(listeners));
+    return all;
 }
 
 } // namespace conclave

@@ -29,6 +29,8 @@ list_ports(const configuration::settings& configured, const missing_ports& missi
     if (missing.etcd.empty()) {
         add("etcd.clientPort", "etcd clients", configured.etcd.listeners);
         add("etcd.secureClientPort", "etcd clients with TLS", configured.etcd.secure_listeners);
+        add("etcd.listenMetricsUrls", "probes", configured.etcd.metrics_listeners);
+        add("etcd.listenMetricsUrls", "probes with TLS", configured.etcd.secure_metrics_listeners);
     }
     if (missing.admin.empty() && configured.admin_enabled) {
         add("admin.serverPort",
@@ -81,8 +83,25 @@ std::vector<std::string> port_conflicts(const configuration::settings& configure
     return conflicts;
 }
 
+std::string etcd_port_keys(const configuration::settings& configured) {
+    const configuration::etcd_options& options = configured.etcd;
+    if (configured.named.mark != net::cluster_mark{}) {
+        return "--listen-client-urls, --listen-metrics-urls";
+    }
+    if (!options.listen_urls.empty() || !options.metrics_urls.empty()) {
+        return "etcd.clientPort, etcd.listenClientUrls, etcd.listenMetricsUrls";
+    }
+    if (options.secure_listeners.empty()) {
+        return "etcd.clientPort";
+    }
+    return options.listeners.empty() ? "etcd.secureClientPort"
+                                     : "etcd.clientPort, etcd.secureClientPort";
+}
+
 void log_ports(const configuration::settings& configured, const missing_ports& missing) {
-    if (!configured.configuration_file.empty() && missing.admin.empty() && missing.etcd.empty()) {
+    const bool are_named =
+        !configured.configuration_file.empty() || configured.named.mark != net::cluster_mark{};
+    if (are_named && missing.admin.empty() && missing.etcd.empty()) {
         return;
     }
     std::vector<std::string> served;

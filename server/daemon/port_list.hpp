@@ -21,4 +21,7 @@ struct missing_ports {
 /// reach another program. A server with a configuration file and all its ports logs nothing.
 void log_ports(const configuration::settings& configured, const missing_ports& missing);
 
+/// The keys or flags that name the addresses for etcd clients, for a message.
+[[nodiscard]] std::string etcd_port_keys(const configuration::settings& configured);
+
 } // namespace conclave

@@ -84,6 +84,7 @@ make_replica_settings(const configuration::settings& configured, std::int64_t wa
         made.authentication.sasl_super_users.push_back(name);
     }
     made.authentication.enforced_schemes = enforced_schemes(configured);
+    made.keys.peer_scheme = configured.quorum_uses_tls ? "https" : "http";
     made.keys.quota = quota_of(made.keys.quota);
     made.keys.unsent_answers_max = std::size_t{4} << 20U;
     made.keys.sweep_pause = std::chrono::milliseconds{1};

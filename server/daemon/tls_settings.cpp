@@ -40,7 +40,8 @@ client_tls_settings(const configuration::settings& configured) {
 std::optional<net::client_tls_settings> etcd_tls_settings(const configuration::settings& configured
 ) {
     const configuration::etcd_options& options = configured.etcd;
-    if (options.secure_listeners.empty() && !options.ports_are_unified) {
+    if (options.secure_listeners.empty() && options.secure_metrics_listeners.empty() &&
+        !options.ports_are_unified) {
         return std::nullopt;
     }
     net::client_tls_settings made = settings_for_clients(configured);
@@ -73,6 +74,31 @@ net::peer_tls_policy peer_tls_policy(const configuration::settings& configured) 
         configured.quorum_ports_are_unified,
         configured.quorum_tls.verifies_host_name,
         configured.quorum_tls.verifies_client_host_name};
+}
+
+net::peer_stream_factory make_peer_streams(
+    const configuration::settings& configured,
+    const std::function<net::asio::io_context&()>& loader,
+    net::asio::io_context& user
+) {
+    std::optional<tls::settings> files = peer_tls_settings(configured);
+    if (!files) {
+        return net::make_plain_stream;
+    }
+    const auto read = [&] {
+        auto keys =
+            std::make_shared<net::tls_keys>(loader ? loader() : user, user, *files, "servers");
+        if (loader && configured.quorum_certificates_are_reloaded) {
+            keys->follow_files();
+        }
+        return keys;
+    };
+    net::peer_tls_keys keys{read()};
+    if (!configured.named.dialing_keys.location.empty()) {
+        files->key_store = configured.named.dialing_keys;
+        keys.for_dialing = read();
+    }
+    return net::make_tls_streams(user, std::move(keys), peer_tls_policy(configured));
 }
 
 } // namespace conclave

@@ -27,4 +27,13 @@ endpoint_tls_settings(const configuration::settings& configured);
 
 [[nodiscard]] net::peer_tls_policy peer_tls_policy(const configuration::settings& configured);
 
+/// The streams between servers, which live on `user`. With TLS, the files are followed on the
+/// context that `loader` returns; without a `loader` they are read once.
+/// @throws std::runtime_error with a sentence for the operator
+[[nodiscard]] net::peer_stream_factory make_peer_streams(
+    const configuration::settings& configured,
+    const std::function<net::asio::io_context&()>& loader,
+    net::asio::io_context& user
+);
+
 } // namespace conclave

@@ -26,7 +26,11 @@ void check_promises(const loaded& outcome) {
     }
     CONCLAVE_ASSERT(!describe(outcome.values).empty());
     if (outcome.usable()) {
-        CONCLAVE_ASSERT(!outcome.values.listeners.empty());
+        const settings& values = outcome.values;
+        CONCLAVE_ASSERT(
+            !values.listeners.empty() || !values.secure_listeners.empty() ||
+            !values.etcd.listeners.empty() || !values.etcd.secure_listeners.empty()
+        );
         CONCLAVE_ASSERT(
             outcome.values.core.session_timeout_ms_min <= outcome.values.core.session_timeout_ms_max
         );

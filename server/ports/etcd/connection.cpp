@@ -28,8 +28,9 @@ constexpr std::chrono::seconds request_timeout{30};
 /// HTTP/2 begins with "PRI * HTTP/2.0", and no method of HTTP/1.1 begins with these letters.
 constexpr bytes_view h2_mark = "PRI";
 
-bytes certified_user_of(const net::stream_socket& socket) {
-    const bytes name = socket.tls() != nullptr ? socket.tls()->peer_common_name() : bytes{};
+bytes certified_user_of(const net::stream_socket& socket, const web_settings& settings) {
+    const bool has_name = socket.tls() != nullptr && settings.certificate_is_login;
+    const bytes name = has_name ? socket.tls()->peer_common_name() : bytes{};
     return kv::encode(kv::caller{name});
 }
 
@@ -55,7 +56,7 @@ connection::connection(
     , peer_(peer)
     , peer_text_(net::endpoint_text(peer))
     , number_(number)
-    , certified_user_(certified_user_of(socket_))
+    , certified_user_(certified_user_of(socket_, lane.settings.web))
     , lane_(lane)
     , request_memory_(lane.shard.budgets().requests, *this)
     , answer_memory_(lane.shard.budgets().answers, *this) {}
@@ -256,7 +257,7 @@ void connection::on_input(bytes_view data) {
 
 /// `first`: the first bytes of the connection.
 std::unique_ptr<session> connection::make_session(bytes_view first) const {
-    if (first.starts_with(h2_mark)) {
+    if (first.starts_with(h2_mark) && !lane_.settings.web.serves_probes_only) {
         return std::make_unique<h2_session>(lane_.settings);
     }
     return std::make_unique<http1_session>(lane_.settings.web);

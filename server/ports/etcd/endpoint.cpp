@@ -15,41 +15,66 @@ endpoint::endpoint(
     const std::function<net::asio::io_context&()>& tls,
     call_port& replica
 )
-    : settings_(std::move(configured)), calls_(replica), stop_timer_(core) {
-    const auto on_refused = [this](const net::asio::ip::address& peer) {
-        release(peer);
+    : settings_(std::move(configured))
+    , calls_(replica)
+    , probe_sessions_(settings_.sessions)
+    , stop_timer_(core) {
+    probe_sessions_.web.serves_probes_only = true;
+    open(clients_, settings_.network, settings_.sessions, shards, tls);
+    open(probes_, settings_.probes, probe_sessions_, shards, tls);
+}
+
+void endpoint::open(
+    entrance& which,
+    const net::network_settings& network,
+    const h2_settings& sessions,
+    const std::vector<net::io_shard*>& shards,
+    const std::function<net::asio::io_context&()>& tls
+) {
+    // On any thread of the network.
+    const auto release = [&which](const net::asio::ip::address& peer) {
+        net::asio::dispatch(which.lanes.front()->shard.context(), [&which, peer] {
+            which.listener->release(peer);
+        });
     };
-    const auto on_closed = [this](const net::asio::ip::address& peer) {
+    const auto on_closed = [this, release](const net::asio::ip::address& peer) {
         ++counters_.closed;
         release(peer);
     };
     const auto start_connection =
-        [this](net::stream_socket socket, const net::tcp::endpoint& peer, net::io_shard& shard) {
-            let_in(std::move(socket), peer, shard);
+        [this,
+         &which](net::stream_socket socket, const net::tcp::endpoint& peer, net::io_shard& shard) {
+            let_in(which, std::move(socket), peer, shard);
         };
     for (net::io_shard* const each : shards) {
-        lanes_.push_back(std::make_unique<io_lane>(io_lane{
-            *each, settings_.sessions, calls_, traffic_, on_closed, {}, {}}));
+        which.lanes.push_back(std::make_unique<io_lane>(io_lane{
+            *each, sessions, calls_, traffic_, on_closed, {}, {}}));
     }
-    if (settings_.network.tls) {
-        tls_ = std::make_unique<net::tls_acceptor>(
-            tls(), *settings_.network.tls, counters_, on_refused, start_connection
+    if (network.tls) {
+        which.tls = std::make_unique<net::tls_acceptor>(
+            tls(), *network.tls, counters_, release, start_connection
         );
     }
-    listener_ = std::make_unique<net::client_listener>(
-        settings_.network, shards, counters_, tls_.get(), start_connection
+    which.listener = std::make_unique<net::client_listener>(
+        network, shards, counters_, which.tls.get(), start_connection
     );
 }
 
 void endpoint::start() {
-    net::asio::post(lanes_.front()->shard.context(), [this] { listener_->start(); });
+    net::asio::post(clients_.lanes.front()->shard.context(), [this] {
+        clients_.listener->start();
+        probes_.listener->start();
+    });
 }
 
 /// On the thread of the listener, or of TLS.
 void endpoint::let_in(
-    net::stream_socket socket, const net::tcp::endpoint& peer, net::io_shard& shard
+    entrance& through,
+    net::stream_socket socket,
+    const net::tcp::endpoint& peer,
+    net::io_shard& shard
 ) {
-    const auto lane = std::find_if(lanes_.begin(), lanes_.end(), [&shard](const auto& each) {
+    const auto lane = std::ranges::find_if(through.lanes, [&shard](const auto& each) {
         return &each->shard == &shard;
     });
     const auto added =
@@ -57,15 +82,11 @@ void endpoint::let_in(
     net::asio::dispatch(shard.context(), [added] { added->start(); });
 }
 
-/// Any thread of the network.
-void endpoint::release(const net::asio::ip::address& peer) {
-    net::asio::dispatch(lanes_.front()->shard.context(), [this, peer] {
-        listener_->release(peer);
-    });
-}
-
 void endpoint::stop(std::chrono::milliseconds limit, std::function<void()> when_closed) {
-    net::asio::post(lanes_.front()->shard.context(), [this] { listener_->stop(); });
+    net::asio::post(clients_.lanes.front()->shard.context(), [this] {
+        clients_.listener->stop();
+        probes_.listener->stop();
+    });
     stop_timer_.expires_after(limit);
     stop_timer_.async_wait([this](net::error_code cancelled) {
         if (!cancelled) {

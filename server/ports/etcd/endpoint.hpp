@@ -21,6 +21,8 @@ struct endpoint_settings {
     net::network_settings
         network; ///< `io_threads` and `common` have no effect: the threads are given
     h2_settings sessions;
+    /// Listeners that serve only /metrics and the health checks, with HTTP/1.1.
+    net::network_settings probes{};
 };
 
 /// Listens, and joins the parts of the port: connections on the network threads, the dispatcher on
@@ -55,7 +57,7 @@ public:
 
     /// Where it listens. Any thread.
     [[nodiscard]] const std::vector<net::tcp::endpoint>& local_endpoints() const {
-        return listener_->local_endpoints();
+        return clients_.listener->local_endpoints();
     }
 
     /// Any thread.
@@ -70,17 +72,35 @@ public:
     [[nodiscard]] std::size_t connection_count() const { return calls_.connection_count(); }
 
 private:
-    void let_in(net::stream_socket socket, const net::tcp::endpoint& peer, net::io_shard& shard);
-    void release(const net::asio::ip::address& peer);
+    /// Listeners that serve the same.
+    struct entrance {
+        std::vector<std::unique_ptr<io_lane>> lanes; ///< the listener lives on the first
+        std::unique_ptr<net::tls_acceptor> tls;      ///< null without TLS
+        std::unique_ptr<net::client_listener> listener;
+    };
+
+    void open(
+        entrance& which,
+        const net::network_settings& network,
+        const h2_settings& sessions,
+        const std::vector<net::io_shard*>& shards,
+        const std::function<net::asio::io_context&()>& tls
+    );
+    void let_in(
+        entrance& through,
+        net::stream_socket socket,
+        const net::tcp::endpoint& peer,
+        net::io_shard& shard
+    );
 
     const endpoint_settings settings_;
     net::network_counters counters_;
     traffic_counters traffic_;
     call_dispatcher calls_;
-    std::vector<std::unique_ptr<io_lane>> lanes_; ///< never empty; the listener lives on the first
+    h2_settings probe_sessions_;
     std::atomic<std::uint32_t> next_number_{1};
-    std::unique_ptr<net::tls_acceptor> tls_; ///< null without TLS
-    std::unique_ptr<net::client_listener> listener_;
+    entrance clients_;
+    entrance probes_;
     net::timer stop_timer_;
 };
 

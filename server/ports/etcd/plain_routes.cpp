@@ -48,7 +48,8 @@ std::unique_ptr<web_exchange> begin_plain_exchange(
 ) {
     const bytes_view path = request.path();
     const health_report report = find_health_report(path);
-    if (path != "/version" && path != "/metrics" && report == nullptr) {
+    const bool is_version = path == "/version" && !settings.serves_probes_only;
+    if (!is_version && path != "/metrics" && report == nullptr) {
         return std::make_unique<web_refusal>(stream, settings, 404, "404 page not found");
     }
     if (path == "/metrics" && (request.method == "GET" || request.method == "HEAD")) {

@@ -53,6 +53,8 @@ struct web_settings {
     bytes version{};                                      ///< of etcd, for /version
     bytes server = "Conclave";                            ///< the field `server` of each response
     std::size_t message_size_max = std::size_t{2} << 20U; ///< of a request, in protobuf
+    bool certificate_is_login = true;                     ///< its common name is the user
+    bool serves_probes_only = false;                      ///< /metrics, /health, /livez and /readyz
     /// The origins whose pages may read responses, such as "https://example.org". "*" allows all.
     std::vector<bytes> cors_origins{"*"};
     std::shared_ptr<health_counts> health = std::make_shared<health_counts>();

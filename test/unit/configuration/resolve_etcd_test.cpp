@@ -54,7 +54,8 @@ TEST_CASE(
     CHECK(urls("") == texts{"http://127.0.0.1:9"});
     CHECK(urls("etcd.clientPortAddress=*\n") == texts{"http://localhost:9"});
     CHECK(urls("etcd.clientPortAddress=::1\n") == texts{"http://[::1]:9"});
-    CHECK(urls("server.1=zk1:1:2\n") == texts{"http://zk1:9"});
+    CHECK(urls("server.1=zk1:1:2\netcd.clientPortAddress=*\n") == texts{"http://zk1:9"});
+    CHECK(urls("server.1=zk1:1:2\n") == texts{"http://127.0.0.1:9"}); // it listens nowhere else
     CHECK(
         urls("etcd.advertiseClientUrls=http://a:1,https://b:2\n") ==
         texts{"http://a:1", "https://b:2"}

@@ -251,3 +251,33 @@ TEST_CASE("peer handshake: a message out of turn breaks it", "[net][peer]") {
     }
     CHECK(replies.size() <= 2);
 }
+
+TEST_CASE("peer handshake: servers with different marks refuse each other", "[net][peer]") {
+    const net::cluster_mark own{7, 0};
+    const net::cluster_mark other = GENERATE(
+        net::cluster_mark{},
+        net::cluster_mark{8, 0},
+        net::cluster_mark{7, 1},
+        net::cluster_mark{7, 0}
+    );
+    registry_of one{1};
+    registry_of two{2};
+    one.links.set_roster({other, {}, {}});
+    two.links.set_roster({own, {}, {}});
+    end dialer{side::dialer, 1, 2, one.links};
+    end acceptor{side::acceptor, 2, 0, two.links};
+    converse(dialer, acceptor);
+    CHECK(acceptor.result == (own == other ? outcome::open : outcome::refused_here));
+}
+
+TEST_CASE("peer handshake: an inquiry gets the roster and no link", "[net][peer]") {
+    const net::peer_roster roster{{7, 1}, zxid{5}, "server.1=a:1:2"};
+    registry_of two{2};
+    two.links.set_roster(roster);
+    end acceptor{side::acceptor, 2, 0, two.links};
+    std::deque<net::peer_message> replies;
+    acceptor.take(net::peer_inquiry{}, replies);
+    CHECK(acceptor.result == outcome::answered);
+    REQUIRE(replies.size() == 1);
+    CHECK(net::decode_peer_message(net::encode(replies.front())) == net::peer_message{roster});
+}

@@ -31,7 +31,7 @@ struct pair_of_servers {
         auto read = std::make_shared<net::tls_keys>(
             loop.context, loop.context, settings_of(keys), "servers"
         );
-        which.make_stream = net::make_tls_streams(loop.context, read, policy);
+        which.make_stream = net::make_tls_streams(loop.context, {read}, policy);
         return read;
     }
 

@@ -47,6 +47,14 @@ void ensemble_links::follow_members() {
 }
 
 void ensemble_links::use_addresses() {
+    // During a change it lists the members of both sides, so a missing one is removed for good.
+    const zab::membership_state& members = replica_.members();
+    zab::membership both;
+    for (const server_id each : members.servers()) {
+        const zab::member* const next = members.is_joint ? members.pending.find(each) : nullptr;
+        both.members.push_back(next != nullptr ? *next : *members.find(each));
+    }
+    network_.set_roster(members.version(), replica::config_text(both));
     network_.set_listeners(addresses_.listened());
     network_.set_peers(addresses_.dialed());
 }

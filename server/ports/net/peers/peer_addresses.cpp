@@ -103,6 +103,9 @@ std::vector<peer_endpoint> peer_addresses::known_of(server_id which) const {
 }
 
 std::vector<listen_address> peer_addresses::listened() const {
+    if (!given_.empty()) {
+        return given_;
+    }
     std::vector<listen_address> all;
     for (const peer_endpoint& each : known_of(own_)) {
         add_once(all, {any_host_.empty() ? each.host : any_host_, each.port});

@@ -28,6 +28,9 @@ public:
         server_id own, std::vector<peer_endpoint> configured, bool listens_on_all_addresses
     );
 
+    /// The server listens there instead of on the addresses of its own line.
+    void listen_on(std::vector<listen_address> given) { given_ = std::move(given); }
+
     /// To be called with each new membership.
     void follow(const zab::membership_state& members);
 
@@ -44,6 +47,7 @@ private:
     [[nodiscard]] bool is_own_port(const peer_endpoint& at) const;
 
     server_id own_;
+    std::vector<listen_address> given_;
     std::string any_host_; ///< of the sockets for all addresses; empty: one socket for each address
     std::map<server_id, endpoints> configured_;
     std::map<server_id, endpoints> members_; ///< as last followed

@@ -184,7 +184,16 @@ void peer_connection::on_handshake_message(bytes_view payload) {
     case peer_handshake::outcome::open:
         return become_open();
     case peer_handshake::outcome::refused_here:
-        return refuse();
+        return end_after_output(
+            {peer_failure::kind::refused_here,
+             link_loss::dropped,
+             handshake_.refusal().sentence,
+             handshake_.refusal().code}
+        );
+    case peer_handshake::outcome::answered:
+        return end_after_output(
+            {peer_failure::kind::ended, link_loss::closed, "it has only asked for the members"}
+        );
     case peer_handshake::outcome::refused_there:
         return fail(
             {peer_failure::kind::refused_there,
@@ -226,17 +235,10 @@ void peer_connection::become_open() {
 }
 
 /// Closing at once might reset the connection, and the other side would never know why.
-void peer_connection::refuse() {
+void peer_connection::end_after_output(const peer_failure& why) {
     phase_ = phase::refusing;
     wait_for_handshake();
-    std::exchange(owner_, nullptr)
-        ->on_failed(
-            shared_from_this(),
-            {peer_failure::kind::refused_here,
-             link_loss::dropped,
-             handshake_.refusal().sentence,
-             handshake_.refusal().code}
-        );
+    std::exchange(owner_, nullptr)->on_failed(shared_from_this(), why);
 }
 
 // ---- output ----

@@ -143,7 +143,7 @@ private:
     void on_handshake_message(bytes_view payload);
     [[nodiscard]] std::optional<peer_refusal> objection_to_certificate() const;
     void become_open();
-    void refuse();
+    void end_after_output(const peer_failure& why);
 
     // Output.
     void push(const std::vector<peer_message>& messages);

@@ -42,9 +42,32 @@ peer_refusal same_id(const peer_hello& own, const peer_hello& from) {
         )};
 }
 
+peer_refusal other_mark(const cluster_mark& own, const cluster_mark& other) {
+    if (own.number == other.number) {
+        return {
+            refusal_code::other_cluster,
+            "one of the two members was started with --force-new-cluster, which has dropped the "
+            "other one: move the data directory of the dropped member away, and add it again"};
+    }
+    return {
+        refusal_code::other_cluster,
+        own.number == 0 || other.number == 0
+            ? "only one of the two servers was started as the program etcd: check the addresses"
+            : fmt::format(
+                  "cluster ID mismatch, {:x} and {:x}: the first members need the same "
+                  "--initial-cluster and --initial-cluster-token, and later ones "
+                  "--initial-cluster-state=existing",
+                  own.number,
+                  other.number
+              )};
+}
+
 /// What the hello alone says against a link. `expected` is whom the dialer means.
 std::optional<peer_refusal>
 objection_to_hello(const peer_hello& own, const peer_hello& from, server_id expected) {
+    if (own.mark != from.mark) {
+        return other_mark(own.mark, from.mark);
+    }
     if (std::optional<peer_refusal> why = objection_to_cluster(own.cluster, from)) {
         return why;
     }
@@ -135,6 +158,10 @@ peer_handshake::outcome peer_handshake::on_message(
     case waiting_for::hello:
         if (const auto* hello = std::get_if<peer_hello>(&*message)) {
             return on_hello(*hello, registry, replies);
+        }
+        if (side_ == peer_side::acceptor && std::holds_alternative<peer_inquiry>(*message)) {
+            replies.emplace_back(registry.roster());
+            return outcome::answered;
         }
         break;
     case waiting_for::ready:

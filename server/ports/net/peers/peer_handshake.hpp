@@ -34,6 +34,9 @@ public:
     /// The names and addresses under which that server is known; none of a stranger.
     [[nodiscard]] virtual std::vector<std::string> hosts_of(server_id peer) const = 0;
 
+    /// The answer to an inquiry.
+    [[nodiscard]] virtual peer_roster roster() const = 0;
+
     /// For a link that is opened here.
     [[nodiscard]] virtual std::uint64_t draw_link_number() = 0;
 };
@@ -51,6 +54,7 @@ public:
         open,
         refused_here,  ///< the other side is told so by the replies, if it can be; then closed
         refused_there, ///< `refusal` says why
+        answered,      ///< it was an inquiry; the connection is closed after the replies
         broken,        ///< what came was no message that belongs here
     };
 

@@ -37,6 +37,7 @@ peer_hello peer_links::introduction_to(server_id addressee) const {
     own.cluster = cluster_;
     own.storage = storage_;
     own.boot = boot_;
+    own.mark = roster_.mark;
     const auto lost = lost_.find(addressee);
     own.lost_link = lost == lost_.end() ? 0 : lost->second;
     return own;

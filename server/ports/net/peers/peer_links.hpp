@@ -43,6 +43,9 @@ public:
     /// only those are refused from now on.
     void require_version(std::uint16_t version) { version_min_ = version; }
 
+    /// Its mark is that of this server.
+    void set_roster(peer_roster own) { roster_ = std::move(own); }
+
     /// The servers that are no strangers, and where they may be found.
     void set_known(std::map<server_id, std::vector<std::string>> known) {
         known_ = std::move(known);
@@ -52,6 +55,8 @@ public:
     [[nodiscard]] std::optional<peer_refusal> objection_to(const peer_hello& from) const override;
     [[nodiscard]] std::vector<std::string> hosts_of(server_id peer) const override;
     [[nodiscard]] std::uint64_t draw_link_number() override;
+
+    [[nodiscard]] peer_roster roster() const override { return roster_; }
 
     /// Gives the link its generation. Precondition: there is none with that peer.
     peer_link&
@@ -80,6 +85,7 @@ private:
     std::size_t stranger_count_max_;
     std::optional<unique_id> cluster_;
     std::optional<epoch> origin_;
+    peer_roster roster_;
     std::uint16_t version_min_ = peer_version_min;
     std::map<server_id, std::vector<std::string>> known_; ///< and their hosts
     std::map<server_id, peer_link> links_;

@@ -9,9 +9,17 @@ namespace conclave::net {
 
 namespace {
 
-enum class message_type : std::uint8_t { hello = 1, ready = 2, open = 3, refusal = 4 };
+enum class message_type : std::uint8_t {
+    hello = 1,
+    ready = 2,
+    open = 3,
+    refusal = 4,
+    inquiry = 5,
+    roster = 6
+};
 
 constexpr bytes_view hello_magic = "CONCPEER";
+constexpr bytes_view inquiry_magic = "CONCPEER list the members\r\n\r\n";
 constexpr std::size_t sentence_size_max = 512;
 
 void transfer(auto& archive, auto& id) {
@@ -62,6 +70,10 @@ std::optional<peer_message> decode_hello(jute::reader in) {
     if (cluster != unique_id{}) {
         hello.cluster = cluster;
     }
+    constexpr std::size_t mark_size = 16;
+    if (in.rest().size() >= mark_size) {
+        in(hello.mark);
+    }
     // Octets that follow are for newer versions.
     return hello;
 }
@@ -85,6 +97,12 @@ std::optional<peer_message> decode_refusal(jute::reader in) {
     return peer_refusal{refusal_code{code}, printable(sentence)};
 }
 
+std::optional<peer_message> decode_roster(jute::reader in) {
+    peer_roster roster;
+    in(roster.mark, roster.version, roster.lines);
+    return in.ok() ? std::optional<peer_message>{std::move(roster)} : std::nullopt;
+}
+
 class message_writer {
 public:
     explicit message_writer(bytes& out) : out_(out), archive_(out) {}
@@ -95,6 +113,20 @@ public:
         archive_(hello.version_min, hello.version_max);
         const unique_id cluster = hello.cluster.value_or(unique_id{});
         transfer_body(archive_, hello, cluster);
+        if (hello.mark != cluster_mark{}) {
+            archive_(hello.mark);
+        }
+    }
+
+    /// An HTTP server, such as a member of etcd, answers once it has seen the end of a line.
+    void operator()(const peer_inquiry&) {
+        begin(message_type::inquiry);
+        out_.append(inquiry_magic);
+    }
+
+    void operator()(const peer_roster& roster) {
+        begin(message_type::roster);
+        archive_(roster.mark, roster.version, roster.lines);
     }
 
     void operator()(const peer_ready&) { begin(message_type::ready); }
@@ -140,6 +172,11 @@ std::optional<peer_message> decode_peer_message(bytes_view payload) {
         return decode_open(in);
     case message_type::refusal:
         return decode_refusal(in);
+    case message_type::inquiry:
+        return in.rest().starts_with(inquiry_magic) ? std::optional<peer_message>{peer_inquiry{}}
+                                                    : std::nullopt;
+    case message_type::roster:
+        return decode_roster(in);
     }
     return std::nullopt;
 }

@@ -26,6 +26,7 @@ struct peer_hello {
     unique_id storage{};
     std::uint64_t boot{};
     std::uint64_t lost_link{}; ///< number of the last link with the addressee that ended here, or 0
+    cluster_mark mark{};
 
     friend bool operator==(const peer_hello&, const peer_hello&) = default;
 };
@@ -63,7 +64,24 @@ struct peer_refusal {
     friend bool operator==(const peer_refusal&, const peer_refusal&) = default;
 };
 
-using peer_message = std::variant<peer_hello, peer_ready, peer_open, peer_refusal>;
+/// Sent instead of a hello by a member that starts, and does not know its id yet or whether it was
+/// removed.
+struct peer_inquiry {
+    friend bool operator==(const peer_inquiry&, const peer_inquiry&) = default;
+};
+
+/// The answer to an inquiry, and the last message of its connection. It may be larger than
+/// `handshake_size_max`.
+struct peer_roster {
+    cluster_mark mark;
+    zxid version; ///< of the membership; 0 before the first election
+    bytes lines;  ///< as in /zookeeper/config; empty without a mark
+
+    friend bool operator==(const peer_roster&, const peer_roster&) = default;
+};
+
+using peer_message =
+    std::variant<peer_hello, peer_ready, peer_open, peer_refusal, peer_inquiry, peer_roster>;
 
 /// The payload of a frame.
 [[nodiscard]] bytes encode(const peer_message& message);

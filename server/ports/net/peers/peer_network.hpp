@@ -58,6 +58,13 @@ public:
     /// See `peer_links::require_version`. Links that exist stay.
     void require_version(std::uint16_t version) { links_.require_version(version); }
 
+    /// Sets the answer to inquiries. A server without a mark tells nothing.
+    void set_roster(zxid version, bytes lines) {
+        if (settings_.mark != cluster_mark{}) {
+            links_.set_roster({settings_.mark, version, std::move(lines)});
+        }
+    }
+
     /// Ends links with servers of another cluster. Only a provisional id may be changed.
     /// @param origin  see `peer_links::set_cluster`
     void set_cluster(const unique_id& cluster, std::optional<epoch> origin = std::nullopt);

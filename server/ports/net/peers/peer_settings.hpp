@@ -25,6 +25,17 @@ struct peer_endpoint {
     friend bool operator==(const peer_endpoint&, const peer_endpoint&) = default;
 };
 
+/// Tells the clusters apart that the program `etcd` has founded, also before their first election.
+/// All zero: the server is no member of such a cluster.
+struct cluster_mark {
+    std::uint64_t number{};  ///< the id that clients see
+    std::uint64_t lineage{}; ///< 0 at first; drawn at random when a member drops all others
+
+    static void fields(auto& archive, auto& record) { archive(record.number, record.lineage); }
+
+    friend bool operator==(const cluster_mark&, const cluster_mark&) = default;
+};
+
 /// Bounds of what peers may cost, and the times that are waited for them.
 struct peer_limits {
     /// Payload of a frame, in bytes. The same on all servers: a larger one ends the link. It
@@ -67,6 +78,7 @@ struct peer_network_settings {
     /// Attempts at a port that is taken when the server starts, before it ends; 0: without end.
     std::uint32_t listen_attempt_count_max = 3;
     peer_limits limits;
+    cluster_mark mark{};
 };
 
 } // namespace conclave::net

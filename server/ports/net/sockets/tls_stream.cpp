@@ -22,7 +22,7 @@ class tls_stream final : public peer_stream {
 public:
     tls_stream(
         tcp_socket socket,
-        std::shared_ptr<const tls_keys> keys,
+        peer_tls_keys keys,
         peer_tls_policy policy,
         std::shared_ptr<tls::handshake_turns> turns
     )
@@ -99,6 +99,10 @@ public:
         if (!is_verified || open_->tls() == nullptr) {
             return true;
         }
+        // As in etcd, the separate certificates for dialing need not name a host.
+        if (side_ == peer_side::acceptor && keys_.for_dialing && open_->tls()->is_peer_nameless()) {
+            return true;
+        }
         return std::any_of(hosts.begin(), hosts.end(), [this](const std::string& each) {
             return open_->tls()->is_peer_named(each);
         });
@@ -132,7 +136,9 @@ private:
     void begin(started done) {
         const tls::session::side own = side_ == peer_side::acceptor ? tls::session::side::acceptor
                                                                     : tls::session::side::dialer;
-        session_ = std::make_unique<tls::session>(keys_->current(), raw_.native_handle(), own);
+        const tls_keys& used =
+            side_ == peer_side::dialer && keys_.for_dialing ? *keys_.for_dialing : *keys_.own;
+        session_ = std::make_unique<tls::session>(used.current(), raw_.native_handle(), own);
         wait_for_turn(std::move(done));
     }
 
@@ -216,7 +222,7 @@ private:
     }
 
     tcp_socket raw_; ///< until it is open
-    std::shared_ptr<const tls_keys> keys_;
+    peer_tls_keys keys_;
     const peer_tls_policy policy_;
     std::shared_ptr<tls::handshake_turns> turns_;
     tls::handshake_turns::ticket turn_;
@@ -229,9 +235,8 @@ private:
 
 } // namespace
 
-peer_stream_factory make_tls_streams(
-    asio::io_context& context, std::shared_ptr<const tls_keys> keys, peer_tls_policy policy
-) {
+peer_stream_factory
+make_tls_streams(asio::io_context& context, peer_tls_keys keys, peer_tls_policy policy) {
     constexpr int percent_max = 50;
     auto turns = std::make_shared<tls::handshake_turns>(context, percent_max);
     return [keys = std::move(keys), policy, turns = std::move(turns)](tcp_socket socket) {

@@ -16,10 +16,14 @@ struct peer_tls_policy {
     bool verifies_accepted = true; ///< as well that of one that has dialed
 };
 
-/// Streams that follow the policy. Both sides show certificates, always. The handshakes of
-/// accepted connections take at most half of the time of `context`, which is the core's.
-[[nodiscard]] peer_stream_factory make_tls_streams(
-    asio::io_context& context, std::shared_ptr<const tls_keys> keys, peer_tls_policy policy
-);
+struct peer_tls_keys {
+    std::shared_ptr<const tls_keys> own;
+    std::shared_ptr<const tls_keys> for_dialing{}; ///< null: `own`
+};
+
+/// Streams that follow the policy. Both sides show certificates, if they are asked. The handshakes
+/// of accepted connections take at most half of the time of `context`, which is the core's.
+[[nodiscard]] peer_stream_factory
+make_tls_streams(asio::io_context& context, peer_tls_keys keys, peer_tls_policy policy);
 
 } // namespace conclave::net
