@@ -42,6 +42,7 @@ if(CONCLAVE_SERVER)
     conclave_find_library(NGHTTP2 nghttp2/nghttp2.h nghttp2)
     conclave_find_library(URING liburing.h uring)
     conclave_find_library(CRYPT crypt.h crypt)
+    conclave_find_library(YAML yaml.h yaml)
     # The allocator of programs that live on small allocations (docs/decisions/0008).
     conclave_find_library(JEMALLOC jemalloc/jemalloc.h jemalloc)
 endif()

@@ -60,7 +60,7 @@ MODULES = {
         "fmt boost json os threads"),
     "server/ports/sasl": ("sasl", "common kerberos replica zookeeper-service configuration ownership",
                           "fmt openssl os threads"),
-    "server/configuration": ("configuration", "common files core tls net admin", "fmt os"),
+    "server/configuration": ("configuration", "common files etcd-service core tls net admin", "fmt os"),
     "server/testing": ("testing", "common replica tree session kv core", "fmt boost threads"),
     "server/tools/maintenance": (
         "maintenance",
@@ -87,6 +87,10 @@ MODULES = {
         "daemon",
         f"{CORE} files version configuration log store archive ownership tls net etcd admin sasl takeover-guard",
         "fmt boost spdlog os threads"),
+    "server/etcd_program": (
+        "etcd-program",
+        "common replica etcd-service files version configuration tls net daemon takeover-guard from-etcd",
+        "fmt boost json openssl xxhash yaml os threads"),
     "server": ("version", "common configuration sasl daemon command-line takeover-guard", "fmt os"),
     "client": ("client", "common kerberos", "fmt boost openssl os threads"),
     "client/recipes": ("recipes", "common client", "fmt boost json"),
@@ -102,6 +106,7 @@ PARTS = {
     "server/ports/admin": "http facts members view metrics commands routing keys watch_stream api .",
     "server/tools/zookeeper_scripts": ". program",
     "server/tools/commands": ". takeover program",
+    "server/etcd_program": ". program",
     "server/testing": "include .",
 }
 
@@ -132,6 +137,7 @@ LIBRARY_HEADERS = [
     ("crypt", r"crypt\.h$"),
     ("zlib", r"zlib\.h$"),
     ("snappy", r"snappy\.h$"),
+    ("yaml", r"yaml\.h$"),
     ("json", r"nlohmann/"),
     ("spdlog", r"spdlog/"),
     ("cli11", r"CLI/"),
@@ -149,7 +155,7 @@ LIBRARY_TARGETS = {
     "fmt::fmt": "fmt", "fmt::fmt-header-only": "fmt",
     "OpenSSL::Crypto": "openssl", "OpenSSL::SSL": "openssl",
     "XXHASH": "xxhash", "LMDB": "lmdb", "NGHTTP2": "nghttp2", "ZLIB::ZLIB": "zlib", "SNAPPY": "snappy",
-    "CRYPT": "crypt", "URING": "liburing",
+    "CRYPT": "crypt", "URING": "liburing", "YAML": "yaml",
     "Boost::headers": "boost", "Boost::boost": "boost", "conclave-asio": "boost",
     "conclave-client-asio": "boost", "conclave-client-asio-ssl": "boost",
     "nlohmann_json::nlohmann_json": "json",

@@ -18,7 +18,7 @@ build_packages=(
     g++ cmake ninja-build ccache
     libkrb5-dev
     libboost1.81-dev libcli11-dev libcrypt-dev libcurl4-openssl-dev libedit-dev libfmt-dev libjemalloc-dev liblmdb-dev libnghttp2-dev libprotozero-dev
-    libsnappy-dev libspdlog-dev libssl-dev liburing-dev libxxhash-dev nlohmann-json3-dev zlib1g-dev
+    libsnappy-dev libspdlog-dev libssl-dev liburing-dev libxxhash-dev libyaml-dev nlohmann-json3-dev zlib1g-dev
 )
 package_packages=(debhelper python3)
 container_packages=(mmdebstrap python3)

@@ -37,16 +37,21 @@ add_library(conclave-version STATIC version.cpp)
 target_include_directories(conclave-version PUBLIC ${PROJECT_SOURCE_DIR})
 conclave_stamp_version(version.cpp)
 
+function(conclave_make_server target)
+    conclave_use_jemalloc(${target})
+    # The linker keeps the first copy of each inline function. That must be one from a module that is optimized for speed.
+    foreach(module IN ITEMS core replica zookeeper-service etcd-service entries tree rows session zab kv net etcd log store)
+        target_sources(${target} PRIVATE $<TARGET_OBJECTS:conclave-${module}>)
+    endforeach()
+endfunction()
+
 add_subdirectory(daemon/command_line)
 add_subdirectory(tools/commands)
+add_subdirectory(etcd_program)
 
 add_executable(conclaved main.cpp)
 target_link_libraries(conclaved PRIVATE conclave-daemon conclave-command-line conclave-takeover-guard conclave-version conclave-warnings)
-conclave_use_jemalloc(conclaved)
-# The linker keeps the first copy of each inline function. That must be one from a module that is optimized for speed.
-foreach(module IN ITEMS core replica zookeeper-service etcd-service entries tree rows session zab kv net etcd log store)
-    target_sources(conclaved PRIVATE $<TARGET_OBJECTS:conclave-${module}>)
-endforeach()
+conclave_make_server(conclaved)
 
 if(CONCLAVE_INSTALL)
     conclave_install_server()

@@ -1,0 +1,204 @@
+#include "server/etcd_program/data_start.hpp"
+
+#include "server/daemon/import_check.hpp"
+#include "server/daemon/takeover_guard/takeover_record.hpp"
+#include "server/etcd_program/etcd_folder.hpp"
+#include "server/etcd_program/first_members.hpp"
+#include "server/etcd_program/joining.hpp"
+#include "server/etcd_program/private_files.hpp"
+#include "server/etcd_program/start_failure.hpp"
+#include "server/etcd_program/tls_flags.hpp"
+
+#include <conclave/log_line.hpp>
+
+#include <cerrno>
+#include <fcntl.h>
+#include <random>
+#include <set>
+#include <sys/file.h>
+
+namespace conclave::as_etcd {
+
+namespace {
+
+class data_start {
+public:
+    data_start(const given_flags& flags, configuration::settings& configured)
+        : flags_(flags), configured_(configured) {}
+
+    member_record run() {
+        inspect_directory();
+        if (is_settled() && record_->state == member_state::member && !is_forced()) {
+            prepare_certificates(flags_, configured_);
+            record_->state =
+                was_removed(*record_, configured_) ? member_state::removed : record_->state;
+        }
+        if (record_ && record_->state == member_state::removed) {
+            if (!joins_ || has_member_folder(directory_)) {
+                keep_record();
+                return *record_;
+            }
+            prepare_certificates(flags_, configured_);
+            const member_record place = find_place(flags_, configured_);
+            set_data_aside();
+            record_ = place;
+        } else if (!is_settled()) {
+            begin_membership();
+        } else {
+            prepare_certificates(flags_, configured_);
+        }
+        if (is_forced() && has_data_) {
+            drop_other_members();
+        }
+        check_schemes(flags_, *record_, configured_.quorum_uses_tls, false);
+        keep_record();
+        keep_member_folder(directory_);
+        complete_settings();
+        return *record_;
+    }
+
+private:
+    [[nodiscard]] bool is_forced() const { return flags_.is_on("force-new-cluster"); }
+
+    /// Otherwise the flags decide who this member is.
+    [[nodiscard]] bool is_settled() const {
+        return record_ && (record_->version != zxid{} || record_->imported != imported_files{} ||
+                           record_->state != member_state::member);
+    }
+
+    /// The descriptor stays open. The server's own lock comes too late to protect the record.
+    void lock_directory() {
+        const int opened =
+            is_locked_ ? -1 : ::open(directory_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+        if (opened >= 0 && ::flock(opened, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
+            refuse_start(
+                "the data directory {} is in use by another member; stop that one, or correct {}",
+                directory_,
+                flags_.origin("data-dir")
+            );
+        }
+        is_locked_ = is_locked_ || opened >= 0;
+    }
+
+    [[nodiscard]] std::set<std::string> own_folders() const {
+        return {directory_ + "/conclave", configured_.log_directory + "/conclave"};
+    }
+
+    void inspect_directory() {
+        lock_directory();
+        if (std::error_code ignored; std::filesystem::exists(directory_ + "/myid", ignored)) {
+            refuse_start(
+                "{} has a file myid, so it belongs to a server with a configuration file; start "
+                "that one with conclaved, or correct {}",
+                directory_,
+                flags_.origin("data-dir")
+            );
+        }
+        has_data_ = fence::takeover_folder{directory_}.has_server_data();
+        written_ = has_data_ ? read_record(directory_) : std::nullopt;
+        record_ = written_;
+        if (record_ && record_->state == member_state::importing) {
+            discard_import();
+        }
+        if (const auto bad = find_bad_import(configured_); bad && bad->prevents_start) {
+            refuse_start("{}", bad->text);
+        }
+        if (has_data_ && has_etcd_data(directory_)) {
+            check_imported(directory_, record_);
+        }
+    }
+
+    void discard_import() {
+        if (!has_etcd_data(directory_)) {
+            refuse_start(
+                "the import of {0}/member was interrupted, and that folder is gone; put it back, "
+                "or delete {0} to begin without data",
+                directory_
+            );
+        }
+        log(log_level::warning, "the last import was interrupted, and begins again");
+        for (const std::string& each : own_folders()) {
+            std::filesystem::remove_all(each);
+        }
+        has_data_ = false;
+        record_.reset();
+    }
+
+    /// The operator has reset a removed member in etcd's way, and has added it again.
+    void set_data_aside() {
+        const std::string suffix = fmt::format(".removed-{:x}", record_->identity().id);
+        for (const std::string& each : own_folders()) {
+            if (std::filesystem::exists(each)) {
+                std::filesystem::rename(each, each + suffix);
+                log(log_level::warning,
+                    "the data of the removed member are now in {}{}; you may delete them",
+                    each,
+                    suffix);
+            }
+        }
+        has_data_ = false;
+    }
+
+    void begin_membership() {
+        if (has_etcd_data(directory_)) {
+            prepare_certificates(flags_, configured_);
+            record_ = import_etcd_data(flags_, configured_);
+            written_ = record_;
+            return;
+        }
+        static_cast<void>(initial_members(flags_)); // its refusals come before any file is written
+        prepare_certificates(flags_, configured_);
+        record_ = find_place(flags_, configured_);
+    }
+
+    /// The state lasts until the log has the new membership, so a start after a crash finishes
+    /// this.
+    void drop_other_members() {
+        ensemble_server own = record_->members.servers.at(record_->server);
+        own.role = server_role::participant;
+        record_->members.servers = {{record_->server, std::move(own)}};
+        std::random_device source;
+        record_->lineage = (std::uint64_t{source()} << 32U) | source() | 1U;
+        record_->state = member_state::forcing;
+    }
+
+    void keep_record() {
+        make_private_directory(directory_);
+        lock_directory();
+        if (record_ != written_) {
+            write_record(directory_, *record_);
+        }
+    }
+
+    void complete_settings() {
+        configured_.server = record_->server;
+        configured_.members = record_->members;
+        configured_.named.mark = {record_->identity().cluster, record_->lineage};
+        configured_.database_autocreate = record_->version == zxid{};
+        configured_.core.forces_members = record_->state == member_state::forcing;
+        configured_.core.may_begin_empty = !joins_;
+        // The first member of a cluster that has grown lists only itself. If it has lost its disk,
+        // the others dial it within a second, and it must follow them instead of beginning an empty
+        // cluster.
+        if (record_->members.servers.size() == 1 && flags_.has("initial-advertise-peer-urls")) {
+            configured_.core.empty_start_wait = std::chrono::milliseconds{1500};
+        }
+    }
+
+    const given_flags& flags_;
+    configuration::settings& configured_;
+    const std::string directory_ = configured_.data_directory;
+    const bool joins_ = joins_existing_cluster(flags_);
+    bool is_locked_ = false;
+    bool has_data_ = false; ///< of Conclave, from before this start
+    std::optional<member_record> written_;
+    std::optional<member_record> record_;
+};
+
+} // namespace
+
+member_record prepare_start(const given_flags& flags, configuration::settings& configured) {
+    return data_start{flags, configured}.run();
+}
+
+} // namespace conclave::as_etcd

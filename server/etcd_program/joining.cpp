@@ -1,0 +1,250 @@
+#include "server/etcd_program/joining.hpp"
+
+#include "server/daemon/tls_settings.hpp"
+#include "server/etcd_program/first_members.hpp"
+#include "server/etcd_program/flag_settings.hpp"
+#include "server/etcd_program/start_failure.hpp"
+#include "server/ports/net/peers/member_inquiry.hpp"
+
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <thread>
+
+namespace conclave::as_etcd {
+
+namespace {
+
+struct peer_answer {
+    std::string url;
+    net::inquiry_result result;
+};
+
+std::vector<peer_answer> ask_peers(
+    const std::vector<std::string>& urls,
+    const configuration::settings& configured,
+    std::chrono::milliseconds limit
+) {
+    std::vector<net::listen_address> addresses;
+    for (const std::string& each : urls) {
+        const endpoint at = etcd::parse_url(each).value();
+        addresses.push_back({at.host, at.port});
+    }
+    net::asio::io_context context;
+    std::vector<net::inquiry_result> results =
+        net::ask_for_members(context, addresses, make_peer_streams(configured, {}, context), limit);
+    std::vector<peer_answer> answers;
+    for (std::size_t index = 0; index < urls.size(); ++index) {
+        answers.push_back({urls[index], std::move(results[index])});
+    }
+    return answers;
+}
+
+/// Returns the answer with the newest membership; null if there is none.
+const peer_answer*
+newest_roster(const given_flags& flags, const std::vector<peer_answer>& answers) {
+    const peer_answer* newest = nullptr;
+    for (const peer_answer& each : answers) {
+        const std::optional<net::peer_roster>& roster = each.result.roster;
+        if (each.result.speaks_http) {
+            refuse_start(
+                "{} in {} is a member of etcd, or another HTTP server, and Conclave cannot be its "
+                "peer; stop all members of etcd, and restore a snapshot on each "
+                "(docs/from-etcd.md)",
+                each.url,
+                flags.origin("initial-cluster")
+            );
+        }
+        if (roster && roster->mark.number == 0) {
+            refuse_start(
+                "{} in {} is a server that was not started as the program etcd; check the address",
+                each.url,
+                flags.origin("initial-cluster")
+            );
+        }
+        if (roster && newest != nullptr && roster->mark != newest->result.roster->mark) {
+            refuse_start(
+                "{} and {} in {} belong to different clusters; list only the members of one",
+                newest->url,
+                each.url,
+                flags.origin("initial-cluster")
+            );
+        }
+        if (roster && (newest == nullptr || roster->version > newest->result.roster->version)) {
+            newest = &each;
+        }
+    }
+    return newest;
+}
+
+/// Returns nothing if no member has these peer URLs.
+std::optional<member_record>
+place_in(const net::peer_roster& roster, const std::vector<bytes>& own_urls) {
+    const std::optional<server_list> members = named_members_in(roster.lines);
+    for (const auto& [id, line] : members.value_or(server_list{}).servers) {
+        if (std::ranges::is_permutation(etcd::identity_in(line).value().peer_urls, own_urls)) {
+            return member_record{id, *members, roster.version, roster.mark.lineage};
+        }
+    }
+    return std::nullopt;
+}
+
+[[noreturn]] void refuse_stranger(const peer_answer& from, const etcd::member_identity& own) {
+    refuse_start(
+        "the cluster at {} has no member with the peer URLs {}; run \"etcdctl member add {} "
+        "--peer-urls={}\", and start with --initial-cluster-state=existing",
+        from.url,
+        fmt::join(own.peer_urls, ","),
+        text::printable(own.name),
+        fmt::join(own.peer_urls, ",")
+    );
+}
+
+/// Asks several times: MemberAdd may have been answered before it has reached these members.
+member_record join_existing(
+    const given_flags& flags,
+    const configuration::settings& configured,
+    const std::vector<std::string>& others,
+    const etcd::member_identity& own
+) {
+    constexpr int attempt_count_max = 5;
+    constexpr std::chrono::milliseconds pause{200};
+    if (others.empty()) {
+        refuse_start(
+            "{} is existing, but {} names no other member to ask; list them, or use new",
+            flags.origin("initial-cluster-state"),
+            flags.origin("initial-cluster")
+        );
+    }
+    for (int attempt = 1;; ++attempt) {
+        const std::vector<peer_answer> answers =
+            ask_peers(others, configured, std::chrono::seconds{2});
+        const peer_answer* const newest = newest_roster(flags, answers);
+        if (const auto place =
+                newest ? place_in(*newest->result.roster, own.peer_urls) : std::nullopt) {
+            return *place;
+        }
+        if (attempt == attempt_count_max && newest != nullptr) {
+            refuse_stranger(*newest, own);
+        }
+        if (attempt == attempt_count_max) {
+            refuse_start(
+                "cannot fetch the cluster's members from {} ({}: {}); start the other members, or "
+                "use --initial-cluster-state=new for a new cluster",
+                flags.origin("initial-cluster"),
+                answers.front().url,
+                answers.front().result.failure
+            );
+        }
+        std::this_thread::sleep_for(pause);
+    }
+}
+
+} // namespace
+
+bool was_removed(const member_record& own, const configuration::settings& configured) {
+    std::vector<std::string> others;
+    for (const auto& [id, line] : own.members.servers) {
+        if (id != own.server) {
+            others.push_back(etcd::identity_in(line).value().peer_urls.front());
+        }
+    }
+    const etcd::member_identity self = own.identity();
+    const auto is_self = [&self](const auto& each) {
+        return etcd::identity_in(each.second).value().id == self.id;
+    };
+    const auto lacks_self = [&](const peer_answer& each) {
+        const std::optional<net::peer_roster>& roster = each.result.roster;
+        const bool is_newer = roster &&
+                              roster->mark == net::cluster_mark{self.cluster, own.lineage} &&
+                              own.version != zxid{} && roster->version > own.version;
+        const auto members = is_newer ? named_members_in(roster->lines) : std::nullopt;
+        return members && std::ranges::none_of(members->servers, is_self);
+    };
+    return std::ranges::any_of(
+        ask_peers(others, configured, std::chrono::milliseconds{500}), lacks_self
+    );
+}
+
+/// A single member may listen with TLS before MemberUpdate has changed its URL.
+void check_schemes(
+    const given_flags& flags, const member_record& record, bool uses_tls, bool of_all
+) {
+    for (const auto& [id, line] : record.members.servers) {
+        const etcd::member_identity member = etcd::identity_in(line).value();
+        for (const bytes& each : member.peer_urls) {
+            const bool may_differ = (id != record.server && !of_all) ||
+                                    (uses_tls && record.members.servers.size() == 1);
+            if (each.starts_with("https:") != uses_tls && !may_differ) {
+                refuse_start(
+                    "the peer URL {} and {} differ in their scheme; use http for all members, or "
+                    "https",
+                    text::printable(each),
+                    flags.origin("listen-peer-urls")
+                );
+            }
+        }
+    }
+}
+
+bool joins_existing_cluster(const given_flags& flags) {
+    const std::string state = flags.text("initial-cluster-state", "new");
+    if (state != "new" && state != "existing") {
+        const std::string origin = flags.origin("initial-cluster-state");
+        throw start_failure{
+            origin.starts_with("--") ? exit_bad_flag : exit_refused,
+            fmt::format("invalid value for {}: use new or existing", origin)};
+    }
+    return state == "existing";
+}
+
+member_record find_place(const given_flags& flags, const configuration::settings& configured) {
+    for (const char* each :
+         {"discovery", "discovery-srv", "discovery-endpoints", "discovery-token"}) {
+        if (flags.has(each)) {
+            refuse_start(
+                "{}: discovery is not supported; list the members in --initial-cluster",
+                flags.origin(each)
+            );
+        }
+    }
+    const std::vector<first_member> listed = initial_members(flags);
+    etcd::member_identity own;
+    std::vector<std::string> others;
+    for (const auto& [each, is_learner] : listed) {
+        if (each.name == configured.core.keys.member_name) {
+            own = each;
+        } else {
+            others.insert(others.end(), each.peer_urls.begin(), each.peer_urls.end());
+        }
+    }
+    member_record founder = record_of(listed, own.id);
+    check_schemes(flags, founder, configured.quorum_uses_tls, true);
+    if (joins_existing_cluster(flags)) {
+        return join_existing(flags, configured, others, own);
+    }
+    const std::vector<peer_answer> answers = ask_peers(others, configured, std::chrono::seconds{1});
+    const peer_answer* const newest = newest_roster(flags, answers);
+    if (newest == nullptr) {
+        return founder;
+    }
+    const net::peer_roster& roster = *newest->result.roster;
+    if (roster.mark.number != own.cluster) {
+        refuse_start(
+            "cluster ID mismatch: {} belongs to the cluster {:x}, but {} and {} give {:x}; use the "
+            "same values on all first members, or join with --initial-cluster-state=existing",
+            newest->url,
+            roster.mark.number,
+            flags.origin("initial-cluster"),
+            flags.origin("initial-cluster-token"),
+            own.cluster
+        );
+    }
+    const std::optional<member_record> place = place_in(roster, own.peer_urls);
+    if (!place) {
+        refuse_stranger(*newest, own);
+    }
+    return *place;
+}
+
+} // namespace conclave::as_etcd

@@ -1,0 +1,119 @@
+#include "server/etcd_program/member_life.hpp"
+
+#include "server/core/replica/membership_text.hpp"
+#include "server/etcd_program/start_failure.hpp"
+
+#include <conclave/log_line.hpp>
+
+#include <cerrno>
+#include <cstdlib>
+#include <cstring>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+namespace conclave::as_etcd {
+
+namespace {
+
+/// The protocol of sd_notify: one datagram to the socket that systemd names.
+void notify_systemd_of_readiness() {
+    const char* const named = std::getenv("NOTIFY_SOCKET");
+    const std::string_view path = named != nullptr ? named : "";
+    sockaddr_un address{};
+    if (path.empty() || path.size() > sizeof address.sun_path) {
+        return;
+    }
+    address.sun_family = AF_UNIX;
+    path.copy(address.sun_path, path.size());
+    if (path.starts_with('@')) {
+        address.sun_path[0] = '\0'; // the abstract namespace
+    }
+    constexpr std::string_view message = "READY=1";
+    const auto size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + path.size());
+    const auto* const to = reinterpret_cast<const sockaddr*>(&address);
+    const int sender = ::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    if (::sendto(sender, message.data(), message.size(), MSG_NOSIGNAL, to, size) < 0) {
+        log(log_level::error,
+            "cannot notify systemd at NOTIFY_SOCKET={}: {}",
+            path,
+            std::strerror(errno));
+    }
+    ::close(sender);
+}
+
+} // namespace
+
+std::optional<std::chrono::milliseconds> member_life::observe(const member_view& now) {
+    follow_members(now.members);
+    if (record_.state == member_state::removed) {
+        log_line(log_level::warning, removed_sentence);
+        return std::nullopt;
+    }
+    report_links(now);
+    if (!is_ready_ && now.is_ready && now.members.version >= record_.version &&
+        record_.version != zxid{}) {
+        is_ready_ = true;
+        log(log_level::info, "ready to serve client requests");
+        notify_systemd_of_readiness();
+    }
+    return std::chrono::milliseconds{is_ready_ ? 250 : 20};
+}
+
+/// A member that catches up also applies the memberships from before its addition.
+void member_life::follow_members(const zab::membership& applied) {
+    if (applied.version == zxid{} || applied.version < record_.version ||
+        !replica::has_named_members(applied)) {
+        return;
+    }
+    const zab::member* const own = applied.find(record_.server);
+    const auto named = own != nullptr ? etcd::identity_in(own->address) : std::nullopt;
+    const bool is_member = named && named->id == record_.identity().id;
+    if (is_member && applied.version == record_.version) {
+        return;
+    }
+    if (!is_member && record_.version == zxid{}) { // its id is only a guess from the flags
+        refuse_start(
+            "the data in {} belong to a cluster without the member that --initial-cluster and "
+            "--initial-cluster-token describe; add this member again and start it on an empty "
+            "directory, or start with --force-new-cluster if these data are the only copy",
+            data_directory_
+        );
+    }
+    record_.state = is_member ? member_state::member : member_state::removed;
+    record_.version = applied.version;
+    if (is_member) {
+        record_.members = replica::list_of(applied);
+    }
+    keep_record();
+}
+
+/// Bitnami's scripts wait for these words.
+void member_life::report_links(const member_view& now) {
+    for (const server_id each : now.linked) {
+        if (!linked_.contains(each)) {
+            log(log_level::info,
+                "established TCP streaming connection with remote peer peer={}",
+                each.value);
+        }
+    }
+    linked_ = {now.linked.begin(), now.linked.end()};
+}
+
+/// The core thread must not wait for the disk, and the later of two writes has to win.
+void member_life::keep_record() {
+    auto write =
+        [directory = data_directory_, record = record_, earlier = std::move(writing_)]() mutable {
+            earlier = {}; // waits for it
+            try {
+                write_record(directory, record);
+            } catch (const std::exception& problem) {
+                log(log_level::error,
+                    "{}. The server continues; its log has the members",
+                    problem.what());
+            }
+        };
+    writing_ = std::async(std::launch::async, std::move(write));
+}
+
+} // namespace conclave::as_etcd

@@ -1,0 +1,39 @@
+/// Follows a running member: announces that it is ready, keeps its record, and ends it when it is
+/// removed.
+#pragma once
+
+#include "server/daemon/daemon.hpp"
+#include "server/etcd_program/member_record.hpp"
+
+#include <future>
+#include <set>
+
+namespace conclave::as_etcd {
+
+/// Scripts wait for these words in the log.
+inline constexpr std::string_view removed_sentence =
+    "the member has been permanently removed from the cluster; add it again, and start it "
+    "on an empty data directory";
+
+/// Core thread only. Its destructor waits until the record is written.
+class member_life {
+public:
+    member_life(std::string data_directory, member_record known)
+        : data_directory_(std::move(data_directory)), record_(std::move(known)) {}
+
+    /// A `member_observer`.
+    [[nodiscard]] std::optional<std::chrono::milliseconds> observe(const member_view& now);
+
+private:
+    void follow_members(const zab::membership& applied);
+    void report_links(const member_view& now);
+    void keep_record();
+
+    const std::string data_directory_;
+    member_record record_;
+    bool is_ready_ = false;
+    std::set<server_id> linked_;
+    std::future<void> writing_;
+};
+
+} // namespace conclave::as_etcd

@@ -1,0 +1,229 @@
+#include "server/etcd_program/tls_flags.hpp"
+
+#include "server/daemon/tls_settings.hpp"
+#include "server/etcd_program/flag_settings.hpp"
+#include "server/etcd_program/private_files.hpp"
+#include "server/etcd_program/start_failure.hpp"
+#include "server/system/tls/context.hpp"
+#include "server/system/tls/self_signed.hpp"
+
+#include <algorithm>
+#include <cstdlib>
+#include <filesystem>
+
+namespace conclave::as_etcd {
+
+namespace {
+
+/// The file with the authorities that Go trusts if no other is named.
+std::string system_authorities() {
+    if (const char* const named = std::getenv("SSL_CERT_FILE");
+        named != nullptr && *named != '\0') {
+        return named;
+    }
+    for (const char* each :
+         {"/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/ca-bundle.pem", "/etc/ssl/cert.pem"}) {
+        if (std::filesystem::exists(each)) {
+            return each;
+        }
+    }
+    return "/etc/ssl/certs/ca-certificates.crt";
+}
+
+/// The flags for clients, or those for members.
+struct tls_side {
+    std::string prefix;  ///< of the flags
+    std::string fixture; ///< the folder of a self-signed certificate
+
+    [[nodiscard]] std::string flag(std::string_view name) const {
+        return prefix + std::string{name};
+    }
+
+    [[nodiscard]] bool is_self_signed(const given_flags& flags) const {
+        return flags.is_on(flag("auto-tls")) && !flags.has(flag("cert-file")) &&
+               !flags.has(flag("key-file"));
+    }
+};
+
+tls_side side_of_clients() {
+    return {"", "client"};
+}
+
+tls_side side_of_members() {
+    return {"peer-", "peer"};
+}
+
+std::vector<std::string> protocols_of(const given_flags& flags) {
+    const std::string lowest = flags.text("tls-min-version", "TLS1.2");
+    const std::string highest = flags.text("tls-max-version", "TLS1.3");
+    for (const auto& [flag, value] :
+         {std::pair{"tls-min-version", lowest}, {"tls-max-version", highest}}) {
+        if ((value != "TLS1.2" && value != "TLS1.3") || lowest > highest) {
+            refuse_start(
+                "{}: use TLS1.2 or TLS1.3, and no minimum above the maximum", flags.origin(flag)
+            );
+        }
+    }
+    return {"TLSv" + lowest.substr(3), "TLSv" + highest.substr(3)};
+}
+
+/// In Go the list has no effect on TLS 1.3, while here a version without a suite is closed.
+std::vector<std::string> suites_of(const given_flags& flags) {
+    std::vector<std::string> suites = text::parse_words(flags.text("cipher-suites"));
+    if (suites.empty()) {
+        return suites;
+    }
+    // OpenSSL no longer has these.
+    std::erase_if(suites, [](const std::string& each) {
+        return each.find("_3DES_") != std::string::npos || each.find("_RC4_") != std::string::npos;
+    });
+    for (std::string& each : suites) {
+        each += each.ends_with("_WITH_CHACHA20_POLY1305") ? "_SHA256" : "";
+    }
+    for (const char* each :
+         {"TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256"}) {
+        if (std::ranges::find(suites, each) == suites.end()) {
+            suites.emplace_back(each);
+        }
+    }
+    return suites;
+}
+
+/// @return true if the other side must show a certificate
+bool set_side(
+    const given_flags& flags,
+    const tls_side& side,
+    const std::string& data_directory,
+    configuration::tls_options& into
+) {
+    into.protocols = protocols_of(flags);
+    into.cipher_suites = suites_of(flags);
+    if (side.is_self_signed(flags)) {
+        const std::string folder = data_directory + "/fixtures/" + side.fixture;
+        into.key_store.location = folder + "/cert.pem";
+        into.key_store.key_file = folder + "/key.pem";
+    }
+    if (into.key_store.location.empty() || into.key_store.key_file.empty()) {
+        refuse_start(
+            "an https URL needs --{0}cert-file and --{0}key-file, or --{0}auto-tls", side.prefix
+        );
+    }
+    const bool has_authorities = !into.trust_store.location.empty();
+    if (!has_authorities) {
+        into.trust_store.location = system_authorities();
+    }
+    return has_authorities || flags.is_on(side.flag("client-cert-auth"));
+}
+
+bool has_secure_client_url(const configuration::etcd_options& of) {
+    const auto is_secure = [](const std::string& each) {
+        return each.starts_with("https:");
+    };
+    return std::ranges::any_of(of.listen_urls, is_secure) ||
+           std::ranges::any_of(of.metrics_urls, is_secure);
+}
+
+/// etcd serves both on an address that is listed with http and with https.
+void unify_ports(configuration::etcd_options& of) {
+    const std::vector<std::string> all = of.listen_urls;
+    const auto has_plain_twin = [&all](const std::string& each) {
+        constexpr std::string_view secure = "https";
+        return each.starts_with(secure) &&
+               std::ranges::count(all, "http" + each.substr(secure.size())) != 0;
+    };
+    of.ports_are_unified = std::erase_if(of.listen_urls, has_plain_twin) != 0;
+}
+
+void set_member_tls(const given_flags& flags, configuration::settings& into) {
+    const tls_side side = side_of_members();
+    const bool needs_certificate = set_side(flags, side, into.data_directory, into.quorum_tls);
+    const bool verifies = !side.is_self_signed(flags);
+    if (needs_certificate && !verifies) {
+        refuse_start(
+            "{} cannot be combined with --peer-client-cert-auth or --peer-trusted-ca-file, which "
+            "etcd ignores then: no authority signs those certificates; remove these flags, or use "
+            "--peer-cert-file",
+            flags.origin("peer-auto-tls")
+        );
+    }
+    into.quorum_tls.authentication = needs_certificate ? tls::client_auth::need
+                                     : verifies        ? tls::client_auth::want
+                                                       : tls::client_auth::none;
+    into.quorum_tls.verifies_host_name = verifies;
+    into.quorum_tls.verifies_client_host_name =
+        needs_certificate && !flags.is_on("peer-skip-client-san-verification");
+    if (flags.has("peer-client-cert-file") != flags.has("peer-client-key-file")) {
+        refuse_start("--peer-client-cert-file and --peer-client-key-file need each other");
+    }
+    into.named.dialing_keys.location = flags.text("peer-client-cert-file");
+    into.named.dialing_keys.key_file = flags.text("peer-client-key-file");
+}
+
+void write_self_signed(
+    const given_flags& flags, const tls::store_settings& to, const std::vector<url>& urls
+) {
+    if (std::filesystem::exists(to.location) && std::filesystem::exists(to.key_file)) {
+        return;
+    }
+    constexpr std::int64_t year_count_max = 1000;
+    const std::int64_t year_count = flags.number("self-signed-cert-validity", 1);
+    if (year_count < 1 || year_count > year_count_max) {
+        refuse_start("{}: use 1 to 1000 years", flags.origin("self-signed-cert-validity"));
+    }
+    std::vector<std::string> hosts;
+    hosts.reserve(urls.size());
+    for (const url& each : urls) {
+        hosts.push_back(each.at.host);
+    }
+    const tls::key_and_certificate made =
+        tls::make_self_signed(hosts, static_cast<int>(year_count));
+    write_private_file(to.key_file, made.key);
+    write_private_file(to.location, made.certificate);
+}
+
+} // namespace
+
+void set_tls(const given_flags& flags, configuration::settings& into) {
+    if (has_secure_client_url(into.etcd)) {
+        const bool needs_certificate =
+            set_side(flags, side_of_clients(), into.data_directory, into.client_tls);
+        into.etcd.authentication =
+            needs_certificate ? tls::client_auth::need : tls::client_auth::none;
+    }
+    unify_ports(into.etcd);
+    into.etcd.certificate_is_login = flags.is_on("client-cert-auth");
+    const std::vector<url> listened = flags.urls("listen-peer-urls", default_peer_url);
+    into.quorum_uses_tls = listened.front().is_secure;
+    if (listened.back().is_secure != into.quorum_uses_tls) {
+        refuse_start(
+            "{}: http and https cannot be mixed; use one of them on all members",
+            flags.origin("listen-peer-urls")
+        );
+    }
+    if (into.quorum_uses_tls) {
+        set_member_tls(flags, into);
+    }
+}
+
+void prepare_certificates(const given_flags& flags, const configuration::settings& configured) {
+    if (const auto clients = etcd_tls_settings(configured)) {
+        if (side_of_clients().is_self_signed(flags)) {
+            write_self_signed(
+                flags,
+                clients->keys.key_store,
+                flags.urls("listen-client-urls", "http://localhost:2379")
+            );
+        }
+        const tls::context usable{clients->keys};
+    }
+    if (const auto members = peer_tls_settings(configured)) {
+        if (side_of_members().is_self_signed(flags)) {
+            write_self_signed(
+                flags, members->key_store, flags.urls("listen-peer-urls", default_peer_url)
+            );
+        }
+        const tls::context usable{*members};
+    }
+}
+
+} // namespace conclave::as_etcd

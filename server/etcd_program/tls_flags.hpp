@@ -1,0 +1,18 @@
+/// Turns etcd's flags for TLS into settings, with etcd's rules for certificates.
+#pragma once
+
+#include "server/configuration/configuration.hpp"
+#include "server/etcd_program/given_flags.hpp"
+
+namespace conclave::as_etcd {
+
+/// `into` has the data directory, the client URLs and the files that the table of flags maps.
+/// @throws start_failure
+void set_tls(const given_flags& flags, configuration::settings& into);
+
+/// Writes the certificates of --auto-tls and --peer-auto-tls, unless they exist. Then it reads all
+/// keys once, so that a mistake is found before any data are written.
+/// @throws std::runtime_error with a sentence for the operator
+void prepare_certificates(const given_flags& flags, const configuration::settings& configured);
+
+} // namespace conclave::as_etcd
