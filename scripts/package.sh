@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Builds Debian packages of this checkout: conclave-server, conclave-cli, conclave-zookeeper and libconclave-dev,
-# and the debug symbols of the first three in packages -dbgsym.
+# Builds Debian packages of this checkout: conclave-server, conclave-cli, conclave-etcd, conclave-zookeeper and
+# libconclave-dev, and the debug symbols of the first four in packages -dbgsym.
 #
 #   scripts/package.sh                     builds the release, packs it, and prints the paths of the packages
 #   scripts/package.sh --build DIR [TO]    packs what was built in DIR; writes the packages to TO (build/packages)
@@ -29,7 +29,7 @@ if [ -z "$build" ]; then
     "$root/scripts/install-dependencies.sh" build package
     cd "$root" # presets are looked up in the working directory
     cmake --preset release >/dev/null
-    cmake --build --preset release --target conclaved conclaved-tools conclave client-package zookeeper-files
+    cmake --build --preset release --target conclaved conclaved-tools conclave etcd client-package zookeeper-files
     build=$root/build/release
 fi
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Makes an image that `docker load` and `podman load` read: image.py LAYER SETTINGS IMAGE
+"""Makes an image that `docker load` and `podman load` read: image.py LAYER SETTINGS IMAGE [TAG]
 
 LAYER is a tar file with the whole file system, SETTINGS a JSON file with the user, the command and so on.
 """
@@ -31,7 +31,8 @@ def add_text(archive: tarfile.TarFile, name: str, text: bytes) -> None:
 
 
 def main() -> None:
-    layer, settings, image = (Path(each) for each in sys.argv[1:])
+    layer, settings, image = (Path(each) for each in sys.argv[1:4])
+    tag = sys.argv[4] if len(sys.argv) > 4 else NAME
     machine = {"x86_64": "amd64", "aarch64": "arm64"}.get(os.uname().machine, os.uname().machine)
     configuration = json.dumps({
         "architecture": machine,
@@ -41,7 +42,7 @@ def main() -> None:
         "rootfs": {"type": "layers", "diff_ids": [f"sha256:{digest_of(layer)}"]},
     }).encode()
     name = hashlib.sha256(configuration).hexdigest() + ".json"
-    manifest = [{"Config": name, "RepoTags": [NAME], "Layers": ["layer.tar"]}]
+    manifest = [{"Config": name, "RepoTags": [tag], "Layers": ["layer.tar"]}]
     with tarfile.open(image, "w") as archive:
         archive.add(layer, "layer.tar")
         add_text(archive, name, configuration)

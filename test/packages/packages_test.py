@@ -94,7 +94,7 @@ class PackagesTest(unittest.TestCase):
 
     def test_the_manual_pages_can_be_formatted(self):
         pages = SCRATCH / "pages"
-        for name in ("conclave-server", "conclave-cli"):
+        for name in ("conclave-server", "conclave-cli", "conclave-etcd"):
             run("dpkg-deb", "--extract", self.packages[name], pages)
         files = sorted(pages.glob("usr/share/man/man*/*.gz"))
         self.assertGreater(len(files), 40)
@@ -116,6 +116,7 @@ class PackagesTest(unittest.TestCase):
             "conclave-zookeeper": {f"{SCRIPTS}/{name}.sh" for name in
                                    ("zkServer", "zkCli", "zkCleanup", "zkSnapShotToolkit", "zkTxnLogToolkit")}
             | {"/usr/libexec/conclave/zookeeper-files"},
+            "conclave-etcd": {"/usr/bin/etcd", "/usr/share/doc/conclave-etcd/from-etcd.md"},
             "libconclave-dev": {"/usr/include/conclave/client.hpp", "/usr/lib/cmake/Conclave/ConclaveConfig.cmake"},
         }
         self.assertEqual({name for name in self.packages if not name.endswith("-dbgsym")}, expected.keys())
@@ -125,7 +126,8 @@ class PackagesTest(unittest.TestCase):
 
     def test_each_program_has_its_symbols_in_a_package_of_their_own(self):
         for name, program in (("conclave-server", "conclaved"), ("conclave-server", "conclaved-tools"),
-                              ("conclave-cli", "conclave"), ("conclave-zookeeper", "zookeeper-files")):
+                              ("conclave-cli", "conclave"), ("conclave-zookeeper", "zookeeper-files"),
+                              ("conclave-etcd", "etcd")):
             build_id = re.search(r"Build ID: (\w+)", run("readelf", "--notes", BUILD / "bin" / program))[1]
             self.assertIn(f"/usr/lib/debug/.build-id/{build_id[:2]}/{build_id[2:]}.debug", self.files_of(f"{name}-dbgsym"))
 
@@ -153,6 +155,15 @@ class PackagesTest(unittest.TestCase):
         self.assertEqual(sandbox.run("conclave get /greeting"), "hello\n")
         self.assertEqual(sandbox.run(f"{SCRIPTS}/zkCli.sh get /greeting | tail -n 1"), "hello\n")
         self.assertRegex(sandbox.run(f"{SCRIPTS}/zkServer.sh status"), r"Client port found: 2181\.[^\n]*\nMode: standalone\n$")
+
+    def test_the_program_etcd_takes_the_place_of_debians_until_it_is_removed(self):
+        sandbox = self.sandbox()
+        before = sandbox.run("/usr/bin/etcd --version")
+        self.install(sandbox, "conclave-etcd")
+        self.assertIn("Conclave Version", sandbox.run("/usr/bin/etcd --version"))
+        self.assertIn("ExecStart=/usr/bin/etcd", sandbox.run("cat /lib/systemd/system/etcd.service"))
+        self.assertIn("snapshot save", sandbox.run("dpkg --remove conclave-etcd"))
+        self.assertEqual(sandbox.run("/usr/bin/etcd --version"), before)
 
     def test_an_upgrade_keeps_configuration_and_data(self):
         sandbox = self.sandbox()
