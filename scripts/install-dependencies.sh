@@ -31,7 +31,7 @@ test_packages=(
     debhelper lintian
     default-jdk-headless doxygen etcd-client etcd-server libcurator-discovery-java libcurator-recipes-java
     curl libzookeeper-mt-dev openssl pkg-config prometheus python3 python3-etcd3 python3-etcd3gw
-    python3-kazoo python3-kubernetes python3-lmdb python3-tooz python3-websocket
+    python3-kazoo python3-kubernetes python3-lmdb python3-tooz python3-websocket python3-yaml
     krb5-admin-server krb5-kdc krb5-user python3-gssapi python3-kerberos python3-pure-sasl
     mold
     spin

@@ -1,6 +1,7 @@
 """Writes data of every kind to a server, and reads everything that clients can see, for the tests of copies."""
 
 import base64
+import hashlib
 import json
 import os
 import subprocess
@@ -18,6 +19,10 @@ def run(*arguments):
 
 def etcdctl(server, *arguments):
     return run("etcdctl", f"--endpoints={server.url}", "--command-timeout=60s", "--dial-timeout=60s", *arguments)
+
+
+def hashes_of(folder):
+    return {path: path.is_file() and hashlib.sha256(path.read_bytes()).digest() for path in folder.rglob("*")}
 
 
 class Client:

@@ -10,6 +10,7 @@ import os
 import re
 import subprocess
 import sys
+from pathlib import Path
 
 from etcd_servers import SKIPPED
 from go_test import COMPILE_TIMEOUT_S, SOURCES, explain_missing
@@ -18,7 +19,8 @@ PACKAGES = {"etcd": "go.etcd.io/etcd/server/v3", "etcdctl": "go.etcd.io/etcd/etc
 
 with open(os.path.join(SOURCES, "go.mod"), encoding="utf-8") as module:
     VERSION = re.search(rf"{PACKAGES['etcd']} v(\S+)", module.read())[1]
-FOLDER = os.path.join(os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache"), "conclave", "etcd", VERSION)
+CACHE = Path(os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache"), "conclave")
+FOLDER = CACHE / "etcd" / VERSION
 
 
 def missing_programs():

@@ -53,9 +53,9 @@ class Etcd(servers.Server):
     def url(self):
         return f"http://{LOOPBACK}:{self.port}"
 
-    def launch(self):
+    def flags(self):
         peer = self.peers[self.member]
-        arguments = {
+        return {
             "name": self.member,
             "data-dir": self.data_directory,
             "listen-client-urls": self.url,
@@ -65,9 +65,17 @@ class Etcd(servers.Server):
             "initial-cluster": ",".join(f"{name}={url}" for name, url in self.peers.items()),
             "log-level": "error",
         }
+
+    def invocation(self):
+        """The command, and the variables that it gets in addition to ours."""
+        return [self.binary, *(f"--{key}={value}" for key, value in self.flags().items()), *self.options], {}
+
+    def launch(self):
+        command, variables = self.invocation()
         with open(self.log_path, "ab") as log:
             self.process = subprocess.Popen(
-                [self.binary, *(f"--{key}={value}" for key, value in arguments.items()), *self.options],
+                command,
+                env={**os.environ, **variables},
                 stdin=subprocess.DEVNULL,
                 stdout=log,
                 stderr=log,

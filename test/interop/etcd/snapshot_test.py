@@ -2,22 +2,17 @@
 """Snapshots between Conclave and the programs of etcd 3.4 and 3.7: snapshot_test.py CONCLAVED SCRATCH"""
 
 import base64
-import hashlib
 import json
 import shutil
 from pathlib import Path
 
-from etcd_data import ALL_KEYS, Client, etcdctl, observe, run, write_keys, write_users
+from etcd_data import ALL_KEYS, Client, etcdctl, hashes_of, observe, run, write_keys, write_users
 from etcd_programs import etcd_program
 from etcd_servers import LOOPBACK, Cluster, Etcd, free_port, make_etcd_cluster
 from server_case import QUICK_ETCD, ServerCase, main
 
 # The server, and the program that has the commands `snapshot status` and `snapshot restore`.
 PROGRAMS = {"3.4": ("etcd", "etcdctl"), "3.7": (etcd_program("etcd"), etcd_program("etcdutl"))}
-
-
-def hashes_of(folder):
-    return {path: path.is_file() and hashlib.sha256(path.read_bytes()).digest() for path in folder.rglob("*")}
 
 
 class SnapshotCase(ServerCase):
