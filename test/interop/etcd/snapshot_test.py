@@ -143,6 +143,13 @@ class TheWayBack(SnapshotCase):
                     self.assertIn("compacted", etcd.call("kv/range", key=b"/kept", revision=revision - 1)["message"])
                     self.assertEqual(etcd.put(b"/next"), revision + bump + 1)
 
+    def test_long_keys_that_a_txn_has_taken_beyond_their_limit_are_restored(self):
+        server, later = self.make_conclave().start(), self.make_conclave()
+        puts = [{"request_put": {"key": b"k" * 480 + b"%02d" % number + b"x" * 10000}} for number in range(40)]
+        Client(server).must("kv/txn", success=puts)
+        self.succeeds(run(self.conclaved, "restore", self.save(server), later.data_directory))
+        self.assertEqual(Client(later.start()).must("kv/range", count_only=True, **ALL_KEYS)["count"], "40")
+
     def test_etcd_rewrites_a_tree_of_three_levels(self):
         server = self.make_conclave().start()
         client = Client(server)

@@ -102,6 +102,32 @@ TEST_CASE("kv order: its answer does not depend on the steps", "[kv][unfinished]
     }
 }
 
+TEST_CASE("kv order: keys that share a row take more steps than others", "[kv][unfinished]") {
+    const std::size_t prefix_size = GENERATE(1U, 480U);
+    std::vector<bytes> keys;
+    txn_request puts;
+    for (int number = 0; number < 20; ++number) {
+        keys.push_back(bytes(prefix_size, 'k') + std::to_string(number));
+    }
+    for (const bytes& each : keys) {
+        puts.success.push_back({put_request{.key = each}});
+    }
+    const bytes deletion = encode(delete_range_request{.key = "k", .range_end = "l"});
+    key_store store;
+    for (const auto& [what, request] :
+         {std::pair{method::txn, encode(puts)}, {method::delete_range, deletion}}) {
+        std::size_t steps = 100;
+        bool is_finished =
+            store->apply(store.next_zxid(), {1, what, {}, request}, true, steps).has_value();
+        CHECK(is_finished == (prefix_size == 1));
+        while (!is_finished) {
+            steps = 100;
+            is_finished = store->work(steps).has_value();
+        }
+    }
+    CHECK(store.all().empty());
+}
+
 TEST_CASE("kv order: the next ones wait for it", "[kv][unfinished]") {
     key_store store;
     fill(store);

@@ -162,8 +162,9 @@ void changes::remove(bytes_view key, const key_record& before) {
 
 error changes::adopt(const change& what, bool is_compacted) {
     const bytes_view key = what.now.key;
-    if (const error refused = check_key({.key = key}); refused != error::none) {
-        return refused;
+    if (key.empty() ||
+        !keys_.has_room(key, finished_.compacted, key_table::imported_row_size_max)) {
+        return key.empty() ? error::empty_key : error::request_too_large;
     }
     const std::optional<key_row> row = keys_.find(key);
     const std::optional<key_record> before = row ? std::optional{row->record()} : std::nullopt;

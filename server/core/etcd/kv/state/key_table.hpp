@@ -28,6 +28,10 @@ public:
     /// Bytes of a row that several keys share. A single key may have more.
     static constexpr std::size_t shared_row_size_max = std::size_t{256} << 10U;
 
+    /// The same for an import. A Txn is checked against the row as it was before, so it can take a
+    /// row beyond the limit above by all its long keys, and such a state must be restorable.
+    static constexpr std::size_t imported_row_size_max = std::size_t{4} << 20U;
+
     explicit key_table(rows::write_buffer& rows) : rows_(rows) {}
 
     [[nodiscard]] std::optional<key_row> find(bytes_view key) const;
@@ -52,7 +56,9 @@ public:
 
     /// False if the key would have to share a row that is full. Deletions before `compacted` do not
     /// count: servers remove them at different times, and must come to the same answer.
-    [[nodiscard]] bool has_room(bytes_view key, std::int64_t compacted) const;
+    [[nodiscard]] bool has_room(
+        bytes_view key, std::int64_t compacted, std::size_t size_max = shared_row_size_max
+    ) const;
 
 private:
     /// A key in a shared row.

@@ -96,7 +96,7 @@ bool key_table::for_each_long(bytes_view from, bytes_view start, bytes_view row,
     return true;
 }
 
-bool key_table::has_room(bytes_view key, std::int64_t compacted) const {
+bool key_table::has_room(bytes_view key, std::int64_t compacted, std::size_t size_max) const {
     if (key.size() < long_key_size) {
         return true;
     }
@@ -112,7 +112,7 @@ bool key_table::has_room(bytes_view key, std::int64_t compacted) const {
             size += each.rest.size() + long_key_overhead;
         }
     }
-    return size == 0 || size + rest.size() + long_key_overhead <= shared_row_size_max;
+    return size == 0 || size + rest.size() + long_key_overhead <= size_max;
 }
 
 } // namespace conclave::kv

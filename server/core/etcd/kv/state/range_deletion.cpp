@@ -30,15 +30,19 @@ bool range_deletion::work(const versions& from, changes& to, bytes* answer, std:
             });
         steps += batch_steps;
         const std::size_t size_before = answer != nullptr ? answer->size() : 0;
+        std::size_t row_steps = 0;
         for (const doomed_key& each : batch) {
-            // Large previous values end the batch early.
-            if (answer != nullptr && answer->size() - size_before > batch_size * bytes_per_step) {
+            // Large previous values and shared rows end the batch early.
+            if (row_steps > batch_size ||
+                (answer != nullptr && answer->size() - size_before > batch_size * bytes_per_step)) {
                 next_key_ = each.key;
                 is_complete = false;
                 break;
             }
             remove(from, to, each, answer);
+            row_steps += steps_of_shared_row(each.key);
         }
+        spend(steps, row_steps);
         spend(steps, answer != nullptr ? (answer->size() - size_before) / bytes_per_step : 0);
     }
     if (answer != nullptr) {

@@ -1,6 +1,7 @@
 #include "server/core/etcd/kv/state/txn_run.hpp"
 
 #include "server/core/etcd/kv/messages/open_field.hpp"
+#include "server/core/etcd/kv/state/steps.hpp"
 
 #include <utility>
 
@@ -110,7 +111,8 @@ bool txn_run::check_all(Check check, std::size_t& budget) {
         if (budget == 0) {
             return false;
         }
-        --budget;
+        const auto* const put = std::get_if<put_request>(&step.operation->request);
+        spend(budget, 1 + (put != nullptr ? steps_of_shared_row(put->key) : 0));
         refused_ = check(*step.operation);
         if (refused_ != error::none) {
             return true;
@@ -220,7 +222,7 @@ bool txn_run::run_content(
     const request_op& what, const versions& from, bytes* answer, std::size_t& budget
 ) {
     if (const auto* put = std::get_if<put_request>(&what.request)) {
-        --budget;
+        spend(budget, 1 + steps_of_shared_row(put->key));
         changes_->put(*put, answer);
     } else if (const auto* range = std::get_if<range_request>(&what.request)) {
         if (answer == nullptr) {
