@@ -42,6 +42,7 @@ struct tls_options : tls::settings {
     std::string protocol{}; ///< if `protocols` is empty
     bool verifies_host_name = true;
     bool verifies_client_host_name = false;
+    bool is_from_flags = false; ///< of the program `etcd`, so messages name no key
 };
 
 /// The port for etcd clients. Empty listeners: there is none.
@@ -67,6 +68,8 @@ struct named_member_options {
     net::cluster_mark mark; ///< all zero: the server is no such member
     std::vector<endpoint> peer_listeners;
     tls::store_settings dialing_keys; ///< no location: those of `quorum_tls`
+
+    [[nodiscard]] bool is_set() const { return mark != net::cluster_mark{}; }
 };
 
 /// A checked configuration: `load` and its siblings fill it, nothing changes it afterwards, any

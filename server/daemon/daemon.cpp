@@ -230,8 +230,9 @@ private:
             }
             member_view now{
                 replica_.members_in_force(),
-                replica_.is_serving() && replica_.etcd().is_published(),
-                {}};
+                replica_.etcd().is_published(),
+                replica_.is_serving(),
+                links_->network().is_dropped()};
             for (const net::peer_status& each : links_->network().status()) {
                 if (each.link) {
                     now.linked.push_back(each.id);
@@ -552,7 +553,8 @@ private:
     void report_missing_leader() {
         const replica::instant now{
             std::chrono::steady_clock::now().time_since_epoch(), wall_clock_ms()};
-        if (!replica_.is_serving()) {
+        // The observer of a named member reports it in the words of etcd's users.
+        if (!replica_.is_serving() && !configured_.named.is_set()) {
             leadership_log_.look(admin::leadership_of(view_, now));
         }
     }
@@ -652,7 +654,7 @@ void daemon::open() {
 }
 
 void daemon::set_aside(const std::string& reason) {
-    const bool is_only_member = configured_.named.mark != net::cluster_mark{} && member_count_ == 1;
+    const bool is_only_member = configured_.named.is_set() && member_count_ == 1;
     if (!configuration::is_ensemble(configured_) || is_only_member) {
         throw std::runtime_error{reason};
     }

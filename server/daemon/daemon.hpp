@@ -16,8 +16,10 @@ namespace conclave {
 /// The place of a running server in its ensemble.
 struct member_view {
     const zab::membership& members; ///< as applied
-    bool is_ready = false;          ///< it has a leader, and has published its client URLs
-    std::vector<server_id> linked;
+    bool is_published = false;      ///< the replicated state has its name and client URLs
+    bool has_leader = false;
+    bool is_dropped = false; ///< by --force-new-cluster on another member
+    std::vector<server_id> linked{};
 };
 
 /// Runs on the core thread. Returns the time until its next call, or nothing to stop the server.

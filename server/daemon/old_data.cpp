@@ -92,7 +92,8 @@ std::optional<found_data> find_in_directories(const configuration::settings& con
 
 std::optional<old_data_warning> find_old_data(const configuration::settings& configured) {
     const std::optional<found_data> found = find_in_directories(configured);
-    if (!found || configured.initialize_file_present) {
+    // The program `etcd` has decided about the folder `member` before the server starts.
+    if (!found || configured.initialize_file_present || configured.named.is_set()) {
         return std::nullopt;
     }
     const bool is_alone = configured.members.servers.size() <= 1;

@@ -85,7 +85,7 @@ std::vector<std::string> port_conflicts(const configuration::settings& configure
 
 std::string etcd_port_keys(const configuration::settings& configured) {
     const configuration::etcd_options& options = configured.etcd;
-    if (configured.named.mark != net::cluster_mark{}) {
+    if (configured.named.is_set()) {
         return "--listen-client-urls, --listen-metrics-urls";
     }
     if (!options.listen_urls.empty() || !options.metrics_urls.empty()) {
@@ -99,8 +99,7 @@ std::string etcd_port_keys(const configuration::settings& configured) {
 }
 
 void log_ports(const configuration::settings& configured, const missing_ports& missing) {
-    const bool are_named =
-        !configured.configuration_file.empty() || configured.named.mark != net::cluster_mark{};
+    const bool are_named = !configured.configuration_file.empty() || configured.named.is_set();
     if (are_named && missing.admin.empty() && missing.etcd.empty()) {
         return;
     }

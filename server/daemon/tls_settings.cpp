@@ -10,8 +10,10 @@ namespace {
 /// `prefix` begins the configuration keys of these options.
 tls::settings keys_of(const configuration::tls_options& configured, const std::string& prefix) {
     tls::settings made = static_cast<const tls::settings&>(configured);
-    made.key_store.key_prefix = prefix + "keyStore";
-    made.trust_store.key_prefix = prefix + "trustStore";
+    if (!configured.is_from_flags) {
+        made.key_store.key_prefix = prefix + "keyStore";
+        made.trust_store.key_prefix = prefix + "trustStore";
+    }
     return made;
 }
 

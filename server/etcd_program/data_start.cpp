@@ -158,7 +158,7 @@ private:
         own.role = server_role::participant;
         record_->members.servers = {{record_->server, std::move(own)}};
         std::random_device source;
-        record_->lineage = (std::uint64_t{source()} << 32U) | source() | 1U;
+        record_->lineage += std::uint64_t{source()} + 1;
         record_->state = member_state::forcing;
     }
 

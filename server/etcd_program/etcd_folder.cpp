@@ -26,7 +26,10 @@ std::string database_in(const std::string& data_directory) {
 std::int64_t time_of_change(const std::string& path) {
     struct ::stat found {};
 
-    return ::stat(path.c_str(), &found) == 0 ? found.st_mtim.tv_sec : 0;
+    constexpr std::int64_t ns_per_s = 1'000'000'000;
+    return ::stat(path.c_str(), &found) == 0
+               ? found.st_mtim.tv_sec * ns_per_s + found.st_mtim.tv_nsec
+               : 0;
 }
 
 /// Each commit of etcd, and so each start, changes one of the first two pages of its database.
@@ -64,7 +67,8 @@ member_record members_of_etcd(
             "{}/member is the data directory of one of several etcd members, or of a removed one, "
             "and Conclave cannot be their peer; run \"etcdctl snapshot save\", stop all members, "
             "and run \"etcdutl snapshot restore\" for each, or start one with --force-new-cluster "
-            "and add the others again (docs/from-etcd.md)",
+            "and add the others again; if the others run Conclave already, start this one on an "
+            "empty directory (docs/from-etcd.md)",
             data_directory
         );
     }
@@ -113,7 +117,7 @@ void check_imported(const std::string& data_directory, std::optional<member_reco
         refuse_start(
             "{0} has two sets of data: {0}/member was written by etcd or by a restore, and is not "
             "the source of {0}/conclave; move member away to keep the writes that Conclave has "
-            "taken, or conclave to begin again from member",
+            "taken, or conclave (also that in --wal-dir) to begin again from member",
             data_directory
         );
     }

@@ -92,7 +92,8 @@ place_in(const net::peer_roster& roster, const std::vector<bytes>& own_urls) {
 [[noreturn]] void refuse_stranger(const peer_answer& from, const etcd::member_identity& own) {
     refuse_start(
         "the cluster at {} has no member with the peer URLs {}; run \"etcdctl member add {} "
-        "--peer-urls={}\", and start with --initial-cluster-state=existing",
+        "--peer-urls={}\", and start with --initial-cluster-state=existing, or \"etcdctl member "
+        "update\" if it was added with another URL",
         from.url,
         fmt::join(own.peer_urls, ","),
         text::printable(own.name),

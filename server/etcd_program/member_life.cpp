@@ -5,6 +5,7 @@
 
 #include <conclave/log_line.hpp>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
@@ -44,15 +45,29 @@ void notify_systemd_of_readiness() {
 
 } // namespace
 
+void log_members(const member_record& of) {
+    for (const auto& [id, line] : of.members.servers) {
+        const etcd::member_identity each = etcd::identity_in(line).value();
+        log(log_level::info,
+            "{} member server={} member-id={:x} cluster-id={:x} peer-url={}",
+            id == of.server ? "local" : "remote",
+            id.value,
+            each.id,
+            each.cluster,
+            each.peer_urls.front());
+    }
+}
+
 std::optional<std::chrono::milliseconds> member_life::observe(const member_view& now) {
     follow_members(now.members);
-    if (record_.state == member_state::removed) {
+    if (record_.state == member_state::removed || now.is_dropped) {
         log_line(log_level::warning, removed_sentence);
         return std::nullopt;
     }
     report_links(now);
-    if (!is_ready_ && now.is_ready && now.members.version >= record_.version &&
-        record_.version != zxid{}) {
+    report_missing_leader(now);
+    if (!is_ready_ && now.has_leader && now.is_published &&
+        now.members.version >= record_.version && record_.version != zxid{}) {
         is_ready_ = true;
         log(log_level::info, "ready to serve client requests");
         notify_systemd_of_readiness();
@@ -82,10 +97,31 @@ void member_life::follow_members(const zab::membership& applied) {
     }
     record_.state = is_member ? member_state::member : member_state::removed;
     record_.version = applied.version;
-    if (is_member) {
-        record_.members = replica::list_of(applied);
+    if (server_list listed = replica::list_of(applied); is_member && listed != record_.members) {
+        record_.members = std::move(listed);
+        log_members(record_);
     }
     keep_record();
+}
+
+void member_life::report_missing_leader(const member_view& now) {
+    using namespace std::chrono_literals;
+    const auto time = std::chrono::steady_clock::now();
+    if (now.has_leader || complaint_due_ == decltype(time){}) {
+        complaint_due_ = now.has_leader ? decltype(time){} : time + 10s;
+    } else if (time >= complaint_due_) {
+        complaint_due_ = time + 60s;
+        log(log_level::warning,
+            "no leader: this member is connected to {} of the {} others, and an election needs a "
+            "majority that has its data. Start the missing members. If a majority has lost its "
+            "data, stop all members, and start the one with the newest data once with "
+            "--force-new-cluster, or restore a snapshot",
+            std::ranges::count_if(
+                now.linked,
+                [this](server_id each) { return record_.members.servers.contains(each); }
+            ),
+            record_.members.servers.size() - 1);
+    }
 }
 
 /// Bitnami's scripts wait for these words.

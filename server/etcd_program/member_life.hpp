@@ -12,8 +12,11 @@ namespace conclave::as_etcd {
 
 /// Scripts wait for these words in the log.
 inline constexpr std::string_view removed_sentence =
-    "the member has been permanently removed from the cluster; add it again, and start it "
-    "on an empty data directory";
+    "the member has been permanently removed from the cluster; start it on an empty data "
+    "directory, after it has been added again";
+
+/// Logs the numbers by which other lines name the members.
+void log_members(const member_record& of);
 
 /// Core thread only. Its destructor waits until the record is written.
 class member_life {
@@ -27,12 +30,14 @@ public:
 private:
     void follow_members(const zab::membership& applied);
     void report_links(const member_view& now);
+    void report_missing_leader(const member_view& now);
     void keep_record();
 
     const std::string data_directory_;
     member_record record_;
     bool is_ready_ = false;
     std::set<server_id> linked_;
+    std::chrono::steady_clock::time_point complaint_due_{}; ///< 0: there is a leader
     std::future<void> writing_;
 };
 

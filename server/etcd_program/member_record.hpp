@@ -20,7 +20,7 @@ enum class member_state : std::uint8_t {
 /// Describes the folder `member` when it was imported. All zero: none was.
 struct imported_files {
     std::uint64_t hash = 0;         ///< of the beginning of its database
-    std::int64_t database_time = 0; ///< of its last change, in seconds
+    std::int64_t database_time = 0; ///< of its last change, in nanoseconds
     std::int64_t identity_time = 0; ///< the same of a file in `conclave` that does not change
 
     friend bool operator==(const imported_files&, const imported_files&) = default;

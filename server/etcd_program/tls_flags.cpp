@@ -96,6 +96,7 @@ bool set_side(
     const std::string& data_directory,
     configuration::tls_options& into
 ) {
+    into.is_from_flags = true;
     into.protocols = protocols_of(flags);
     into.cipher_suites = suites_of(flags);
     if (side.is_self_signed(flags)) {

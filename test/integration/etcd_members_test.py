@@ -151,7 +151,7 @@ class Changes(MemberCase):
         moved.start()
         await_that(lambda: moved.members().get(url, {}).get("ID") == number, "the new URL")
 
-    def test_a_forced_cluster_keeps_data_and_ids_and_shuts_the_dropped_members_out(self):
+    def test_a_forced_cluster_keeps_data_and_ids_and_ends_the_dropped_members(self):
         survivor, *dropped = self.start_all(self.founders())
         revision, ids = survivor.put(b"key")["header"]["revision"], survivor.ids()
         for each in (*dropped, survivor):
@@ -163,7 +163,10 @@ class Changes(MemberCase):
         survivor.kill()
         del survivor.flags["force-new-cluster"]
         self.start_all(dropped)
-        survivor.start().await_log("--force-new-cluster")
+        survivor.start()
+        for each in dropped:
+            self.assertEqual(each.await_exit(), 0)
+            self.assertIn(REMOVED, each.log())
         newcomer = self.member("newcomer")
         self.add(newcomer, [survivor])
         self.assertEqual((newcomer.start().get(b"key"), newcomer.get(b"later")), (b"x", b"x"))

@@ -45,8 +45,9 @@ void replica::apply_members(const zab::entry& committed, zxid known) {
 
 void replica::announce_members(bytes text) {
     const zab::membership& members = members_in_force();
+    const log_level level = has_named_members(members) ? log_level::debug : log_level::info;
     for (const zab::member& each : members.members) {
-        log(log_level::info, "member server.{}={}", each.id.value, each.address);
+        log(level, "member server.{}={}", each.id.value, each.address);
     }
     log(log_level::info,
         "membership in force version=0x{:x} voters={} observers={} unseen={}",

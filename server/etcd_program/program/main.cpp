@@ -60,16 +60,7 @@ void serve(const given_flags& flags) {
     if (record.state == member_state::removed) {
         return log_line(log_level::warning, removed_sentence);
     }
-    for (const auto& [id, line] : record.members.servers) {
-        const etcd::member_identity each = etcd::identity_in(line).value();
-        log(log_level::info,
-            "{} server={} member-id={:x} cluster-id={:x} peer-url={}",
-            id == record.server ? "local member" : "remote member",
-            id.value,
-            each.id,
-            each.cluster,
-            each.peer_urls.front());
-    }
+    log_members(record);
     member_life life{read.values.data_directory, record};
     conclave::daemon server{read};
     server.run(std::bind_front(&member_life::observe, &life));

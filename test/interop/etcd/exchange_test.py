@@ -141,8 +141,6 @@ class AfterTheImport(FlagsCase):
 
     def test_a_plain_copy_of_the_whole_directory_starts(self):
         seen = self.write_more()
-        imported = (self.directory / "conclave/identity").stat().st_mtime
-        await_that(lambda: time.time() > imported + 1.1, "the copy gets other times, in whole seconds")
         self.member.data_directory = self.scratch / "copy"
         self.succeeds(run("cp", "-r", self.directory, self.member.data_directory))
         self.assert_serves(self.member.start(), seen)

@@ -177,7 +177,7 @@ bool service::escapes_alarm(method what, bytes_view request) const {
 /// A member of an earlier version would stop at a large order, also one that it catches up with.
 void service::exclude_small_logs() {
     if (host_.history().versions().required() < peer_version_of_large_orders) {
-        log(log_level::info,
+        log(settings_.has_no_earlier_members ? log_level::debug : log_level::info,
             "etcd requests above {} bytes in use: release 0.2.0 cannot join any more",
             small_order_size_max);
         host_.require_version(peer_version_of_large_orders);
@@ -265,7 +265,8 @@ bool service::begin_keys() {
     if (!do_all_members_know(peer_version_of_keys, "the etcd API")) {
         return false;
     }
-    log(log_level::info, "etcd API in use: earlier versions cannot join this ensemble any more");
+    log(settings_.has_no_earlier_members ? log_level::debug : log_level::info,
+        "etcd API in use: earlier versions cannot join this ensemble any more");
     propose_beginning_of_keys();
     return true;
 }

@@ -45,9 +45,9 @@ peer_refusal same_id(const peer_hello& own, const peer_hello& from) {
 peer_refusal other_mark(const cluster_mark& own, const cluster_mark& other) {
     if (own.number == other.number) {
         return {
-            refusal_code::other_cluster,
+            own.lineage > other.lineage ? refusal_code::dropped : refusal_code::other_cluster,
             "one of the two members was started with --force-new-cluster, which has dropped the "
-            "other one: move the data directory of the dropped member away, and add it again"};
+            "other one: add the dropped member again, and start it on an empty data directory"};
     }
     return {
         refusal_code::other_cluster,
@@ -118,6 +118,13 @@ objection_to_cluster(const std::optional<unique_id>& own, const peer_hello& from
     if (!own || !from.cluster || *own == *from.cluster || epoch_of_copy(own) ||
         epoch_of_copy(from.cluster)) {
         return std::nullopt;
+    }
+    if (from.mark != cluster_mark{}) {
+        return peer_refusal{
+            refusal_code::other_cluster,
+            "the two members have the same cluster id, but began with different data: restore the "
+            "same snapshot on all members, or start the one whose data you do not want on an empty "
+            "directory with --initial-cluster-state=existing"};
     }
     return peer_refusal{
         refusal_code::other_cluster,

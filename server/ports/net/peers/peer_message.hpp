@@ -54,6 +54,7 @@ enum class refusal_code : std::uint16_t {
     too_many = 7,          ///< links with unknown servers
     copied_storage = 8,    ///< two servers with one data directory
     wrong_certificate = 9, ///< for another host
+    dropped = 10,          ///< the refusing server has dropped all other members since
 };
 
 /// The last message of a connection.

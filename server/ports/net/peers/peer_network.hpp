@@ -79,6 +79,9 @@ public:
     /// Of the protocol, as both sides of the link speak it. Precondition: there is a link.
     [[nodiscard]] std::uint16_t version_with(server_id peer) const;
 
+    /// True once a dialed member has said that it continues the cluster without this server.
+    [[nodiscard]] bool is_dropped() const { return is_dropped_; }
+
     /// What waits to be sent, about, in octets of memory; 0 without a link.
     [[nodiscard]] std::size_t queued_size(server_id peer) const;
 
@@ -149,6 +152,7 @@ private:
     std::map<server_id, peer_totals> totals_;                   ///< likewise, without open links
     std::map<server_id, clock::time_point> absent_since_;       ///< known peers without a link
     std::vector<peer_connection_pointer> handshakes_;           ///< and refusals; the oldest first
+    bool is_dropped_ = false;
 };
 
 } // namespace conclave::net

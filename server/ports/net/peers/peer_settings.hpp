@@ -28,8 +28,9 @@ struct peer_endpoint {
 /// Tells the clusters apart that the program `etcd` has founded, also before their first election.
 /// All zero: the server is no member of such a cluster.
 struct cluster_mark {
-    std::uint64_t number{};  ///< the id that clients see
-    std::uint64_t lineage{}; ///< 0 at first; drawn at random when a member drops all others
+    std::uint64_t number{}; ///< the id that clients see
+    std::uint64_t
+        lineage{}; ///< 0 at first; rises by a random amount when a member drops all others
 
     static void fields(auto& archive, auto& record) { archive(record.number, record.lineage); }
 

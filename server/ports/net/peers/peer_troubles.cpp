@@ -92,6 +92,9 @@ void peer_network::count(const peer_failure& why) {
 
 void peer_network::on_handshake_failed(const peer_connection& which, const peer_failure& why) {
     const server_id peer = which.peer();
+    is_dropped_ =
+        is_dropped_ || (which.side() == peer_side::dialer && why.what == kind::refused_there &&
+                        why.code == refusal_code::dropped);
     complaints_.log(
         level_of(which, why, level_of_absence(which.dialed())),
         fmt::format(
