@@ -28,24 +28,23 @@ public:
 
     member_record run() {
         inspect_directory();
-        if (is_settled() && record_->state == member_state::member && !is_forced()) {
-            prepare_certificates(flags_, configured_);
-            record_->state =
-                was_removed(*record_, configured_) ? member_state::removed : record_->state;
+        if (stays_removed()) {
+            return *record_;
         }
-        if (record_ && record_->state == member_state::removed) {
-            if (!joins_ || has_member_folder(directory_)) {
-                keep_record();
-                return *record_;
-            }
-            prepare_certificates(flags_, configured_);
-            const member_record place = find_place(flags_, configured_);
-            set_data_aside();
-            record_ = place;
-        } else if (!is_settled()) {
+        if (!is_settled() && !has_etcd_data(directory_)) {
+            static_cast<void>(initial_members(flags_)); // it refuses before any file is written
+        }
+        prepare_certificates(flags_, configured_);
+        if (is_settled() && record_->state == member_state::member && !is_forced() &&
+            was_removed(*record_, configured_)) {
+            record_->state = member_state::removed;
+        }
+        if (stays_removed()) {
+            keep_record();
+            return *record_;
+        }
+        if (!is_settled() || record_->state == member_state::removed) {
             begin_membership();
-        } else {
-            prepare_certificates(flags_, configured_);
         }
         if (is_forced() && has_data_) {
             drop_other_members();
@@ -59,6 +58,12 @@ public:
 
 private:
     [[nodiscard]] bool is_forced() const { return flags_.is_on("force-new-cluster"); }
+
+    /// Unless the operator has reset the member in etcd's way, by deleting the folder `member`.
+    [[nodiscard]] bool stays_removed() const {
+        return record_ && record_->state == member_state::removed &&
+               (!joins_ || has_member_folder(directory_));
+    }
 
     /// Otherwise the flags decide who this member is.
     [[nodiscard]] bool is_settled() const {
@@ -124,7 +129,6 @@ private:
         record_.reset();
     }
 
-    /// The operator has reset a removed member in etcd's way, and has added it again.
     void set_data_aside() {
         const std::string suffix = fmt::format(".removed-{:x}", record_->identity().id);
         for (const std::string& each : own_folders()) {
@@ -141,14 +145,15 @@ private:
 
     void begin_membership() {
         if (has_etcd_data(directory_)) {
-            prepare_certificates(flags_, configured_);
             record_ = import_etcd_data(flags_, configured_);
             written_ = record_;
             return;
         }
-        static_cast<void>(initial_members(flags_)); // its refusals come before any file is written
-        prepare_certificates(flags_, configured_);
-        record_ = find_place(flags_, configured_);
+        member_record place = find_place(flags_, configured_);
+        if (record_ && record_->state == member_state::removed) {
+            set_data_aside();
+        }
+        record_ = std::move(place);
     }
 
     /// The state lasts until the log has the new membership, so a start after a crash finishes

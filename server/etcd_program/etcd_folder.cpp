@@ -128,8 +128,8 @@ void keep_member_folder(const std::string& data_directory) {
     if (!has_member_folder(data_directory)) {
         write_private_file(
             data_directory + "/member/README",
-            "The data of this member are in ../conclave. To empty it, delete the whole data "
-            "directory.\n"
+            "The data of this member are in ../conclave.\n"
+            "To empty it, delete the whole data directory.\n"
         );
     }
 }
