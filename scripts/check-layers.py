@@ -90,7 +90,7 @@ MODULES = {
     "server/etcd_program": (
         "etcd-program",
         "common replica etcd-service files version configuration tls net daemon takeover-guard from-etcd",
-        "fmt boost json openssl xxhash yaml os threads"),
+        "fmt json openssl xxhash yaml os threads"),
     "server": ("version", "common configuration sasl daemon command-line takeover-guard", "fmt os"),
     "client": ("client", "common kerberos", "fmt boost openssl os threads"),
     "client/recipes": ("recipes", "common client", "fmt boost json"),

@@ -1,10 +1,9 @@
 #include "server/etcd_program/first_members.hpp"
 
+#include "server/daemon/peer_inquiries.hpp"
 #include "server/etcd_program/flag_settings.hpp"
 #include "server/etcd_program/start_failure.hpp"
-#include "server/ports/net/sockets/resolve.hpp"
 
-#include <boost/endian/conversion.hpp>
 #include <fmt/ranges.h>
 #include <openssl/sha.h>
 
@@ -21,7 +20,9 @@ namespace {
 std::uint64_t id_by_hash(std::string_view of) {
     std::array<unsigned char, SHA_DIGEST_LENGTH> hash{};
     SHA1(reinterpret_cast<const unsigned char*>(of.data()), of.size(), hash.data());
-    return boost::endian::load_big_u64(hash.data());
+    std::uint64_t id = 0;
+    jute::reader{bytes_view{reinterpret_cast<const char*>(hash.data()), hash.size()}}(id);
+    return id;
 }
 
 std::uint64_t cluster_id_by_hash(const std::vector<first_member>& members) {
@@ -68,17 +69,8 @@ std::map<std::string, std::vector<url>> urls_by_name(const given_flags& flags) {
 
 /// As in etcd, a name equals the address that it resolves to.
 bool leads_to_same(const url& one, const url& other) {
-    if (one.is_secure != other.is_secure || one.at == other.at) {
-        return one.is_secure == other.is_secure;
-    }
-    try {
-        net::asio::io_context context;
-        const auto first = net::resolve(context, {{one.at.host, one.at.port}});
-        const auto second = net::resolve(context, {{other.at.host, other.at.port}});
-        return std::ranges::find_first_of(first, second) != first.end();
-    } catch (const std::runtime_error&) {
-        return false; // an unknown name leads nowhere
-    }
+    return one.is_secure == other.is_secure &&
+           (one.at == other.at || resolve_to_same(one.at, other.at));
 }
 
 void check_own_entry(

@@ -1,10 +1,9 @@
 #include "server/etcd_program/joining.hpp"
 
-#include "server/daemon/tls_settings.hpp"
+#include "server/daemon/peer_inquiries.hpp"
 #include "server/etcd_program/first_members.hpp"
 #include "server/etcd_program/flag_settings.hpp"
 #include "server/etcd_program/start_failure.hpp"
-#include "server/ports/net/peers/member_inquiry.hpp"
 
 #include <fmt/ranges.h>
 
@@ -30,9 +29,7 @@ std::vector<peer_answer> ask_peers(
         const endpoint at = etcd::parse_url(each).value();
         addresses.push_back({at.host, at.port});
     }
-    net::asio::io_context context;
-    std::vector<net::inquiry_result> results =
-        net::ask_for_members(context, addresses, make_peer_streams(configured, {}, context), limit);
+    std::vector<net::inquiry_result> results = inquire_of_peers(configured, addresses, limit);
     std::vector<peer_answer> answers;
     for (std::size_t index = 0; index < urls.size(); ++index) {
         answers.push_back({urls[index], std::move(results[index])});
