@@ -17,6 +17,9 @@ import time
 
 from wire import Connection
 
+# Before each fork, gRPC would wait for its threads to be idle, at times without end. Our children only start a program.
+os.environ["GRPC_ENABLE_FORK_SUPPORT"] = "0"
+
 LOOPBACK = "127.0.0.1"
 START_TIMEOUT_S = 60.0
 STOP_TIMEOUT_S = 15.0

@@ -15,9 +15,6 @@ from servers import LOOPBACK, START_TIMEOUT_S, await_that, free_port  # noqa: E4
 
 SKIPPED = 77
 
-# Before each fork, gRPC would wait for its threads to be idle, at times without end. Our children only start a program.
-os.environ["GRPC_ENABLE_FORK_SUPPORT"] = "0"
-
 
 def is_etcd_installed():
     return shutil.which("etcd") is not None
