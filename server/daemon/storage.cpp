@@ -40,6 +40,16 @@ constexpr std::size_t resident_size_max = std::size_t{32} << 20;
     std::_Exit(EXIT_FAILURE);
 }
 
+/// The log thread and the one that submits to it both learn of a failure, and either may be first.
+[[noreturn]] void stop_for_failed_log(std::string_view path, std::error_code error) {
+    stop_process(fmt::format(
+        "writing to the log in {} failed ({}). No acknowledged write is lost; check the disk, "
+        "then start again",
+        path,
+        error.message()
+    ));
+}
+
 void count_in(disk_statistics& total, std::chrono::nanoseconds took) {
     total.least = total.count == 0 ? took : std::min(total.least, took);
     total.most = std::max(total.most, took);
@@ -182,12 +192,7 @@ void storage::start_log(const txnlog::recovery_report& report, storage_reports r
         tell_room(room);
     };
     thread_options.on_failed = [this](std::error_code error) {
-        stop_process(fmt::format(
-            "writing to the log in {} failed ({}). No acknowledged write is lost; check the disk, "
-            "then start again",
-            directory_->log_path(),
-            error.message()
-        ));
+        stop_for_failed_log(directory_->log_path(), error);
     };
     thread_options.on_commit = [this](const txnlog::commit_sample& sample) {
         note_sync(sample);
@@ -268,7 +273,7 @@ void storage::submit_backlog() {
         const bool is_expected = refused == std::errc::resource_unavailable_try_again ||
                                  refused == std::errc::operation_canceled;
         if (!is_expected) {
-            stop_process(fmt::format("the log accepts no more records: {}", refused.message()));
+            stop_for_failed_log(directory_->log_path(), refused);
         }
         if (has_backlog_.exchange(true)) {
             return;
