@@ -147,7 +147,7 @@ public:
                 budget.push_back({std::string{each.label}, limit_text(limits.*each.figure)});
             }
         }
-        const std::string budget_table =
+        std::string budget_table =
             budget.empty()
                 ? ""
                 : aligned_table({told.path, "limit on each server"}, budget, on_.colours);

@@ -33,10 +33,11 @@ bool service::prepare(const replica::write_request& asked) {
             const bytes_view path = path_of_request(type_of(asked.request), asked.body);
             sample_write(asked.from.server, asked.own, asked.request.session, path);
         }
-        if (prepared) {
-            propose(asked, *std::move(prepared));
+        if (!prepared) {
+            return false;
         }
-        return prepared.has_value();
+        propose(asked, *std::move(prepared));
+        return true;
     }
     if (result<zab::membership> next = check_reconfig(asked)) {
         host_.propose_members(asked, *std::move(next));
