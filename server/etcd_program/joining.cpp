@@ -176,7 +176,7 @@ void check_schemes(
             if (each.starts_with("https:") != uses_tls && !may_differ) {
                 refuse_start(
                     "the peer URL {} and {} differ in their scheme; use http for all members, or "
-                    "https",
+                    "https. Only a single member can change it, with `etcdctl member update`",
                     text::printable(each),
                     flags.origin("listen-peer-urls")
                 );

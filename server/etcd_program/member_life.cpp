@@ -60,8 +60,16 @@ void log_members(const member_record& of) {
 
 std::optional<std::chrono::milliseconds> member_life::observe(const member_view& now) {
     follow_members(now.members);
-    if (record_.state == member_state::removed || now.is_dropped) {
+    if (record_.state == member_state::removed) {
         log_line(log_level::warning, removed_sentence);
+        return std::nullopt;
+    }
+    if (now.is_dropped) {
+        log(log_level::warning,
+            "the member has been permanently removed from the cluster by another one that was "
+            "started with --force-new-cluster. If that one has the right data, add this member "
+            "again and start it on an empty directory. Otherwise stop that one, and start this "
+            "member again: its data are unchanged");
         return std::nullopt;
     }
     report_links(now);

@@ -147,6 +147,8 @@ class Changes(MemberCase):
         others[0].call_when_possible("cluster/member/update", ID=number, peerURLs=[url])
         with self.assertRaisesRegex(Refused, "URLs are invalid"):
             others[0].call("cluster/member/update", ID=number, peerURLs=[url.replace("http", "https")])
+        with self.assertRaisesRegex(Refused, "URLs are invalid"):
+            others[0].call("cluster/member/add", peerURLs=[f"https://localhost:{harness.free_port()}"], isLearner=True)
         moved.flags["listen-peer-urls"] = url
         moved.start()
         await_that(lambda: moved.members().get(url, {}).get("ID") == number, "the new URL")
@@ -166,7 +168,7 @@ class Changes(MemberCase):
         survivor.start()
         for each in dropped:
             self.assertEqual(each.await_exit(), 0)
-            self.assertIn(REMOVED, each.log())
+            self.assertIn(f"{REMOVED} by another one that was started with --force-new-cluster", each.log())
         newcomer = self.member("newcomer")
         self.add(newcomer, [survivor])
         self.assertEqual((newcomer.start().get(b"key"), newcomer.get(b"later")), (b"x", b"x"))

@@ -55,7 +55,7 @@ kv::error set_peer_urls(
     return kv::error::none;
 }
 
-/// The links of a running member would not follow: an https URL would stand for plain ones.
+/// All members have one scheme. The links of a running member would not follow a change of it.
 bool changes_scheme(const ensemble_server& line, const std::vector<kv::text_view>& urls) {
     const std::optional<member_identity> named = identity_in(line);
     return named && std::ranges::any_of(urls, [&](const kv::text_view& each) {
@@ -72,7 +72,9 @@ kv::error add_member(zab::membership& to, newcomer ids, const kv::member_add_req
     if (const auto other = identity_in(to.members.front().address)) {
         line.etcd_identity = to_string(member_identity{other->cluster, ids.number, {}, {""}});
     }
-    const kv::error refused = set_peer_urls(line, ids.id, asked.peer_urls, to);
+    const kv::error refused = changes_scheme(line_of(to.members.front()), asked.peer_urls)
+                                  ? kv::error::bad_member_urls
+                                  : set_peer_urls(line, ids.id, asked.peer_urls, to);
     if (refused == kv::error::none) {
         zab::member& added = to.members.emplace_back();
         added.id = ids.id;

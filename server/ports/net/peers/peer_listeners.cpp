@@ -263,7 +263,8 @@ void peer_listeners::give_up_taken_ports() const {
     for (const place_pointer& each : places_) {
         if (each->taken_count >= attempt_count_max_) {
             throw std::runtime_error{fmt::format(
-                "{} (attempts: {}). Free the port, or configure another one in the server lines",
+                "{} (attempts: {}). Free the port, or configure another one in the server lines "
+                "or in --listen-peer-urls",
                 each->problem,
                 each->taken_count
             )};
