@@ -139,7 +139,17 @@ class Attribution(WithBudgets):
         def advice():
             lines = self.must("--admin", f"{harness.LOOPBACK}:{self.port}", "why", "slow").lines
             return next((line for line in lines if line.startswith("to halve") and "-readRate" in line), None)
-        self.must(*shlex.split(await_that(advice, "the shell names the client").split(": conclave ")[1]))
+        words = shlex.split(await_that(advice, "the shell names the client").split(": conclave ")[1])
+        self.assertEqual(words[:2], ["--server", f"{harness.LOOPBACK}:{self.server.port}"])
+        self.must(*words[2:])
+
+    def test_no_command_is_printed_for_a_path_with_a_quota_below_it(self):
+        self.client.must("multi", ops=[("create", {"path": f"/slow/{each}"}) for each in range(10_000)])
+        self.must("setquota", "-readRate", "10", "/slow/1")
+        self.repeat(lambda: self.seconds_for(10, "getAllChildrenNumber", path="/slow"))
+        named = await_that(lambda: [each for each in self.get("/v1/why/slow")["core"]["clients"]
+                                    if each["prefix"] == "/slow"], "the server names the client")
+        self.assertIsNone(named[0]["command"])
 
     def test_the_printed_command_limits_a_zookeeper_client(self):
         self.client.must("multi", ops=[("create", {"path": f"/slow/{each}"}) for each in range(10_000)])

@@ -125,6 +125,21 @@ void print_rows(shell& in, const std::vector<std::string>& columns, const json& 
     }
 }
 
+/// The server does not know how its user reaches it. Its paths lack the chroot of the shell.
+std::string with_servers(std::string command, const shell_settings& chosen) {
+    constexpr std::string_view program = "conclave ";
+    const std::string servers = chosen.servers().substr(0, chosen.servers().find('/'));
+    const bool has_chroot = servers != chosen.servers();
+    if (!command.starts_with(program) || (servers == "localhost:2181" && !has_chroot)) {
+        return command;
+    }
+    return command.insert(
+        program.size(),
+        chosen.ensemble.empty() || has_chroot ? fmt::format("--server '{}' ", servers)
+                                              : fmt::format("'@{}' ", chosen.ensemble)
+    );
+}
+
 /// A server that is nearly idle and delays no request has nothing to add.
 void print_load(shell& in, const json& core) {
     constexpr int percent_min = 5;
@@ -145,7 +160,7 @@ void print_load(shell& in, const json& core) {
             in.print(answer::done{fmt::format(
                 "to halve the rate of {}: {}",
                 cell_of(each, "address"),
-                text::without_controls(command)
+                text::without_controls(with_servers(command, in.chosen()))
             )});
         }
     }

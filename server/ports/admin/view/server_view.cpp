@@ -1,5 +1,6 @@
 #include "server/ports/admin/view/server_view.hpp"
 
+#include "server/core/zookeeper/tree/reserved.hpp"
 #include "server/ports/admin/facts/values.hpp"
 
 #include <conclave/server_list.hpp>
@@ -95,6 +96,21 @@ key_facts server_view::keys_now() const {
         .calls = calls_.totals()};
 }
 
+namespace {
+
+/// Quotas do not nest: one above the path takes the budget, and one below it leaves no place.
+bytes place_for_quota(const tree::tree& nodes, const bytes& path) {
+    if (path.size() <= 1) {
+        return path;
+    }
+    if (const auto above = nodes.quota_of(path)) {
+        return bytes{above->prefix};
+    }
+    return nodes.find(bytes{tree::quota_path} + path) ? bytes{} : path;
+}
+
+} // namespace
+
 /// Steps differ in their time, so the measured time is divided among them evenly.
 load_facts server_view::load_now(replica::instant now, bool shows_paths, bool shows_keys) const {
     constexpr std::size_t client_count_max = 10;
@@ -107,14 +123,12 @@ load_facts server_view::load_now(replica::instant now, bool shows_paths, bool sh
     recent.shares.resize(std::min(recent.shares.size(), client_count_max));
     for (replica::load_share& each : recent.shares) {
         each.prefix = (each.is_etcd ? shows_keys : shows_paths) ? each.prefix : bytes{};
-        const auto quota = each.is_etcd || each.prefix.empty()
-                               ? std::nullopt
-                               : replica_.zookeeper().nodes().quota_of(each.prefix);
         made.clients.push_back(
             {each,
              busy_share * static_cast<double>(each.steps) / static_cast<double>(recent.steps),
              static_cast<double>(each.operation_count) / period,
-             quota ? bytes{quota->prefix} : each.prefix}
+             each.is_etcd ? each.prefix
+                          : place_for_quota(replica_.zookeeper().nodes(), each.prefix)}
         );
     }
     const auto add_budgets = [&](bool is_etcd, const replica::prefix_budgets& from) {
