@@ -167,7 +167,7 @@ private:
     std::string value_;
     descriptor poll_;
     std::vector<std::unique_ptr<lane>> lanes_;
-    std::minstd_rand random_;
+    std::minstd_rand random_{std::random_device{}()};
     clock::time_point now_; ///< when the replies that are being taken arrived
     std::uint64_t in_flight_count_ = 0;
     bool is_draining_ = false;

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <random>
 
 namespace conclave::bench {
 
@@ -54,7 +55,8 @@ private:
     choice read_;
     choice write_;
     unsigned read_percent_;
-    std::uint64_t random_state_ = 0x9e3779b97f4a7c15;
+    /// Runs that drew the same nodes would touch only a part of a large tree.
+    std::uint64_t random_state_ = std::random_device{}();
 };
 
 /// Creates the numbers `[first, last)` in order: the directories of a run, or its znodes.
