@@ -32,7 +32,7 @@ bool range_walk::comes_later::operator()(const collected_key& left, const collec
     return is_descending ? left_rank < right_rank : left_rank > right_rank;
 }
 
-range_walk::range_walk(const range_request& request, const seen_state& seen)
+range_walk::range_walk(const range_request& request, const seen_state& seen, page_counts* pages)
     : request_(request)
     , revision_(request.revision > 0 ? request.revision : seen.revision)
     , is_collecting_(
@@ -42,7 +42,14 @@ range_walk::range_walk(const range_request& request, const seen_state& seen)
     , is_count_known_(
           revision_ == seen.revision && key_range{request.key, request.range_end}.has_all_keys()
       )
-    , count_(is_count_known_ ? seen.key_count : 0) {
+    , count_(is_count_known_ ? seen.key_count : 0)
+    , pages_(pages) {
+    if (pages != nullptr && !is_count_known_) {
+        const std::optional<std::int64_t> known =
+            pages->take(request.key, request.range_end, revision_);
+        is_count_known_ = known.has_value();
+        count_ = known.value_or(0);
+    }
     if (is_collecting_) {
         collected_.emplace();
     }
@@ -80,6 +87,9 @@ bool range_walk::work(const versions& from, bytes& answer, std::size_t& steps) {
     if (is_collecting_ && !write_collected(from, answer, steps)) {
         return false;
     }
+    if (pages_ != nullptr && has_more_ && !is_collecting_) {
+        pages_->remember(last_written_, request_.range_end, revision_, count_ - passed_count_);
+    }
     append_field(answer, more_field, has_more_);
     append_field(answer, count_field, count_);
     return true;
@@ -101,6 +111,7 @@ bool range_walk::visit(
         return true;
     }
     count_ += is_count_known_ ? 0 : 1;
+    passed_count_ += is_full(written_count_) ? 0 : 1;
     if (only_counts || !passes(found->found)) {
         return true;
     }
@@ -110,6 +121,9 @@ bool range_walk::visit(
         has_more_ = true;
     } else {
         write(from, *found, answer, steps);
+        if (is_full(written_count_)) {
+            last_written_ = key;
+        }
     }
     return true;
 }

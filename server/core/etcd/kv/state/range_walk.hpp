@@ -3,6 +3,7 @@
 
 #include "server/core/etcd/kv/messages/error.hpp"
 #include "server/core/etcd/kv/messages/kv_messages.hpp"
+#include "server/core/etcd/kv/state/page_counts.hpp"
 #include "server/core/etcd/kv/state/versions.hpp"
 
 #include <conclave/types.hpp>
@@ -26,7 +27,8 @@ struct seen_state {
 class range_walk {
 public:
     /// `request` must live as long as this. Its revision must be readable.
-    range_walk(const range_request& request, const seen_state& seen);
+    /// With `pages`, which must also live that long, the revision must be finished.
+    range_walk(const range_request& request, const seen_state& seen, page_counts* pages = nullptr);
 
     /// Appends the fields of the response that come after its header.
     /// @return true once the response is complete
@@ -66,6 +68,10 @@ private:
     bool is_collecting_;
     bool is_count_known_;
     std::int64_t count_;
+
+    page_counts* pages_;
+    bytes last_written_;            ///< the key that filled the page
+    std::int64_t passed_count_ = 0; ///< keys of the range up to that one
 
     bool is_walked_ = false;
     bytes next_key_;

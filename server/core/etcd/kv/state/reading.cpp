@@ -116,7 +116,7 @@ private:
         if (request->revision > 0) {
             failed_ = check_revision(request->revision, seen.revision, seen.compacted);
         }
-        part_.emplace<range_walk>(request_.emplace<range_request>(*request), seen);
+        part_.emplace<range_walk>(request_.emplace<range_request>(*request), seen, &from_.pages());
     }
 
     void begin_hash(const seen_state& seen) {

@@ -7,6 +7,7 @@
 #include "server/core/etcd/kv/state/execution.hpp"
 #include "server/core/etcd/kv/state/member_table.hpp"
 #include "server/core/etcd/kv/state/order_queue.hpp"
+#include "server/core/etcd/kv/state/page_counts.hpp"
 #include "server/core/etcd/kv/state/state.hpp"
 #include "server/core/etcd/kv/state/versions.hpp"
 
@@ -72,6 +73,8 @@ public:
 
     [[nodiscard]] compaction& history_removal() { return compaction_; }
 
+    [[nodiscard]] page_counts& pages() { return pages_; }
+
     [[nodiscard]] usage& used() { return usage_; }
 
 private:
@@ -108,6 +111,7 @@ private:
     changes changes_;
     compaction compaction_;
     order_queue unfinished_;
+    page_counts pages_;
     std::optional<execution> running_; ///< the first one of `unfinished_`
     bool has_saved_progress_ = false;
 };
