@@ -47,7 +47,7 @@ MODULES = {
     "server/system/prometheus": ("prometheus", "common replica", "fmt"),
     "server/system/tls": ("tls", "common", "fmt boost openssl os"),
     "server/disk/log": ("log", "common ownership", "fmt os threads"),
-    "server/disk/store": ("store", "common rows ownership", "fmt lmdb os threads"),
+    "server/disk/store": ("store", "common rows ownership", "fmt lmdb xxhash os threads"),
     "server/disk/archive": ("archive", "common rows tree kv", "openssl zlib"),
     "server/ports/net": ("net", "common rows replica session zookeeper-service core tls addresses",
                          "fmt boost liburing os threads"),

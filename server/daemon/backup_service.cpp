@@ -40,10 +40,7 @@ public:
     explicit zookeeper_source(std::unique_ptr<store::checkpoint_view> view)
         : view_(std::move(view)), writing_(view_->tables()) {}
 
-    result<bool, bytes> next(bytes& out) override {
-        view_->trim();
-        return writing_.next(out);
-    }
+    result<bool, bytes> next(bytes& out) override { return writing_.next(out); }
 
 private:
     std::unique_ptr<store::checkpoint_view> view_;

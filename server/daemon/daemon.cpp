@@ -194,6 +194,7 @@ public:
             return;
         }
         storage_timer_.cancel();
+        storage_.expect_exit();
         const net::stop_limits limits;
         if (etcd_) {
             has_etcd_clients_ = true;
@@ -530,6 +531,8 @@ private:
 
     void look_after_storage() {
         constexpr std::chrono::milliseconds interval{500};
+        // During a rolling upgrade, each server must be able to go back to the earlier release.
+        constexpr std::uint16_t peer_version_of_runs = 5;
         storage_timer_.expires_after(interval);
         storage_timer_.async_wait([this](const boost::system::error_code& error) {
             if (!error) {
@@ -537,7 +540,10 @@ private:
                     log_ports(configured_, missing_ports_); // after the other lines of the start
                     release_code_pages();
                 }
-                storage_.trim_memory();
+                const bool may_add_runs = !replica_.has_member_before(peer_version_of_runs);
+                if (storage_.review_upkeep(replica_.last_applied(), may_add_runs)) {
+                    replica_.request_upkeep(loop_.begin_input());
+                }
                 review_space();
                 report_disk();
                 view_.look_around(loop_.begin_input());

@@ -18,7 +18,6 @@ std::vector<kv::call_output> snapshot_messages::next() {
             file_.emplace(view_->tables());
             return {};
         }
-        view_->trim();
         file_->write(pending_, read_size);
         return cut_blobs();
     } catch (const rows::corrupt_state& problem) {

@@ -32,8 +32,14 @@ constexpr std::uint64_t mebibyte = kibibyte * kibibyte;
 /// A batch of records is cut here, so that it fits any segment and no write takes long.
 constexpr std::size_t batch_size_max = std::size_t{1} << 20;
 
-/// Bytes of the checkpoint's memory map that may stay resident.
-constexpr std::size_t resident_size_max = std::size_t{32} << 20;
+/// Freeing LMDB's heap unmaps the file, and all reads pay for that. Usual commits stay below this.
+constexpr std::size_t kept_heap_size_max = std::size_t{96} << 20;
+
+/// Up to so many entries a second, the checkpoint does work that is not urgent.
+constexpr std::uint64_t calm_rate_max = 200;
+
+/// An orderly stop leaves a checkpoint that earlier releases can read, if this is enough for that.
+constexpr std::chrono::seconds final_merge_time_max{10};
 
 [[noreturn]] void stop_process(std::string_view what) {
     log(log_level::error, "stopping immediately: {}", what);
@@ -145,7 +151,9 @@ void storage::open_checkpoint() {
     store::checkpoint_settings settings;
     settings.directory = std::filesystem::path{directory_->path()} / "checkpoint";
     settle_incoming_snapshot(files_, {settings.directory, incoming_path(), directory_->log_path()});
-    settings.resident_size_max = resident_size_max;
+    // Mapped pages are page cache, which the kernel takes back when it needs them (decision 4).
+    settings.resident_size_max = std::numeric_limits<std::size_t>::max();
+    settings.heap_size_max = kept_heap_size_max;
     auto opened = store::checkpoint_store::open(settings);
     if (!opened && opened.error().code == store::store_errc::damaged) {
         throw damaged_state{opened.error().text};
@@ -363,8 +371,16 @@ void storage::discard(std::shared_ptr<const rows::change_set> changes) {
     checkpoints_->discard(std::move(changes));
 }
 
-void storage::trim_memory() {
-    store_->trim_resident(resident_size_max);
+bool storage::review_upkeep(zxid applied, bool may_add_runs) {
+    const auto now = std::chrono::steady_clock::now();
+    const std::chrono::duration<double> passed = now - std::exchange(reviewed_at_, now);
+    const std::uint64_t entry_count = applied.value - std::exchange(reviewed_, applied).value;
+    if (static_cast<double>(entry_count) > calm_rate_max * passed.count()) {
+        calm_since_ = now;
+    }
+    upkeep_->set_calm(std::chrono::duration_cast<std::chrono::milliseconds>(now - calm_since_));
+    upkeep_->allow_runs(may_add_runs);
+    return !is_writing_checkpoint() && upkeep_->wants_commit();
 }
 
 void storage::end_initialization() {
@@ -387,6 +403,13 @@ void storage::stop() {
     checkpoints_.reset();
     if (log_ != nullptr) {
         log_->stop();
+    }
+    if (std::exchange(is_stop_orderly_, false) &&
+        !store::merge_all_runs(*store_, final_merge_time_max)) {
+        log(log_level::info,
+            "the checkpoint keeps runs, which releases before 0.3.0 cannot read. To go back to "
+            "one, "
+            "start this server again, and leave it without writes until it logs `runs merged`");
     }
 }
 

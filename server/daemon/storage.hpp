@@ -111,8 +111,12 @@ public:
 
     [[nodiscard]] bool is_full() const { return space_.is_full(); }
 
-    /// Releases memory that reading the checkpoint has mapped, if it is much.
-    void trim_memory();
+    /// To be called about twice a second, with the newest applied entry.
+    /// @return true if the store wants a checkpoint for work of its own
+    [[nodiscard]] bool review_upkeep(zxid applied, bool may_add_runs);
+
+    /// Makes `stop` merge the runs of the checkpoint: the process will end after it.
+    void expect_exit() { is_stop_orderly_ = true; }
 
     /// Removes the file `initialize`, which allows a start without data: now there is data.
     void end_initialization();
@@ -159,6 +163,7 @@ private:
     std::unique_ptr<txnlog::data_directory> directory_;
     std::unique_ptr<store::checkpoint_store> store_;
     std::unique_ptr<store::checkpoint_reserve> reserve_;
+    std::unique_ptr<store::checkpoint_upkeep> upkeep_;
     std::unique_ptr<store::checkpoint_thread> checkpoints_;
     std::unique_ptr<txnlog::log_thread> log_;
     storage_reports reports_;
@@ -170,6 +175,10 @@ private:
     zab::operation_id appended_operation_;
     std::optional<std::uint64_t> reported_room_; ///< belongs to the log thread once that runs
     storage_space space_;
+    zxid reviewed_; ///< by `review_upkeep`
+    std::chrono::steady_clock::time_point reviewed_at_ = std::chrono::steady_clock::now();
+    std::chrono::steady_clock::time_point calm_since_ = reviewed_at_;
+    bool is_stop_orderly_ = false;
     zxid purgeable_; ///< the log up to here is in the checkpoint
     std::atomic<bool> checkpoint_found_no_room_ = false;
     std::atomic<bool> has_backlog_ = false;

@@ -29,7 +29,8 @@ bool checkpoint_schedule::begin(zxid at, std::size_t unsaved_size, time_point no
     CONCLAVE_ASSERT(!is_running_);
     is_requested_ = false;
     due_ = now + settings_.interval;
-    if (at == zxid{} || (at == last_begun_ && unsaved_size == 0)) {
+    const bool is_for_upkeep = std::exchange(is_upkeep_requested_, false);
+    if (at == zxid{} || (at == last_begun_ && unsaved_size == 0 && !is_for_upkeep)) {
         return false;
     }
     transaction_count_ = 0;

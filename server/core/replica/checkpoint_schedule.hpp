@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <utility>
 
 #include "conclave/types.hpp"
 
@@ -30,6 +31,18 @@ public:
 
     /// Asks for a checkpoint as soon as none is being written.
     void request() { is_requested_ = true; }
+
+    /// The same, even if nothing has changed: the store has work of its own.
+    void request_upkeep() { is_requested_ = is_upkeep_requested_ = true; }
+
+    /// `request_upkeep` for a checkpoint that returns its free space to the file system.
+    void request_shrinking() {
+        request_upkeep();
+        is_shrinking_requested_ = true;
+    }
+
+    /// True once for each request of that kind.
+    [[nodiscard]] bool take_shrinking() { return std::exchange(is_shrinking_requested_, false); }
 
     /// `unsaved_size`: bytes of changes that no checkpoint holds. After a failure, only a request
     /// or `next_deadline` makes the next one due.
@@ -57,6 +70,8 @@ public:
 private:
     checkpoint_settings settings_;
     bool is_requested_ = false;
+    bool is_upkeep_requested_ = false;
+    bool is_shrinking_requested_ = false;
     bool is_running_ = false;
     zxid last_begun_; ///< how far that one reaches; 0: none since the start, or it failed
     checkpoint_point newest_;

@@ -80,6 +80,12 @@ std::uint16_t replica::peer_version_needed() const {
     return needed;
 }
 
+bool replica::has_member_before(std::uint16_t version) const {
+    return std::ranges::any_of(members().servers(), [&](server_id each) {
+        return each != self() && history_.versions().of(each) < version;
+    });
+}
+
 // ---- roles ----
 
 bool replica::is_leading() const {

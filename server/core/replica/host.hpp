@@ -125,6 +125,10 @@ public:
     [[nodiscard]] virtual checkpoint_state checkpoint() const = 0;
     virtual void request_checkpoint() = 0;
 
+    /// Asks for a checkpoint that returns free space to the file system, even if nothing has
+    /// changed. Precondition: an entry is applied.
+    virtual void request_shrinking() = 0;
+
     // ---- members ----
 
     /// The membership of the newest log entry, committed or not.

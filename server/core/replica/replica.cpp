@@ -202,13 +202,18 @@ void replica::start_checkpoint_if_due() {
         each->save();
     }
     history_.save();
-    pending_.checkpoint = rows_.freeze();
+    pending_.checkpoint = rows_.freeze(checkpoints_.take_shrinking());
 }
 
 void replica::request_checkpoint(instant now) {
     now_ = now;
     checkpoints_.request();
     start_checkpoint_if_due();
+}
+
+void replica::request_upkeep(instant now) {
+    checkpoints_.request_upkeep();
+    request_checkpoint(now);
 }
 
 void replica::on_checkpoint(bool succeeded, instant now) {

@@ -102,6 +102,9 @@ public:
     /// outputs). A restart then has nothing to replay.
     void request_checkpoint(instant now);
 
+    /// The same, even if nothing has changed: the store has work of its own.
+    void request_upkeep(instant now);
+
     /// If it leads, hands over to the follower with the newest history; it does not campaign again.
     void resign(instant now);
 
@@ -130,6 +133,9 @@ public:
     [[nodiscard]] const zab::membership& members_in_force() const {
         return history_.members().stable;
     }
+
+    /// True if a member is not known to speak that version of the protocol between servers.
+    [[nodiscard]] bool has_member_before(std::uint16_t version) const;
 
     [[nodiscard]] ensemble_status current_ensemble_status() const;
 

@@ -145,6 +145,10 @@ void service_port::request_checkpoint() {
     replica_.checkpoints_.request();
 }
 
+void service_port::request_shrinking() {
+    replica_.checkpoints_.request_shrinking();
+}
+
 const zab::membership_state& service_port::members() const {
     return replica_.members();
 }

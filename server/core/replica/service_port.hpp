@@ -41,6 +41,7 @@ public:
     [[nodiscard]] bool is_stuck_on_full_log() const override;
     [[nodiscard]] checkpoint_state checkpoint() const override;
     void request_checkpoint() override;
+    void request_shrinking() override;
     [[nodiscard]] const zab::membership_state& members() const override;
     [[nodiscard]] std::optional<std::uint16_t> version_of(server_id member) const override;
     void require_version(std::uint16_t version) override;

@@ -1,5 +1,7 @@
 #include "server/core/rows/change_set.hpp"
 
+#include <conclave/assert.hpp>
+
 #include <algorithm>
 #include <vector>
 
@@ -16,16 +18,29 @@ change_set::change_set(std::uint64_t hash_seed)
 
 void change_set::for_each(table in, function_ref<void(bytes_view key, const row& value)> visit)
     const {
-    const row_table& rows = changes_of(in).rows;
-    std::vector<const changed_row*> ordered;
-    ordered.reserve(rows.row_count());
-    rows.for_each([&](const changed_row& each) { ordered.push_back(&each); });
-    std::sort(ordered.begin(), ordered.end(), [](const auto* left, const auto* right) {
-        return left->key() < right->key();
-    });
-    for (const changed_row* each : ordered) {
-        visit(each->key(), each->value());
+    for (const change& each : in_order(in)) {
+        visit(each.key, each.value);
     }
+}
+
+std::vector<change_set::change> change_set::in_order(table in) const {
+    const changed_table& changed = changes_of(in);
+    std::vector<change> ordered;
+    ordered.reserve(changed.rows.row_count());
+    changed.rows.for_each([&](const changed_row& each) {
+        ordered.push_back({each.key(), each.value()});
+    });
+    std::ranges::sort(ordered, {}, &change::key);
+    key_index::position added = changed.added.lower_bound({});
+    for (change& each : ordered) {
+        const bool is_added = !added.is_at_end() && added.key() == each.key;
+        each.is_update = each.value && !is_added;
+        if (is_added) {
+            added.advance();
+        }
+    }
+    CONCLAVE_ASSERT(added.is_at_end());
+    return ordered;
 }
 
 std::optional<change_set::row> change_set::find(table in, bytes_view key) const {

@@ -10,6 +10,7 @@
 #include <array>
 #include <optional>
 #include <utility>
+#include <vector>
 
 namespace conclave::rows {
 
@@ -26,10 +27,24 @@ public:
     /// Visits the changed rows of one table, in ascending key order (what LMDB writes fastest).
     void for_each(table in, function_ref<void(bytes_view key, const row& value)> visit) const;
 
+    struct change {
+        bytes_view key;
+        row value;
+        bool is_update = false; ///< it has a value, and the base has the row
+    };
+
+    /// The changed rows of one table, in ascending key order.
+    [[nodiscard]] std::vector<change> in_order(table in) const;
+
+    /// True if the checkpoint is to return its free space to the file system before it ends.
+    [[nodiscard]] bool wants_shrinking() const { return wants_shrinking_; }
+
     /// The change of one row; nothing if there is none. Valid until the row is next written.
     [[nodiscard]] std::optional<row> find(table in, bytes_view key) const;
 
     [[nodiscard]] bool empty() const { return row_count() == 0; }
+
+    [[nodiscard]] bool has_rows(table in) const { return changes_of(in).rows.row_count() != 0; }
 
     [[nodiscard]] std::size_t row_count() const;
 
@@ -72,6 +87,7 @@ private:
     }
 
     changed_tables tables_;
+    bool wants_shrinking_ = false;
 };
 
 } // namespace conclave::rows

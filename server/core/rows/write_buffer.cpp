@@ -162,8 +162,9 @@ void write_buffer::scan_from(
     }
 }
 
-std::shared_ptr<const change_set> write_buffer::freeze() {
+std::shared_ptr<const change_set> write_buffer::freeze(bool wants_shrinking) {
     CONCLAVE_ASSERT(frozen_ == nullptr);
+    active_->wants_shrinking_ = wants_shrinking;
     frozen_ = std::exchange(active_, std::make_shared<change_set>(hash_seed_));
     return frozen_;
 }

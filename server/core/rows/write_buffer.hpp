@@ -82,8 +82,8 @@ public:
     ) const;
 
     /// Hands all active changes over to a checkpoint; they stay readable. Precondition: nothing is
-    /// frozen.
-    [[nodiscard]] std::shared_ptr<const change_set> freeze();
+    /// frozen. `wants_shrinking`: see `change_set`.
+    [[nodiscard]] std::shared_ptr<const change_set> freeze(bool wants_shrinking = false);
 
     /// The frozen changes are durable in the base: moves the base on and forgets them.
     /// @return  them, because destroying a large set takes milliseconds that the core thread may

@@ -1,6 +1,7 @@
 #include "server/disk/store/checkpoint_reader.hpp"
 
 #include "server/core/rows/corrupt_state.hpp"
+#include "server/disk/store/run_set.hpp"
 
 #include <conclave/assert.hpp>
 #include <conclave/log_line.hpp>
@@ -30,42 +31,60 @@ namespace {
 } // namespace
 
 result<void, store_error> checkpoint_reader::begin() {
-    auto begun = environment_.begin_read();
+    while (std::shared_ptr<environment> next = environment_->successor()) {
+        environment_ = std::move(next);
+    }
+    auto begun = environment_->begin_read();
     if (!begun) {
         return unexpected{begun.error()};
     }
     transaction_ = std::move(*begun);
-    observe_environment();
-    return {};
+    return catching_damage(*environment_, [&] { observe_environment(); });
 }
 
 void checkpoint_reader::observe_environment() {
-    touched_.cover(environment_.map_begin(), environment_.used_size());
+    runs_ = run_set::of(*environment_, transaction_.get());
+    touched_.cover(environment_->map_begin(), environment_->used_size());
     branch_page_count_ = 0;
     for (const rows::table each : all_tables) {
         MDB_stat statistics{};
-        if (environment_.has_database(each) &&
-            mdb_stat(transaction_.get(), environment_.database(each), &statistics) == MDB_SUCCESS) {
+        if (environment_->has_database(each) &&
+            mdb_stat(transaction_.get(), environment_->database(each), &statistics) ==
+                MDB_SUCCESS) {
             branch_page_count_ += statistics.ms_branch_pages;
         }
     }
 }
 
+std::optional<bytes_view> checkpoint_reader::find_in_runs(rows::table in, bytes_view key) const {
+    if (runs_ == nullptr) {
+        return std::nullopt;
+    }
+    const std::optional<bytes_view> value = runs_->find(*environment_, transaction_.get(), in, key);
+    if (value) {
+        touched_.touch(value->data(), value->size());
+    }
+    return value;
+}
+
 std::optional<bytes_view> checkpoint_reader::get(rows::table in, bytes_view key) const {
     CONCLAVE_ASSERT(!key.empty());
-    if (!environment_.has_database(in)) {
+    if (!environment_->has_database(in)) {
         return std::nullopt;
+    }
+    if (const std::optional<bytes_view> newer = find_in_runs(in, key)) {
+        return newer;
     }
     MDB_val sought = value_of(key);
     MDB_val found{};
     const int code = guarded([&] {
-        return mdb_get(transaction_.get(), environment_.database(in), &sought, &found);
+        return mdb_get(transaction_.get(), environment_->database(in), &sought, &found);
     });
     if (code == MDB_NOTFOUND) {
         return std::nullopt;
     }
     if (code != MDB_SUCCESS) {
-        fail_read(environment_, in, key, code);
+        fail_read(*environment_, in, key, code);
     }
     ++read_count_;
     const bytes_view value = view_of(found);
@@ -85,14 +104,14 @@ void checkpoint_reader::scan_from(
     bytes_view from,
     function_ref<bool(bytes_view key, bytes_view value)> visit
 ) const {
-    if (!environment_.has_database(in)) {
+    if (!environment_->has_database(in)) {
         return;
     }
     const bytes_view first = std::max(prefix, from);
     MDB_cursor* raw = nullptr;
-    int code = mdb_cursor_open(transaction_.get(), environment_.database(in), &raw);
+    int code = mdb_cursor_open(transaction_.get(), environment_->database(in), &raw);
     if (code != MDB_SUCCESS) {
-        fail_read(environment_, in, prefix, code);
+        fail_read(*environment_, in, prefix, code);
     }
     const cursor rows{raw};
     MDB_val key = value_of(first);
@@ -104,46 +123,57 @@ void checkpoint_reader::scan_from(
     while (code == MDB_SUCCESS && view_of(key).starts_with(prefix)) {
         ++read_count_;
         touched_.touch(view_of(value).data(), value.mv_size);
-        if (!visit(view_of(key), view_of(value))) {
+        const bytes_view newest = find_in_runs(in, view_of(key)).value_or(view_of(value));
+        if (!is_row_of_runs(in, view_of(key)) && !visit(view_of(key), newest)) {
             return;
         }
         code = move(MDB_NEXT);
     }
     if (code != MDB_SUCCESS && code != MDB_NOTFOUND) {
-        fail_read(environment_, in, prefix, code);
+        fail_read(*environment_, in, prefix, code);
     }
 }
 
 bool checkpoint_reader::should_reopen() const {
-    const auto& use = environment_.use();
-    return use.kept_page_count * environment_.page_size() > heap_size_max_ && use.stream_count == 0;
+    const auto& use = environment_->use();
+    const bool keeps_much = use.kept_page_count * environment_->page_size() > heap_size_max_;
+    return (keeps_much || use.wants_reopening) && use.stream_count == 0;
 }
 
 void checkpoint_reader::refresh() {
-    CONCLAVE_ASSERT(!environment_.use().is_writing);
-    if (should_reopen()) {
+    CONCLAVE_ASSERT(!environment_->use().is_writing);
+    if (environment_->successor() != nullptr) {
+        end();
+        if (auto begun = begin(); !begun) {
+            stop_for(begun.error());
+        }
+    } else if (should_reopen()) {
         reopen();
     } else {
         mdb_txn_reset(transaction_.get());
         if (const int code = mdb_txn_renew(transaction_.get()); code != MDB_SUCCESS) {
-            stop_for(environment_.explain("read", code));
+            stop_for(environment_->explain("read", code));
         }
         observe_environment();
     }
     // What was counted before is out of date: the commit emptied the page table as it went along.
-    if (environment_.used_size() > resident_size_max_) {
+    if (environment_->used_size() > resident_size_max_) {
         trim_resident(0);
     }
 }
 
 void checkpoint_reader::reopen() {
     end();
-    if (auto reopened = environment_.reopen(environment_.map_size()); !reopened) {
+    if (auto reopened = environment_->reopen(environment_->map_size()); !reopened) {
         stop_for(reopened.error());
     }
     if (auto begun = begin(); !begun) {
         stop_for(begun.error());
     }
+}
+
+std::int32_t checkpoint_reader::row_format() const {
+    return runs_ != nullptr ? runs_->list.row_format : environment_->format_in(transaction_.get());
 }
 
 std::size_t checkpoint_reader::resident_size() const {
@@ -155,7 +185,7 @@ std::size_t checkpoint_reader::resident_size() const {
 
 void checkpoint_reader::trim_resident(std::size_t limit) {
     if (resident_size() > limit) {
-        environment_.drop_resident();
+        environment_->drop_resident();
         touched_.clear();
         read_count_ = 0;
     }

@@ -18,12 +18,12 @@ namespace conclave::store {
 /// Owner: the checkpoint store; core thread only.
 class checkpoint_reader final : public rows::table_reader {
 public:
-    checkpoint_reader(environment& in, const checkpoint_settings& settings)
-        : environment_(in)
+    checkpoint_reader(std::shared_ptr<environment> in, const checkpoint_settings& settings)
+        : environment_(std::move(in))
         , resident_size_max_(settings.resident_size_max)
         , heap_size_max_(settings.heap_size_max) {}
 
-    /// Begins to read. To be called once, before anything else.
+    /// Begins to read the newest commit. To be called before anything else, and after `end`.
     [[nodiscard]] result<void, store_error> begin();
 
     [[nodiscard]] std::optional<bytes_view> get(rows::table in, bytes_view key) const override;
@@ -43,6 +43,7 @@ public:
     ) const override;
 
     /// Also gives memory back: resident pages, and after a large commit the heap pages of LMDB.
+    /// Moves to the file that has replaced the one of the last view.
     /// Precondition: no commit is running.
     void refresh() override;
 
@@ -55,18 +56,23 @@ public:
     /// loop: below the limit it compares two numbers.
     void trim_resident(std::size_t limit);
 
+    /// The format of the rows that it returns.
+    [[nodiscard]] std::int32_t row_format() const;
+
     /// An upper bound of the resident octets that this reader caused.
     [[nodiscard]] std::size_t resident_size() const;
 
 private:
+    [[nodiscard]] std::optional<bytes_view> find_in_runs(rows::table in, bytes_view key) const;
     void observe_environment();
     [[nodiscard]] bool should_reopen() const;
     void reopen();
 
-    environment& environment_;
+    std::shared_ptr<environment> environment_;
     std::size_t resident_size_max_;
     std::size_t heap_size_max_;
     transaction transaction_;
+    std::shared_ptr<const run_set> runs_; ///< of that transaction; null: none
     mutable resident_windows touched_;
     mutable std::size_t read_count_ = 0; ///< since the last trim
     std::size_t branch_page_count_ = 0;

@@ -67,9 +67,16 @@ void checkpoint_reserve::replenish_leaving(std::uint64_t margin) {
     room_ = excess_over(allocated_size_, occupied_size_) + excess_over(free_size_, margin) / 2;
 }
 
-result<void, store_error> checkpoint_reserve::commit(const rows::change_set& changes) {
+void checkpoint_reserve::measure() {
+    measure_file();
     replenish();
-    auto written = store_.commit(changes, excess_over(allocated_size_ + free_size_, size()));
+}
+
+result<void, store_error>
+checkpoint_reserve::commit(const rows::change_set& changes, bool may_add_run) {
+    replenish();
+    auto written =
+        store_.commit(changes, excess_over(allocated_size_ + free_size_, size()), may_add_run);
     if (written && free_size_ < store_.used_size() + reserve_size_max) {
         // The rows are durable either way; without this commit their old pages stay occupied.
         if (auto released = store_.release_freed_pages();

@@ -13,7 +13,7 @@ namespace conclave::store {
 /// commit whose new rows would use the last of it. Free pages inside the file count as well, so a
 /// deletion restores the reserve.
 ///
-/// Threads: `commit` and `replenish` on the checkpoint thread; the queries on any.
+/// Threads: the queries on any, all others on the checkpoint thread.
 class checkpoint_reserve {
 public:
     /// Replenishes once. `store` must outlive this, and no commit may be running.
@@ -24,7 +24,15 @@ public:
     );
 
     /// See `checkpoint_store::commit`.
-    [[nodiscard]] result<void, store_error> commit(const rows::change_set& changes);
+    [[nodiscard]] result<void, store_error>
+    commit(const rows::change_set& changes, bool may_add_run);
+
+    /// Takes note of commits that did not come through here, and replenishes. Before the core
+    /// learns that they have ended.
+    void measure();
+
+    /// The store has a new file, without a reserve. `measure` must follow.
+    void on_file_replaced() { allocated_end_ = 0; }
 
     /// Allocates what is missing, as far as the disk has it, and measures the room.
     void replenish() { replenish_leaving(margin_); }

@@ -2,9 +2,21 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <filesystem>
 
 namespace conclave::store {
+
+/// When updates go into runs, and how much the runs may hold (docs/decisions/0017).
+struct run_limits {
+    /// Below these, writing the pages of the table costs little.
+    std::uint64_t table_size_min = std::uint64_t{32} << 20U;
+    std::uint64_t update_count_min = 2048;
+
+    /// Merging keeps the runs within these, and within a third of the tables.
+    std::uint64_t entry_count_max = 5'000'000;
+    std::size_t run_count_max = 1024;
+};
 
 struct checkpoint_settings {
     /// Where data.mdb and lock.mdb live. Its parent must exist.
@@ -21,6 +33,8 @@ struct checkpoint_settings {
     /// a commit changed); beyond, `refresh` reopens the environment to give them back, which takes
     /// about 0.1 ms per MiB.
     std::size_t heap_size_max = std::size_t{32} << 20;
+
+    run_limits runs{};
 };
 
 } // namespace conclave::store

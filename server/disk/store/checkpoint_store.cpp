@@ -3,8 +3,10 @@
 #include "server/disk/store/checkpoint_reader.hpp"
 #include "server/disk/store/durable_directory.hpp"
 #include "server/disk/store/environment.hpp"
+#include "server/disk/store/file_copy.hpp"
 #include "server/disk/store/page_use.hpp"
-#include "server/disk/store/resident_windows.hpp"
+#include "server/disk/store/run_merge.hpp"
+#include "server/disk/store/run_writer.hpp"
 
 #include <conclave/assert.hpp>
 #include <conclave/log_line.hpp>
@@ -13,7 +15,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <cstring>
 #include <utility>
 
 namespace conclave::store {
@@ -38,81 +39,21 @@ result<void, store_error> create_store(const checkpoint_settings& settings) {
     return install_staging(settings.directory, replacing::forbidden);
 }
 
-/// Puts the rows of a change set into a transaction; the first failure sticks.
-class row_writer {
-public:
-    row_writer(const environment& in, MDB_txn* txn, std::size_t resident_size_max)
-        : environment_(in)
-        , txn_(txn)
-        , resident_size_max_(resident_size_max)
-        , is_larger_(in.used_size() > resident_size_max) {}
-
-    void write(rows::table in, bytes_view key, const rows::change_set::row& row) {
-        CONCLAVE_ASSERT(!key.empty() && key.size() <= rows::table_key_size_max);
-        if (code_ != MDB_SUCCESS) {
-            return;
-        }
-        code_ = row ? put(in, key, *row) : erase(in, key);
-        trim();
-    }
-
-    /// Heap pages that the transaction holds, within a factor of two: a row that lies close to the
-    /// one before it is taken to share its page, a row that is erased to have one of its own.
-    [[nodiscard]] std::size_t page_count() const { return page_count_; }
-
-    [[nodiscard]] int code() const { return code_; }
-
-private:
-    /// Reserves the room and fills it: the place tells whether this row shares a page with the last
-    /// one.
-    int put(rows::table in, bytes_view key, bytes_view octets) {
-        MDB_val name = value_of(key);
-        MDB_val room{octets.size(), nullptr};
-        const int code = guarded([&] {
-            return mdb_put(txn_, environment_.database(in), &name, &room, MDB_RESERVE);
-        });
-        if (code == MDB_SUCCESS) {
-            std::memcpy(room.mv_data, octets.data(), octets.size());
-            count_page(static_cast<const char*>(room.mv_data));
-        }
-        return code;
-    }
-
-    int erase(rows::table in, bytes_view key) {
-        ++page_count_;
-        MDB_val name = value_of(key);
-        const int code =
-            guarded([&] { return mdb_del(txn_, environment_.database(in), &name, nullptr); });
-        // A row that was created and erased between two checkpoints was never here.
-        return code == MDB_NOTFOUND ? MDB_SUCCESS : code;
-    }
-
-    void count_page(const char* at) {
-        const auto address = reinterpret_cast<std::uintptr_t>(at);
-        const std::uintptr_t distance = std::max(address, last_) - std::min(address, last_);
-        page_count_ += distance >= environment_.page_size() ? 1 : 0;
-        last_ = address;
-    }
-
-    /// Each page that is changed was read through the map first, and a page fault maps a whole
-    /// window.
-    void trim() {
-        const std::size_t mapped = (page_count_ - trimmed_at_) * resident_windows::window_size;
-        if (is_larger_ && mapped > resident_size_max_) {
-            environment_.drop_resident();
-            trimmed_at_ = page_count_;
-        }
-    }
-
-    const environment& environment_;
-    MDB_txn* txn_;
-    std::size_t resident_size_max_;
-    bool is_larger_; ///< the file than what may be resident
-    int code_ = MDB_SUCCESS;
-    std::size_t page_count_ = 0;
-    std::size_t trimmed_at_ = 0; ///< page count
-    std::uintptr_t last_ = 0;    ///< where the last row was put
-};
+/// True if the runs hold more than `times` what the limits allow.
+bool exceed_limits(
+    const run_set& runs, std::uint64_t table_size, const run_limits& limits, double times
+) {
+    const auto exceeds = [times](std::uint64_t figure, std::uint64_t limit) {
+        return static_cast<double>(figure) > times * static_cast<double>(limit);
+    };
+    const run_list& list = runs.list;
+    const std::uint64_t size = runs.size();
+    // Rows that cancel entries are written at any time, and have the rest of the span.
+    return exceeds(size, (table_size - std::min(table_size, size)) / 3) ||
+           exceeds(list.entry_count, limits.entry_count_max) ||
+           exceeds(list.runs.size(), limits.run_count_max) ||
+           exceeds(list.next_block - list.runs.front().first_block, run_set::block_span / 3);
+}
 
 /// Marks the environment as being written to.
 class writing_scope {
@@ -138,7 +79,7 @@ checkpoint_store::checkpoint_store(
 )
     : settings_(settings)
     , environment_(std::move(opened))
-    , reader_(std::make_unique<checkpoint_reader>(*environment_, settings)) {}
+    , reader_(std::make_unique<checkpoint_reader>(environment_, settings)) {}
 
 checkpoint_store::~checkpoint_store() {
     CONCLAVE_ASSERT(environment_->use().stream_count == 0);
@@ -178,44 +119,186 @@ rows::table_reader& checkpoint_store::reader() {
     return *reader_;
 }
 
-result<void, store_error>
-checkpoint_store::commit(const rows::change_set& changes, std::uint64_t table_size_max) {
+std::shared_ptr<environment> checkpoint_store::newest() const {
+    const std::lock_guard lock{mutex_};
+    return environment_;
+}
+
+result<void, store_error> checkpoint_store::commit(
+    const rows::change_set& changes, std::uint64_t table_size_max, bool may_add_run
+) {
     const writing_scope busy{*environment_};
     auto begun = environment_->begin_write();
     if (!begun) {
         return unexpected{begun.error()};
     }
-    transaction txn = std::move(*begun);
-    const std::uint64_t size_allowed =
-        std::max(table_size_max, table_page_size(*environment_, txn.get()));
-    row_writer rows{*environment_, txn.get(), settings_.resident_size_max};
-    std::int32_t needed_format = 1;
-    for (const rows::table each : all_tables) {
-        changes.for_each(each, [&](bytes_view key, const rows::change_set::row& row) {
-            rows.write(each, key, row);
-            needed_format = std::max(needed_format, rows::facts_of(each).format);
-        });
+    row_writer rows{*environment_, std::move(*begun), settings_.resident_size_max};
+    const std::uint64_t table_size = table_page_size(*environment_, rows.txn());
+    std::shared_ptr<const run_set> runs;
+    auto written = catching_damage(*environment_, [&] {
+        runs = run_set::of(*environment_, rows.txn());
+        constexpr double excess_max = 1.25; // if merging fails or falls behind
+        const bool has_room =
+            runs == nullptr || !exceed_limits(*runs, table_size, settings_.runs, excess_max);
+        run_writer sorting{*environment_, rows, runs};
+        std::int32_t format = 1;
+        for (const rows::table each : all_tables) {
+            sorting.write(changes, each, may_add_run && has_room ? &settings_.runs : nullptr);
+            format =
+                changes.has_rows(each) ? std::max(format, rows::facts_of(each).format) : format;
+        }
+        // The run does not count: deletions must work on a full disk, and they may need one.
+        if (table_page_size(*environment_, rows.txn()) > std::max(table_size_max, table_size)) {
+            rows.fail(ENOSPC);
+        }
+        if (rows.has_failed()) {
+            return;
+        }
+        if (sorting.has_entries() || (runs != nullptr && format > runs->list.row_format)) {
+            runs = sorting.finish(format);
+        } else {
+            rows.fail(environment_->raise_format(rows.txn(), format));
+        }
+    });
+    if (written) {
+        written = finish_commit(rows);
     }
+    if (!written) {
+        return written;
+    }
+    environment_->remember_runs(std::move(runs));
+    if (auto followed = copy_ != nullptr ? copy_->follow(changes) : written; !followed) {
+        log(log_level::warning, "the checkpoint keeps its size: {}", followed.error().text);
+        end_shrinking();
+    }
+    return {};
+}
+
+result<void, store_error> checkpoint_store::merge(std::size_t page_count_max) {
+    const writing_scope busy{*environment_};
+    auto begun = environment_->begin_write();
+    if (!begun) {
+        return unexpected{begun.error()};
+    }
+    row_writer rows{*environment_, std::move(*begun), settings_.resident_size_max};
+    std::shared_ptr<const run_set> before;
+    merge_outcome merged;
+    auto written = catching_damage(*environment_, [&] {
+        before = run_set::of(*environment_, rows.txn());
+        if (before != nullptr) {
+            merged = merge_runs(*environment_, rows, *before, page_count_max);
+        }
+    });
+    if (!written || before == nullptr) {
+        return written;
+    }
+    if (written = finish_commit(rows); written) {
+        environment_->remember_runs(nullptr);
+        environment_->remember_runs(runs_after(std::move(before), std::move(merged)));
+        if (environment_->remembered_runs() == nullptr) {
+            log(log_level::info, "runs merged: all rows of the checkpoint are in their tables");
+        }
+    }
+    return written;
+}
+
+result<void, store_error> checkpoint_store::finish_commit(row_writer& rows) {
     auto& kept = environment_->use().kept_page_count;
     kept = std::max<std::size_t>(kept, rows.page_count());
-    int code = rows.code();
-    if (code == MDB_SUCCESS && needed_format > 1) {
-        code = environment_->raise_format(txn.get(), needed_format);
-    }
-    if (code == MDB_SUCCESS && table_page_size(*environment_, txn.get()) > size_allowed) {
-        code = ENOSPC;
-    }
-    if (code == MDB_SUCCESS) {
-        code = guarded([&] { return mdb_txn_commit(txn.release()); });
-    }
-    txn.reset();
-    if (environment_->used_size() > settings_.resident_size_max) {
+    const int code = rows.commit();
+    // Reopening would unmap the file on the core thread.
+    const bool will_reopen = kept * environment_->page_size() > settings_.heap_size_max;
+    if (will_reopen || environment_->used_size() > settings_.resident_size_max) {
         environment_->drop_resident();
     }
     if (code != MDB_SUCCESS) {
         return unexpected{explain_failed_commit(code)};
     }
     return {};
+}
+
+result<bool, store_error> checkpoint_store::shrink(std::size_t size) {
+    const writing_scope busy{*environment_};
+    if (copy_ == nullptr) {
+        auto begun = file_copy::begin(settings_, environment_->map_size());
+        if (!begun) {
+            return unexpected{store_error{store_errc::stopped, begun.error().text}};
+        }
+        copy_ = std::move(*begun);
+    }
+    const result<bool, store_error> extended = copy_->extend(environment_, size);
+    if (extended && !*extended) {
+        return false;
+    }
+    const result<void, store_error> replaced =
+        extended ? replace_file() : result<void, store_error>{};
+    end_shrinking();
+    if (!extended) {
+        // Trouble with the copy says nothing about the checkpoint.
+        const bool is_of_copy = extended.error().code == store_errc::io;
+        return unexpected{
+            is_of_copy ? store_error{store_errc::stopped, extended.error().text}
+                       : extended.error()};
+    }
+    return replaced ? result<bool, store_error>{true} : unexpected{replaced.error()};
+}
+
+/// Once the new file has its name, commits to the old one would be lost. So each later error is
+/// fatal.
+result<void, store_error> checkpoint_store::replace_file() {
+    const result<bool, store_error> installed = install_staged_files(settings_.directory);
+    if (installed && !*installed) {
+        return unexpected{store_error{
+            store_errc::stopped,
+            fmt::format(
+                "cannot move a file from {} to {}; they must be on one file system",
+                staging_of(settings_.directory).string(),
+                settings_.directory.string()
+            )}};
+    }
+    if (!installed) {
+        return unexpected{store_error{store_errc::io, installed.error().text}};
+    }
+    auto opened = environment::open(settings_.directory, environment_->map_size());
+    if (!opened) {
+        return unexpected{store_error{store_errc::io, opened.error().text}};
+    }
+    const std::shared_ptr<environment> next = std::move(*opened);
+    environment_->set_successor(next);
+    const std::lock_guard lock{mutex_};
+    replaced_.push_back(std::exchange(environment_, next));
+    return {};
+}
+
+std::optional<std::uint64_t> checkpoint_store::copied_size() const {
+    return copy_ != nullptr ? std::optional{copy_->size()} : std::nullopt;
+}
+
+void checkpoint_store::end_shrinking() {
+    copy_.reset();
+}
+
+void checkpoint_store::close_replaced_files() {
+    std::erase_if(replaced_, [](const auto& each) { return each.use_count() == 1; });
+}
+
+void checkpoint_store::release_heap() {
+    environment_->use().wants_reopening = true;
+    environment_->drop_resident();
+}
+
+file_use checkpoint_store::measure() const {
+    file_use use;
+    use.size = environment_->used_size();
+    const auto reading = environment_->begin_read();
+    use.table_size = reading ? table_page_size(*environment_, reading->get()) : use.size;
+    const environment::activity& now = environment_->use();
+    use.heap_size = now.wants_reopening ? 0 : now.kept_page_count * environment_->page_size();
+    if (const std::shared_ptr<const run_set> runs = environment_->remembered_runs()) {
+        use.has_runs = true;
+        use.has_too_many_runs = exceed_limits(*runs, use.table_size, settings_.runs, 1);
+    }
+    return use;
 }
 
 result<void, store_error> checkpoint_store::release_freed_pages() {
@@ -293,11 +376,11 @@ result<void, store_error> checkpoint_store::grow_map() {
 
 result<std::unique_ptr<snapshot_stream>, store_error>
 checkpoint_store::open_snapshot(bytes_view cluster_id) {
-    return snapshot_stream::begin(*environment_, cluster_id, settings_.resident_size_max);
+    return snapshot_stream::begin(newest(), cluster_id, settings_.resident_size_max);
 }
 
 result<std::unique_ptr<checkpoint_view>, store_error> checkpoint_store::open_view() {
-    return checkpoint_view::begin(*environment_, settings_);
+    return checkpoint_view::begin(newest(), settings_);
 }
 
 void checkpoint_store::trim_resident(std::size_t limit) {
@@ -309,11 +392,11 @@ std::size_t checkpoint_store::resident_size() const {
 }
 
 std::size_t checkpoint_store::map_size() const {
-    return environment_->map_size();
+    return newest()->map_size();
 }
 
 std::size_t checkpoint_store::used_size() const {
-    return environment_->used_size();
+    return newest()->used_size();
 }
 
 } // namespace conclave::store

@@ -15,17 +15,32 @@
 #include <filesystem>
 #include <limits>
 #include <memory>
+#include <mutex>
+#include <optional>
+#include <vector>
 
 namespace conclave::store {
 
 class checkpoint_reader;
 class environment;
+class file_copy;
+class row_writer;
+
+/// How the pages of the checkpoint's file are used.
+struct file_use {
+    std::uint64_t size = 0;
+    std::uint64_t table_size = 0; ///< with the runs; the rest is free
+    std::uint64_t heap_size = 0;  ///< that LMDB keeps for the next commit
+    bool has_runs = false;
+    bool has_too_many_runs = false; ///< they exceed `run_limits`
+};
 
 /// Keeps all tables of one zxid, durably. A commit replaces that state by the next one in one LMDB
 /// transaction with LMDB's default, fully synced flags: a power loss leaves the old state or the
 /// new one (docs/decisions, zab 6.8).
 ///
-/// Threads: `commit` on the checkpoint thread, one at a time; everything else on the core thread.
+/// Threads: `commit` and the functions that say so on the checkpoint thread, one at a time;
+/// everything else on the core thread.
 /// `reader().refresh()`, `grow_map` and `open_snapshot` need that no commit runs, `reader()` itself
 /// reads on while one does. One process opens a directory at a time; the server's lock of its data
 /// directory sees to that.
@@ -52,10 +67,38 @@ public:
     /// `refresh`. On an error nothing has changed, unless the error is fatal: then the next start
     /// finds the old or the new state.
     /// It fails with `disk_full` if the tables would grow beyond `table_size_max` bytes.
+    /// With `may_add_run`, scattered updates go into a run, which `merge` must follow.
     [[nodiscard]] result<void, store_error> commit(
         const rows::change_set& changes,
-        std::uint64_t table_size_max = std::numeric_limits<std::uint64_t>::max()
+        std::uint64_t table_size_max = std::numeric_limits<std::uint64_t>::max(),
+        bool may_add_run = false
     );
+
+    /// Moves rows from the runs into their tables, in a commit that changes about `page_count_max`
+    /// pages and no value. On the thread of `commit`; fails like it.
+    [[nodiscard]] result<void, store_error> merge(std::size_t page_count_max);
+
+    /// Copies about `size` more bytes of rows into a new file without free pages. Commits may come
+    /// between two calls. The call that completes the copy replaces the file; the reader and open
+    /// streams keep the old one. On the thread of `commit`. An error ends the copy.
+    /// @return true once the file is replaced
+    [[nodiscard]] result<bool, store_error> shrink(std::size_t size);
+
+    /// Bytes of an unfinished copy; nothing if there is none. On the thread of `commit`.
+    [[nodiscard]] std::optional<std::uint64_t> copied_size() const;
+
+    /// Removes an unfinished copy. On the thread of `commit`.
+    void end_shrinking();
+
+    /// Closes replaced files that have no readers any more. That takes long for a large one, so it
+    /// happens on the thread of `commit`.
+    void close_replaced_files();
+
+    /// Makes the next `refresh` free the heap pages that LMDB keeps. On the thread of `commit`.
+    void release_heap();
+
+    /// On the thread of `commit`, under the conditions of `occupied_size`.
+    [[nodiscard]] file_use measure() const;
 
     /// Commits no change. After that and a `refresh`, the next commit can reuse the pages that the
     /// last one has freed. On the thread of `commit`.
@@ -81,9 +124,7 @@ public:
     /// The newest commit as tables, under the same conditions as `open_snapshot`.
     [[nodiscard]] result<std::unique_ptr<checkpoint_view>, store_error> open_view();
 
-    /// Unmaps resident pages if the reader may have caused more than `limit` octets of them. The
-    /// commit and the streams trim after themselves; the reader must be told, since only its owner
-    /// knows what memory is worth at the moment.
+    /// Unmaps resident pages if the reader may have caused more than `limit` octets of them.
     void trim_resident(std::size_t limit);
 
     /// An upper bound of the resident octets of the map that reading caused.
@@ -97,10 +138,16 @@ public:
 private:
     checkpoint_store(const checkpoint_settings& settings, std::unique_ptr<environment> opened);
 
+    [[nodiscard]] std::shared_ptr<environment> newest() const;
+    [[nodiscard]] result<void, store_error> finish_commit(row_writer& rows);
     [[nodiscard]] store_error explain_failed_commit(int code);
+    [[nodiscard]] result<void, store_error> replace_file();
 
     checkpoint_settings settings_;
-    std::unique_ptr<environment> environment_;
+    mutable std::mutex mutex_; ///< the thread of `commit` changes `environment_` under it
+    std::shared_ptr<environment> environment_;
+    std::vector<std::shared_ptr<environment>> replaced_;
+    std::unique_ptr<file_copy> copy_;
     std::unique_ptr<checkpoint_reader> reader_;
     bool was_created_ = false;
 };

@@ -9,8 +9,8 @@
 
 namespace conclave::store {
 
-checkpoint_thread::checkpoint_thread(checkpoint_store& store, checkpoint_reserve* reserve)
-    : store_(store), reserve_(reserve), thread_([this] { run(); }) {}
+checkpoint_thread::checkpoint_thread(checkpoint_store& store, checkpoint_upkeep* upkeep)
+    : store_(store), upkeep_(upkeep), thread_([this] { run(); }) {}
 
 checkpoint_thread::~checkpoint_thread() {
     {
@@ -52,10 +52,10 @@ void checkpoint_thread::run() {
     };
     std::unique_lock lock{mutex_};
     while (true) {
-        constexpr std::chrono::milliseconds replenishing_interval{500};
-        while (reserve_ != nullptr && !wakes_.wait_for(lock, replenishing_interval, is_wanted)) {
+        constexpr std::chrono::milliseconds idle_interval{500};
+        while (upkeep_ != nullptr && !wakes_.wait_for(lock, idle_interval, is_wanted)) {
             lock.unlock();
-            reserve_->replenish();
+            upkeep_->on_idle();
             lock.lock();
         }
         wakes_.wait(lock, is_wanted);
@@ -71,8 +71,8 @@ void checkpoint_thread::run() {
         }
         const std::unique_ptr<job> current = std::move(pending_);
         lock.unlock();
-        auto written = reserve_ != nullptr ? reserve_->commit(*current->changes)
-                                           : store_.commit(*current->changes);
+        auto written = upkeep_ != nullptr ? upkeep_->commit(*current->changes)
+                                          : store_.commit(*current->changes);
         current->changes.reset(); // the core may change what it froze again
         lock.lock();
         is_busy_ = false;

@@ -1,8 +1,8 @@
 /// The thread on which checkpoints are written.
 #pragma once
 
-#include "server/disk/store/checkpoint_reserve.hpp"
 #include "server/disk/store/checkpoint_store.hpp"
+#include "server/disk/store/checkpoint_upkeep.hpp"
 
 #include <condition_variable>
 #include <functional>
@@ -25,9 +25,9 @@ class checkpoint_thread {
 public:
     using completion = std::function<void(result<void, store_error>)>;
 
-    /// With a `reserve`, the thread commits through it, and replenishes it twice a second. Both
-    /// must outlive the thread.
-    explicit checkpoint_thread(checkpoint_store& store, checkpoint_reserve* reserve = nullptr);
+    /// With an `upkeep`, the thread commits through it, and calls it twice a second. Both must
+    /// outlive the thread.
+    explicit checkpoint_thread(checkpoint_store& store, checkpoint_upkeep* upkeep = nullptr);
 
     checkpoint_thread(const checkpoint_thread&) = delete;
     checkpoint_thread& operator=(const checkpoint_thread&) = delete;
@@ -55,7 +55,7 @@ private:
     void run();
 
     checkpoint_store& store_;
-    checkpoint_reserve* reserve_;
+    checkpoint_upkeep* upkeep_;
     mutable std::mutex mutex_;
     std::condition_variable wakes_;
     std::unique_ptr<job> pending_; ///< handed over, not yet begun

@@ -19,7 +19,7 @@ class environment;
 class checkpoint_view {
 public:
     [[nodiscard]] static result<std::unique_ptr<checkpoint_view>, store_error>
-    begin(environment& in, const checkpoint_settings& settings);
+    begin(const std::shared_ptr<environment>& in, const checkpoint_settings& settings);
 
     checkpoint_view(const checkpoint_view&) = delete;
     checkpoint_view& operator=(const checkpoint_view&) = delete;
@@ -28,13 +28,10 @@ public:
     /// Never to be refreshed. Damage that shows while reading is thrown as `rows::corrupt_state`.
     [[nodiscard]] rows::table_reader& tables();
 
-    /// Unmaps what reading has mapped, if it is much.
-    void trim();
-
 private:
-    checkpoint_view(environment& in, std::unique_ptr<checkpoint_reader> reader);
+    checkpoint_view(std::shared_ptr<environment> in, std::unique_ptr<checkpoint_reader> reader);
 
-    environment& environment_;
+    std::shared_ptr<environment> environment_;
     std::unique_ptr<checkpoint_reader> reader_;
 };
 

@@ -157,6 +157,24 @@ install_directory(const fs::path& from, const fs::path& directory, replacing exi
     return {};
 }
 
+result<bool, store_error> install_staged_files(const fs::path& directory) {
+    const auto move = [&](const char* name) {
+        return std::rename((staging_of(directory) / name).c_str(), (directory / name).c_str()) == 0;
+    };
+    // The lock file holds nothing that a start after a crash would use.
+    if (!move("data.mdb")) {
+        return false;
+    }
+    if (!move("lock.mdb")) {
+        return refused("replace", directory / "lock.mdb", errno);
+    }
+    if (auto synced = sync_directory(directory); !synced) {
+        return unexpected{synced.error()};
+    }
+    remove_staging(directory);
+    return true;
+}
+
 result<void, store_error> settle_replacement(const fs::path& directory) {
     const fs::path replaced = replaced_of(directory);
     std::error_code failed;

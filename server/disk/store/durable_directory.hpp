@@ -35,6 +35,12 @@ install_staging(const std::filesystem::path& directory, replacing existing);
     const std::filesystem::path& from, const std::filesystem::path& directory, replacing existing
 );
 
+/// Moves the files of LMDB from the staging directory into `directory`, durably, and removes the
+/// staging directory. They must be durable already. Users of the old files can continue with them.
+/// @return false, with nothing changed, if the file system refuses the move
+[[nodiscard]] result<bool, store_error> install_staged_files(const std::filesystem::path& directory
+);
+
 /// To be called before anybody looks whether `directory` exists: what a crash found moved aside in
 /// the middle of a replacement gets its place back, and the replacement may be done again.
 [[nodiscard]] result<void, store_error> settle_replacement(const std::filesystem::path& directory);

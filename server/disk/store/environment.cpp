@@ -177,6 +177,7 @@ result<void, store_error> environment::reopen(std::size_t map_size) {
         return unexpected{explain("open", code)};
     }
     activity_.kept_page_count = 0;
+    activity_.wants_reopening = false;
     return open_databases();
 }
 
@@ -281,6 +282,37 @@ int environment::raise_format(MDB_txn* txn, std::int32_t wanted) const {
     jute::writer{version}(wanted);
     value = value_of(version);
     return guarded([&] { return mdb_put(txn, database(rows::table::meta), &key, &value, 0); });
+}
+
+std::int32_t environment::format_in(MDB_txn* txn) const {
+    MDB_val key = value_of(format_version_key);
+    MDB_val value{};
+    std::int32_t format = 0;
+    if (guarded([&] { return mdb_get(txn, database(rows::table::meta), &key, &value); }) ==
+        MDB_SUCCESS) {
+        jute::reader{view_of(value)}(format);
+    }
+    return format;
+}
+
+void environment::remember_runs(std::shared_ptr<const run_set> runs) {
+    const std::lock_guard lock{mutex_};
+    runs_.swap(runs);
+}
+
+std::shared_ptr<const run_set> environment::remembered_runs() const {
+    const std::lock_guard lock{mutex_};
+    return runs_;
+}
+
+void environment::set_successor(std::shared_ptr<environment> next) {
+    const std::lock_guard lock{mutex_};
+    successor_ = std::move(next);
+}
+
+std::shared_ptr<environment> environment::successor() const {
+    const std::lock_guard lock{mutex_};
+    return successor_;
 }
 
 result<void, store_error> environment::open_databases() {

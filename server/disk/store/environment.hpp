@@ -1,6 +1,7 @@
 /// The LMDB environment of a checkpoint. Private to server/disk/store: nothing else sees lmdb.h.
 #pragma once
 
+#include "server/core/rows/corrupt_state.hpp"
 #include "server/core/rows/tables.hpp"
 #include "server/disk/store/store_error.hpp"
 
@@ -12,6 +13,7 @@
 #include <atomic>
 #include <filesystem>
 #include <memory>
+#include <mutex>
 
 namespace conclave::store {
 
@@ -19,6 +21,12 @@ namespace conclave::store {
 /// its table `meta` under `format_version_key`.
 inline constexpr std::int32_t format_version = rows::format_max;
 inline constexpr bytes_view format_version_key = "format_version";
+
+/// The format that a checkpoint has while it holds runs. Snapshots never have it.
+inline constexpr std::int32_t format_with_runs = 4;
+static_assert(format_version < format_with_runs);
+
+struct run_set;
 
 using rows::all_tables;
 
@@ -120,6 +128,17 @@ public:
     /// @return  an LMDB code
     [[nodiscard]] int raise_format(MDB_txn* txn, std::int32_t wanted) const;
 
+    /// The format that `txn` sees; 0 if it cannot be read.
+    [[nodiscard]] std::int32_t format_in(MDB_txn* txn) const;
+
+    /// The runs of the newest commit, so that readers need not load them. Any thread.
+    void remember_runs(std::shared_ptr<const run_set> runs);
+    [[nodiscard]] std::shared_ptr<const run_set> remembered_runs() const;
+
+    /// The environment whose file has replaced this one's, or null. Any thread.
+    void set_successor(std::shared_ptr<environment> next);
+    [[nodiscard]] std::shared_ptr<environment> successor() const;
+
     [[nodiscard]] const std::filesystem::path& directory() const { return directory_; }
 
     [[nodiscard]] std::size_t map_size() const { return map_size_; }
@@ -140,6 +159,7 @@ public:
         std::atomic<bool> is_writing{false};
         std::atomic<int> stream_count{0};
         std::atomic<std::size_t> kept_page_count{0}; ///< of LMDB's heap, for the next commit
+        std::atomic<bool> wants_reopening{false};    ///< to free those pages
     };
 
     [[nodiscard]] activity& use() { return activity_; }
@@ -181,6 +201,20 @@ private:
     const char* map_begin_ = nullptr;
     std::size_t page_size_ = 0;
     activity activity_;
+    mutable std::mutex mutex_; ///< for the following members
+    std::shared_ptr<const run_set> runs_;
+    std::shared_ptr<environment> successor_;
 };
+
+/// Calls `work`, and returns the damage that it throws as an error.
+template <class Work>
+[[nodiscard]] result<void, store_error> catching_damage(const environment& in, Work work) {
+    try {
+        work();
+        return {};
+    } catch (const rows::corrupt_state& problem) {
+        return damaged(data_file(in.directory()), problem.what());
+    }
+}
 
 } // namespace conclave::store

@@ -41,7 +41,7 @@ private:
     idle_checkpoint();
 
     std::filesystem::path copy_; ///< empty: the original is read
-    std::unique_ptr<environment> environment_;
+    std::shared_ptr<environment> environment_;
     std::unique_ptr<checkpoint_reader> reader_;
 };
 

@@ -4,15 +4,20 @@
 
 namespace conclave::store {
 
-std::uint64_t table_page_size(const environment& in, MDB_txn* txn) {
-    std::uint64_t count = 0;
-    for (const rows::table each : all_tables) {
-        MDB_stat pages{};
-        if (guarded([&] { return mdb_stat(txn, in.database(each), &pages); }) == MDB_SUCCESS) {
-            count += pages.ms_branch_pages + pages.ms_leaf_pages + pages.ms_overflow_pages;
-        }
+std::uint64_t table_page_size(const environment& in, MDB_txn* txn, rows::table of) {
+    MDB_stat pages{};
+    if (guarded([&] { return mdb_stat(txn, in.database(of), &pages); }) != MDB_SUCCESS) {
+        return 0;
     }
-    return count * in.page_size();
+    return (pages.ms_branch_pages + pages.ms_leaf_pages + pages.ms_overflow_pages) * in.page_size();
+}
+
+std::uint64_t table_page_size(const environment& in, MDB_txn* txn) {
+    std::uint64_t size = 0;
+    for (const rows::table each : all_tables) {
+        size += table_page_size(in, txn, each);
+    }
+    return size;
 }
 
 /// The key of a record in the free list is the number of the transaction that has freed the pages.

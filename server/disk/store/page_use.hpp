@@ -8,6 +8,9 @@
 
 namespace conclave::store {
 
+/// Bytes of the pages of one table, as `txn` sees them.
+[[nodiscard]] std::uint64_t table_page_size(const environment& in, MDB_txn* txn, rows::table of);
+
 /// Bytes of the pages of all tables, as `txn` sees them.
 [[nodiscard]] std::uint64_t table_page_size(const environment& in, MDB_txn* txn);
 

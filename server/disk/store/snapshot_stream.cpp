@@ -1,6 +1,7 @@
 #include "server/disk/store/snapshot_stream.hpp"
 
 #include "server/disk/store/environment.hpp"
+#include "server/disk/store/run_set.hpp"
 
 #include <conclave/assert.hpp>
 #include <conclave/jute.hpp>
@@ -13,12 +14,17 @@ namespace conclave::store {
 /// How far a stream has come: the header, then table by table, then the trailer.
 class snapshot_stream::position {
 public:
-    position(environment& in, transaction txn, bytes_view cluster_id, std::size_t resident_size_max)
-        : environment_(in)
+    position(
+        std::shared_ptr<environment> in,
+        transaction txn,
+        bytes_view cluster_id,
+        std::size_t resident_size_max
+    )
+        : environment_(std::move(in))
         , txn_(std::move(txn))
         , cluster_id_(cluster_id)
         , resident_size_max_(resident_size_max) {
-        ++environment_.use().stream_count;
+        ++environment_->use().stream_count;
     }
 
     position(const position&) = delete;
@@ -27,26 +33,33 @@ public:
     ~position() {
         rows_.reset();
         txn_.reset(); // before the count says that the environment may be reopened
-        --environment_.use().stream_count;
+        --environment_->use().stream_count;
+    }
+
+    [[nodiscard]] result<void, store_error> find_runs() {
+        return catching_damage(*environment_, [&] {
+            runs_ = run_set::of(*environment_, txn_.get());
+        });
     }
 
     result<bool, store_error> next(bytes& out) {
         if (!blocks_) {
-            const auto format = meta_row(format_version_key);
-            if (!format) {
-                return unexpected{format.error()};
-            }
-            append_header(out, format->value_or(bytes{}));
+            append_header(out);
             return true;
         }
         if (is_complete_) {
             return false;
         }
         payload_.clear();
-        while (table_ < all_tables.size() && payload_.size() < snapshot_block_size) {
-            if (const int code = append_row(); code != MDB_SUCCESS) {
-                return unexpected{environment_.explain("stream", code)};
+        int code = MDB_SUCCESS;
+        auto filled = catching_damage(*environment_, [&] {
+            while (code == MDB_SUCCESS && table_ < all_tables.size() &&
+                   payload_.size() < snapshot_block_size) {
+                code = append_row();
             }
+        });
+        if (!filled || code != MDB_SUCCESS) {
+            return unexpected{filled ? environment_->explain("stream", code) : filled.error()};
         }
         if (!payload_.empty()) {
             append_rows(out);
@@ -60,13 +73,13 @@ public:
         MDB_val key = value_of(name);
         MDB_val value{};
         const int code = guarded([&] {
-            return mdb_get(txn_.get(), environment_.database(rows::table::meta), &key, &value);
+            return mdb_get(txn_.get(), environment_->database(rows::table::meta), &key, &value);
         });
         if (code == MDB_NOTFOUND) {
             return std::optional<bytes>{};
         }
         if (code != MDB_SUCCESS) {
-            return unexpected{environment_.explain("read", code)};
+            return unexpected{environment_->explain("read", code)};
         }
         return std::optional{bytes{view_of(value)}};
     }
@@ -74,9 +87,9 @@ public:
     [[nodiscard]] const snapshot_totals& totals() const { return totals_; }
 
 private:
-    void append_header(bytes& out, bytes_view encoded_format) {
-        std::int32_t format = 0;
-        jute::reader{encoded_format}(format);
+    void append_header(bytes& out) {
+        const std::int32_t format =
+            runs_ != nullptr ? runs_->list.row_format : environment_->format_in(txn_.get());
         blocks_.emplace(out);
         bytes payload;
         jute::writer{payload}(snapshot_header{snapshot_stream_version, format, cluster_id_});
@@ -88,8 +101,8 @@ private:
         ++totals_.block_count;
         constexpr std::int64_t blocks_per_trim = 16;
         if (totals_.block_count % blocks_per_trim == 0 &&
-            environment_.used_size() > resident_size_max_) {
-            environment_.drop_resident();
+            environment_->used_size() > resident_size_max_) {
+            environment_->drop_resident();
         }
     }
 
@@ -103,13 +116,13 @@ private:
     /// Appends the next row of the current table to the payload, or moves on to the next table.
     int append_row() {
         const rows::table in = all_tables[table_];
-        if (!environment_.has_database(in)) {
+        if (!environment_->has_database(in)) {
             ++table_;
             return MDB_SUCCESS;
         }
         if (!rows_) {
             MDB_cursor* raw = nullptr;
-            if (const int code = mdb_cursor_open(txn_.get(), environment_.database(in), &raw);
+            if (const int code = mdb_cursor_open(txn_.get(), environment_->database(in), &raw);
                 code != MDB_SUCCESS) {
                 return code;
             }
@@ -126,7 +139,11 @@ private:
         }
         // The header tells the format; the row would be the receiver's own.
         const bool is_format = in == rows::table::meta && view_of(key) == format_version_key;
-        if (code == MDB_SUCCESS && !is_format) {
+        if (code == MDB_SUCCESS && !is_format && !is_row_of_runs(in, view_of(key))) {
+            if (runs_ != nullptr) {
+                const auto newer = runs_->find(*environment_, txn_.get(), in, view_of(key));
+                value = value_of(newer.value_or(view_of(value)));
+            }
             jute::writer to{payload_};
             to(static_cast<std::uint8_t>(in),
                static_cast<std::uint16_t>(key.mv_size),
@@ -139,8 +156,9 @@ private:
         return code;
     }
 
-    environment& environment_;
+    std::shared_ptr<environment> environment_;
     transaction txn_;
+    std::shared_ptr<const run_set> runs_; ///< null: none
     bytes cluster_id_;
     std::size_t resident_size_max_;
     std::optional<block_writer> blocks_; ///< once the header was given
@@ -155,15 +173,20 @@ snapshot_stream::snapshot_stream(std::unique_ptr<position> at) : at_(std::move(a
 
 snapshot_stream::~snapshot_stream() = default;
 
-result<std::unique_ptr<snapshot_stream>, store_error>
-snapshot_stream::begin(environment& in, bytes_view cluster_id, std::size_t resident_size_max) {
+result<std::unique_ptr<snapshot_stream>, store_error> snapshot_stream::begin(
+    std::shared_ptr<environment> in, bytes_view cluster_id, std::size_t resident_size_max
+) {
     CONCLAVE_ASSERT(cluster_id.size() <= cluster_id_size_max);
-    auto begun = in.begin_read();
+    auto begun = in->begin_read();
     if (!begun) {
         return unexpected{begun.error()};
     }
-    return std::unique_ptr<snapshot_stream>{new snapshot_stream{
-        std::make_unique<position>(in, std::move(*begun), cluster_id, resident_size_max)}};
+    auto at =
+        std::make_unique<position>(std::move(in), std::move(*begun), cluster_id, resident_size_max);
+    if (auto found = at->find_runs(); !found) {
+        return unexpected{found.error()};
+    }
+    return std::unique_ptr<snapshot_stream>{new snapshot_stream{std::move(at)}};
 }
 
 result<bool, store_error> snapshot_stream::next(bytes& out) {

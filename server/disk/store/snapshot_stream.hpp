@@ -24,7 +24,7 @@ class environment;
 class snapshot_stream {
 public:
     [[nodiscard]] static result<std::unique_ptr<snapshot_stream>, store_error>
-    begin(environment& in, bytes_view cluster_id, std::size_t resident_size_max);
+    begin(std::shared_ptr<environment> in, bytes_view cluster_id, std::size_t resident_size_max);
 
     snapshot_stream(const snapshot_stream&) = delete;
     snapshot_stream& operator=(const snapshot_stream&) = delete;

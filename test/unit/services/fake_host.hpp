@@ -175,6 +175,8 @@ private:
 
     void request_checkpoint() override {}
 
+    void request_shrinking() override {}
+
     [[nodiscard]] const zab::membership_state& members() const override {
         return history_.members();
     }

@@ -84,12 +84,10 @@ void key_calls::assign_checkpoint() {
     std::ranges::copy(std::exchange(awaiting_checkpoint_, {}), std::back_inserter(in_checkpoint_));
 }
 
-/// Defragment ends when the pages of all compacted changes are free for new data.
+/// Defragment ends when the checkpoint has returned the space of all compacted changes.
 void key_calls::on_checkpoint(bool succeeded) {
     if (succeeded && !in_checkpoint_.empty()) {
-        log(log_level::info,
-            "defragmentation finished: new data reuses the space of compacted revisions; the file "
-            "of the checkpoint keeps its size");
+        log(log_level::info, "defragmentation finished");
     }
     for (const kv::call_id each : std::exchange(in_checkpoint_, {})) {
         succeeded ? answer(each, {}) : end(each, kv::error::no_space);

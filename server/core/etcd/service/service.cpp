@@ -205,11 +205,10 @@ void service::end_batch() {
     if (!calls_.wants_checkpoint() || !unfinished_orders_.empty() || keys_.has_to_sweep()) {
         return;
     }
-    using replica::checkpoint_state;
-    if (const checkpoint_state state = host_.checkpoint(); state != checkpoint_state::running) {
+    if (host_.checkpoint() != replica::checkpoint_state::running) {
         calls_.assign_checkpoint();
-        state == checkpoint_state::current ? calls_.on_checkpoint(true)
-                                           : host_.request_checkpoint();
+        const bool is_empty = host_.history().last_applied().at == zxid{};
+        is_empty ? calls_.on_checkpoint(true) : host_.request_shrinking();
     }
 }
 

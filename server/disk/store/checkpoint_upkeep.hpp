@@ -1,0 +1,59 @@
+/// Decides when the checkpoint merges its runs, and when it returns space and memory.
+#pragma once
+
+#include "server/disk/store/checkpoint_reserve.hpp"
+#include "server/disk/store/checkpoint_store.hpp"
+
+#include <atomic>
+#include <chrono>
+
+namespace conclave::store {
+
+/// Commits through the reserve, and adds a bounded amount of such work to each commit. Work that is
+/// not urgent waits until writes are rare: under load, free pages are reused and runs save writes.
+///
+/// Threads: `commit` and `on_idle` on the checkpoint thread, all others on any.
+class checkpoint_upkeep {
+public:
+    /// Both must outlive this, and no commit may be running.
+    checkpoint_upkeep(checkpoint_store& store, checkpoint_reserve& reserve);
+
+    /// See `checkpoint_store::commit`. The other work fails it only with a fatal error.
+    [[nodiscard]] result<void, store_error> commit(const rows::change_set& changes);
+
+    /// To be called about twice a second.
+    void on_idle();
+
+    /// Earlier releases cannot read a checkpoint with runs.
+    void allow_runs(bool are_allowed) { may_add_runs_ = are_allowed; }
+
+    /// Writes have been rare for that long; zero while they are not.
+    void set_calm(std::chrono::milliseconds since) { calm_ = since; }
+
+    /// True if a commit is wanted now, even without changes.
+    [[nodiscard]] bool wants_commit() const;
+
+private:
+    using clock = std::chrono::steady_clock;
+
+    [[nodiscard]] bool wants_no_runs() const;
+    [[nodiscard]] result<void, store_error> merge();
+    [[nodiscard]] result<void, store_error> shrink(bool is_asked_for);
+    [[nodiscard]] bool has_room_for_copy(const file_use& use) const;
+    void publish();
+
+    checkpoint_store& store_;
+    checkpoint_reserve& reserve_;
+    clock::time_point next_attempt_; ///< after a failure; nothing is done of its own accord before
+
+    std::atomic<bool> may_add_runs_ = false;
+    std::atomic<std::chrono::milliseconds> calm_{};
+    std::atomic<bool> has_runs_ = false;
+    std::atomic<bool> has_waste_ = false; ///< of space or of memory
+};
+
+/// Merges all runs, unless that takes longer than `patience`. No other thread may commit or use the
+/// reader. @return false if runs are left
+[[nodiscard]] bool merge_all_runs(checkpoint_store& store, std::chrono::milliseconds patience);
+
+} // namespace conclave::store

@@ -1,0 +1,99 @@
+#include "server/disk/store/file_copy.hpp"
+
+#include "server/disk/store/checkpoint_reader.hpp"
+#include "server/disk/store/durable_directory.hpp"
+#include "server/disk/store/row_writer.hpp"
+
+#include <utility>
+
+namespace conclave::store {
+
+result<std::unique_ptr<file_copy>, store_error>
+file_copy::begin(const checkpoint_settings& settings, std::size_t map_size) {
+    if (auto made = make_staging(settings.directory); !made) {
+        return unexpected{made.error()};
+    }
+    auto staging = environment::create(
+        staging_of(settings.directory), map_size, environment::syncing::at_the_end
+    );
+    if (!staging) {
+        remove_staging(settings.directory);
+        return unexpected{staging.error()};
+    }
+    return std::unique_ptr<file_copy>{new file_copy{settings, std::move(*staging)}};
+}
+
+file_copy::~file_copy() {
+    staging_.reset();
+    remove_staging(settings_.directory);
+}
+
+result<void, store_error> file_copy::follow(const rows::change_set& changes) {
+    auto begun = staging_->begin_write();
+    if (!begun) {
+        return unexpected{begun.error()};
+    }
+    row_writer copied{*staging_, std::move(*begun)};
+    for (std::size_t index = 0; index <= table_; ++index) {
+        const rows::table in = all_tables.at(index);
+        changes.for_each(in, [&](bytes_view key, const rows::change_set::row& row) {
+            if (index < table_ || key < next_key_) {
+                copied.write(in, key, row);
+            }
+        });
+    }
+    if (const int code = copied.commit(); code != MDB_SUCCESS) {
+        return unexpected{staging_->explain("write", code)};
+    }
+    return {};
+}
+
+result<bool, store_error>
+file_copy::extend(const std::shared_ptr<environment>& from, std::size_t size) {
+    checkpoint_reader source{from, settings_};
+    if (auto reading = source.begin(); !reading) {
+        return unexpected{reading.error()};
+    }
+    auto begun = staging_->begin_write();
+    if (!begun) {
+        return unexpected{begun.error()};
+    }
+    row_writer copied{*staging_, std::move(*begun)};
+    std::size_t copied_size = 0;
+    bool is_full = false;
+    const auto copy_row = [&](bytes_view key, bytes_view value) {
+        const rows::table in = all_tables.at(table_);
+        is_full = copied_size >= size;
+        if (is_full) {
+            next_key_ = key;
+        } else if (in != rows::table::meta || key != format_version_key) {
+            copied.write(in, key, value);
+            copied_size += key.size() + value.size();
+        }
+        return !is_full;
+    };
+    auto read = catching_damage(*from, [&] {
+        while (!is_full && table_ < all_tables.size()) {
+            source.scan_from(all_tables.at(table_), {}, std::exchange(next_key_, {}), copy_row);
+            table_ += is_full ? 0 : 1;
+        }
+    });
+    if (!read) {
+        return unexpected{read.error()};
+    }
+    copied.fail(staging_->raise_format(copied.txn(), source.row_format()));
+    int code = copied.commit();
+    if (code == MDB_SUCCESS) {
+        constexpr int force = 1;
+        code = mdb_env_sync(staging_->handle(), force);
+    }
+    if (code != MDB_SUCCESS) {
+        return unexpected{staging_->explain("write", code)};
+    }
+    if (!is_full) {
+        staging_.reset();
+    }
+    return !is_full;
+}
+
+} // namespace conclave::store

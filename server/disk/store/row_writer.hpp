@@ -1,0 +1,63 @@
+/// Writes rows into the tables of a transaction. Private to server/disk/store.
+#pragma once
+
+#include "server/core/rows/change_set.hpp"
+#include "server/disk/store/environment.hpp"
+
+#include <array>
+#include <cstdint>
+#include <limits>
+
+namespace conclave::store {
+
+/// The first failure sticks, and later rows are ignored. Rows are fastest in ascending order.
+class row_writer {
+public:
+    /// Unmaps the file whenever writing may have mapped more than `resident_size_max` bytes of it.
+    row_writer(
+        const environment& in,
+        transaction txn,
+        std::size_t resident_size_max = std::numeric_limits<std::size_t>::max()
+    );
+
+    /// Erases the row if `row` has no value. It may be missing already.
+    void write(rows::table in, bytes_view key, const rows::change_set::row& row);
+
+    /// Makes the commit fail with that LMDB code, unless it is `MDB_SUCCESS`.
+    void fail(int code) { code_ = code_ == MDB_SUCCESS ? code : code_; }
+
+    /// Ends the transaction. @return an LMDB code
+    [[nodiscard]] int commit();
+
+    [[nodiscard]] bool has_failed() const { return code_ != MDB_SUCCESS; }
+
+    [[nodiscard]] MDB_txn* txn() const { return txn_.get(); }
+
+    /// Heap pages that the transaction holds, within a factor of two: a row that lies close to the
+    /// one before it is taken to share its page.
+    [[nodiscard]] std::size_t page_count() const { return page_count_; }
+
+private:
+    struct open_table {
+        cursor position;
+        bytes last_key; ///< no key of the table is higher
+    };
+
+    [[nodiscard]] int open(rows::table in, open_table& into) const;
+    [[nodiscard]] int put(open_table& table, bytes_view key, bytes_view value);
+    [[nodiscard]] int erase(const open_table& table, bytes_view key);
+    void count_page(const char* at);
+    void trim();
+
+    const environment& environment_;
+    transaction txn_;
+    std::array<open_table, rows::table_count> tables_; ///< closed before the transaction ends
+    std::size_t resident_size_max_;
+    bool is_larger_; ///< the file than what may be resident
+    int code_ = MDB_SUCCESS;
+    std::size_t page_count_ = 0;
+    std::size_t trimmed_at_ = 0; ///< page count
+    std::uintptr_t last_ = 0;    ///< where the last row was put
+};
+
+} // namespace conclave::store

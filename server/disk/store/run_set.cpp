@@ -1,0 +1,122 @@
+#include "server/disk/store/run_set.hpp"
+
+#include "server/core/rows/checked_row.hpp"
+
+#include <xxhash.h>
+
+#include <utility>
+
+namespace conclave::store {
+
+namespace {
+
+std::optional<bytes_view> find_row_of_runs(const environment& in, MDB_txn* txn, bytes_view key) {
+    MDB_val sought = value_of(key);
+    MDB_val found{};
+    const int code =
+        guarded([&] { return mdb_get(txn, in.database(rows::table::meta), &sought, &found); });
+    if (code != MDB_SUCCESS && code != MDB_NOTFOUND) {
+        report_damaged_runs(mdb_strerror(code));
+    }
+    return code == MDB_SUCCESS ? std::optional{view_of(found)} : std::nullopt;
+}
+
+/// Repeats what the checkpoints did to the index, without the entries that are merged since.
+run_index read_index(const environment& in, MDB_txn* txn, const run_list& list) {
+    run_index index{{}, list.entry_count};
+    std::uint64_t entry_count = 0;
+    for (const run& each : list.runs) {
+        for (std::uint64_t block = each.first_block; block < each.end_block; ++block) {
+            const bytes key = key_of_hashes(block);
+            const auto hashes = rows::decode_checked<std::vector<std::uint32_t>>(
+                rows::table::meta, key, read_row_of_runs(in, txn, key)
+            );
+            for (const std::uint32_t hash : hashes) {
+                index.prefetch(hash);
+            }
+            const std::size_t first = block == each.first_block ? each.first_entry : 0;
+            for (std::size_t entry = first; entry < hashes.size(); ++entry) {
+                if (++entry_count > list.entry_count) {
+                    report_damaged_runs("the runs have more entries than their list says");
+                }
+                if (hashes[entry] % 2 == 0) {
+                    index.erase(hashes[entry] + 1);
+                } else {
+                    index.assign(hashes[entry], run_set::place_of(block, entry));
+                }
+            }
+        }
+    }
+    return index;
+}
+
+} // namespace
+
+bytes_view read_row_of_runs(const environment& in, MDB_txn* txn, bytes_view key) {
+    const std::optional<bytes_view> found = find_row_of_runs(in, txn, key);
+    if (!found) {
+        report_damaged_runs("a block is missing");
+    }
+    return *found;
+}
+
+std::shared_ptr<const run_set> run_set::of(environment& in, MDB_txn* txn) {
+    const std::optional<bytes_view> row = find_row_of_runs(in, txn, run_list_key);
+    if (!row) {
+        if (in.format_in(txn) == format_with_runs) {
+            report_damaged_runs("the list of the runs is missing");
+        }
+        return nullptr;
+    }
+    auto list = rows::decode_checked<run_list>(rows::table::meta, run_list_key, *row);
+    std::shared_ptr<const run_set> known = in.remembered_runs();
+    if (known != nullptr && known->list.hash_seed == list.hash_seed &&
+        known->list.version == list.version) {
+        return known;
+    }
+    run_index index = read_index(in, txn, list);
+    auto loaded = std::make_shared<run_set>(run_set{std::move(list), std::move(index)});
+    if (known == nullptr) {
+        in.remember_runs(loaded);
+    }
+    return loaded;
+}
+
+std::uint32_t run_set::hash_of(rows::table in, bytes_view key) const {
+    const std::uint64_t seed = list.hash_seed + static_cast<std::uint64_t>(in);
+    return static_cast<std::uint32_t>(XXH3_64bits_withSeed(key.data(), key.size(), seed)) | 1U;
+}
+
+std::optional<bytes_view>
+run_set::find(const environment& in, MDB_txn* txn, rows::table table, bytes_view key) const {
+    if (!may_be_in_runs(table)) {
+        return std::nullopt;
+    }
+    const std::uint32_t hash = hash_of(table, key);
+    const std::optional<std::uint32_t> place = index.find(hash);
+    if (!place) {
+        return std::nullopt;
+    }
+    const std::uint64_t age = (list.next_block - *place / run_block_entry_count_max) % block_span;
+    const run_block block{read_row_of_runs(in, txn, key_of_block(list.next_block - age))};
+    const run_entry found = block.at(*place % run_block_entry_count_max);
+    if (found.value && block.table() == table && found.key == key) {
+        return found.value;
+    }
+    // A damaged key must not pass for that of another row: the table's value is out of date.
+    if (!found.value || hash_of(block.table(), found.key) != hash) {
+        report_damaged_runs("an entry does not match its hash");
+    }
+    return std::nullopt;
+}
+
+std::uint64_t run_set::size() const {
+    constexpr std::uint64_t page_size = 4096;
+    std::uint64_t block_count = 0;
+    for (const run& each : list.runs) {
+        block_count += each.end_block - each.first_block;
+    }
+    return block_count * page_size;
+}
+
+} // namespace conclave::store

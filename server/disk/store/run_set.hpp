@@ -1,0 +1,48 @@
+/// Updates that are durable, but not in their tables yet (docs/decisions/0017). Private to
+/// server/disk/store.
+#pragma once
+
+#include "server/disk/store/environment.hpp"
+#include "server/disk/store/run_format.hpp"
+#include "server/disk/store/run_index.hpp"
+
+#include <memory>
+#include <optional>
+
+namespace conclave::store {
+
+/// The runs of one commit. An entry replaces the value of a row that its table has, so the tables
+/// alone decide which keys exist.
+///
+/// Immutable once it is shared, and then for any thread. Functions that take a transaction need one
+/// of that commit, and throw `rows::corrupt_state` if they meet damage.
+struct run_set {
+    run_list list;
+    run_index index;
+
+    /// Returns the runs that `txn` sees, or null if there are none. Reads the hashes of all entries
+    /// unless the environment remembers this version.
+    [[nodiscard]] static std::shared_ptr<const run_set> of(environment& in, MDB_txn* txn);
+
+    /// Entries of blocks that are this far apart would have the same place in the index.
+    static constexpr std::uint64_t block_span =
+        (std::uint64_t{1} << 32U) / run_block_entry_count_max;
+
+    [[nodiscard]] static std::uint32_t place_of(std::uint64_t block, std::size_t entry) {
+        return static_cast<std::uint32_t>(block * run_block_entry_count_max + entry);
+    }
+
+    [[nodiscard]] std::uint32_t hash_of(rows::table in, bytes_view key) const;
+
+    /// Returns the newest value of the row, if a run has it.
+    [[nodiscard]] std::optional<bytes_view>
+    find(const environment& in, MDB_txn* txn, rows::table table, bytes_view key) const;
+
+    /// Bytes of all blocks, as pages.
+    [[nodiscard]] std::uint64_t size() const;
+};
+
+/// Returns a row of the runs that must exist.
+[[nodiscard]] bytes_view read_row_of_runs(const environment& in, MDB_txn* txn, bytes_view key);
+
+} // namespace conclave::store
