@@ -1,6 +1,5 @@
 #include "server/ports/admin/view/server_view.hpp"
 
-#include "server/core/zookeeper/tree/reserved.hpp"
 #include "server/ports/admin/facts/values.hpp"
 
 #include <conclave/server_list.hpp>
@@ -106,7 +105,7 @@ bytes place_for_quota(const tree::tree& nodes, const bytes& path) {
     if (const auto above = nodes.quota_of(path)) {
         return bytes{above->prefix};
     }
-    return nodes.find(bytes{tree::quota_path} + path) ? bytes{} : path;
+    return nodes.find("/zookeeper/quota" + path) ? bytes{} : path;
 }
 
 } // namespace
