@@ -10,6 +10,7 @@
 ///     };
 #pragma once
 
+#include <array>
 #include <bit>
 #include <concepts>
 #include <cstring>
@@ -40,6 +41,27 @@ template <std::integral Integer>
         return number;
     }
 }
+
+/// Returns the integer that a field of a fixed size is written as.
+template <std::integral Integer>
+[[nodiscard]] constexpr Integer number_of(Integer number) {
+    return number;
+}
+
+template <class Tag, class Integer>
+[[nodiscard]] constexpr Integer number_of(strong_integer<Tag, Integer> number) {
+    return number.value;
+}
+
+template <std::same_as<zxid> Id>
+[[nodiscard]] constexpr auto number_of(Id id) {
+    return id.value;
+}
+
+template <class Field>
+inline constexpr bool is_number = requires(const Field& field) {
+    detail::number_of(field);
+};
 
 } // namespace detail
 
@@ -168,7 +190,11 @@ public:
 
     template <class... Fields>
     void operator()(const Fields&... values) {
-        (write(values), ...);
+        if constexpr (sizeof...(Fields) > 1 && (detail::is_number<Fields> && ...)) {
+            write_numbers(detail::big_endian(detail::number_of(values))...);
+        } else {
+            (write(values), ...);
+        }
     }
 
     template <std::integral Integer>
@@ -229,6 +255,15 @@ public:
     [[nodiscard]] std::size_t position() const { return out_.size(); }
 
 private:
+    /// One append costs much less than one for each.
+    template <class... Integers>
+    void write_numbers(Integers... raw) {
+        std::array<char, (sizeof(Integers) + ...)> packed{};
+        char* next = packed.data();
+        ((std::memcpy(next, &raw, sizeof raw), next += sizeof raw), ...);
+        out_.append(packed.data(), packed.size());
+    }
+
     bytes& out_;
 };
 

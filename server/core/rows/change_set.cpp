@@ -48,24 +48,29 @@ std::optional<change_set::row> change_set::find(table in, bytes_view key) const 
     return found == nullptr ? std::nullopt : std::optional<row>{found->value()};
 }
 
-std::size_t change_set::row_count() const {
-    std::size_t count = 0;
-    for (const changed_table& changed : tables_) {
-        count += changed.rows.row_count();
+class change_set::recount {
+public:
+    recount(change_set& totals, const changed_table& of) : totals_(totals), of_(of) {
+        totals_.row_count_ -= of_.rows.row_count();
+        totals_.size_ -= of_.rows.size() + of_.added.size();
     }
-    return count;
-}
 
-std::size_t change_set::size() const {
-    std::size_t sum = 0;
-    for (const changed_table& changed : tables_) {
-        sum += changed.rows.size() + changed.added.size();
+    recount(const recount&) = delete;
+    recount& operator=(const recount&) = delete;
+
+    ~recount() {
+        totals_.row_count_ += of_.rows.row_count();
+        totals_.size_ += of_.rows.size() + of_.added.size();
     }
-    return sum;
-}
+
+private:
+    change_set& totals_;
+    const changed_table& of_;
+};
 
 char* change_set::assign(table in, bytes_view key, std::size_t value_size, below state) {
     changed_table& changed = changes_of(in);
+    const recount counting{*this, changed};
     const std::size_t row_count_before = changed.rows.row_count();
     changed_row& target = changed.rows.find_or_add(key, value_size);
     const bool is_first_change = changed.rows.row_count() != row_count_before;
@@ -80,6 +85,7 @@ char* change_set::assign(table in, bytes_view key, std::size_t value_size, below
 
 void change_set::erase(table in, bytes_view key) {
     changed_table& changed = changes_of(in);
+    const recount counting{*this, changed};
     changed_row& target = changed.rows.find_or_add(key, 0);
     if (!target.value()) {
         return;
@@ -95,6 +101,7 @@ void change_set::erase(table in, bytes_view key) {
 void change_set::put_under(const change_set& older) {
     for (std::size_t index = 0; index < table_count; ++index) {
         changed_table& changed = tables_[index];
+        const recount counting{*this, changed};
         const changed_table& older_table = older.tables_[index];
         older_table.rows.for_each([&](const changed_row& older_row) {
             const std::optional<bytes_view> older_value = older_row.value();

@@ -36,7 +36,7 @@ public:
     /// The changed rows of one table, in ascending key order.
     [[nodiscard]] std::vector<change> in_order(table in) const;
 
-    /// True if the checkpoint is to return its free space to the file system before it ends.
+    /// True if the checkpoint is to begin to return its free space to the file system.
     [[nodiscard]] bool wants_shrinking() const { return wants_shrinking_; }
 
     /// The change of one row; nothing if there is none. Valid until the row is next written.
@@ -46,10 +46,10 @@ public:
 
     [[nodiscard]] bool has_rows(table in) const { return changes_of(in).rows.row_count() != 0; }
 
-    [[nodiscard]] std::size_t row_count() const;
+    [[nodiscard]] std::size_t row_count() const { return row_count_; }
 
     /// Memory that the rows take, as an estimate that is good to a few percent; octets.
-    [[nodiscard]] std::size_t size() const;
+    [[nodiscard]] std::size_t size() const { return size_; }
 
 private:
     friend class write_buffer;
@@ -86,7 +86,12 @@ private:
         return tables_[static_cast<std::size_t>(in)];
     }
 
+    /// Keeps the totals right while a table changes. They are asked for with each write.
+    class recount;
+
     changed_tables tables_;
+    std::size_t row_count_ = 0;
+    std::size_t size_ = 0;
     bool wants_shrinking_ = false;
 };
 

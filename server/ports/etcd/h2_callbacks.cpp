@@ -92,7 +92,7 @@ int h2_session::callbacks::on_header(
     auto& session = *static_cast<h2_session*>(self);
     if (h2_stream* const of = session.stream_of(frame->hd.stream_id)) {
         session.on_field(*of, view_of(name, name_size), view_of(value, value_size));
-        if (!session.has_gzip_ && of->encoding == "gzip") {
+        if (!session.has_gzip_ && bytes_view{of->encoding} == "gzip") {
             session.has_gzip_ = true;
             return NGHTTP2_ERR_PAUSE; // the input that follows must be read in slices
         }

@@ -125,7 +125,7 @@ void h2_session::on_head(h2_stream& of) {
 }
 
 void h2_session::begin_request(h2_stream& of) {
-    if (of.what && (!of.is_grpc || of.verb != "POST")) {
+    if (of.what && (!of.is_grpc || bytes_view{of.verb} != "POST")) {
         return refuse_call(of);
     }
     if (of.what) {
@@ -134,7 +134,7 @@ void h2_session::begin_request(h2_stream& of) {
     if (of.is_grpc && of.head != nullptr) {
         of.health = find_health_call(of.head->target);
     }
-    if (of.encoding == "gzip") {
+    if (bytes_view{of.encoding} == "gzip") {
         of.input.accept_gzip();
     } else if ((of.what || of.health) && !of.encoding.empty()) {
         return end(
