@@ -33,9 +33,11 @@ def rows_of(size: int) -> list[Row]:
     ]
 
 
-def written_bytes(pid: int) -> int:
-    fields = dict(line.split(": ") for line in pathlib.Path(f"/proc/{pid}/io").read_text(encoding="ascii").splitlines())
-    return int(fields["write_bytes"])
+def written_bytes(directory: pathlib.Path) -> int:
+    """Of the whole device. The count of a process includes clean pages that the kernel keeps together with changed ones."""
+    device = directory.stat().st_dev
+    fields = pathlib.Path(f"/sys/dev/block/{os.major(device)}:{os.minor(device)}/stat").read_text(encoding="ascii").split()
+    return int(fields[6]) * 512
 
 
 def cached_share(directory: pathlib.Path) -> float:
@@ -58,14 +60,14 @@ def run_load(server: Ensemble, *arguments: str) -> Figures:
 
     watcher = threading.Thread(target=watch_heap)
     watcher.start()
-    before = written_bytes(pid)
+    before = written_bytes(member.directory)
     try:
         figures: Figures = server.run(*LOAD, *arguments)
     finally:
         has_ended.set()
         watcher.join()
-    return {**figures, "disk_bytes": (written_bytes(pid) - before) / figures["operations"], "heap_kb": max(heap_sizes),
-            "cached": cached_share(member.directory)}
+    disk_bytes = (written_bytes(member.directory) - before) / figures["operations"]
+    return {**figures, "disk_bytes": disk_bytes, "heap_kb": max(heap_sizes), "cached": cached_share(member.directory)}
 
 
 def measure_size(server: Ensemble, size: int, settings: argparse.Namespace) -> Figures:
