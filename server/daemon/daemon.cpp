@@ -136,6 +136,9 @@ public:
              [this](const std::string& problem) { on_damaged(problem); },
              [this](std::uint64_t size, std::uint64_t reserve) {
                  loop_.limit_log_room(size, reserve);
+             },
+             [this] {
+                 loop_.on_rows_fetched();
              }}
         );
         report_old_data(configured);
@@ -493,6 +496,11 @@ private:
     void on_checkpoint(bool succeeded) {
         if (storage_.wants_larger_map()) {
             boost::asio::post(loop_.context(), [this] { storage_.grow_map(); });
+        }
+        if (storage_.is_shrinking()) {
+            boost::asio::post(loop_.context(), [this] {
+                replica_.etcd().note_unfinished_shrinking();
+            });
         }
         post_space_review();
         loop_.on_checkpoint(succeeded);

@@ -35,8 +35,9 @@ constexpr std::size_t batch_size_max = std::size_t{1} << 20;
 /// Freeing LMDB's heap unmaps the file, and all reads pay for that. Usual commits stay below this.
 constexpr std::size_t kept_heap_size_max = std::size_t{96} << 20;
 
-/// Up to so many entries a second, the checkpoint does work that is not urgent.
-constexpr std::uint64_t calm_rate_max = 200;
+/// Up to so many entries and bytes a second, the checkpoint does work that is not urgent.
+constexpr double calm_entry_rate_max = 200;
+constexpr double calm_byte_rate_max = 256 * kibibyte;
 
 /// An orderly stop leaves a checkpoint that earlier releases can read, if this is enough for that.
 constexpr std::chrono::seconds final_merge_time_max{10};
@@ -248,6 +249,7 @@ disk_statistics storage::checkpoint_statistics() const {
 void storage::append(zab::operation_id operation, std::vector<zab::log_record> records) {
     for (const zab::log_record& record : records) {
         const bytes_view payload = zab::payload_of(record, scratch_);
+        unreviewed_size_ += payload.size();
         // A batch that grows by a large record would copy all earlier ones.
         if (backlog_.empty() ||
             backlog_.back().records.body_size() + payload.size() > batch_size_max) {
@@ -375,7 +377,9 @@ bool storage::review_upkeep(zxid applied, bool may_add_runs) {
     const auto now = std::chrono::steady_clock::now();
     const std::chrono::duration<double> passed = now - std::exchange(reviewed_at_, now);
     const std::uint64_t entry_count = applied.value - std::exchange(reviewed_, applied).value;
-    if (static_cast<double>(entry_count) > calm_rate_max * passed.count()) {
+    const std::uint64_t size = std::exchange(unreviewed_size_, 0);
+    if (static_cast<double>(entry_count) > calm_entry_rate_max * passed.count() ||
+        static_cast<double>(size) > calm_byte_rate_max * passed.count()) {
         calm_since_ = now;
     }
     upkeep_->set_calm(std::chrono::duration_cast<std::chrono::milliseconds>(now - calm_since_));
@@ -401,6 +405,8 @@ void storage::end_initialization() {
 
 void storage::stop() {
     checkpoints_.reset();
+    store_->use(nullptr);
+    fetcher_.reset();
     if (log_ != nullptr) {
         log_->stop();
     }

@@ -11,6 +11,7 @@
 #include "server/disk/log/posix_file_system.hpp"
 #include "server/disk/store/checkpoint_store.hpp"
 #include "server/disk/store/checkpoint_thread.hpp"
+#include "server/disk/store/page_fetcher.hpp"
 
 #include <atomic>
 #include <chrono>
@@ -36,6 +37,8 @@ struct storage_reports {
     /// headers. Reported before the `persisted` that changes it. The reserve comes on top, for the
     /// writes that continue on a full disk.
     std::function<void(std::uint64_t size, std::uint64_t reserve)> log_room;
+    /// Pages of the checkpoint have been read from disk: requests that wait for some may try again.
+    std::function<void()> fetched;
 };
 
 /// How long something took on the disk, over all times since the start.
@@ -115,6 +118,9 @@ public:
     /// @return true if the store wants a checkpoint for work of its own
     [[nodiscard]] bool review_upkeep(zxid applied, bool may_add_runs);
 
+    /// See `store::checkpoint_upkeep`. Any thread, after `recover_into`.
+    [[nodiscard]] bool is_shrinking() const { return upkeep_->is_shrinking(); }
+
     /// Makes `stop` merge the runs of the checkpoint: the process will end after it.
     void expect_exit() { is_stop_orderly_ = true; }
 
@@ -165,6 +171,7 @@ private:
     std::unique_ptr<store::checkpoint_reserve> reserve_;
     std::unique_ptr<store::checkpoint_upkeep> upkeep_;
     std::unique_ptr<store::checkpoint_thread> checkpoints_;
+    std::unique_ptr<store::page_fetcher> fetcher_;
     std::unique_ptr<txnlog::log_thread> log_;
     storage_reports reports_;
     bool has_initialize_file_;
@@ -175,7 +182,8 @@ private:
     zab::operation_id appended_operation_;
     std::optional<std::uint64_t> reported_room_; ///< belongs to the log thread once that runs
     storage_space space_;
-    zxid reviewed_; ///< by `review_upkeep`
+    zxid reviewed_;                     ///< by `review_upkeep`
+    std::uint64_t unreviewed_size_ = 0; ///< bytes that were logged since
     std::chrono::steady_clock::time_point reviewed_at_ = std::chrono::steady_clock::now();
     std::chrono::steady_clock::time_point calm_since_ = reviewed_at_;
     bool is_stop_orderly_ = false;

@@ -73,6 +73,8 @@ void storage::recover_into(core::server& server, storage_reports reports) {
         *store_, segment_size_min + small_files_size, segment_size_min
     );
     start_log(report, std::move(reports));
+    fetcher_ = std::make_unique<store::page_fetcher>(reports_.fetched);
+    store_->use(fetcher_.get());
     upkeep_ = std::make_unique<store::checkpoint_upkeep>(*store_, *reserve_);
     checkpoints_ = std::make_unique<store::checkpoint_thread>(*store_, upkeep_.get());
 }

@@ -43,6 +43,14 @@ void memory_tables::scan_from(
     }
 }
 
+rows::key_marks memory_tables::prefetch(rows::table in, std::span<const bytes_view> keys) const {
+    rows::key_marks on_disk;
+    for (std::size_t index = 0; index < keys.size(); ++index) {
+        on_disk[index] = !keys[index].empty() && is_on_disk(in, keys[index]);
+    }
+    return on_disk;
+}
+
 void memory_tables::refresh() {
     for (std::size_t index = 0; index < rows::table_count; ++index) {
         for (auto& [key, value] : committed_[index]) {

@@ -5,6 +5,7 @@
 #include "server/core/rows/tables.hpp"
 
 #include <array>
+#include <functional>
 #include <map>
 
 namespace conclave::test {
@@ -28,6 +29,16 @@ public:
         bytes_view from,
         function_ref<bool(bytes_view key, bytes_view value)> visit
     ) const override;
+
+    [[nodiscard]] bool
+    wants_prefetch(rows::table /*in*/, std::size_t /*key_count*/) const override {
+        return is_on_disk != nullptr;
+    }
+
+    rows::key_marks prefetch(rows::table in, std::span<const bytes_view> keys) const override;
+
+    /// Makes the tables count as large, and names the rows that a prefetch does not find in memory.
+    std::function<bool(rows::table in, bytes_view key)> is_on_disk;
 
     void refresh() override;
 

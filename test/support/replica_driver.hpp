@@ -157,6 +157,8 @@ public:
 
     void complete_checkpoint(bool succeeded);
 
+    [[nodiscard]] memory_tables& tables() { return disk_.tables; }
+
     bool hold_checkpoints = false;
 
     /// Clients do not read: nobody is told to go on. Connections must be told afterwards.

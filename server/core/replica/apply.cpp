@@ -28,7 +28,12 @@ void replica::apply_committed() {
         committed_.push_back(std::move(each));
     }
     std::size_t& steps = turns_.applying_steps();
-    while (has_to_apply() && steps != 0) {
+    for (std::size_t index = 0; has_to_apply() && steps != 0; ++index) {
+        if (index % rows::prefetch_count_max == 0 && committed_.size() > 1 && !is_within_entry_) {
+            for (const service* each : services_) {
+                each->expect(committed_, std::min(committed_.size(), rows::prefetch_count_max));
+            }
+        }
         const bool was_begun = is_within_entry_;
         is_within_entry_ = !advance(*committed_.front());
         if (is_within_entry_) {

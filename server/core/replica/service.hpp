@@ -6,6 +6,7 @@
 #include "server/core/zab/entry.hpp"
 
 #include <cstdint>
+#include <deque>
 #include <optional>
 
 namespace conclave::replica {
@@ -50,6 +51,11 @@ public:
     // ---- committed entries ----
 
     [[nodiscard]] virtual bool takes(const zab::entry& committed) const = 0;
+
+    /// The first `count` of these entries, of any service, are applied next: their rows can be
+    /// prefetched. `count` is at most `rows::prefetch_count_max`.
+    virtual void
+    expect(const std::deque<zab::shared_entry>& /*committed*/, std::size_t /*count*/) const {}
 
     /// Does the work of the next entry before that counts as applied, within
     /// `turn_schedule::applying_steps`. Not called while the log is replayed.

@@ -5,8 +5,10 @@
 
 #include <algorithm>
 #include <array>
+#include <bitset>
 #include <cstddef>
 #include <optional>
+#include <span>
 
 #include "conclave/function_ref.hpp"
 #include "conclave/types.hpp"
@@ -78,6 +80,12 @@ inline constexpr std::int32_t format_max =
 /// LMDB's limit as Debian builds it.
 inline constexpr std::size_t table_key_size_max = 511;
 
+/// So many keys can be prefetched at once.
+inline constexpr std::size_t prefetch_count_max = 16;
+
+/// One bit for each key of a prefetch.
+using key_marks = std::bitset<prefetch_count_max>;
+
 /// A consistent, read-only view of the tables at one zxid. Port: implemented by the checkpoint
 /// store and by tests. Core thread only. Returned views stay valid until `refresh`.
 class table_reader {
@@ -103,6 +111,19 @@ public:
         scan(in, prefix, [&](bytes_view key, bytes_view value) {
             return key < from || visit(key, value);
         });
+    }
+
+    /// True if `prefetch` of so many keys is worth its cost.
+    [[nodiscard]] virtual bool wants_prefetch(table /*in*/, std::size_t /*key_count*/) const {
+        return false;
+    }
+
+    /// Announces `get` of these keys, so that the waits for their memory overlap. It changes no
+    /// result. Empty keys are ignored.
+    /// @return the keys whose rows are being read from disk: `get` would block. The owner of the
+    /// reader reports when it is time to ask again.
+    virtual key_marks prefetch(table /*in*/, std::span<const bytes_view> /*keys*/) const {
+        return {};
     }
 
     /// Moves the view to the newest durable checkpoint.

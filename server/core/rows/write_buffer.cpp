@@ -84,6 +84,22 @@ void write_buffer::expect_insert(table in, bytes_view key) const {
     active_->changes_of(in).rows.prefetch(key);
 }
 
+key_marks write_buffer::prefetch(table in, std::span<bytes_view> keys) const {
+    CONCLAVE_ASSERT(keys.size() <= prefetch_count_max);
+    for (const bytes_view key : keys) {
+        active_->changes_of(in).rows.prefetch(key);
+        if (frozen_ != nullptr) {
+            frozen_->changes_of(in).rows.prefetch(key);
+        }
+    }
+    for (bytes_view& key : keys) {
+        if (active_->find(in, key) || (frozen_ != nullptr && frozen_->find(in, key))) {
+            key = {};
+        }
+    }
+    return base_.prefetch(in, keys);
+}
+
 void write_buffer::erase(table in, bytes_view key) {
     active_->erase(in, key);
 }

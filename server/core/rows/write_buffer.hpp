@@ -52,6 +52,14 @@ public:
     /// waiting for the memory would take longer than the insertion itself.
     void expect_insert(table in, bytes_view key) const;
 
+    /// See `table_reader`.
+    [[nodiscard]] bool wants_prefetch(table in, std::size_t key_count) const {
+        return base_.wants_prefetch(in, key_count);
+    }
+
+    /// See `table_reader`. Empties the keys of the rows that this buffer has.
+    key_marks prefetch(table in, std::span<bytes_view> keys) const;
+
     /// The row may be missing already.
     void erase(table in, bytes_view key);
 

@@ -43,7 +43,9 @@ result<void, store_error> checkpoint_reader::begin() {
 }
 
 void checkpoint_reader::observe_environment() {
+    recent_.clear();
     runs_ = run_set::of(*environment_, transaction_.get());
+    prefetcher_.observe(*environment_, transaction_.get(), runs_.get());
     touched_.cover(environment_->map_begin(), environment_->used_size());
     branch_page_count_ = 0;
     for (const rows::table each : all_tables) {
@@ -56,15 +58,27 @@ void checkpoint_reader::observe_environment() {
     }
 }
 
-std::optional<bytes_view> checkpoint_reader::find_in_runs(rows::table in, bytes_view key) const {
-    if (runs_ == nullptr) {
-        return std::nullopt;
+std::optional<run_entry> checkpoint_reader::find_in_runs(rows::table in, bytes_view key) const {
+    return runs_ != nullptr ? runs_->find(*environment_, transaction_.get(), in, key)
+                            : std::nullopt;
+}
+
+std::optional<run_entry> checkpoint_reader::find_in_table(rows::table in, bytes_view key) const {
+    MDB_cursor* raw = nullptr;
+    int code = mdb_cursor_open(transaction_.get(), environment_->database(in), &raw);
+    const cursor position{raw};
+    MDB_val stored_key = value_of(key);
+    MDB_val value{};
+    if (code == MDB_SUCCESS) {
+        code = guarded([&] {
+            return mdb_cursor_get(position.get(), &stored_key, &value, MDB_SET_KEY);
+        });
     }
-    const std::optional<bytes_view> value = runs_->find(*environment_, transaction_.get(), in, key);
-    if (value) {
-        touched_.touch(value->data(), value->size());
+    if (code != MDB_SUCCESS && code != MDB_NOTFOUND) {
+        fail_read(*environment_, in, key, code);
     }
-    return value;
+    return code == MDB_SUCCESS ? std::optional{run_entry{view_of(stored_key), view_of(value)}}
+                               : std::nullopt;
 }
 
 std::optional<bytes_view> checkpoint_reader::get(rows::table in, bytes_view key) const {
@@ -72,24 +86,34 @@ std::optional<bytes_view> checkpoint_reader::get(rows::table in, bytes_view key)
     if (!environment_->has_database(in)) {
         return std::nullopt;
     }
-    if (const std::optional<bytes_view> newer = find_in_runs(in, key)) {
-        return newer;
+    const bool is_large = prefetcher_.is_large(in);
+    if (const std::optional<bytes_view> known = is_large ? recent_.find(in, key) : std::nullopt) {
+        return known;
     }
-    MDB_val sought = value_of(key);
-    MDB_val found{};
-    const int code = guarded([&] {
-        return mdb_get(transaction_.get(), environment_->database(in), &sought, &found);
-    });
-    if (code == MDB_NOTFOUND) {
+    std::optional<run_entry> found = find_in_runs(in, key);
+    if (!found) {
+        found = find_in_table(in, key);
+    }
+    if (!found || !found->value) {
         return std::nullopt;
     }
-    if (code != MDB_SUCCESS) {
-        fail_read(*environment_, in, key, code);
-    }
     ++read_count_;
-    const bytes_view value = view_of(found);
-    touched_.touch(value.data(), value.size());
-    return value;
+    touched_.touch(found->value->data(), found->value->size());
+    if (is_large) {
+        recent_.remember(in, found->key, *found->value);
+    }
+    return found->value;
+}
+
+rows::key_marks
+checkpoint_reader::prefetch(rows::table in, std::span<const bytes_view> keys) const {
+    std::array<bytes_view, rows::prefetch_count_max> unknown;
+    for (std::size_t index = 0; index < keys.size(); ++index) {
+        // While pages are missing, that of a row that was read long ago may be one of them.
+        const bool is_known = !prefetcher_.is_cautious() && recent_.may_have(in, keys[index]);
+        unknown.at(index) = is_known ? bytes_view{} : keys[index];
+    }
+    return prefetcher_.prefetch(in, {unknown.data(), keys.size()});
 }
 
 void checkpoint_reader::scan(
@@ -123,7 +147,9 @@ void checkpoint_reader::scan_from(
     while (code == MDB_SUCCESS && view_of(key).starts_with(prefix)) {
         ++read_count_;
         touched_.touch(view_of(value).data(), value.mv_size);
-        const bytes_view newest = find_in_runs(in, view_of(key)).value_or(view_of(value));
+        const std::optional<run_entry> newer = find_in_runs(in, view_of(key));
+        const bytes_view newest = newer ? newer->value.value_or("") : view_of(value);
+        touched_.touch(newest.data(), newest.size());
         if (!is_row_of_runs(in, view_of(key)) && !visit(view_of(key), newest)) {
             return;
         }
@@ -134,20 +160,15 @@ void checkpoint_reader::scan_from(
     }
 }
 
-bool checkpoint_reader::should_reopen() const {
-    const auto& use = environment_->use();
-    const bool keeps_much = use.kept_page_count * environment_->page_size() > heap_size_max_;
-    return (keeps_much || use.wants_reopening) && use.stream_count == 0;
-}
-
 void checkpoint_reader::refresh() {
     CONCLAVE_ASSERT(!environment_->use().is_writing);
+    environment_->review_readahead();
     if (environment_->successor() != nullptr) {
         end();
         if (auto begun = begin(); !begun) {
             stop_for(begun.error());
         }
-    } else if (should_reopen()) {
+    } else if (environment_->should_reopen(heap_size_max_)) {
         reopen();
     } else {
         mdb_txn_reset(transaction_.get());

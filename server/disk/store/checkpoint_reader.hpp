@@ -4,7 +4,9 @@
 #include "server/core/rows/tables.hpp"
 #include "server/disk/store/checkpoint_settings.hpp"
 #include "server/disk/store/environment.hpp"
+#include "server/disk/store/recent_rows.hpp"
 #include "server/disk/store/resident_windows.hpp"
+#include "server/disk/store/row_prefetcher.hpp"
 
 namespace conclave::store {
 
@@ -21,7 +23,8 @@ public:
     checkpoint_reader(std::shared_ptr<environment> in, const checkpoint_settings& settings)
         : environment_(std::move(in))
         , resident_size_max_(settings.resident_size_max)
-        , heap_size_max_(settings.heap_size_max) {}
+        , heap_size_max_(settings.heap_size_max)
+        , prefetcher_(settings.prefetched_size_min) {}
 
     /// Begins to read the newest commit. To be called before anything else, and after `end`.
     [[nodiscard]] result<void, store_error> begin();
@@ -42,13 +45,25 @@ public:
         function_ref<bool(bytes_view key, bytes_view value)> visit
     ) const override;
 
+    [[nodiscard]] bool wants_prefetch(rows::table in, std::size_t key_count) const override {
+        return prefetcher_.is_worthwhile(in, key_count);
+    }
+
+    rows::key_marks prefetch(rows::table in, std::span<const bytes_view> keys) const override;
+
+    /// See `row_prefetcher::use`.
+    void use(page_fetcher* fetcher) { prefetcher_.use(fetcher); }
+
     /// Also gives memory back: resident pages, and after a large commit the heap pages of LMDB.
     /// Moves to the file that has replaced the one of the last view.
     /// Precondition: no commit is running.
     void refresh() override;
 
     /// Ends the transaction, so that the environment can be reopened; `begin` starts a new one.
-    void end() { transaction_.reset(); }
+    void end() {
+        prefetcher_.forget_file();
+        transaction_.reset();
+    }
 
     /// Unmaps the file's resident pages if more than `limit` octets of them may be resident. They
     /// stay in the page cache; touching one again costs a page fault of 2 to 5 us instead of a read
@@ -63,15 +78,17 @@ public:
     [[nodiscard]] std::size_t resident_size() const;
 
 private:
-    [[nodiscard]] std::optional<bytes_view> find_in_runs(rows::table in, bytes_view key) const;
+    [[nodiscard]] std::optional<run_entry> find_in_runs(rows::table in, bytes_view key) const;
+    [[nodiscard]] std::optional<run_entry> find_in_table(rows::table in, bytes_view key) const;
     void observe_environment();
-    [[nodiscard]] bool should_reopen() const;
     void reopen();
 
     std::shared_ptr<environment> environment_;
     std::size_t resident_size_max_;
     std::size_t heap_size_max_;
+    mutable row_prefetcher prefetcher_;
     transaction transaction_;
+    mutable recent_rows recent_;
     std::shared_ptr<const run_set> runs_; ///< of that transaction; null: none
     mutable resident_windows touched_;
     mutable std::size_t read_count_ = 0; ///< since the last trim

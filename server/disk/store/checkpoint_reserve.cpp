@@ -37,6 +37,10 @@ std::uint64_t checkpoint_reserve::size() const {
     return std::clamp(file_size_ / 8, reserve_size_min, reserve_size_max);
 }
 
+std::uint64_t checkpoint_reserve::table_size_max() const {
+    return excess_over(allocated_size_ + free_size_, size());
+}
+
 void checkpoint_reserve::measure_file() {
     file_size_ = store_.used_size();
     occupied_size_ = store_.occupied_size();
@@ -75,8 +79,7 @@ void checkpoint_reserve::measure() {
 result<void, store_error>
 checkpoint_reserve::commit(const rows::change_set& changes, bool may_add_run) {
     replenish();
-    auto written =
-        store_.commit(changes, excess_over(allocated_size_ + free_size_, size()), may_add_run);
+    auto written = store_.commit(changes, table_size_max(), may_add_run);
     if (written && free_size_ < store_.used_size() + reserve_size_max) {
         // The rows are durable either way; without this commit their old pages stay occupied.
         if (auto released = store_.release_freed_pages();

@@ -40,6 +40,9 @@ public:
     /// Bytes that commits can use, the reserve included.
     [[nodiscard]] std::uint64_t room() const { return room_; }
 
+    /// Bytes that the tables may have without the reserve. On the checkpoint thread.
+    [[nodiscard]] std::uint64_t table_size_max() const;
+
     /// Bytes of the reserve: an eighth of the file, between 1 and 64 MiB.
     [[nodiscard]] std::uint64_t size() const;
 

@@ -34,6 +34,9 @@ struct checkpoint_settings {
     /// about 0.1 ms per MiB.
     std::size_t heap_size_max = std::size_t{32} << 20;
 
+    /// Bytes of a table from which on reads are prefetched. Smaller ones stay in the caches.
+    std::uint64_t prefetched_size_min = std::uint64_t{16} << 20U;
+
     run_limits runs{};
 };
 

@@ -119,6 +119,10 @@ rows::table_reader& checkpoint_store::reader() {
     return *reader_;
 }
 
+void checkpoint_store::use(page_fetcher* fetcher) {
+    reader_->use(fetcher);
+}
+
 std::shared_ptr<environment> checkpoint_store::newest() const {
     const std::lock_guard lock{mutex_};
     return environment_;
@@ -168,13 +172,16 @@ result<void, store_error> checkpoint_store::commit(
     }
     environment_->remember_runs(std::move(runs));
     if (auto followed = copy_ != nullptr ? copy_->follow(changes) : written; !followed) {
-        log(log_level::warning, "the checkpoint keeps its size: {}", followed.error().text);
+        log(log_level::warning,
+            "a smaller copy of the checkpoint was given up: {}",
+            followed.error().text);
         end_shrinking();
     }
     return {};
 }
 
-result<void, store_error> checkpoint_store::merge(std::size_t page_count_max) {
+result<void, store_error>
+checkpoint_store::merge(std::size_t page_count_max, std::uint64_t table_size_max) {
     const writing_scope busy{*environment_};
     auto begun = environment_->begin_write();
     if (!begun) {
@@ -185,8 +192,14 @@ result<void, store_error> checkpoint_store::merge(std::size_t page_count_max) {
     merge_outcome merged;
     auto written = catching_damage(*environment_, [&] {
         before = run_set::of(*environment_, rows.txn());
-        if (before != nullptr) {
-            merged = merge_runs(*environment_, rows, *before, page_count_max);
+        if (before == nullptr) {
+            return;
+        }
+        const std::uint64_t size_allowed =
+            std::max(table_size_max, table_page_size(*environment_, rows.txn()));
+        merged = merge_runs(*environment_, rows, *before, page_count_max);
+        if (table_page_size(*environment_, rows.txn()) > size_allowed) {
+            rows.fail(ENOSPC);
         }
     });
     if (!written || before == nullptr) {
@@ -207,8 +220,8 @@ result<void, store_error> checkpoint_store::finish_commit(row_writer& rows) {
     kept = std::max<std::size_t>(kept, rows.page_count());
     const int code = rows.commit();
     // Reopening would unmap the file on the core thread.
-    const bool will_reopen = kept * environment_->page_size() > settings_.heap_size_max;
-    if (will_reopen || environment_->used_size() > settings_.resident_size_max) {
+    if (environment_->should_reopen(settings_.heap_size_max) ||
+        environment_->used_size() > settings_.resident_size_max) {
         environment_->drop_resident();
     }
     if (code != MDB_SUCCESS) {
@@ -264,9 +277,12 @@ result<void, store_error> checkpoint_store::replace_file() {
         return unexpected{store_error{store_errc::io, opened.error().text}};
     }
     const std::shared_ptr<environment> next = std::move(*opened);
-    environment_->set_successor(next);
+    replaced_.push_back(environment_);
+    for (const auto& each : replaced_) { // one with a slow stream must not keep the others open
+        each->set_successor(next);
+    }
     const std::lock_guard lock{mutex_};
-    replaced_.push_back(std::exchange(environment_, next));
+    environment_ = next;
     return {};
 }
 
@@ -284,7 +300,9 @@ void checkpoint_store::close_replaced_files() {
 
 void checkpoint_store::release_heap() {
     environment_->use().wants_reopening = true;
-    environment_->drop_resident();
+    if (environment_->should_reopen(settings_.heap_size_max)) {
+        environment_->drop_resident();
+    }
 }
 
 file_use checkpoint_store::measure() const {

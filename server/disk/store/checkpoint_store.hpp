@@ -24,6 +24,7 @@ namespace conclave::store {
 class checkpoint_reader;
 class environment;
 class file_copy;
+class page_fetcher;
 class row_writer;
 
 /// How the pages of the checkpoint's file are used.
@@ -63,6 +64,9 @@ public:
     /// The view that the tree reads; lives as long as the store.
     [[nodiscard]] rows::table_reader& reader();
 
+    /// Lets the reader have pages fetched that are not in memory, or with null no longer.
+    void use(page_fetcher* fetcher);
+
     /// Writes all rows in one transaction; durable when it returns. The reader sees them after its
     /// `refresh`. On an error nothing has changed, unless the error is fatal: then the next start
     /// finds the old or the new state.
@@ -76,7 +80,10 @@ public:
 
     /// Moves rows from the runs into their tables, in a commit that changes about `page_count_max`
     /// pages and no value. On the thread of `commit`; fails like it.
-    [[nodiscard]] result<void, store_error> merge(std::size_t page_count_max);
+    [[nodiscard]] result<void, store_error> merge(
+        std::size_t page_count_max,
+        std::uint64_t table_size_max = std::numeric_limits<std::uint64_t>::max()
+    );
 
     /// Copies about `size` more bytes of rows into a new file without free pages. Commits may come
     /// between two calls. The call that completes the copy replaces the file; the reader and open

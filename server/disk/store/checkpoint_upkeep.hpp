@@ -33,21 +33,29 @@ public:
     /// True if a commit is wanted now, even without changes.
     [[nodiscard]] bool wants_commit() const;
 
+    /// True if the last commit has left a smaller file unfinished.
+    [[nodiscard]] bool is_shrinking() const { return is_shrinking_; }
+
 private:
     using clock = std::chrono::steady_clock;
 
     [[nodiscard]] bool wants_no_runs() const;
     [[nodiscard]] result<void, store_error> merge();
     [[nodiscard]] result<void, store_error> shrink(bool is_asked_for);
+    [[nodiscard]] bool is_wasteful(const file_use& use, bool is_calm) const;
     [[nodiscard]] bool has_room_for_copy(const file_use& use) const;
     void publish();
 
     checkpoint_store& store_;
     checkpoint_reserve& reserve_;
-    clock::time_point next_attempt_; ///< after a failure; nothing is done of its own accord before
+    file_use measured_;            ///< after the last commit
+    clock::time_point next_merge_; ///< of its own accord; later after a failure
+    clock::time_point next_shrinking_;
+    clock::time_point next_small_gain_;
 
     std::atomic<bool> may_add_runs_ = false;
     std::atomic<std::chrono::milliseconds> calm_{};
+    std::atomic<bool> is_shrinking_ = false;
     std::atomic<bool> has_runs_ = false;
     std::atomic<bool> has_waste_ = false; ///< of space or of memory
 };

@@ -3,6 +3,7 @@
 #include "server/core/rows/corrupt_state.hpp"
 #include "server/disk/store/file_room.hpp"
 #include "server/disk/store/lock_table.hpp"
+#include "server/disk/store/memory_limit.hpp"
 #include "server/system/ownership/inherited_owner.hpp"
 
 #include <conclave/jute.hpp>
@@ -35,9 +36,8 @@ constexpr unsigned int common_flags = MDB_NOTLS;
 /// six times as fast); of a larger one it reads 128 KiB for every 4 KiB that somebody asked for,
 /// and pushes out what is in use.
 unsigned int readahead_flag(std::uintmax_t file_size) {
-    const auto page_count = static_cast<std::uintmax_t>(::sysconf(_SC_PHYS_PAGES));
-    const auto page_size = static_cast<std::uintmax_t>(::sysconf(_SC_PAGESIZE));
-    return file_size > page_count * page_size / 2 ? MDB_NORDAHEAD : 0U;
+    static const std::uint64_t memory_size = memory_limit();
+    return file_size > memory_size / 2 ? MDB_NORDAHEAD : 0U;
 }
 
 bytes database_name(rows::table each) {
@@ -349,6 +349,13 @@ std::size_t environment::used_size() const {
     MDB_envinfo information{};
     mdb_env_info(env_, &information);
     return (information.me_last_pgno + 1) * page_size_;
+}
+
+void environment::review_readahead() {
+    if (reads_ahead() && map_begin_ != nullptr && readahead_flag(used_size()) != 0) {
+        flags_ |= MDB_NORDAHEAD;
+        ::madvise(const_cast<char*>(map_begin_), map_size_, MADV_RANDOM);
+    }
 }
 
 void environment::drop_resident() const {

@@ -151,6 +151,12 @@ public:
     /// ever trimmed.
     [[nodiscard]] const char* map_begin() const { return map_begin_; }
 
+    /// True if a page fault also reads the pages around it.
+    [[nodiscard]] bool reads_ahead() const { return (flags_ & MDB_NORDAHEAD) == 0; }
+
+    /// Ends that once the file has outgrown the memory. For the thread of `reopen`.
+    void review_readahead();
+
     /// Unmaps every resident page of the file from this process. They stay in the page cache.
     void drop_resident() const;
 
@@ -163,6 +169,13 @@ public:
     };
 
     [[nodiscard]] activity& use() { return activity_; }
+
+    /// True if `reopen` is possible, and is asked for or would free more than `heap_size_max`
+    /// bytes.
+    [[nodiscard]] bool should_reopen(std::size_t heap_size_max) const {
+        const bool keeps_much = activity_.kept_page_count * page_size_ > heap_size_max;
+        return (keeps_much || activity_.wants_reopening) && activity_.stream_count == 0;
+    }
 
     /// A reading transaction at the newest commit.
     [[nodiscard]] result<transaction, store_error> begin_read() const;
@@ -195,7 +208,7 @@ private:
 
     std::filesystem::path directory_;
     std::size_t map_size_;
-    unsigned int flags_;
+    std::atomic<unsigned int> flags_;
     MDB_env* env_ = nullptr;
     std::array<MDB_dbi, rows::table_count> databases_{};
     const char* map_begin_ = nullptr;

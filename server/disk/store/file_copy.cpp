@@ -2,6 +2,7 @@
 
 #include "server/disk/store/checkpoint_reader.hpp"
 #include "server/disk/store/durable_directory.hpp"
+#include "server/disk/store/file_room.hpp"
 #include "server/disk/store/row_writer.hpp"
 
 #include <utility>
@@ -12,6 +13,12 @@ result<std::unique_ptr<file_copy>, store_error>
 file_copy::begin(const checkpoint_settings& settings, std::size_t map_size) {
     if (auto made = make_staging(settings.directory); !made) {
         return unexpected{made.error()};
+    }
+    if (!is_on_same_device(staging_of(settings.directory), settings.directory)) {
+        remove_staging(settings.directory);
+        return unexpected{store_error{
+            store_errc::stopped,
+            settings.directory.string() + " is not on the file system of its parent directory"}};
     }
     auto staging = environment::create(
         staging_of(settings.directory), map_size, environment::syncing::at_the_end

@@ -74,6 +74,15 @@ int allocate_range(const fs::path& file, std::uint64_t begin, std::uint64_t end)
     return reason;
 }
 
+bool is_on_same_device(const std::filesystem::path& one, const std::filesystem::path& other) {
+    struct stat of_one {};
+
+    struct stat of_other {};
+
+    return ::stat(one.c_str(), &of_one) == 0 && ::stat(other.c_str(), &of_other) == 0 &&
+           of_one.st_dev == of_other.st_dev;
+}
+
 bool moves_changed_blocks(const std::filesystem::path& directory) {
     constexpr auto btrfs = 0x9123683eU;
     constexpr auto bcachefs = 0xca451a4eU;

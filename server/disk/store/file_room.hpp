@@ -22,6 +22,10 @@ namespace conclave::store {
 [[nodiscard]] int
 allocate_range(const std::filesystem::path& file, std::uint64_t begin, std::uint64_t end);
 
+/// False also if one of them does not exist.
+[[nodiscard]] bool
+is_on_same_device(const std::filesystem::path& one, const std::filesystem::path& other);
+
 /// True for btrfs and bcachefs, where even a change to an allocated block needs free space.
 [[nodiscard]] bool moves_changed_blocks(const std::filesystem::path& directory);
 

@@ -99,6 +99,17 @@ void run_block::verify_checksum() const {
     }
 }
 
+void run_block::prefetch(std::size_t index) const {
+    constexpr std::size_t line_size = 64;
+    const std::size_t begin =
+        block_head_size + count_ * short_size +
+        (index == 0 ? 0 : short_at(encoded_, block_head_size + (index - 1) * short_size));
+    for (std::size_t at = begin; at < std::min(encoded_.size(), begin + 4 * line_size);
+         at += line_size) {
+        __builtin_prefetch(encoded_.data() + at);
+    }
+}
+
 run_entry run_block::at(std::size_t index) const {
     const std::size_t first = block_head_size + count_ * short_size;
     const auto end_of = [&](std::size_t entry) {

@@ -112,6 +112,9 @@ public:
 
     [[nodiscard]] run_entry at(std::size_t index) const;
 
+    /// Starts to load the memory of that entry.
+    void prefetch(std::size_t index) const;
+
 private:
     bytes_view encoded_;
     std::uint64_t lap_ = 0;

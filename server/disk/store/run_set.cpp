@@ -87,21 +87,29 @@ std::uint32_t run_set::hash_of(rows::table in, bytes_view key) const {
     return static_cast<std::uint32_t>(XXH3_64bits_withSeed(key.data(), key.size(), seed)) | 1U;
 }
 
-std::optional<bytes_view>
-run_set::find(const environment& in, MDB_txn* txn, rows::table table, bytes_view key) const {
-    if (!may_be_in_runs(table)) {
-        return std::nullopt;
-    }
-    const std::uint32_t hash = hash_of(table, key);
+std::optional<run_place> run_set::find_place(std::uint32_t hash) const {
     const std::optional<std::uint32_t> place = index.find(hash);
     if (!place) {
         return std::nullopt;
     }
     const std::uint64_t age = (list.next_block - *place / run_block_entry_count_max) % block_span;
-    const run_block block{read_row_of_runs(in, txn, key_of_block(list.next_block - age))};
-    const run_entry found = block.at(*place % run_block_entry_count_max);
+    return run_place{list.next_block - age, *place % run_block_entry_count_max};
+}
+
+std::optional<run_entry>
+run_set::find(const environment& in, MDB_txn* txn, rows::table table, bytes_view key) const {
+    if (!may_be_in_runs(table)) {
+        return std::nullopt;
+    }
+    const std::uint32_t hash = hash_of(table, key);
+    const std::optional<run_place> place = find_place(hash);
+    if (!place) {
+        return std::nullopt;
+    }
+    const run_block block{read_row_of_runs(in, txn, key_of_block(place->block))};
+    const run_entry found = block.at(place->entry);
     if (found.value && block.table() == table && found.key == key) {
-        return found.value;
+        return found;
     }
     // A damaged key must not pass for that of another row: the table's value is out of date.
     if (!found.value || hash_of(block.table(), found.key) != hash) {

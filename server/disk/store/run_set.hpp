@@ -11,6 +11,11 @@
 
 namespace conclave::store {
 
+struct run_place {
+    std::uint64_t block = 0;
+    std::size_t entry = 0;
+};
+
 /// The runs of one commit. An entry replaces the value of a row that its table has, so the tables
 /// alone decide which keys exist.
 ///
@@ -34,8 +39,10 @@ struct run_set {
 
     [[nodiscard]] std::uint32_t hash_of(rows::table in, bytes_view key) const;
 
-    /// Returns the newest value of the row, if a run has it.
-    [[nodiscard]] std::optional<bytes_view>
+    [[nodiscard]] std::optional<run_place> find_place(std::uint32_t hash) const;
+
+    /// Returns the newest entry of the row, which has a value; nothing if its table has the newest.
+    [[nodiscard]] std::optional<run_entry>
     find(const environment& in, MDB_txn* txn, rows::table table, bytes_view key) const;
 
     /// Bytes of all blocks, as pages.

@@ -65,7 +65,8 @@ void run_writer::write(const rows::change_set& changes, rows::table in, const ru
     const bool has_runs = before_ != nullptr && may_be_in_runs(in);
     const bool defers =
         limits != nullptr && may_be_in_runs(in) && is_run_cheaper(ordered, in, *limits);
-    for (std::size_t index = 0; index < ordered.size(); ++index) {
+    // A transaction that has failed refuses reads too, which would look like damage.
+    for (std::size_t index = 0; index < ordered.size() && !rows_.has_failed(); ++index) {
         if (has_runs && index + prefetch_distance < ordered.size()) {
             before_->index.prefetch(before_->hash_of(in, ordered[index + prefetch_distance].key));
         }

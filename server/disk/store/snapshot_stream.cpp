@@ -142,7 +142,7 @@ private:
         if (code == MDB_SUCCESS && !is_format && !is_row_of_runs(in, view_of(key))) {
             if (runs_ != nullptr) {
                 const auto newer = runs_->find(*environment_, txn_.get(), in, view_of(key));
-                value = value_of(newer.value_or(view_of(value)));
+                value = newer ? value_of(newer->value.value_or("")) : value;
             }
             jute::writer to{payload_};
             to(static_cast<std::uint8_t>(in),

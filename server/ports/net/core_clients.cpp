@@ -6,6 +6,9 @@
 
 #include <boost/asio/post.hpp>
 
+#include <algorithm>
+#include <array>
+#include <iterator>
 #include <utility>
 
 namespace conclave::net {
@@ -38,25 +41,76 @@ void core_loop::on_connect(const connection_pointer& from) {
 
 void core_loop::on_frames(const connection_pointer& from, bytes_view frames) {
     open_batch();
-    client_connection::core_notes& notes = from->notes_of_core();
-    if (notes.is_closing) {
-        return;
+    if (!from->notes_of_core().is_closing) {
+        feed_client(from, frames);
     }
-    notes.held.assign(feed(notes.id, frames, from->arrived().time_since_epoch()));
-    waiting_for_turn_.push_back(from);
 }
 
 void core_loop::on_ready(const connection_pointer& from) {
-    open_batch();
+    on_frames(from, from->notes_of_core().held);
+}
+
+/// Gives the frames to the replica in groups whose nodes are in memory, and keeps the rest.
+void core_loop::feed_client(const connection_pointer& from, bytes_view frames) {
     client_connection::core_notes& notes = from->notes_of_core();
-    if (notes.is_closing) {
-        return;
+    const bool is_held = frames.data() == notes.held.data();
+    const std::size_t size_before = frames.size();
+    bool is_repeated = std::exchange(notes.has_awaited_rows, false);
+    while (!frames.empty()) {
+        const std::optional<std::size_t> size = prefetch(frames, std::exchange(is_repeated, false));
+        if (!size) {
+            notes.has_awaited_rows = true;
+            break;
+        }
+        const bytes_view rest =
+            feed(notes.id, frames.substr(0, *size), from->arrived().time_since_epoch());
+        frames.remove_prefix(*size - rest.size());
+        if (!rest.empty()) {
+            break;
+        }
     }
-    const bytes_view rest = feed(notes.id, notes.held, from->arrived().time_since_epoch());
-    if (rest.size() != notes.held.size()) {
-        bytes{rest}.swap(notes.held);
+    if (!is_held) {
+        notes.held.assign(frames);
+    } else if (frames.size() != size_before) {
+        bytes{frames}.swap(notes.held);
     }
-    waiting_for_turn_.push_back(from);
+    (notes.has_awaited_rows ? waiting_for_rows_ : waiting_for_turn_).push_back(from);
+}
+
+/// @return the size of the first frames that can be answered without the disk; nothing if none can
+std::optional<std::size_t> core_loop::prefetch(bytes_view frames, bool is_repeated) const {
+    const zookeeper::service& service = replica_.zookeeper();
+    bytes_view rest = frames;
+    const bytes_view first = take_frame(rest);
+    if (!service.nodes().wants_prefetch(rest.empty() ? 1 : rows::prefetch_count_max)) {
+        return frames.size();
+    }
+    // Each report of the disk brings all waiting connections here, and few of them can continue.
+    if (is_repeated && service.prefetch({&first, 1}).any()) {
+        return std::nullopt;
+    }
+    std::array<bytes_view, rows::prefetch_count_max> group{first};
+    std::size_t count = 1;
+    for (; count < group.size() && !rest.empty(); ++count) {
+        group.at(count) = take_frame(rest);
+    }
+    const rows::key_marks on_disk = service.prefetch({group.data(), count});
+    std::optional<std::size_t> size;
+    for (std::size_t index = 0; index < count && !on_disk[index]; ++index) {
+        size = static_cast<std::size_t>(group.at(index).data() - frames.data()) +
+               group.at(index).size();
+    }
+    return size;
+}
+
+void core_loop::on_rows_fetched() {
+    asio::post(context(), [this] {
+        open_batch();
+        std::ranges::move(
+            std::exchange(waiting_for_rows_, {}), std::back_inserter(waiting_for_turn_)
+        );
+        replica_.etcd().on_rows_fetched(now_);
+    });
 }
 
 void core_loop::on_room(const connection_pointer& from) {

@@ -127,6 +127,7 @@ public:
 
     void on_persisted(zab::operation_id operation);
     void on_checkpoint(bool succeeded);
+    void on_rows_fetched();
     void limit_log_room(std::uint64_t size, std::uint64_t reserve);
 
     [[nodiscard]] const client_network& network() const { return network_; }
@@ -178,6 +179,8 @@ private:
     ) const override;
     [[nodiscard]] bytes_view
     feed(zookeeper::connection_id from, bytes_view frames, replica::time_point arrived);
+    void feed_client(const connection_pointer& from, bytes_view frames);
+    [[nodiscard]] std::optional<std::size_t> prefetch(bytes_view frames, bool is_repeated) const;
     [[nodiscard]] bool wants(zookeeper::connection_id from, bytes_view frames) const;
     [[nodiscard]] bool has_room_for_replies();
     void hand_to_logins();
@@ -242,6 +245,7 @@ private:
     std::vector<zookeeper::connection_id> waiting_local_; ///< those with held frames
     std::vector<std::function<void()>> awaiting_whole_state_;
     std::vector<connection_pointer> waiting_for_turn_; ///< the core has their turn
+    std::vector<connection_pointer> waiting_for_rows_; ///< likewise; their next node is on disk
 };
 
 } // namespace conclave::net

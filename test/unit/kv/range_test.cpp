@@ -51,6 +51,46 @@ TEST_CASE("kv range: the end of the range decides which keys it has", "[kv][rang
     CHECK(found("x", "").empty());
 }
 
+TEST_CASE(
+    "kv range: later pages of a list have exact counts and cost only their keys", "[kv][range]"
+) {
+    key_store store;
+    constexpr std::int64_t key_count = 300;
+    for (std::int64_t number = 0; number < key_count; ++number) {
+        store.put("k" + std::to_string(1000 + number * 7 % key_count));
+    }
+    store.put("outside");
+    range_request request{.key = "k", .range_end = "l", .limit = 7, .revision = store->revision()};
+    request.min_mod_revision = GENERATE(0, 100);
+    bytes next = "k";
+    for (int page = 0;; ++page) {
+        request.key = next;
+        const bytes encoded = encode(request);
+        reading read{*store.operator->(), method::range, encoded, {}};
+        std::size_t steps = page == 0 ? test::any_steps : 130;
+        REQUIRE(read.work(steps));
+        const bytes answer = read.take_answer();
+        const range_response found = decode<range_response>(answer).value();
+        range_request counting = request;
+        counting.count_only = true;
+        REQUIRE(found.count == store.range(counting)->count);
+        if (!found.more) {
+            break;
+        }
+        next = bytes{found.kvs.back().key} + '\0';
+        store.remove("k" + std::to_string(1299 - page));
+    }
+}
+
+TEST_CASE("kv range: a page of another end or revision is counted again", "[kv][range]") {
+    four_keys store;
+    const bytes_view after_b{"b\0", 2};
+    REQUIRE(store.range({.key = "a", .range_end = "z", .limit = 2})->more);
+    CHECK(store.range({.key = after_b, .range_end = "d", .limit = 1})->count == 1);
+    store.put("e");
+    CHECK(store.range({.key = after_b, .range_end = "z", .limit = 1})->count == 3);
+}
+
 TEST_CASE("kv range: a limit cuts the keys and not the count", "[kv][range]") {
     four_keys store;
     const auto some = store.range({.key = "a", .range_end = "z", .limit = 2});

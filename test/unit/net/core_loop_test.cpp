@@ -73,9 +73,14 @@ net::word_port srvr_only() {
 /// A whole server, but for the disk.
 class server_fixture {
 public:
-    explicit server_fixture(int io_threads, const core::settings& configured = {})
+    explicit server_fixture(
+        int io_threads,
+        const core::settings& configured = {},
+        decltype(memory_tables::is_on_disk) is_on_disk = {}
+    )
         : server_(configured, tables_)
         , core(on_any_port(io_threads), server_, disk, disk, srvr_only()) {
+        tables_.is_on_disk = std::move(is_on_disk);
         disk.join(core);
         runner_ = std::thread{[this] {
             core.run();
@@ -177,6 +182,33 @@ TEST_CASE("core loop: pipelined writes and reads are answered in order", "[net]"
         if (id > 1 && id % 2 == 1) {
             REQUIRE(reply.find(std::to_string(id - 1)) != bytes::npos);
         }
+    }
+}
+
+TEST_CASE("core loop: a request for a node on disk delays only its own connection", "[net]") {
+    std::atomic<bool> is_fetched = false;
+    server_fixture server{GENERATE(0, 2), {}, [&](rows::table /*in*/, bytes_view key) {
+                              return !is_fetched && key.ends_with("cold");
+                          }};
+    const auto waiting = open_session(server);
+    const auto other = open_session(server);
+    bytes requests = create(1, "/a", "before") + get(2, "/cold");
+    constexpr std::int32_t count = 50;
+    for (std::int32_t id = 3; id <= count; ++id) {
+        requests += set(id, "/a", "after");
+    }
+    waiting->send(requests);
+    REQUIRE(header_of(waiting->receive_frame()).id == xid{1});
+
+    server.core.on_rows_fetched(); // those of other requests
+    other->send(create(1, "/b", "") + get(2, "/a"));
+    other->receive_frame();
+    CHECK(other->receive_frame().find("before") != bytes::npos);
+
+    is_fetched = true;
+    server.core.on_rows_fetched();
+    for (std::int32_t id = 2; id <= count; ++id) {
+        REQUIRE(header_of(waiting->receive_frame()).id == xid{id});
     }
 }
 

@@ -24,8 +24,12 @@ constexpr std::uint64_t no_size_limit = std::numeric_limits<std::uint64_t>::max(
 /// A store that puts even few updates into runs, beside a map with the rows that it must have.
 class modelled_store {
 public:
-    explicit modelled_store(int row_count, std::uint32_t seed = 1)
+    explicit modelled_store(
+        int row_count, std::uint32_t seed = 1, std::size_t map_size = std::size_t{1} << 30U
+    )
         : row_count_(row_count), random_(seed) {
+        settings_.map_size = map_size;
+        settings_.prefetched_size_min = 0;
         settings_.runs.table_size_min = 0;
         settings_.runs.update_count_min = 4;
         reopen();
@@ -84,7 +88,9 @@ public:
 
     [[nodiscard]] bool is_right() const {
         const auto is_found = [this](const auto& row) {
-            return store->reader().get(row.first.first, row.first.second) == row.second;
+            const bytes_view key = row.first.second;
+            return store->reader().prefetch(row.first.first, {&key, 1}).none() &&
+                   store->reader().get(row.first.first, key) == row.second;
         };
         return contents(store->reader()) == model && std::ranges::all_of(model, is_found);
     }
@@ -261,6 +267,22 @@ TEST_CASE("runs: erasing their rows works when the tables may not grow", "[store
     }
     REQUIRE(test.store->commit(*test.freeze(changes), 0));
     test.reopen();
+    CHECK(test.is_right());
+}
+
+TEST_CASE("runs: a full map is no damage", "[store][runs]") {
+    modelled_store test{2000, 1, std::size_t{1} << 20U};
+    row_changes changes = test.scattered(100);
+    test.commit(changes);
+    REQUIRE(test.format() == 4);
+    changes[{table::node, "a"}] = bytes(std::size_t{1} << 20U, 'x');
+    const auto too_large = test.freeze(changes);
+
+    CHECK(test.store->commit(*too_large, no_size_limit, true).error().code == store_errc::map_full);
+
+    REQUIRE(test.store->grow_map());
+    REQUIRE(test.store->commit(*too_large, no_size_limit, true));
+    test.store->reader().refresh();
     CHECK(test.is_right());
 }
 

@@ -98,7 +98,7 @@ void key_calls::begin_key_call(const kv::call& what) {
     // A standalone server has applied every write that it has acknowledged.
     const replica::ensemble_place place = host_.place();
     if (found.is_serializable || (place.is_alone && place.is_leading)) {
-        return reads_.begin(what, header());
+        return keys_.is_large() ? reads_.gather(what, header()) : reads_.begin(what, header());
     }
     reads_.await_barrier(what);
 }

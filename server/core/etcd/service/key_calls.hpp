@@ -62,6 +62,16 @@ public:
     void receive(kv::call_id from, bytes_view message, time_point now);
 
     void on_sent(kv::call_id of, std::size_t size, time_point now);
+
+    /// To be called at the end of each batch.
+    void begin_gathered_reads() {
+        if (reads_.has_gathered()) {
+            reads_.begin_gathered(header());
+        }
+    }
+
+    void on_rows_fetched() { reads_.on_rows_fetched(header()); }
+
     void forget(kv::call_id gone);
 
     /// See `service::wants_call`.
@@ -160,6 +170,9 @@ public:
     void assign_checkpoint();
 
     void on_checkpoint(bool succeeded);
+
+    /// The checkpoint that ends next leaves the shrinking of its file to further ones.
+    void note_unfinished_shrinking() { is_shrinking_unfinished_ = true; }
 
     // ---- time ----
 
@@ -292,8 +305,9 @@ private:
     lock_service locks_;
     std::vector<kv::call_output> awaiting_sweep_;      ///< answers to compactions
     std::map<kv::call_id, server_id> awaiting_leader_; ///< MoveLeader, with its target
-    std::vector<kv::call_id> awaiting_checkpoint_;     ///< Defragment
-    std::vector<kv::call_id> in_checkpoint_;           ///< Defragment
+    bool is_shrinking_unfinished_ = false;
+    std::vector<kv::call_id> awaiting_checkpoint_; ///< Defragment
+    std::vector<kv::call_id> in_checkpoint_;       ///< Defragment
     std::vector<kv::call_id> snapshot_calls_;
     std::vector<kv::call_output> output_;
     range_streams ranges_{keys_, turns_, output_};

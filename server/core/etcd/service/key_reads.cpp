@@ -8,6 +8,7 @@
 #include <conclave/log_line.hpp>
 
 #include <algorithm>
+#include <array>
 #include <iterator>
 #include <utility>
 
@@ -25,11 +26,63 @@ void key_reads::assign_barrier(std::uint64_t token) {
 }
 
 void key_reads::on_barrier(std::uint64_t token, const kv::response_header& as) {
-    if (const auto confirmed = asked_.extract(token)) {
-        for (const waiting_read& each : confirmed.mapped()) {
-            waiting_size_ -= each.request.size();
-            begin(each.view(), as);
+    const auto confirmed = asked_.extract(token);
+    if (!confirmed) {
+        return;
+    }
+    for (std::span<waiting_read> rest = confirmed.mapped(); !rest.empty();) {
+        const std::size_t count = std::min(rest.size(), rows::prefetch_count_max);
+        begin_group(rest.first(count), as);
+        rest = rest.subspan(count);
+    }
+}
+
+// ---- keys on disk ----
+
+bool key_reads::begin_group(std::span<waiting_read> reads, const kv::response_header& as) {
+    rows::key_marks on_disk;
+    if (keys_.wants_prefetch(reads.size())) {
+        std::array<bytes_view, rows::prefetch_count_max> first_keys;
+        for (std::size_t index = 0; index < reads.size(); ++index) {
+            if (reads[index].what == kv::method::range) {
+                first_keys.at(index) = kv::summarize(kv::method::range, reads[index].request).key;
+            }
         }
+        on_disk = keys_.prefetch({first_keys.data(), reads.size()}, true);
+    }
+    for (std::size_t index = 0; index < reads.size(); ++index) {
+        if (on_disk[index]) {
+            awaiting_rows_.push_back(std::move(reads[index]));
+        } else {
+            waiting_size_ -= reads[index].request.size();
+            begin(reads[index].view(), as);
+        }
+    }
+    return on_disk.count() != reads.size();
+}
+
+void key_reads::gather(const kv::call& what, const kv::response_header& as) {
+    waiting_size_ += what.request.size();
+    gathered_.push_back({what.id, what.what, bytes{what.request}, bytes{what.user}});
+    if (gathered_.size() == rows::prefetch_count_max) {
+        begin_gathered(as);
+    }
+}
+
+void key_reads::begin_gathered(const kv::response_header& as) {
+    begin_group(gathered_, as);
+    gathered_.clear();
+}
+
+/// A group that still waits makes the disk report again, so the later ones can wait for that.
+void key_reads::on_rows_fetched(const kv::response_header& as) {
+    for (std::size_t left = awaiting_rows_.size(); left != 0;) {
+        const std::size_t count = std::min(left, rows::prefetch_count_max);
+        const auto end = awaiting_rows_.begin() + static_cast<std::ptrdiff_t>(count);
+        std::vector<waiting_read> group{
+            std::move_iterator{awaiting_rows_.begin()}, std::move_iterator{end}};
+        awaiting_rows_.erase(awaiting_rows_.begin(), end);
+        left = begin_group(group, as) ? left - count : 0;
     }
 }
 
@@ -274,7 +327,7 @@ void key_reads::forget(kv::call_id which) {
         }
         on_sent(which);
     }
-    const auto forget_in = [&](std::vector<waiting_read>& reads) {
+    const auto forget_in = [&](auto& reads) {
         std::erase_if(reads, [&](const waiting_read& each) {
             const bool goes = each.from == which;
             waiting_size_ -= goes ? each.request.size() : 0;
@@ -282,6 +335,8 @@ void key_reads::forget(kv::call_id which) {
         });
     };
     forget_in(unasked_);
+    forget_in(gathered_);
+    forget_in(awaiting_rows_);
     for (auto& [token, reads] : asked_) {
         forget_in(reads);
     }

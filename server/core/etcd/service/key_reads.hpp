@@ -8,8 +8,10 @@
 #include <conclave/types.hpp>
 
 #include <cstdint>
+#include <deque>
 #include <list>
 #include <map>
+#include <span>
 #include <vector>
 
 namespace conclave::etcd {
@@ -21,7 +23,8 @@ struct answer_limits {
 };
 
 /// A read waits for a barrier, so that it sees every write that was acknowledged before it, then
-/// for the turn of its connection. A short one is answered at once, and long ones in parts.
+/// for its key if that is on disk, then for the turn of its connection. A short one is answered at
+/// once, and long ones in parts.
 ///
 /// Answers need memory. So only a few may grow large at a time, only one of them beyond the usual
 /// limit, and no read begins while its connection has too many unsent answers.
@@ -61,10 +64,20 @@ public:
     /// `known_fields`: see `kv::reading::set_lease_context`.
     void begin(const kv::call& what, const kv::response_header& as, bytes_view known_fields = {});
 
+    /// `begin` for a read that needs no barrier, in a large store: the keys of several reads are
+    /// prefetched together. `begin_gathered` must follow before the end of the batch.
+    void gather(const kv::call& what, const kv::response_header& as);
+    void begin_gathered(const kv::response_header& as);
+
+    [[nodiscard]] bool has_gathered() const { return !gathered_.empty(); }
+
+    /// The disk has read some of the rows that reads wait for.
+    void on_rows_fetched(const kv::response_header& as);
+
     /// Gives the connections their turns.
     void work(const kv::response_header& as);
 
-    [[nodiscard]] bool has_work() const { return !turn_order_.empty(); }
+    [[nodiscard]] bool has_work() const { return !turn_order_.empty() || has_gathered(); }
 
     /// The answer to that call counts no longer against its connection.
     void on_sent(kv::call_id of);
@@ -77,7 +90,7 @@ public:
     /// Reports the reads that have begun to run since the last time, and have not ended.
     void take_news(std::vector<kv::call_output>& into);
 
-    /// Bytes of the requests that wait for a barrier.
+    /// Bytes of the requests that wait for a barrier or for the disk.
     [[nodiscard]] std::size_t waiting_size() const { return waiting_size_; }
 
     /// Bytes of the requests of a connection that wait for its turn.
@@ -126,6 +139,9 @@ private:
         bool is_listed = false; ///< in `turn_order_`
     };
 
+    /// Begins at most `rows::prefetch_count_max` reads that count in `waiting_size_`, or puts them
+    /// aside. @return false if all of them wait for the disk
+    bool begin_group(std::span<waiting_read> reads, const kv::response_header& as);
     void try_read(const kv::call& what, const kv::response_header& as, bytes_view known_fields);
     void add_waiting(read_queue lane::*to, const kv::call& what, bytes_view known_fields);
     void take_turn(std::uint32_t connection, lane& of, const kv::response_header& as);
@@ -151,8 +167,10 @@ private:
     std::size_t unsent_size_max_;
     answer_limits limits_;
 
+    std::vector<waiting_read> gathered_;
     std::vector<waiting_read> unasked_;
     std::map<std::uint64_t, std::vector<waiting_read>> asked_; ///< by the token of their barrier
+    std::deque<waiting_read> awaiting_rows_; ///< about in the order in which the disk reads them
     std::size_t waiting_size_ = 0;
 
     std::map<std::uint32_t, lane> lanes_;   ///< by connection; none is empty, unless it is listed

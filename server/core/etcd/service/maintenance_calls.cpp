@@ -86,6 +86,11 @@ void key_calls::assign_checkpoint() {
 
 /// Defragment ends when the checkpoint has returned the space of all compacted changes.
 void key_calls::on_checkpoint(bool succeeded) {
+    if (std::exchange(is_shrinking_unfinished_, false) && succeeded) {
+        std::ranges::copy(
+            std::exchange(in_checkpoint_, {}), std::back_inserter(awaiting_checkpoint_)
+        );
+    }
     if (succeeded && !in_checkpoint_.empty()) {
         log(log_level::info, "defragmentation finished");
     }

@@ -292,6 +292,25 @@ bool service::takes(const zab::entry& committed) const {
     return is_decision(committed.body);
 }
 
+/// An order cannot wait aside for its key, but the disk reads those of the next ones meanwhile.
+void service::expect(const std::deque<zab::shared_entry>& committed, std::size_t count) const {
+    constexpr std::size_t examined_size_max = std::size_t{16} << 10U;
+    if (!keys_.wants_prefetch(count)) {
+        return;
+    }
+    std::array<bytes_view, rows::prefetch_count_max> first_keys;
+    for (std::size_t index = 0; index < count; ++index) {
+        const zab::entry& next = *committed[index];
+        const bool is_small_order = next.kind == zab::entry_kind::application && takes(next) &&
+                                    next.body.size() <= examined_size_max;
+        const auto decided = is_small_order ? decode_decision(next.body) : std::nullopt;
+        if (const auto* order = decided ? std::get_if<kv::order>(&*decided) : nullptr) {
+            first_keys.at(index) = kv::summarize(order->what, order->request).key;
+        }
+    }
+    static_cast<void>(keys_.prefetch({first_keys.data(), count}, false));
+}
+
 void service::apply(const zab::entry& committed, replica::own_write* own) {
     const std::optional<decision> decided = decode_decision(committed.body);
     if (!decided) {

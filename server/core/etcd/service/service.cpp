@@ -59,6 +59,12 @@ void service::on_call_sent(kv::call_id of, std::size_t size, replica::instant no
     calls_.on_sent(of, size, now.monotonic);
 }
 
+void service::on_rows_fetched(replica::instant now) {
+    host_.begin_input(now);
+    calls_.on_rows_fetched();
+    host_.end_input();
+}
+
 void service::on_call_gone(kv::call_id gone, replica::instant now) {
     host_.begin_input(now);
     calls_.forget(gone);
@@ -199,6 +205,7 @@ void service::end_batch() {
     if (calls_.request_barriers(now_.monotonic)) {
         host_.end_input(); // a server that is a quorum by itself confirms them at once
     }
+    calls_.begin_gathered_reads();
     if (quota_.review_exemption(host_.place().is_leading)) {
         host_.request_checkpoint();
     }

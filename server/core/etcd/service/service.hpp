@@ -47,6 +47,12 @@ public:
     /// The client has given up, or its time is over. To be called for calls that have not ended.
     void on_call_gone(kv::call_id gone, replica::instant now);
 
+    /// The disk has read some of the rows that `rows::table_reader::prefetch` has found missing.
+    void on_rows_fetched(replica::instant now);
+
+    /// The checkpoint that ends next leaves the shrinking of its file to further ones.
+    void note_unfinished_shrinking() { calls_.note_unfinished_shrinking(); }
+
     /// No more calls will come, and `on_call_gone` was called for those that had not ended.
     void on_connection_closed(std::uint32_t connection) { calls_.turns().close(connection); }
 
@@ -136,6 +142,7 @@ private:
     [[nodiscard]] bool is_sweep_due() const;
     void sweep();
     void on_checkpoint(bool succeeded) override;
+    void expect(const std::deque<zab::shared_entry>& committed, std::size_t count) const override;
     [[nodiscard]] std::uint16_t peer_version_needed() const override;
     [[nodiscard]] bool is_full() const override;
     [[nodiscard]] bool has_work() const override;

@@ -76,6 +76,10 @@ public:
     /// The same for its next frame, which is known. A write may have to wait where a read need not.
     [[nodiscard]] bool wants_frame(connection_id from, bytes_view frame) const;
 
+    /// Announces these frames, which may be malformed: `rows::table_reader::prefetch` of their
+    /// nodes.
+    [[nodiscard]] rows::key_marks prefetch(std::span<const bytes_view> frames) const;
+
     /// Continues with requests that were held back because enough replies waited to be sent
     /// (`client_output::has_more`): those replies are on their way.
     void go_on(connection_id with, instant now);

@@ -4,6 +4,7 @@
 #include "server/core/zookeeper/service/service.hpp"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 namespace conclave::zookeeper {
@@ -23,6 +24,17 @@ bool service::wants_frame(connection_id from, bytes_view frame) const {
                delayed_places_.at(from)->size < settings_.limits.waiting_content_max;
     }
     return can_take(*sender, frame);
+}
+
+rows::key_marks service::prefetch(std::span<const bytes_view> frames) const {
+    std::array<bytes_view, rows::prefetch_count_max> paths;
+    for (std::size_t index = 0; index < frames.size(); ++index) {
+        request_header header;
+        jute::reader in{frames[index]};
+        in(header);
+        paths.at(index) = path_of_request(header.type, in.rest());
+    }
+    return nodes().prefetch({paths.data(), frames.size()});
 }
 
 bool service::can_take(const connection& from, bytes_view frame) const {

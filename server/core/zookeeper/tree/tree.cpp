@@ -25,6 +25,18 @@ std::optional<node_view> tree::find(bytes_view path) const {
     return found ? std::optional{found->node} : std::nullopt;
 }
 
+rows::key_marks tree::prefetch(std::span<const bytes_view> paths) const {
+    constexpr std::size_t path_size_max = 4096; // no step is counted for its hash
+    std::array<std::optional<node_key>, rows::prefetch_count_max> made;
+    std::array<bytes_view, rows::prefetch_count_max> keys;
+    for (std::size_t index = 0; index < paths.size(); ++index) {
+        if (!paths[index].empty() && paths[index].size() <= path_size_max) {
+            keys.at(index) = made.at(index).emplace(hash_seed_, paths[index]).view();
+        }
+    }
+    return rows_.prefetch(rows::table::node, {keys.data(), paths.size()});
+}
+
 void tree::for_each_child(bytes_view path, function_ref<bool(bytes_view name)> visit) const {
     if (path.empty()) {
         path = "/";

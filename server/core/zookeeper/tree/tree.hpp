@@ -112,6 +112,13 @@ public:
     /// ZooKeeper's reads.
     [[nodiscard]] std::optional<node_view> find(bytes_view path) const;
 
+    /// See `rows::table_reader`. Empty paths are ignored.
+    [[nodiscard]] rows::key_marks prefetch(std::span<const bytes_view> paths) const;
+
+    [[nodiscard]] bool wants_prefetch(std::size_t path_count) const {
+        return rows_.wants_prefetch(rows::table::node, path_count);
+    }
+
     /// Names in ascending order (long names that begin alike: in some order), until the visitor
     /// returns false.
     void for_each_child(bytes_view path, function_ref<bool(bytes_view name)> visit) const;

@@ -79,6 +79,7 @@ process_facts read_process_facts() {
     facts.memory_free = read_kibibytes("/proc/meminfo", "MemAvailable:");
     facts.memory_total = read_kibibytes("/proc/meminfo", "MemTotal:");
     facts.memory_resident = read_kibibytes("/proc/self/status", "VmRSS:");
+    facts.memory_heap = read_kibibytes("/proc/self/status", "RssAnon:");
     facts.open_descriptor_count = count_descriptors();
     rusage used{};
     if (::getrusage(RUSAGE_SELF, &used) == 0) {

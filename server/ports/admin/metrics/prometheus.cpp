@@ -354,6 +354,11 @@ void add_process(prometheus::exposition& out, const process_facts& process) {
     out.gauge(
         "process_resident_memory_bytes", "Resident memory of the server", process.memory_resident
     );
+    out.gauge(
+        "conclave_heap_bytes",
+        "Resident memory of the server without mapped files, which the kernel can take back",
+        process.memory_heap
+    );
     out.gauge("process_open_fds", "Open file descriptors", process.open_descriptor_count);
     out.gauge(
         "process_max_fds",

@@ -76,8 +76,9 @@ public:
     /// The core's notes about this connection, which it alone may look at.
     struct core_notes {
         zookeeper::connection_id id;
-        bytes held;              ///< frames that the replica does not want yet
-        bool is_closing = false; ///< it was told to close, or is gone
+        bytes held;                    ///< frames that the replica does not want yet
+        bool is_closing = false;       ///< it was told to close, or is gone
+        bool has_awaited_rows = false; ///< for the first of the held frames
     };
 
     core_notes& notes_of_core() { return notes_of_core_; }

@@ -150,6 +150,17 @@ event_record event_table::read_head(const change_place& at) const {
     return decode_event(at, found->value, false, !found->is_buffered);
 }
 
+rows::key_marks event_table::prefetch(std::span<const change_place> places) const {
+    std::array<std::optional<place_key>, rows::prefetch_count_max> made;
+    std::array<bytes_view, rows::prefetch_count_max> keys;
+    for (std::size_t index = 0; index < places.size(); ++index) {
+        if (places[index].exists()) {
+            keys.at(index) = made.at(index).emplace(places[index]).view();
+        }
+    }
+    return rows_.prefetch(table::kv_event, {keys.data(), places.size()});
+}
+
 bool event_table::contains(const change_place& at) const {
     return rows_.get(table::kv_event, place_key{at}.view()).has_value();
 }

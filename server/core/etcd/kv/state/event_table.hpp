@@ -43,6 +43,9 @@ public:
     /// Reads a change without its value, which may be large and on disk.
     [[nodiscard]] event_record read_head(const change_place& at) const;
 
+    /// See `rows::table_reader`. Places that do not exist are ignored.
+    [[nodiscard]] rows::key_marks prefetch(std::span<const change_place> places) const;
+
     [[nodiscard]] bool contains(const change_place& at) const;
 
     using visitor = function_ref<bool(const change_place& at, const event_record& what)>;

@@ -2,6 +2,8 @@
 
 #include "server/core/rows/corrupt_state.hpp"
 
+#include <array>
+
 namespace conclave::kv {
 
 namespace {
@@ -32,6 +34,14 @@ std::optional<key_row> key_table::find(bytes_view key) const {
     }
     const auto found = rows_.find(table::kv_key, key);
     return found ? std::optional{open_row(key, found->value, !found->is_buffered)} : std::nullopt;
+}
+
+rows::key_marks key_table::prefetch(std::span<const bytes_view> keys) const {
+    std::array<bytes_view, rows::prefetch_count_max> row_keys;
+    for (std::size_t index = 0; index < keys.size(); ++index) {
+        row_keys.at(index) = keys[index].substr(0, long_key_size);
+    }
+    return rows_.prefetch(table::kv_key, {row_keys.data(), keys.size()});
 }
 
 void key_table::insert(bytes_view key, const key_record& record) {

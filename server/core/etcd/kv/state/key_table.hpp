@@ -36,6 +36,9 @@ public:
 
     [[nodiscard]] std::optional<key_row> find(bytes_view key) const;
 
+    /// See `rows::table_reader`.
+    [[nodiscard]] rows::key_marks prefetch(std::span<const bytes_view> keys) const;
+
     /// Writes a key that `find` has not found.
     void insert(bytes_view key, const key_record& record);
 

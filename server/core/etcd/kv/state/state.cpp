@@ -59,6 +59,16 @@ std::int64_t state::compacted() const {
     return std::max<std::int64_t>(content_->finished().compacted, 0);
 }
 
+rows::key_marks state::prefetch(std::span<const bytes_view> keys, bool with_values) const {
+    return content_->keys().prefetch(keys, with_values);
+}
+
+bool state::wants_prefetch(std::size_t key_count) const {
+    const rows::write_buffer& tables = content_->tables();
+    return tables.wants_prefetch(rows::table::kv_key, key_count) ||
+           tables.wants_prefetch(rows::table::kv_event, key_count);
+}
+
 std::int64_t state::key_count() const {
     return content_->finished().key_count;
 }

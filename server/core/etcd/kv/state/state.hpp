@@ -104,6 +104,15 @@ public:
     /// Equal on all servers that have finished the same orders; zero if it is not active.
     [[nodiscard]] rows::digest digest() const;
 
+    /// See `rows::table_reader`. With `with_values`, it includes the newest values of the keys.
+    [[nodiscard]] rows::key_marks
+    prefetch(std::span<const bytes_view> keys, bool with_values) const;
+
+    [[nodiscard]] bool wants_prefetch(std::size_t key_count) const;
+
+    /// True if it pays to gather reads for a `prefetch`.
+    [[nodiscard]] bool is_large() const { return wants_prefetch(2); }
+
     // ---- leases ----
 
     [[nodiscard]] std::optional<granted_lease> find_lease(lease_id which) const;

@@ -3,6 +3,8 @@
 #include "server/core/etcd/kv/state/steps.hpp"
 #include "server/core/rows/corrupt_state.hpp"
 
+#include <array>
+
 namespace conclave::kv {
 
 namespace {
@@ -64,6 +66,24 @@ void versions::read_value(key_version& of) const {
         of.found.value = events_.read(of.at).value;
         of.has_value = true;
     }
+}
+
+rows::key_marks versions::prefetch(std::span<const bytes_view> keys, bool with_values) const {
+    const rows::key_marks on_disk = keys_.prefetch(keys);
+    if (!with_values) {
+        return on_disk;
+    }
+    std::array<change_place, rows::prefetch_count_max> places{};
+    for (std::size_t index = 0; index < keys.size(); ++index) {
+        // A long key shares its row, which takes long to read.
+        const bool is_cheap = !on_disk[index] && keys[index].size() < key_table::long_key_size;
+        if (const std::optional<key_row> row = is_cheap ? keys_.find(keys[index]) : std::nullopt) {
+            const key_record record = row->record();
+            places.at(index) =
+                record.value || record.is_deleted ? change_place{} : record.changes.newest;
+        }
+    }
+    return on_disk | events_.prefetch({places.data(), keys.size()});
 }
 
 bool versions::walk(const key_range& range, bytes& next, std::size_t& steps, visitor visit) const {

@@ -36,6 +36,10 @@ public:
 
     void read_value(key_version& of) const;
 
+    /// See `state::prefetch`.
+    [[nodiscard]] rows::key_marks
+    prefetch(std::span<const bytes_view> keys, bool with_values) const;
+
     using visitor = function_ref<bool(bytes_view key, const key_row& row)>;
 
     /// Visits the keys of a range in ascending order, deleted ones included, until the visitor

@@ -1,0 +1,163 @@
+#include "server/disk/store/page_search.hpp"
+
+#include <algorithm>
+#include <cstring>
+
+namespace conclave::store {
+
+namespace {
+
+using stage = page_search::stage;
+
+// Version 1 of LMDB's file, with 64-bit page numbers. A page is its header and the offsets of its
+// nodes; a node is its header, its key and its value.
+constexpr std::size_t page_header_size = 16;
+constexpr std::size_t page_flags_at = 10;
+constexpr std::size_t offsets_end_at = 12;
+constexpr std::uint16_t branch_flag = 1;
+constexpr std::size_t node_header_size = 8;
+constexpr std::size_t node_flags_at = 4;
+constexpr std::size_t key_size_at = 6;
+constexpr std::uint16_t overflow_flag = 1;
+
+constexpr std::uint8_t tree_depth_max = 32;
+constexpr std::size_t cache_line_size = 64;
+
+/// @return 0 beyond the end
+template <class Number>
+Number number_in(bytes_view from, std::size_t offset) {
+    Number number = 0;
+    if (offset + sizeof number <= from.size()) {
+        std::memcpy(&number, from.data() + offset, sizeof number);
+    }
+    return number;
+}
+
+bytes_view part_of(bytes_view whole, std::size_t offset, std::size_t size = bytes_view::npos) {
+    return whole.substr(std::min(offset, whole.size()), size);
+}
+
+void prefetch_start_of(bytes_view memory, std::size_t line_count) {
+    const std::size_t size = std::min(memory.size(), line_count * cache_line_size);
+    for (std::size_t offset = 0; offset < size; offset += cache_line_size) {
+        __builtin_prefetch(memory.data() + offset);
+    }
+}
+
+/// Each step reads memory that the step before has prefetched, and prefetches that of the next.
+class search_steps {
+public:
+    search_steps(const mapped_pages& in, residence_check is_resident)
+        : in_(in), is_resident_(is_resident) {}
+
+    void approach(page_search& of, std::uint64_t page) const {
+        of.page = page;
+        if (page >= in_.page_count || ++of.depth > tree_depth_max) {
+            of.is = stage::missing;
+        } else if (!is_resident_(page * in_.page_size, in_.page_size)) {
+            of.is = stage::not_in_memory;
+        } else {
+            of.is = stage::entering;
+            prefetch_start_of(page_of(of), 4);
+        }
+    }
+
+    void take(page_search& of) const {
+        const bytes_view page = page_of(of);
+        const bool is_branch = (number_in<std::uint16_t>(page, page_flags_at) & branch_flag) != 0;
+        if (of.is == stage::entering) {
+            const std::size_t end = number_in<std::uint16_t>(page, offsets_end_at);
+            of.is = stage::comparing;
+            of.low = is_branch ? 1 : 0; // the first node of a branch has no key
+            of.high = static_cast<std::uint16_t>((end - std::min(end, page_header_size)) / 2);
+        } else {
+            const bytes_view node = node_of(page, middle_of(of));
+            const bytes_view key =
+                part_of(node, node_header_size, number_in<std::uint16_t>(node, key_size_at));
+            const int order = of.key.compare(key);
+            if (order == 0 && !is_branch) {
+                return arrive(of, node, key.size());
+            }
+            const std::uint16_t middle = middle_of(of);
+            of.high = order < 0 ? middle : of.high;
+            of.low = order < 0 ? of.low : static_cast<std::uint16_t>(middle + 1);
+        }
+        if (of.low < of.high) {
+            prefetch_start_of(node_of(page, middle_of(of)), 2);
+        } else if (is_branch) {
+            constexpr std::uint64_t page_number_mask = (std::uint64_t{1} << 48U) - 1;
+            approach(
+                of, number_in<std::uint64_t>(node_of(page, of.low - 1U), 0) & page_number_mask
+            );
+        } else {
+            of.is = stage::missing;
+        }
+    }
+
+private:
+    static std::uint16_t middle_of(const page_search& of) {
+        return static_cast<std::uint16_t>((of.low + of.high - 1) / 2); // as LMDB chooses it
+    }
+
+    static bytes_view node_of(bytes_view page, std::size_t index) {
+        return part_of(page, number_in<std::uint16_t>(page, page_header_size + 2 * index));
+    }
+
+    [[nodiscard]] bytes_view page_of(const page_search& of) const {
+        return {in_.begin + of.page * in_.page_size, in_.page_size};
+    }
+
+    void arrive(page_search& of, bytes_view node, std::size_t key_size) const {
+        const std::size_t size = number_in<std::uint32_t>(node, 0);
+        of.value = part_of(node, node_header_size + key_size);
+        if ((number_in<std::uint16_t>(node, node_flags_at) & overflow_flag) != 0) {
+            const std::uint64_t first = number_in<std::uint64_t>(of.value, 0);
+            if (first >= in_.page_count) {
+                of.is = stage::missing;
+                return;
+            }
+            const bytes_view file{in_.begin, in_.page_count * in_.page_size};
+            of.value = part_of(file, first * in_.page_size + page_header_size, size);
+            if (!is_resident_(first * in_.page_size, page_header_size + of.value.size())) {
+                of.is = stage::not_in_memory;
+                return;
+            }
+        }
+        of.value = of.value.substr(0, size);
+        of.is = stage::found;
+        prefetch_start_of(of.value, 4);
+    }
+
+    const mapped_pages& in_;
+    residence_check is_resident_;
+};
+
+} // namespace
+
+void search_pages(
+    const mapped_pages& in, std::span<page_search> searches, residence_check is_resident
+) {
+    const search_steps steps{in, is_resident};
+    for (page_search& each : searches) {
+        steps.approach(each, each.page);
+    }
+    for (bool has_moved = true; has_moved;) {
+        has_moved = false;
+        for (page_search& each : searches) {
+            if (each.is == stage::entering || each.is == stage::comparing) {
+                steps.take(each);
+                has_moved = true;
+            }
+        }
+    }
+}
+
+std::optional<std::uint64_t> root_in(bytes_view database_record) {
+    constexpr std::size_t record_size = 48;
+    constexpr std::size_t root_at = 40;
+    return database_record.size() == record_size
+               ? std::optional{number_in<std::uint64_t>(database_record, root_at)}
+               : std::nullopt;
+}
+
+} // namespace conclave::store

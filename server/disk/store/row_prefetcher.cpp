@@ -1,0 +1,189 @@
+#include "server/disk/store/row_prefetcher.hpp"
+
+#include "server/disk/store/page_use.hpp"
+
+#include <algorithm>
+#include <sys/mman.h>
+#include <sys/resource.h>
+#include <unistd.h>
+#include <utility>
+
+namespace conclave::store {
+
+namespace {
+
+constexpr std::size_t keys_per_check = 32;
+constexpr std::size_t known_page_count = std::size_t{1} << 16U;
+constexpr std::chrono::seconds trust_in_page{1};
+
+// Caution begins with 4 waits within 0.1 s, and ends after a second with fewer than 20 misses.
+constexpr long waits_for_caution = 4;
+constexpr std::chrono::milliseconds period_of_waits{100};
+constexpr long misses_for_caution = 20;
+constexpr std::chrono::seconds period_of_misses{1};
+
+/// While the file fits into memory, its pages are fetched in pieces of this size.
+constexpr std::uint64_t fetched_window_size = std::uint64_t{64} << 10U;
+
+long major_faults_of_thread() {
+    rusage used{};
+    return ::getrusage(RUSAGE_THREAD, &used) == 0 ? used.ru_majflt : 0;
+}
+
+} // namespace
+
+void row_prefetcher::use(page_fetcher* fetcher) {
+    fetcher_ = fetcher;
+    fault_count_ = major_faults_of_thread();
+    file_.reset();
+}
+
+void row_prefetcher::observe(const environment& in, MDB_txn* txn, const run_set* runs) {
+    constexpr MDB_dbi main_database = 1;
+    pages_ = {in.map_begin(), in.page_size(), in.used_size() / in.page_size()};
+    mdb_env_get_fd(in.handle(), &descriptor_);
+    reads_ahead_ = in.reads_ahead();
+    runs_ = runs;
+    for (const rows::table each : all_tables) {
+        MDB_val table_name = value_of(rows::name(each));
+        MDB_val record{};
+        const int code = guarded([&] { return mdb_get(txn, main_database, &table_name, &record); });
+        const auto root = code == MDB_SUCCESS ? root_in(view_of(record)) : std::nullopt;
+        tables_.at(static_cast<std::size_t>(each)) = {
+            root.value_or(pages_.page_count),
+            root && pages_.begin != nullptr && table_page_size(in, txn, each) >= table_size_min_};
+    }
+}
+
+void row_prefetcher::forget_file() {
+    file_.reset();
+    tables_ = {};
+}
+
+bool row_prefetcher::is_worthwhile(rows::table in, std::size_t key_count) {
+    if (!is_large(in)) {
+        return false;
+    }
+    if (!is_cautious() && fetcher_ != nullptr &&
+        (unchecked_count_ += key_count) >= keys_per_check) {
+        look_for_waits();
+    }
+    return key_count > 1 || is_cautious();
+}
+
+void row_prefetcher::look_for_waits() {
+    unchecked_count_ = 0;
+    const long count = major_faults_of_thread();
+    const long added = count - std::exchange(fault_count_, count);
+    if (added == 0) {
+        return;
+    }
+    now_ = clock::now();
+    if (now_ > period_end_) {
+        period_end_ = now_ + period_of_waits;
+        miss_count_ = 0;
+    }
+    if ((miss_count_ += added) >= waits_for_caution) {
+        file_ = page_fetcher::share(descriptor_);
+        period_end_ = now_ + period_of_misses;
+        known_.assign(known_page_count, {});
+    }
+}
+
+void row_prefetcher::review_caution() {
+    now_ = clock::now();
+    if (now_ <= period_end_) {
+        return;
+    }
+    if (std::exchange(miss_count_, 0) >= misses_for_caution) {
+        period_end_ = now_ + period_of_misses;
+    } else {
+        use(fetcher_);
+        known_ = std::vector<known_page>{};
+    }
+}
+
+rows::key_marks row_prefetcher::prefetch(rows::table in, std::span<const bytes_view> keys) {
+    if (!is_large(in)) {
+        return {};
+    }
+    if (is_cautious()) {
+        review_caution();
+    }
+    const bool has_runs = runs_ != nullptr && may_be_in_runs(in);
+    std::array<std::uint32_t, rows::prefetch_count_max> hashes{};
+    for (std::size_t index = 0; has_runs && index < keys.size(); ++index) {
+        runs_->index.prefetch(hashes.at(index) = runs_->hash_of(in, keys[index]));
+    }
+    std::array<page_search, rows::prefetch_count_max> searches;
+    std::array<bytes, rows::prefetch_count_max> block_keys;
+    std::array<std::optional<run_place>, rows::prefetch_count_max> places;
+    for (std::size_t index = 0; index < keys.size(); ++index) {
+        page_search& next = searches.at(index);
+        next.key = keys[index];
+        next.page =
+            next.key.empty() ? pages_.page_count : tables_.at(static_cast<std::size_t>(in)).root;
+        if (has_runs && !next.key.empty() &&
+            (places.at(index) = runs_->find_place(hashes.at(index)))) {
+            next.key = block_keys.at(index) = key_of_block(places.at(index)->block);
+            next.page = tables_.at(static_cast<std::size_t>(rows::table::meta)).root;
+        }
+    }
+    search_pages(
+        pages_,
+        {searches.data(), keys.size()},
+        [this](std::uint64_t offset, std::size_t size) {
+            return !is_cautious() || is_resident(offset, size);
+        }
+    );
+    rows::key_marks on_disk;
+    for (std::size_t index = 0; index < keys.size(); ++index) {
+        const page_search& ended = searches.at(index);
+        on_disk[index] = ended.is == page_search::stage::not_in_memory;
+        if (const auto& place = places.at(index); place && ended.is == page_search::stage::found) {
+            run_block{ended.value}.prefetch(place->entry);
+        }
+    }
+    return on_disk;
+}
+
+bool row_prefetcher::is_resident(std::uint64_t offset, std::size_t size) {
+    known_page& known = known_[offset / pages_.page_size % known_.size()];
+    if (known.offset == offset && known.request != 0) {
+        if (!fetcher_->has_ended(known.request)) {
+            return false;
+        }
+        // Without asking again: a page that cannot be read or kept must not delay a request for
+        // ever.
+        known = {offset, 0, now_ + trust_in_page};
+    }
+    if (known.offset == offset && now_ < known.trusted) {
+        return true;
+    }
+    if (is_in_page_cache(offset, size)) {
+        known = {offset, 0, now_ + trust_in_page};
+        return true;
+    }
+    ++miss_count_;
+    const std::uint64_t begin = reads_ahead_ ? offset - offset % fetched_window_size : offset;
+    const std::uint64_t end =
+        std::max(offset + size, reads_ahead_ ? begin + fetched_window_size : 0);
+    // If the fetcher is full, the end of its other requests makes the caller ask again.
+    known = {offset, fetcher_->request(file_, begin, end - begin).value_or(0), {}};
+    return false;
+}
+
+/// Of a large value, it looks at the first and the last page.
+bool row_prefetcher::is_in_page_cache(std::uint64_t offset, std::size_t size) const {
+    static const auto system_page_size = static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
+    const auto has_page = [this](std::uint64_t number) {
+        unsigned char state = 0;
+        char* const page = const_cast<char*>(pages_.begin) + number * system_page_size;
+        return ::mincore(page, 1, &state) != 0 || (state & 1U) != 0;
+    };
+    const std::uint64_t first = offset / system_page_size;
+    const std::uint64_t last = (offset + size - 1) / system_page_size;
+    return has_page(first) && (last == first || has_page(last));
+}
+
+} // namespace conclave::store

@@ -1,0 +1,81 @@
+/// Implements `table_reader::prefetch` for the checkpoint. Private to server/disk/store.
+#pragma once
+
+#include "server/core/rows/tables.hpp"
+#include "server/disk/store/environment.hpp"
+#include "server/disk/store/page_fetcher.hpp"
+#include "server/disk/store/page_search.hpp"
+#include "server/disk/store/run_set.hpp"
+
+#include <array>
+#include <chrono>
+#include <vector>
+
+namespace conclave::store {
+
+/// Asking the kernel whether a page is in memory costs as much as a read. So it assumes that all
+/// pages are, until this thread has had to wait for several in a short time. Then it is cautious:
+/// it asks, and has missing pages fetched, until few are missing again.
+///
+/// Owner: the reader; on its thread only.
+class row_prefetcher {
+public:
+    /// Tables below `table_size_min` bytes are left to the caches.
+    explicit row_prefetcher(std::uint64_t table_size_min) : table_size_min_(table_size_min) {}
+
+    /// Without a fetcher, no row is ever reported as being on disk. It must outlive its use here.
+    void use(page_fetcher* fetcher);
+
+    /// To be called with each new transaction. `runs` must live as long as that.
+    void observe(const environment& in, MDB_txn* txn, const run_set* runs);
+
+    /// To be called before the environment is closed or left.
+    void forget_file();
+
+    [[nodiscard]] bool is_large(rows::table which) const {
+        return tables_.at(static_cast<std::size_t>(which)).is_large;
+    }
+
+    [[nodiscard]] bool is_cautious() const { return file_ != nullptr; }
+
+    [[nodiscard]] bool is_worthwhile(rows::table in, std::size_t key_count);
+    [[nodiscard]] rows::key_marks prefetch(rows::table in, std::span<const bytes_view> keys);
+
+private:
+    using clock = std::chrono::steady_clock;
+
+    /// What is known about a page.
+    struct known_page {
+        std::uint64_t offset = 0;
+        std::uint64_t request = 0;   ///< of the fetcher, until it has ended; otherwise 0
+        clock::time_point trusted{}; ///< until then it counts as being in memory
+    };
+
+    struct known_table {
+        std::uint64_t root = 0;
+        bool is_large = false;
+    };
+
+    void look_for_waits();
+    void review_caution();
+    [[nodiscard]] bool is_resident(std::uint64_t offset, std::size_t size);
+    [[nodiscard]] bool is_in_page_cache(std::uint64_t offset, std::size_t size) const;
+
+    std::uint64_t table_size_min_;
+    page_fetcher* fetcher_ = nullptr;
+    mapped_pages pages_;
+    int descriptor_ = -1;
+    bool reads_ahead_ = false;
+    const run_set* runs_ = nullptr;
+    std::array<known_table, rows::table_count> tables_{};
+
+    std::size_t unchecked_count_ = 0; ///< keys since `look_for_waits`
+    long fault_count_ = 0;            ///< major faults of this thread at that time
+    clock::time_point now_;           ///< of the running `prefetch`
+    clock::time_point period_end_;
+    long miss_count_ = 0;            ///< in that period
+    page_fetcher::shared_file file_; ///< null while it assumes that all pages are in memory
+    std::vector<known_page> known_;  ///< by page number, modulo its size
+};
+
+} // namespace conclave::store

@@ -1,0 +1,140 @@
+#include "server/disk/store/environment.hpp"
+#include "server/disk/store/memory_limit.hpp"
+#include "server/disk/store/page_fetcher.hpp"
+#include "server/disk/store/page_search.hpp"
+#include "test/unit/store/store_fixture.hpp"
+
+#include <fcntl.h>
+#include <future>
+#include <random>
+#include <unistd.h>
+
+namespace conclave::store::testing::prefetch_test {
+
+namespace fs = std::filesystem;
+using stage = page_search::stage;
+
+namespace {
+
+/// The file of a store with three levels of pages and some values of several pages, in memory.
+class file_with_rows {
+public:
+    file_with_rows() {
+        rows.merge(many_rows(table::node, 6000, 200));
+        const temporary_directory here;
+        must_commit(*must_open(settings_in(here.path() / "checkpoint")), rows);
+        content = file_octets(here.path() / "checkpoint" / "data.mdb");
+        const auto opened = environment::open(here.path() / "checkpoint", std::size_t{1} << 30U);
+        const auto reading = (*opened)->begin_read();
+        MDB_val table_name = value_of("node");
+        MDB_val record{};
+        REQUIRE(mdb_get(reading->get(), 1, &table_name, &record) == MDB_SUCCESS);
+        root_ = root_in(view_of(record)).value();
+        page_size_ = (*opened)->page_size();
+    }
+
+    [[nodiscard]] std::vector<page_search> search_all(residence_check is_resident) const {
+        std::vector<page_search> searches{{"a missing key", root_}};
+        for (const auto& [key, value] : rows) {
+            searches.push_back({key.second, root_});
+        }
+        search_pages(
+            {content.data(), page_size_, content.size() / page_size_}, searches, is_resident
+        );
+        return searches;
+    }
+
+    row_changes rows = many_rows(table::node, 20, 10'000);
+    bytes content;
+
+private:
+    std::uint64_t root_ = 0;
+    std::size_t page_size_ = 0;
+};
+
+constexpr auto always = [](std::uint64_t /*offset*/, std::size_t /*size*/) {
+    return true;
+};
+
+} // namespace
+
+TEST_CASE("page search: it finds what LMDB has stored", "[store][prefetch]") {
+    const file_with_rows file;
+    const std::vector<page_search> ended = file.search_all(always);
+    CHECK(ended.front().is == stage::missing);
+    CHECK(std::all_of(ended.begin() + 1, ended.end(), [&](const page_search& each) {
+        return each.is == stage::found &&
+               each.value == file.rows.at({table::node, bytes{each.key}});
+    }));
+}
+
+TEST_CASE("page search: it stops before a page that is not in memory", "[store][prefetch]") {
+    const file_with_rows file;
+    const std::vector<page_search> ended =
+        file.search_all([](std::uint64_t /*offset*/, std::size_t size) {
+            return size < 10'000 || size % 4096 == 0;
+        });
+    CHECK(std::ranges::count(ended, stage::not_in_memory, &page_search::is) == 20);
+    const auto without_pages = file.search_all([](std::uint64_t, std::size_t) { return false; });
+    CHECK(std::ranges::count(without_pages, stage::not_in_memory, &page_search::is) == 6001);
+}
+
+TEST_CASE("page search: it ends within the file, whatever that contains", "[store][prefetch]") {
+    file_with_rows file;
+    std::mt19937 random{1};
+    for (int round = 0; round < 10; ++round) {
+        for (int count = 0; count < 5000; ++count) {
+            file.content[random() % file.content.size()] = static_cast<char>(random());
+        }
+        const auto is_inside = [&](std::uint64_t offset, std::size_t size) {
+            return offset + size <= file.content.size();
+        };
+        CHECK(
+            std::ranges::count(
+                file.search_all(is_inside), stage::not_in_memory, &page_search::is
+            ) == 0
+        );
+    }
+}
+
+TEST_CASE(
+    "page fetcher: each request ends and is reported, also beyond the file", "[store][prefetch]"
+) {
+    const temporary_directory here;
+    write_file(here.path() / "file", bytes(1'000'000, 'x'));
+    const int descriptor = ::open((here.path() / "file").c_str(), O_RDONLY | O_CLOEXEC);
+    const page_fetcher::shared_file file = page_fetcher::share(descriptor);
+    ::close(descriptor);
+    constexpr std::uint64_t count = 300;
+    std::promise<void> has_finished;
+    page_fetcher fetcher{[&] {
+        if (fetcher.has_ended(count)) {
+            has_finished.set_value();
+        }
+    }};
+    for (std::uint64_t number = 1; number <= count; ++number) {
+        REQUIRE_FALSE(fetcher.has_ended(number));
+        REQUIRE(fetcher.request(file, number * 4096, 100'000) == number);
+    }
+    CHECK(
+        has_finished.get_future().wait_for(std::chrono::seconds{60}) == std::future_status::ready
+    );
+}
+
+TEST_CASE("memory limit: the lowest one of the control groups counts", "[store]") {
+    const temporary_directory root;
+    const auto write = [&](const fs::path& file, bytes_view text) {
+        fs::create_directories((root.path() / file).parent_path());
+        write_file(root.path() / file, text);
+    };
+    const std::uint64_t of_machine = memory_limit(root.path());
+    write("proc/self/cgroup", "4:memory:/a\n3:cpu:/c\n0::/a/b\n");
+    write("sys/fs/cgroup/a/b/memory.max", "max\n");
+    CHECK(memory_limit(root.path()) == of_machine);
+    write("sys/fs/cgroup/a/memory.max", "2000\n");
+    CHECK(memory_limit(root.path()) == 2000);
+    write("sys/fs/cgroup/memory/memory.limit_in_bytes", "1000\n");
+    CHECK(memory_limit(root.path()) == 1000);
+}
+
+} // namespace conclave::store::testing::prefetch_test
