@@ -546,6 +546,7 @@ private:
             if (!error) {
                 if (!std::exchange(has_started_, true)) {
                     log_ports(configured_, missing_ports_); // after the other lines of the start
+                    reuse_large_blocks();
                     release_code_pages();
                 }
                 const bool may_add_runs = !replica_.has_member_before(peer_version_of_runs);

@@ -11,7 +11,12 @@
 /// a checkpoint uses many pages, which nothing needs until the next one.
 extern "C" const char* const malloc_conf;
 const char* const malloc_conf =
-    "background_thread:true,max_background_threads:1,dirty_decay_ms:3000,muzzy_decay_ms:0";
+    "background_thread:true,max_background_threads:1,dirty_decay_ms:3000,muzzy_decay_ms:0,"
+    "oversize_threshold:268435456";
+
+/// Null in a build with another allocator.
+extern "C" [[gnu::weak]] int
+mallctl(const char* name, void* old_value, std::size_t* old_size, void* value, std::size_t size);
 
 namespace conclave {
 
@@ -35,6 +40,16 @@ int release_code_of(dl_phdr_info* object, std::size_t, void*) {
 }
 
 } // namespace
+
+/// jemalloc makes its first arena, that of the core thread, before it applies the setting.
+void reuse_large_blocks() {
+    std::size_t threshold = 0;
+    std::size_t size = sizeof threshold;
+    if (mallctl != nullptr &&
+        mallctl("opt.oversize_threshold", &threshold, &size, nullptr, 0) == 0) {
+        mallctl("arena.0.oversize_threshold", nullptr, nullptr, &threshold, size);
+    }
+}
 
 void release_code_pages() {
     ::dl_iterate_phdr(&release_code_of, nullptr);

@@ -1,4 +1,4 @@
-/// Keeps the memory of an idle server small.
+/// Keeps the memory of an idle server small, and that of a busy one at hand.
 #pragma once
 
 namespace conclave {
@@ -7,5 +7,9 @@ namespace conclave {
 /// from the page cache, each at the price of a minor fault. Of what a start runs through, an idle
 /// server needs little: some 4 MB less are resident after it.
 void release_code_pages();
+
+/// Makes the allocator keep a free block of up to 256 MiB for a few seconds, as it keeps small
+/// ones. Otherwise most of the time for a long list goes into the page faults of its answer.
+void reuse_large_blocks();
 
 } // namespace conclave
