@@ -131,7 +131,7 @@ public:
     /// The newest commit as tables, under the same conditions as `open_snapshot`.
     [[nodiscard]] result<std::unique_ptr<checkpoint_view>, store_error> open_view();
 
-    /// Unmaps resident pages if the reader may have caused more than `limit` octets of them.
+    /// Unmaps resident pages if the reader may have caused more than `limit` bytes of them.
     void trim_resident(std::size_t limit);
 
     /// An upper bound of the resident octets of the map that reading caused.

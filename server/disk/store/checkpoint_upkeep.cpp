@@ -25,6 +25,7 @@ constexpr std::size_t pages_per_merge = 8192;
 constexpr int merges_per_commit_max = 16;
 
 constexpr std::size_t copied_size_per_commit = 32 * mebibyte;
+constexpr std::uint64_t unreleased_size_max = 8 * mebibyte;
 constexpr std::uint64_t calm_heap_size_max = 32 * mebibyte;
 
 /// A run needs free space for itself, and for the pages that merging it changes.
@@ -65,6 +66,13 @@ result<void, store_error> checkpoint_upkeep::commit(const rows::change_set& chan
         next_shrinking_ = clock::now() + delay_after_failure;
     }
     const file_use use = store_.measure();
+    // One more commit lets the next checkpoint reuse these pages, instead of growing the file.
+    if (store_.occupied_size() > use.table_size + unreleased_size_max) {
+        if (auto released = store_.release_freed_pages();
+            !released && released.error().is_fatal()) {
+            return released;
+        }
+    }
     const bool will_merge = use.has_runs && wants_no_runs();
     if (calm_.load() >= calm_for_shrinking && use.heap_size > calm_heap_size_max && !will_merge) {
         store_.release_heap();

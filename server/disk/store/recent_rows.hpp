@@ -20,7 +20,7 @@ public:
 
     [[nodiscard]] std::optional<bytes_view> find(rows::table in, bytes_view key) const;
 
-    /// True if `find` would probably succeed. It reads nothing of the row, which may be on disk.
+    /// True if `find` would probably succeed. It does not read the row, which may be on disk.
     [[nodiscard]] bool may_have(rows::table in, bytes_view key) const;
 
     void clear();

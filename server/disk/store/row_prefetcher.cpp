@@ -153,8 +153,8 @@ bool row_prefetcher::is_resident(std::uint64_t offset, std::size_t size) {
         if (!fetcher_->has_ended(known.request)) {
             return false;
         }
-        // Without asking again: a page that cannot be read or kept must not delay a request for
-        // ever.
+        // Without asking again: a page that cannot be read or kept must not delay a request
+        // forever.
         known = {offset, 0, now_ + trust_in_page};
     }
     if (known.offset == offset && now_ < known.trusted) {

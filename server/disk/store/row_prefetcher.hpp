@@ -44,7 +44,7 @@ public:
 private:
     using clock = std::chrono::steady_clock;
 
-    /// What is known about a page.
+    /// The last answer of the kernel or the fetcher about a page.
     struct known_page {
         std::uint64_t offset = 0;
         std::uint64_t request = 0;   ///< of the fetcher, until it has ended; otherwise 0
