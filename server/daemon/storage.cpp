@@ -414,8 +414,8 @@ void storage::stop() {
         !store::merge_all_runs(*store_, final_merge_time_max)) {
         log(log_level::info,
             "the checkpoint keeps runs, which releases before 0.3.0 cannot read. To go back to "
-            "one, "
-            "start this server again, and leave it without writes until it logs `runs merged`");
+            "one, start this server again, and leave it without writes until it logs `runs merged`"
+        );
     }
 }
 

@@ -32,7 +32,7 @@ class Runs(harness.TestCase):
         self.server = self.node({"checkpointIntervalMs": 200, "4lw.commands.whitelist": "mntr"})
         self.server.start()
         client = self.session(self.server)
-        self.expected = {f"/n{number}": b"x" * 1200 for number in range(NODE_COUNT)}
+        self.expected = {f"/n{number:05}": b"x" * 1200 for number in range(NODE_COUNT)}
         paths = list(self.expected)
         for first in range(0, NODE_COUNT, 500):
             client.must("multi", ops=[("create", {"path": path, "data": b"x" * 1200}) for path in paths[first:first + 500]])

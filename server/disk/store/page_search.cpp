@@ -1,5 +1,7 @@
 #include "server/disk/store/page_search.hpp"
 
+#include "server/disk/store/prefetch_lines.hpp"
+
 #include <algorithm>
 #include <cstring>
 
@@ -21,7 +23,6 @@ constexpr std::size_t key_size_at = 6;
 constexpr std::uint16_t overflow_flag = 1;
 
 constexpr std::uint8_t tree_depth_max = 32;
-constexpr std::size_t cache_line_size = 64;
 
 /// @return 0 beyond the end
 template <class Number>
@@ -35,13 +36,6 @@ Number number_in(bytes_view from, std::size_t offset) {
 
 bytes_view part_of(bytes_view whole, std::size_t offset, std::size_t size = bytes_view::npos) {
     return whole.substr(std::min(offset, whole.size()), size);
-}
-
-void prefetch_start_of(bytes_view memory, std::size_t line_count) {
-    const std::size_t size = std::min(memory.size(), line_count * cache_line_size);
-    for (std::size_t offset = 0; offset < size; offset += cache_line_size) {
-        __builtin_prefetch(memory.data() + offset);
-    }
 }
 
 /// Each step reads memory that the step before has prefetched, and prefetches that of the next.
@@ -58,7 +52,7 @@ public:
             of.is = stage::not_in_memory;
         } else {
             of.is = stage::entering;
-            prefetch_start_of(page_of(of), 4);
+            prefetch_lines(page_of(of), 4);
         }
     }
 
@@ -83,7 +77,7 @@ public:
             of.low = order < 0 ? of.low : static_cast<std::uint16_t>(middle + 1);
         }
         if (of.low < of.high) {
-            prefetch_start_of(node_of(page, middle_of(of)), 2);
+            prefetch_lines(node_of(page, middle_of(of)), 2);
         } else if (is_branch) {
             constexpr std::uint64_t page_number_mask = (std::uint64_t{1} << 48U) - 1;
             approach(
@@ -125,7 +119,7 @@ private:
         }
         of.value = of.value.substr(0, size);
         of.is = stage::found;
-        prefetch_start_of(of.value, 4);
+        prefetch_lines(of.value, 4);
     }
 
     const mapped_pages& in_;

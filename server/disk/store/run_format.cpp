@@ -1,6 +1,7 @@
 #include "server/disk/store/run_format.hpp"
 
 #include "server/core/rows/checked_row.hpp"
+#include "server/disk/store/prefetch_lines.hpp"
 
 #include <conclave/checksum.hpp>
 #include <conclave/jute.hpp>
@@ -100,14 +101,10 @@ void run_block::verify_checksum() const {
 }
 
 void run_block::prefetch(std::size_t index) const {
-    constexpr std::size_t line_size = 64;
     const std::size_t begin =
         block_head_size + count_ * short_size +
         (index == 0 ? 0 : short_at(encoded_, block_head_size + (index - 1) * short_size));
-    for (std::size_t at = begin; at < std::min(encoded_.size(), begin + 4 * line_size);
-         at += line_size) {
-        __builtin_prefetch(encoded_.data() + at);
-    }
+    prefetch_lines(encoded_.substr(std::min(begin, encoded_.size())), 4);
 }
 
 run_entry run_block::at(std::size_t index) const {

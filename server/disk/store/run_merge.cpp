@@ -110,13 +110,14 @@ merge_outcome merge_runs(
 }
 
 std::shared_ptr<const run_set>
-runs_after(std::shared_ptr<const run_set> before, merge_outcome merged) {
+runs_after(const std::shared_ptr<const run_set>& before, merge_outcome merged) {
     if (merged.list.runs.empty()) {
         return nullptr;
     }
+    // Copying the pointer also orders this thread after its earlier owners.
     const bool is_shared = before.use_count() > 1;
     auto after = is_shared ? std::make_shared<run_set>(run_set{{}, {before->index, 0}})
-                           : std::const_pointer_cast<run_set>(std::move(before));
+                           : std::const_pointer_cast<run_set>(before);
     after->list = std::move(merged.list);
     constexpr std::size_t ahead = 8;
     for (std::size_t index = 0; index < merged.hashes.size(); ++index) {

@@ -25,6 +25,6 @@ struct merge_outcome {
 /// Returns the runs after the commit of `merged`; null if none is left. Takes the index of `before`
 /// if that has no other owner.
 [[nodiscard]] std::shared_ptr<const run_set>
-runs_after(std::shared_ptr<const run_set> before, merge_outcome merged);
+runs_after(const std::shared_ptr<const run_set>& before, merge_outcome merged);
 
 } // namespace conclave::store
