@@ -413,9 +413,9 @@ void storage::stop() {
     if (std::exchange(is_stop_orderly_, false) &&
         !store::merge_all_runs(*store_, final_merge_time_max)) {
         log(log_level::info,
-            "the checkpoint keeps runs, which releases before 0.3.0 cannot read. To go back to "
-            "one, start this server again, and leave it without writes until it logs `runs merged`"
-        );
+            "the checkpoint keeps runs for lack of time or of disk space. Releases before 0.3.0 "
+            "cannot read them: to go back to one, start this server again, and leave it without "
+            "writes until it logs `runs merged`");
     }
 }
 

@@ -60,8 +60,8 @@ private:
     std::atomic<bool> has_waste_ = false; ///< of space or of memory
 };
 
-/// Merges all runs, unless that takes longer than `patience`. No other thread may commit or use the
-/// reader. @return false if runs are left
+/// Merges all runs, unless the disk is nearly full or that takes longer than `patience`. No other
+/// thread may commit or use the reader. @return false if runs are left
 [[nodiscard]] bool merge_all_runs(checkpoint_store& store, std::chrono::milliseconds patience);
 
 } // namespace conclave::store

@@ -392,7 +392,10 @@ store_error environment::explain(const char* action, int code) const {
     case EDQUOT:
         return {store_errc::disk_full, sentence};
     case EIO:
-        return {has_no_room(directory_) ? store_errc::disk_full : store_errc::io, sentence};
+        if (has_no_room(directory_)) {
+            return {store_errc::disk_full, sentence + " (the disk is full)"};
+        }
+        return {store_errc::io, sentence};
     case MDB_CORRUPTED:
     case MDB_PAGE_NOTFOUND:
     case MDB_INVALID:
