@@ -105,6 +105,7 @@ TEST_CASE("kv order: its answer does not depend on the steps", "[kv][unfinished]
 TEST_CASE("kv order: keys that share a row take more steps than others", "[kv][unfinished]") {
     const std::size_t prefix_size = GENERATE(1U, 480U);
     std::vector<bytes> keys;
+    keys.reserve(20);
     txn_request puts;
     for (int number = 0; number < 20; ++number) {
         keys.push_back(bytes(prefix_size, 'k') + std::to_string(number));
