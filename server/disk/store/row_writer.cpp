@@ -24,13 +24,22 @@ void row_writer::write(rows::table in, bytes_view key, const rows::change_set::r
     if (table.position == nullptr) {
         code_ = guarded([&] { return open(in, table); });
     }
+    if (!table.taken_out.empty() && key >= table.taken_out.front().first) {
+        put_back(table);
+    }
     if (!has_failed()) {
         code_ = guarded([&] { return row ? put(table, key, *row) : erase(table, key); });
+    }
+    if (!has_failed() && row && in != rows::table::meta && key < table.last_key) {
+        code_ = guarded([&] { return take_out_following(table, key.size() + row->size()); });
     }
     trim();
 }
 
 int row_writer::commit() {
+    for (open_table& each : tables_) {
+        put_back(each);
+    }
     tables_ = {};
     if (!has_failed()) {
         code_ = guarded([&] { return mdb_txn_commit(txn_.release()); });
@@ -86,11 +95,52 @@ int row_writer::erase(const open_table& table, bytes_view key) {
     return mdb_cursor_del(table.position.get(), 0);
 }
 
-void row_writer::count_page(const char* at) {
+/// Looks at the next row once for each page of rows. If that is the same one as the last time, all
+/// of them were adjacent.
+int row_writer::take_out_following(open_table& table, std::size_t written_size) {
+    const std::size_t half_page_size = environment_.page_size() / 2;
+    if (!table.taken_out.empty() || written_size >= half_page_size ||
+        (table.unchecked_size += written_size) < environment_.page_size()) {
+        return MDB_SUCCESS;
+    }
+    table.unchecked_size = 0;
+    MDB_val key{};
+    MDB_val value{};
+    int code = mdb_cursor_get(table.position.get(), &key, &value, MDB_NEXT);
+    if (code == MDB_SUCCESS && view_of(key) != table.following_key) {
+        table.following_key = view_of(key);
+        return MDB_SUCCESS;
+    }
+    // Taking rows from the next page could make LMDB move new ones there.
+    while (code == MDB_SUCCESS && shares_page(view_of(key).data()) && value.mv_size < half_page_size
+    ) {
+        table.taken_out.emplace_back(view_of(key), view_of(value));
+        code = mdb_cursor_get(table.position.get(), &key, &value, MDB_NEXT);
+    }
+    code = code == MDB_NOTFOUND ? MDB_SUCCESS : code;
+    for (const auto& [taken_key, taken_value] : table.taken_out) {
+        code = code == MDB_SUCCESS ? erase(table, taken_key) : code;
+    }
+    return code;
+}
+
+void row_writer::put_back(open_table& table) {
+    for (const std::pair<bytes, bytes>& each : std::exchange(table.taken_out, {})) {
+        if (!has_failed()) {
+            code_ = guarded([&] { return put(table, each.first, each.second); });
+        }
+    }
+}
+
+/// True if `at` is probably in the page of the last row.
+bool row_writer::shares_page(const char* at) const {
     const auto address = reinterpret_cast<std::uintptr_t>(at);
-    const std::uintptr_t distance = std::max(address, last_) - std::min(address, last_);
-    page_count_ += distance >= environment_.page_size() ? 1 : 0;
-    last_ = address;
+    return std::max(address, last_) - std::min(address, last_) < environment_.page_size();
+}
+
+void row_writer::count_page(const char* at) {
+    page_count_ += shares_page(at) ? 0 : 1;
+    last_ = reinterpret_cast<std::uintptr_t>(at);
 }
 
 /// Each page that is changed was read through the map first, and a page fault maps a whole window.

@@ -7,10 +7,17 @@
 #include <array>
 #include <cstdint>
 #include <limits>
+#include <utility>
+#include <vector>
 
 namespace conclave::store {
 
 /// The first failure sticks, and later rows are ignored. Rows are fastest in ascending order.
+///
+/// LMDB splits a page in the middle unless the new row is its last. So new rows in ascending order,
+/// such as sequential nodes, leave half-empty pages as long as an older row follows them. This
+/// class takes those older rows out meanwhile. Until the commit, the transaction may therefore lack
+/// about a page of rows in each table but `meta`.
 class row_writer {
 public:
     /// Unmaps the file whenever writing may have mapped more than `resident_size_max` bytes of it.
@@ -40,12 +47,18 @@ public:
 private:
     struct open_table {
         cursor position;
-        bytes last_key; ///< no key of the table is higher
+        bytes last_key;                 ///< no key of the table is higher
+        std::size_t unchecked_size = 0; ///< bytes of rows since `following_key` was read
+        bytes following_key;            ///< of the row after the one that was written then
+        std::vector<std::pair<bytes, bytes>> taken_out; ///< adjacent rows, in ascending order
     };
 
     [[nodiscard]] int open(rows::table in, open_table& into) const;
     [[nodiscard]] int put(open_table& table, bytes_view key, bytes_view value);
     [[nodiscard]] int erase(const open_table& table, bytes_view key);
+    [[nodiscard]] int take_out_following(open_table& table, std::size_t written_size);
+    void put_back(open_table& table);
+    [[nodiscard]] bool shares_page(const char* at) const;
     void count_page(const char* at);
     void trim();
 
