@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <utility>
 
 namespace conclave::store {
 
@@ -113,7 +114,7 @@ checkpoint_reader::prefetch(rows::table in, std::span<const bytes_view> keys) co
         const bool is_known = !prefetcher_.is_cautious() && recent_.may_have(in, keys[index]);
         unknown.at(index) = is_known ? bytes_view{} : keys[index];
     }
-    return prefetcher_.prefetch(in, {unknown.data(), keys.size()});
+    return prefetcher_.prefetch(in, {unknown.data(), keys.size()}, recent_);
 }
 
 void checkpoint_reader::scan(
@@ -144,8 +145,12 @@ void checkpoint_reader::scan_from(
         return guarded([&] { return mdb_cursor_get(raw, &key, &value, where); });
     };
     code = move(first.empty() ? MDB_FIRST : MDB_SET_RANGE);
+    bool is_first = true;
     while (code == MDB_SUCCESS && view_of(key).starts_with(prefix)) {
         ++read_count_;
+        readahead_.on_row(
+            *environment_, transaction_.get(), in, view_of(key), std::exchange(is_first, false)
+        );
         touched_.touch(view_of(value).data(), value.mv_size);
         const std::optional<run_entry> newer = find_in_runs(in, view_of(key));
         const bytes_view newest = newer ? newer->value.value_or("") : view_of(value);

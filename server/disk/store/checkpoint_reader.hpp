@@ -7,6 +7,7 @@
 #include "server/disk/store/recent_rows.hpp"
 #include "server/disk/store/resident_windows.hpp"
 #include "server/disk/store/row_prefetcher.hpp"
+#include "server/disk/store/scan_readahead.hpp"
 
 namespace conclave::store {
 
@@ -74,7 +75,7 @@ public:
     /// The format of the rows that it returns.
     [[nodiscard]] std::int32_t row_format() const;
 
-    /// An upper bound of the resident octets that this reader caused.
+    /// An upper bound of the resident bytes that this reader caused, without prefetching.
     [[nodiscard]] std::size_t resident_size() const;
 
 private:
@@ -89,6 +90,7 @@ private:
     mutable row_prefetcher prefetcher_;
     transaction transaction_;
     mutable recent_rows recent_;
+    mutable scan_readahead readahead_;    ///< kept, because long scans come in parts
     std::shared_ptr<const run_set> runs_; ///< of that transaction; null: none
     mutable resident_windows touched_;
     mutable std::size_t read_count_ = 0; ///< since the last trim

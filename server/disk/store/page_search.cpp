@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <endian.h>
 
 namespace conclave::store {
 
@@ -17,6 +18,7 @@ constexpr std::size_t page_header_size = 16;
 constexpr std::size_t page_flags_at = 10;
 constexpr std::size_t offsets_end_at = 12;
 constexpr std::uint16_t branch_flag = 1;
+constexpr std::uint16_t leaf_flag = 2;
 constexpr std::size_t node_header_size = 8;
 constexpr std::size_t node_flags_at = 4;
 constexpr std::size_t key_size_at = 6;
@@ -35,7 +37,40 @@ Number number_in(bytes_view from, std::size_t offset) {
 }
 
 bytes_view part_of(bytes_view whole, std::size_t offset, std::size_t size = bytes_view::npos) {
-    return whole.substr(std::min(offset, whole.size()), size);
+    offset = std::min(offset, whole.size());
+    return {whole.data() + offset, std::min(size, whole.size() - offset)};
+}
+
+/// Like `compare`, without a call: most keys differ within a few words.
+int order_of(bytes_view left, bytes_view right) {
+    const std::size_t size = std::min(left.size(), right.size());
+    constexpr std::size_t word_size = sizeof(std::uint64_t);
+    if (size < word_size) {
+        return left.compare(right);
+    }
+    for (std::size_t next = 0; next < size; next += word_size) {
+        const std::size_t offset = std::min(next, size - word_size);
+        const std::uint64_t ours = be64toh(number_in<std::uint64_t>(left, offset));
+        const std::uint64_t theirs = be64toh(number_in<std::uint64_t>(right, offset));
+        if (ours != theirs) {
+            return ours < theirs ? -1 : 1;
+        }
+    }
+    return left.size() < right.size() ? -1 : static_cast<int>(left.size() > right.size());
+}
+
+std::uint16_t node_count_of(bytes_view page) {
+    const std::size_t end = number_in<std::uint16_t>(page, offsets_end_at);
+    return static_cast<std::uint16_t>((end - std::min(end, page_header_size)) / 2);
+}
+
+bytes_view node_of(bytes_view page, std::size_t index) {
+    return part_of(page, number_in<std::uint16_t>(page, page_header_size + 2 * index));
+}
+
+std::uint64_t child_of(bytes_view branch, std::size_t index) {
+    constexpr std::uint64_t page_number_mask = (std::uint64_t{1} << 48U) - 1;
+    return number_in<std::uint64_t>(node_of(branch, index), 0) & page_number_mask;
 }
 
 /// Each step reads memory that the step before has prefetched, and prefetches that of the next.
@@ -58,19 +93,23 @@ public:
 
     void take(page_search& of) const {
         const bytes_view page = page_of(of);
-        const bool is_branch = (number_in<std::uint16_t>(page, page_flags_at) & branch_flag) != 0;
+        const auto flags = number_in<std::uint16_t>(page, page_flags_at);
+        const bool is_branch = flags == branch_flag;
         if (of.is == stage::entering) {
-            const std::size_t end = number_in<std::uint16_t>(page, offsets_end_at);
+            if (!is_branch && flags != leaf_flag) {
+                of.is = stage::missing;
+                return;
+            }
             of.is = stage::comparing;
             of.low = is_branch ? 1 : 0; // the first node of a branch has no key
-            of.high = static_cast<std::uint16_t>((end - std::min(end, page_header_size)) / 2);
+            of.high = node_count_of(page);
         } else {
             const bytes_view node = node_of(page, middle_of(of));
             const bytes_view key =
                 part_of(node, node_header_size, number_in<std::uint16_t>(node, key_size_at));
-            const int order = of.key.compare(key);
+            const int order = order_of(of.key, key);
             if (order == 0 && !is_branch) {
-                return arrive(of, node, key.size());
+                return arrive(of, node, key);
             }
             const std::uint16_t middle = middle_of(of);
             of.high = order < 0 ? middle : of.high;
@@ -79,10 +118,7 @@ public:
         if (of.low < of.high) {
             prefetch_lines(node_of(page, middle_of(of)), 2);
         } else if (is_branch) {
-            constexpr std::uint64_t page_number_mask = (std::uint64_t{1} << 48U) - 1;
-            approach(
-                of, number_in<std::uint64_t>(node_of(page, of.low - 1U), 0) & page_number_mask
-            );
+            approach(of, child_of(page, of.low - 1U));
         } else {
             of.is = stage::missing;
         }
@@ -93,17 +129,14 @@ private:
         return static_cast<std::uint16_t>((of.low + of.high - 1) / 2); // as LMDB chooses it
     }
 
-    static bytes_view node_of(bytes_view page, std::size_t index) {
-        return part_of(page, number_in<std::uint16_t>(page, page_header_size + 2 * index));
-    }
-
     [[nodiscard]] bytes_view page_of(const page_search& of) const {
         return {in_.begin + of.page * in_.page_size, in_.page_size};
     }
 
-    void arrive(page_search& of, bytes_view node, std::size_t key_size) const {
+    void arrive(page_search& of, bytes_view node, bytes_view key) const {
         const std::size_t size = number_in<std::uint32_t>(node, 0);
-        of.value = part_of(node, node_header_size + key_size);
+        of.stored_key = key;
+        of.value = part_of(node, node_header_size + key.size());
         if ((number_in<std::uint16_t>(node, node_flags_at) & overflow_flag) != 0) {
             const std::uint64_t first = number_in<std::uint64_t>(of.value, 0);
             if (first >= in_.page_count) {
@@ -117,8 +150,8 @@ private:
                 return;
             }
         }
-        of.value = of.value.substr(0, size);
-        of.is = stage::found;
+        of.value = part_of(of.value, 0, size);
+        of.is = of.value.size() == size ? stage::found : stage::missing;
         prefetch_lines(of.value, 4);
     }
 
@@ -146,11 +179,47 @@ void search_pages(
     }
 }
 
-std::optional<std::uint64_t> root_in(bytes_view database_record) {
+std::vector<std::uint64_t>
+leaves_after(const mapped_pages& in, std::uint64_t root, bytes_view key) {
+    const auto always = [](std::uint64_t /*offset*/, std::size_t /*size*/) {
+        return true;
+    };
+    const search_steps steps{in, always};
+    page_search search{key};
+    std::uint64_t parent = in.page_count;
+    std::size_t first = 0;
+    steps.approach(search, root);
+    while (search.is == stage::entering || search.is == stage::comparing) {
+        const page_search before = search;
+        steps.take(search);
+        if (search.depth != before.depth) {
+            parent = before.page;
+            first = search.low;
+        }
+    }
+    std::vector<std::uint64_t> leaves;
+    if (search.is == stage::found && parent < in.page_count) {
+        const bytes_view branch{in.begin + parent * in.page_size, in.page_size};
+        for (std::size_t index = first; index < node_count_of(branch); ++index) {
+            leaves.push_back(child_of(branch, index));
+        }
+    }
+    return leaves;
+}
+
+mapped_pages pages_of(const environment& in) {
+    return {in.map_begin(), in.page_size(), in.used_size() / in.page_size()};
+}
+
+std::optional<std::uint64_t> root_of(MDB_txn* txn, rows::table table) {
+    constexpr MDB_dbi main_database = 1;
     constexpr std::size_t record_size = 48;
     constexpr std::size_t root_at = 40;
-    return database_record.size() == record_size
-               ? std::optional{number_in<std::uint64_t>(database_record, root_at)}
+    MDB_val table_name = value_of(rows::name(table));
+    MDB_val record{};
+    const int code = guarded([&] { return mdb_get(txn, main_database, &table_name, &record); });
+    return code == MDB_SUCCESS && record.mv_size == record_size
+               ? std::optional{number_in<std::uint64_t>(view_of(record), root_at)}
                : std::nullopt;
 }
 

@@ -1,12 +1,16 @@
 /// Searches LMDB's pages for several keys at once. Private to server/disk/store.
 #pragma once
 
+#include "server/core/rows/tables.hpp"
+#include "server/disk/store/environment.hpp"
+
 #include <conclave/function_ref.hpp>
 #include <conclave/types.hpp>
 
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <vector>
 
 namespace conclave::store {
 
@@ -16,6 +20,8 @@ struct mapped_pages {
     std::size_t page_size = 0;
     std::size_t page_count = 0;
 };
+
+[[nodiscard]] mapped_pages pages_of(const environment& in);
 
 /// One search, from the root of its table to its row.
 struct page_search {
@@ -27,7 +33,9 @@ struct page_search {
     std::uint16_t low = 0; ///< the nodes of the page that are left
     std::uint16_t high = 0;
     std::uint8_t depth = 0;
-    bytes_view value{}; ///< once it is found; only its first bytes are prefetched
+    // Once it is found. Only the first bytes of the value are prefetched.
+    bytes_view stored_key{};
+    bytes_view value{};
 };
 
 /// True if these bytes of the file can be read without waiting for the disk.
@@ -36,13 +44,17 @@ using residence_check = function_ref<bool(std::uint64_t offset, std::size_t size
 /// LMDB has no call for this. Its own search waits for memory about twenty times in a large table,
 /// one after the other; here all searches take each step together, so that these waits overlap.
 ///
-/// Only to bring memory closer: answers come from LMDB. So a page that is not as expected merely
-/// ends a search, and nothing outside of `in` is read.
+/// A found row is the one that LMDB returns. A page that is not as expected ends a search as
+/// `missing`, so only LMDB can say that a row does not exist. Nothing outside of `in` is read.
 void search_pages(
     const mapped_pages& in, std::span<page_search> searches, residence_check is_resident
 );
 
-/// Returns the root page in the record of a named database, as LMDB's main database has it.
-[[nodiscard]] std::optional<std::uint64_t> root_in(bytes_view database_record);
+/// Returns the leaves that follow that of `key` below the same branch page, in their order.
+[[nodiscard]] std::vector<std::uint64_t>
+leaves_after(const mapped_pages& in, std::uint64_t root, bytes_view key);
+
+/// Returns the root page of a table, as LMDB's main database has it.
+[[nodiscard]] std::optional<std::uint64_t> root_of(MDB_txn* txn, rows::table table);
 
 } // namespace conclave::store

@@ -39,16 +39,12 @@ void row_prefetcher::use(page_fetcher* fetcher) {
 }
 
 void row_prefetcher::observe(const environment& in, MDB_txn* txn, const run_set* runs) {
-    constexpr MDB_dbi main_database = 1;
-    pages_ = {in.map_begin(), in.page_size(), in.used_size() / in.page_size()};
+    pages_ = pages_of(in);
     mdb_env_get_fd(in.handle(), &descriptor_);
     reads_ahead_ = in.reads_ahead();
     runs_ = runs;
     for (const rows::table each : all_tables) {
-        MDB_val table_name = value_of(rows::name(each));
-        MDB_val record{};
-        const int code = guarded([&] { return mdb_get(txn, main_database, &table_name, &record); });
-        const auto root = code == MDB_SUCCESS ? root_in(view_of(record)) : std::nullopt;
+        const std::optional<std::uint64_t> root = root_of(txn, each);
         tables_.at(static_cast<std::size_t>(each)) = {
             root.value_or(pages_.page_count),
             root && pages_.begin != nullptr && table_page_size(in, txn, each) >= table_size_min_};
@@ -103,7 +99,8 @@ void row_prefetcher::review_caution() {
     }
 }
 
-rows::key_marks row_prefetcher::prefetch(rows::table in, std::span<const bytes_view> keys) {
+rows::key_marks
+row_prefetcher::prefetch(rows::table in, std::span<const bytes_view> keys, recent_rows& found) {
     if (!is_large(in)) {
         return {};
     }
@@ -140,8 +137,22 @@ rows::key_marks row_prefetcher::prefetch(rows::table in, std::span<const bytes_v
     for (std::size_t index = 0; index < keys.size(); ++index) {
         const page_search& ended = searches.at(index);
         on_disk[index] = ended.is == page_search::stage::not_in_memory;
-        if (const auto& place = places.at(index); place && ended.is == page_search::stage::found) {
+        if (ended.is != page_search::stage::found) {
+            places.at(index).reset();
+        } else if (const std::optional<run_place>& place = places.at(index)) {
             run_block{ended.value}.prefetch(place->entry);
+        } else {
+            found.remember(in, ended.stored_key, ended.value);
+        }
+    }
+    for (std::size_t index = 0; has_runs && index < keys.size(); ++index) {
+        if (const std::optional<run_place>& place = places.at(index)) {
+            const run_block block{searches.at(index).value};
+            const run_entry entry = block.at(place->entry);
+            // The entry may be that of another row with the same hash.
+            if (entry.value && block.table() == in && entry.key == keys[index]) {
+                found.remember(in, entry.key, *entry.value);
+            }
         }
     }
     return on_disk;

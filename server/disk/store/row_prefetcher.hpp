@@ -5,6 +5,7 @@
 #include "server/disk/store/environment.hpp"
 #include "server/disk/store/page_fetcher.hpp"
 #include "server/disk/store/page_search.hpp"
+#include "server/disk/store/recent_rows.hpp"
 #include "server/disk/store/run_set.hpp"
 
 #include <array>
@@ -39,7 +40,10 @@ public:
     [[nodiscard]] bool is_cautious() const { return file_ != nullptr; }
 
     [[nodiscard]] bool is_worthwhile(rows::table in, std::size_t key_count);
-    [[nodiscard]] rows::key_marks prefetch(rows::table in, std::span<const bytes_view> keys);
+
+    /// Adds the rows that it finds to `found`, so that `get` need not search again.
+    [[nodiscard]] rows::key_marks
+    prefetch(rows::table in, std::span<const bytes_view> keys, recent_rows& found);
 
 private:
     using clock = std::chrono::steady_clock;

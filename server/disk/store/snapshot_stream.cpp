@@ -2,6 +2,7 @@
 
 #include "server/disk/store/environment.hpp"
 #include "server/disk/store/run_set.hpp"
+#include "server/disk/store/scan_readahead.hpp"
 
 #include <conclave/assert.hpp>
 #include <conclave/jute.hpp>
@@ -140,6 +141,8 @@ private:
         // The header tells the format; the row would be the receiver's own.
         const bool is_format = in == rows::table::meta && view_of(key) == format_version_key;
         if (code == MDB_SUCCESS && !is_format && !is_row_of_runs(in, view_of(key))) {
+            readahead_.on_row(*environment_, txn_.get(), in, view_of(key), false);
+            scan_readahead::on_value(*environment_, view_of(value));
             if (runs_ != nullptr) {
                 const auto newer = runs_->find(*environment_, txn_.get(), in, view_of(key));
                 value = newer ? value_of(newer->value.value_or("")) : value;
@@ -163,6 +166,7 @@ private:
     std::size_t resident_size_max_;
     std::optional<block_writer> blocks_; ///< once the header was given
     cursor rows_;
+    scan_readahead readahead_;
     std::size_t table_ = 0;
     bytes payload_;
     snapshot_totals totals_;

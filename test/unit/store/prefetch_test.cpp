@@ -26,10 +26,7 @@ public:
         content = file_octets(here.path() / "checkpoint" / "data.mdb");
         const auto opened = environment::open(here.path() / "checkpoint", std::size_t{1} << 30U);
         const auto reading = (*opened)->begin_read();
-        MDB_val table_name = value_of("node");
-        MDB_val record{};
-        REQUIRE(mdb_get(reading->get(), 1, &table_name, &record) == MDB_SUCCESS);
-        root_ = root_in(view_of(record)).value();
+        root_ = root_of(reading->get(), table::node).value();
         page_size_ = (*opened)->page_size();
     }
 
@@ -42,6 +39,16 @@ public:
             {content.data(), page_size_, content.size() / page_size_}, searches, is_resident
         );
         return searches;
+    }
+
+    [[nodiscard]] std::vector<std::uint64_t> leaves_after(bytes_view key) const {
+        return store::leaves_after(
+            {content.data(), page_size_, content.size() / page_size_}, root_, key
+        );
+    }
+
+    [[nodiscard]] std::uint64_t leaf_of(const page_search& found) const {
+        return static_cast<std::uint64_t>(found.stored_key.data() - content.data()) / page_size_;
     }
 
     row_changes rows = many_rows(table::node, 20, 10'000);
@@ -63,7 +70,7 @@ TEST_CASE("page search: it finds what LMDB has stored", "[store][prefetch]") {
     const std::vector<page_search> ended = file.search_all(always);
     CHECK(ended.front().is == stage::missing);
     CHECK(std::all_of(ended.begin() + 1, ended.end(), [&](const page_search& each) {
-        return each.is == stage::found &&
+        return each.is == stage::found && each.stored_key == each.key &&
                each.value == file.rows.at({table::node, bytes{each.key}});
     }));
 }
@@ -119,6 +126,29 @@ TEST_CASE(
     CHECK(
         has_finished.get_future().wait_for(std::chrono::seconds{60}) == std::future_status::ready
     );
+}
+
+TEST_CASE("page search: it names the leaves that a scan reaches next", "[store][prefetch]") {
+    const file_with_rows file;
+    const std::vector<page_search> ended = file.search_all(always);
+    std::uint64_t leaf = 0;
+    std::vector<std::uint64_t> announced;
+    int unannounced_count = 0;
+    for (const page_search& each : std::span{ended}.subspan(1)) {
+        if (std::exchange(leaf, file.leaf_of(each)) == file.leaf_of(each)) {
+            continue;
+        }
+        if (announced.empty()) {
+            ++unannounced_count;
+            announced = file.leaves_after(each.key);
+        } else {
+            REQUIRE(announced.front() == leaf);
+            announced.erase(announced.begin());
+        }
+    }
+    CHECK(announced.empty());
+    CHECK(unannounced_count < 10); // one for each branch page
+    CHECK(file.leaves_after("a missing key").empty());
 }
 
 TEST_CASE("memory limit: the lowest one of the control groups counts", "[store]") {

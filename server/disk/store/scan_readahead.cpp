@@ -1,0 +1,65 @@
+#include "server/disk/store/scan_readahead.hpp"
+
+#include "server/disk/store/page_search.hpp"
+
+#include <algorithm>
+#include <fcntl.h>
+#include <vector>
+
+namespace conclave::store {
+
+namespace {
+
+constexpr std::size_t passed_count_min = 2;
+constexpr std::size_t requested_count_max = 128;
+
+/// A failure only makes the scan slower.
+void request(const environment& in, std::uint64_t offset, std::uint64_t size) {
+    int descriptor = -1;
+    if (mdb_env_get_fd(in.handle(), &descriptor) == MDB_SUCCESS) {
+        ::posix_fadvise(
+            descriptor, static_cast<off_t>(offset), static_cast<off_t>(size), POSIX_FADV_WILLNEED
+        );
+    }
+}
+
+std::uint64_t offset_of(const environment& in, bytes_view memory) {
+    return static_cast<std::uint64_t>(memory.data() - in.map_begin());
+}
+
+} // namespace
+
+void scan_readahead::on_value(const environment& in, bytes_view value) {
+    if (!in.reads_ahead() && in.map_begin() != nullptr && value.size() > in.page_size()) {
+        request(in, offset_of(in, value), value.size());
+    }
+}
+
+void scan_readahead::follow(
+    const environment& in, MDB_txn* txn, rows::table table, bytes_view key, bool is_first
+) {
+    const std::uint64_t leaf = offset_of(in, key) / in.page_size();
+    if (leaf == leaf_) {
+        return;
+    }
+    leaf_ = leaf;
+    passed_count_ = is_first ? 0 : passed_count_ + 1;
+    requested_count_ = is_first || requested_count_ == 0 ? 0 : requested_count_ - 1;
+    if (passed_count_ < passed_count_min || requested_count_ != 0) {
+        return;
+    }
+    const std::optional<std::uint64_t> root = root_of(txn, table);
+    std::vector<std::uint64_t> next =
+        root ? leaves_after(pages_of(in), *root, key) : std::vector<std::uint64_t>{};
+    next.resize(std::min({next.size(), 2 * passed_count_, requested_count_max}));
+    requested_count_ = next.size();
+    std::ranges::sort(next);
+    for (std::size_t first = 0, index = 0; index < next.size(); ++index) {
+        if (index + 1 == next.size() || next[index + 1] != next[index] + 1) {
+            request(in, next[first] * in.page_size(), (index + 1 - first) * in.page_size());
+            first = index + 1;
+        }
+    }
+}
+
+} // namespace conclave::store
