@@ -56,7 +56,7 @@ result<void, store_error> checkpoint_upkeep::commit(const rows::change_set& chan
             next_merge_ = clock::now() + delay_after_failure;
         }
     }
-    if (auto shrunk = shrink(changes.wants_shrinking()); !shrunk) {
+    if (auto shrunk = shrink(changes); !shrunk) {
         if (shrunk.error().is_fatal()) {
             return shrunk;
         }
@@ -131,10 +131,11 @@ bool checkpoint_upkeep::has_room_for_copy(const file_use& use) const {
     return free_size_of(store_.directory()).value_or(needed) >= needed;
 }
 
-result<void, store_error> checkpoint_upkeep::shrink(bool is_asked_for) {
+result<void, store_error> checkpoint_upkeep::shrink(const rows::change_set& changes) {
     const file_use use = store_.measure();
-    const bool is_due = is_asked_for ? use.size > use.table_size + use.table_size / 8 + mebibyte / 4
-                                     : is_wasteful(use, calm_.load() >= calm_for_shrinking);
+    const bool is_due = changes.wants_shrinking()
+                            ? use.size > use.table_size + use.table_size / 8 + mebibyte / 4
+                            : is_wasteful(use, calm_.load() >= calm_for_shrinking);
     if (!is_due && !store_.copied_size()) {
         return {};
     }
@@ -142,7 +143,9 @@ result<void, store_error> checkpoint_upkeep::shrink(bool is_asked_for) {
         store_.end_shrinking();
         return unexpected{store_error{store_errc::disk_full, "its disk has no room for a copy"}};
     }
-    const result<bool, store_error> is_replaced = store_.shrink(copied_size_per_commit);
+    // New rows may be added after those that are copied, and the copy must overtake them.
+    const result<bool, store_error> is_replaced =
+        store_.shrink(copied_size_per_commit + changes.size());
     if (!is_replaced) {
         return unexpected{is_replaced.error()};
     }

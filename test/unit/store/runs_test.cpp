@@ -206,10 +206,11 @@ TEST_CASE("runs: rows with the same hash keep their own values", "[store][runs]"
     };
     write_every(1, 0, bytes(100, 'a'));
     write_every(2, 0, "b");
+    CHECK(test.is_right());
     write_every(2, 1, "c");
     REQUIRE(test.format() == 4);
     test.reopen();
-    CHECK((contents(test.store->reader()) == test.model));
+    CHECK(test.is_right());
 }
 
 TEST_CASE("runs: scattered updates write a fraction of the pages", "[store][runs]") {
@@ -375,6 +376,19 @@ TEST_CASE("upkeep: free space is returned when writes are rare, or on request", 
     CHECK(test.is_right());
     test.store->reader().refresh();
     test.commit(test.scattered(10));
+    test.reopen();
+    CHECK(test.is_right());
+}
+
+TEST_CASE("upkeep: the copy overtakes rows that are added after it", "[store][shrink]") {
+    modelled_store test{100};
+    checkpoint_reserve reserve{*test.store, 0};
+    checkpoint_upkeep upkeep{*test.store, reserve};
+    REQUIRE_FALSE(test.store->shrink(1).value());
+
+    REQUIRE(upkeep.commit(*test.freeze(large_rows(360))));
+
+    CHECK_FALSE(upkeep.is_shrinking());
     test.reopen();
     CHECK(test.is_right());
 }
