@@ -121,8 +121,17 @@ bool service::is_sweep_due() const {
 void service::sweep() {
     constexpr std::chrono::milliseconds idle_after{100};
     std::size_t steps = settings_.steps_at_once;
-    if (!keys_.sweep(steps)) {
+    const std::int64_t size_before = keys_.stored_size();
+    const bool has_more = keys_.sweep(steps);
+    swept_size_ += std::max<std::int64_t>(size_before - keys_.stored_size(), 0);
+    if (!has_more) {
         calls_.on_swept();
+    }
+    // The file grows until a checkpoint has freed the pages of these rows.
+    constexpr std::int64_t unsaved_size_max = std::int64_t{8} << 20U;
+    if (!has_more && swept_size_ >= unsaved_size_max) {
+        swept_size_ = 0;
+        host_.request_checkpoint();
     }
     rows::spend(sweep_debt_, settings_.steps_at_once);
     if (sweep_debt_ == 0 && now_.monotonic < last_call_ + idle_after) {

@@ -207,7 +207,8 @@ private:
     // See `key_settings::sweep_pause`.
     time_point last_call_{}; ///< or the last order
     time_point sweep_due_{};
-    std::size_t sweep_debt_ = 0; ///< steps that follow without a pause, for the latest writes
+    std::size_t sweep_debt_ = 0;  ///< steps that follow without a pause, for the latest writes
+    std::int64_t swept_size_ = 0; ///< bytes since sweeping last asked for a checkpoint
 
     // For operators.
     std::array<std::int64_t, kv::method_numbers> call_counts_{};
