@@ -154,6 +154,7 @@ private:
 
     [[nodiscard]] std::error_code submit_oldest();
     void open_checkpoint();
+    void use_fetcher(std::function<void()> on_progress);
     [[nodiscard]] txnlog::recovery_report read_log(core::server& server);
     void keep_newer_promise(bytes_view payload);
     void tell_room(std::uint64_t room);

@@ -29,6 +29,8 @@ bool is_damage(const txnlog::recovery_report& report) {
 void storage::recover_into(core::server& server, storage_reports reports) {
     const auto started = std::chrono::steady_clock::now();
     const zxid checkpoint = server.last_applied();
+    // The replay has pages fetched ahead too, but nothing waits aside for them.
+    use_fetcher([] {});
     txnlog::recovery_report report = read_log(server);
     if (report.damage && report.damage->is_ambiguous) {
         throw std::runtime_error{fmt::format(
@@ -73,10 +75,14 @@ void storage::recover_into(core::server& server, storage_reports reports) {
         *store_, segment_size_min + small_files_size, segment_size_min
     );
     start_log(report, std::move(reports));
-    fetcher_ = std::make_unique<store::page_fetcher>(reports_.fetched);
-    store_->use(fetcher_.get());
+    use_fetcher(reports_.fetched);
     upkeep_ = std::make_unique<store::checkpoint_upkeep>(*store_, *reserve_);
     checkpoints_ = std::make_unique<store::checkpoint_thread>(*store_, upkeep_.get());
+}
+
+void storage::use_fetcher(std::function<void()> on_progress) {
+    fetcher_ = std::make_unique<store::page_fetcher>(std::move(on_progress));
+    store_->use(fetcher_.get());
 }
 
 txnlog::recovery_report storage::read_log(core::server& server) {

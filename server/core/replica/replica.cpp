@@ -57,7 +57,16 @@ replica::~replica() = default;
 
 result<void, std::string> replica::recover(const zab::log_record& record) {
     CONCLAVE_ASSERT(recovery_.has_value());
-    return recovery_->on_record(record, [&](const zab::entry& committed) { apply(committed); });
+    std::size_t applied_count = 0;
+    return recovery_->on_record(record, [&](const zab::entry& committed) {
+        const std::deque<zab::shared_entry>& next = recovery_->tail();
+        if (applied_count++ % rows::prefetch_count_max == 0) {
+            for (const service* each : services_) {
+                each->expect(next, std::min(next.size(), rows::prefetch_count_max));
+            }
+        }
+        apply(committed);
+    });
 }
 
 void replica::start(instant now) {

@@ -53,7 +53,8 @@ public:
     [[nodiscard]] virtual bool takes(const zab::entry& committed) const = 0;
 
     /// The first `count` of these entries, of any service, are applied next: their rows can be
-    /// prefetched. `count` is at most `rows::prefetch_count_max`.
+    /// prefetched. `count` is at most `rows::prefetch_count_max`. While the log is replayed, a
+    /// later record may still remove them.
     virtual void
     expect(const std::deque<zab::shared_entry>& /*committed*/, std::size_t /*count*/) const {}
 

@@ -45,6 +45,9 @@ public:
     /// There are entries that are not known to be committed.
     [[nodiscard]] bool has_tail() const { return !state_.tail.empty(); }
 
+    /// The entries that are not handed on yet, oldest first.
+    [[nodiscard]] const std::deque<shared_entry>& tail() const { return state_.tail; }
+
     /// All records were given.
     [[nodiscard]] recovered_state finish() &&;
 

@@ -1,7 +1,9 @@
-/// Reads of keys whose rows are not in memory.
+/// Keys and nodes whose rows are not in memory.
 #include "test/unit/replica/etcd_ensemble.hpp"
 
 #include <catch2/catch.hpp>
+
+#include <set>
 
 namespace conclave::keys_on_disk_test {
 
@@ -73,6 +75,54 @@ TEST_CASE("defragment: it ends with the checkpoint that finishes the smaller fil
         server.member().complete_checkpoint(true);
     }
     CHECK(server.await(call).end == kv::error::none);
+}
+
+TEST_CASE("keys on disk: a compaction that removes megabytes is saved at once", "[replica]") {
+    test::etcd_ensemble server;
+    const bool is_large = GENERATE(false, true);
+    const bytes value(is_large ? 1'000'000 : 1000, 'v');
+    constexpr std::int64_t put_count = 10;
+    for (std::int64_t count = 0; count < put_count; ++count) {
+        server.must(method::put, kv::put_request{"key", value});
+    }
+    server.checkpoint(server.at);
+
+    server.must(method::compact, kv::compaction_request{put_count + 1, true});
+
+    CHECK(server.member().tables().row_count(rows::table::kv_event) == (is_large ? 1 : 10));
+}
+
+TEST_CASE("nodes on disk: a follower and a replay ask for them ahead", "[replica]") {
+    test::replica_ensemble servers{3};
+    for (const std::uint32_t id : {1U, 2U, 3U}) {
+        servers.start(id);
+    }
+    const std::uint32_t leader = servers.elect();
+    const std::uint32_t follower = leader == 1 ? 2 : 1;
+    servers.ask(leader, test::create_frame(1, "/parent"));
+    servers.checkpoint(follower);
+    std::set<bytes> asked_names;
+    servers[follower].tables().is_on_disk = [&](rows::table in, bytes_view key) {
+        if (in == rows::table::node) {
+            asked_names.emplace(tree::node_key::name_in(key));
+        }
+        return true;
+    };
+    const auto client = servers[leader].connect();
+    servers[leader].send(client, test::connect_frame(30'000));
+    servers.settle();
+
+    for (const char* const path : {"/parent/a", "/parent/b", "/parent/c"}) {
+        servers[leader].send(client, test::create_frame(1, path));
+    }
+    servers.settle();
+    CHECK(std::exchange(asked_names, {}) == std::set<bytes>{"a", "b", "c", "parent"});
+
+    servers.ask(leader, test::create_frame(2, "/later")); // its record says what is committed
+    servers.crash(follower);
+    servers.start(follower);
+    CHECK((asked_names.contains("b") && asked_names.contains("c")));
+    CHECK(servers[follower].server().zookeeper().nodes().find("/parent/c").has_value());
 }
 
 } // namespace conclave::keys_on_disk_test

@@ -2,8 +2,13 @@
 #include "server/core/zookeeper/service/service.hpp"
 
 #include <conclave/log_line.hpp>
+#include <conclave/path.hpp>
 
+#include <algorithm>
+#include <span>
+#include <type_traits>
 #include <utility>
+#include <vector>
 
 namespace conclave::zookeeper {
 
@@ -17,10 +22,55 @@ transaction decode_or_stop(const zab::entry& committed) {
     return *std::move(what);
 }
 
+/// Adds the paths of the nodes that applying the change reads.
+void add_paths(const tree::change& what, std::vector<bytes_view>& to) {
+    std::visit(
+        [&]<class Change>(const Change& change) {
+            if constexpr (requires { change.path; }) {
+                to.emplace_back(change.path);
+            }
+            if constexpr (std::is_same_v<Change, tree::create_node> || std::is_same_v<Change, tree::delete_node>) {
+                to.push_back(path::parent_of(change.path));
+            }
+        },
+        what
+    );
+}
+
 } // namespace
 
 bool service::takes(const zab::entry& committed) const {
     return !entries::is_of_etcd(committed.body);
+}
+
+/// A transaction cannot wait aside for its nodes, but the disk reads those of the next ones
+/// meanwhile. A leader has read them while it prepared the transactions.
+void service::expect(const std::deque<zab::shared_entry>& committed, std::size_t count) const {
+    constexpr std::size_t examined_size_max = std::size_t{4} << 10U;
+    constexpr std::size_t path_count_max = 4 * rows::prefetch_count_max; // they count no steps
+    if (host_.place().is_leading || !nodes().wants_prefetch(count)) {
+        return;
+    }
+    std::vector<tree_changes> decoded;
+    decoded.reserve(count);
+    std::vector<bytes_view> paths;
+    for (std::size_t index = 0; index < count && paths.size() < path_count_max; ++index) {
+        const zab::entry& next = *committed[index];
+        const bool is_small = next.kind == zab::entry_kind::application && takes(next) &&
+                              next.body.size() <= examined_size_max;
+        auto what = is_small ? entries::decode_transaction(next.body) : std::nullopt;
+        if (auto* const all = what ? std::get_if<tree_changes>(&what->what) : nullptr) {
+            for (const tree::change& each : decoded.emplace_back(std::move(*all)).changes) {
+                add_paths(each, paths);
+            }
+        }
+    }
+    paths.resize(std::min(paths.size(), path_count_max));
+    for (std::span<const bytes_view> rest = paths; !rest.empty();) {
+        const std::size_t group_size = std::min(rest.size(), rows::prefetch_count_max);
+        static_cast<void>(nodes().prefetch(rest.first(group_size)));
+        rest = rest.subspan(group_size);
+    }
 }
 
 bool service::advance(const zab::entry& committed, replica::own_write* own) {

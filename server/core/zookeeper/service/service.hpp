@@ -318,6 +318,7 @@ private:
 
     // apply.cpp
     [[nodiscard]] bool takes(const zab::entry& committed) const override;
+    void expect(const std::deque<zab::shared_entry>& committed, std::size_t count) const override;
     [[nodiscard]] bool advance(const zab::entry& committed, replica::own_write* own) override;
     void apply(const zab::entry& committed, replica::own_write* own) override;
     void begin_entry(const zab::entry& committed, replica::own_write* own);
