@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """Measures what Kubernetes asks of one server of etcd's API: lists in pages, whole lists, and the size of the file while
-objects are rewritten and compacted. Prints a Markdown table. Run it from the top of the repository; nothing else should run."""
+objects are rewritten and compacted. Prints a Markdown table. Run it from the top of the repository; nothing else should run.
+It needs Debian's python3-etcd3."""
 
 import argparse
 import pathlib
@@ -71,14 +72,12 @@ def measure(server: Ensemble, settings: argparse.Namespace) -> dict[str, float]:
 
     server.start_fresh(1)
     keys = connect(server)
-    sizes = []
     for _ in range(settings.rewrites + 1):
         for size in POD_SIZES:
             put_all(server, f"/pods/{size}", POD_COUNT // len(POD_SIZES), size)
         revision = keys.Range(etcdrpc.RangeRequest(key=b"/")).header.revision
         keys.Compact(etcdrpc.CompactionRequest(revision=revision, physical=True))
-        sizes.append(file_size(server))
-    figures["file"] = sizes[-1]
+    figures["file"] = file_size(server)
     figures["list"] = median_cpu_seconds(
         server, 3 * settings.repeat, lambda: server.run("--operation", "etcd-range-all", "--root", "/pods"))
     return figures
