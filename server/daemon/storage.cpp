@@ -35,6 +35,12 @@ constexpr std::size_t batch_size_max = std::size_t{1} << 20;
 /// Freeing LMDB's heap unmaps the file, and all reads pay for that. Usual commits stay below this.
 constexpr std::size_t kept_heap_size_max = std::size_t{96} << 20;
 
+std::size_t logged_size_max(const zab::log_record& record) {
+    const std::size_t size =
+        record.what != nullptr ? sizeof(zab::entry) + record.what->body.size() : 0;
+    return txnlog::record_header_size + record.payload.size() + size;
+}
+
 /// Up to so many entries and bytes a second, the checkpoint does work that is not urgent.
 constexpr double calm_entry_rate_max = 200;
 constexpr double calm_byte_rate_max = 256 * kibibyte;
@@ -247,6 +253,10 @@ disk_statistics storage::checkpoint_statistics() const {
 }
 
 void storage::append(zab::operation_id operation, std::vector<zab::log_record> records) {
+    std::size_t remaining_size = 0;
+    for (const zab::log_record& record : records) {
+        remaining_size += logged_size_max(record);
+    }
     for (const zab::log_record& record : records) {
         const bytes_view payload = zab::payload_of(record, scratch_);
         unreviewed_size_ += payload.size();
@@ -255,7 +265,9 @@ void storage::append(zab::operation_id operation, std::vector<zab::log_record> r
             backlog_.back().records.body_size() + payload.size() > batch_size_max) {
             // Until it holds the last record of this operation, it completes the one before.
             backlog_.push_back({{}, appended_operation_});
+            backlog_.back().records.reserve(std::min(remaining_size, batch_size_max));
         }
+        remaining_size -= logged_size_max(record);
         txnlog::record_batch& batch = backlog_.back().records;
         batch.add({static_cast<txnlog::record_type>(record.type), record.at, payload});
         if (record.type == zab::record_type::promise) {

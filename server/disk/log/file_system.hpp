@@ -43,8 +43,8 @@ public:
     virtual std::error_code write_at(std::uint64_t offset, bytes_view data) = 0;
 
     /// Asks for room for `size` octets so that later writes below it do not fail for lack of it.
-    /// `std::errc::operation_not_supported` where the file system cannot promise that. The content
-    /// of the octets stays undefined until written.
+    /// `std::errc::operation_not_supported` where the file system cannot promise that. The file
+    /// grows to that size, and its new bytes read as zeros.
     virtual std::error_code reserve(std::uint64_t size) = 0;
 
     /// Makes what was written, and the size of the file, survive a power loss.
@@ -85,6 +85,9 @@ public:
     virtual std::error_code make_directory(const std::string& path) = 0;
 
     virtual std::error_code sync_directory(const std::string& path) = 0;
+
+    /// Lets the operating system drop its cached copy of a synced file. It changes no content.
+    virtual void release_cache(const std::string& /*path*/) {}
 
     /// Bytes that new files in the directory can take; the largest number if that is not known.
     virtual std::uint64_t free_size(const std::string& /*directory*/) {

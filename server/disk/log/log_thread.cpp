@@ -132,7 +132,11 @@ void log_thread::look_after_segments() {
     }
     // Where the last write was refused, what room there is belongs to that write.
     if (writer_.wants_segment() && !writer_.failed() && !writer_.lacks_room()) {
-        worker_.order_segment(writer_.next_segment_size(), writer_.next_segment_size_min());
+        worker_.order_segment(
+            writer_.next_segment_size(),
+            writer_.next_segment_size_min(),
+            writer_.next_segment_filling()
+        );
     }
     writer_.note_reserved(worker_.has_reserved() ? worker_.segment_size() : 0);
     tell_room();
@@ -153,6 +157,8 @@ void log_thread::tell_room() {
 void log_thread::carry_out(const std::optional<purge_order>& order) {
     if (order && !writer_.failed()) {
         worker_.remove(writer_.take_purgeable(order->up_to, order->retained_size));
+        // They are rarely read, and would displace the checkpoint from the page cache.
+        worker_.release_cache(writer_.take_unneeded(order->up_to));
         note_size();
     }
 }

@@ -1,7 +1,5 @@
 #include "server/disk/log/log_writer.hpp"
 
-#include "server/disk/log/segment_files.hpp"
-
 #include <conclave/assert.hpp>
 #include <conclave/log_line.hpp>
 
@@ -237,7 +235,9 @@ std::error_code log_writer::prepare_next() {
     if (failure_) {
         return failure_;
     }
-    const std::error_code error = prepare_segment(*files_, directory_, next_segment_size());
+    const std::error_code error = prepare_segment(
+        *files_, directory_, next_segment_size(), [] {}, next_segment_filling()
+    );
     if (!error) {
         adopt_prepared(next_segment_size());
     }
@@ -255,6 +255,16 @@ std::vector<std::string> log_writer::take_purgeable(zxid up_to, std::uint64_t re
     return names;
 }
 
+std::vector<std::string> log_writer::take_unneeded(zxid up_to) {
+    std::vector<std::string> names;
+    for (std::size_t next = 1; next < segments_.size() && segments_[next].base <= up_to; ++next) {
+        if (!std::exchange(segments_[next - 1].is_unneeded, true)) {
+            names.push_back(segments_[next - 1].file);
+        }
+    }
+    return names;
+}
+
 std::uint64_t log_writer::guaranteed_room() const {
     const std::uint64_t next_size = next_is_ready_ ? next_size_ : reserved_size_;
     return std::max(room(), next_size != 0 ? next_size - batches_offset : 0);
@@ -268,6 +278,14 @@ std::uint64_t log_writer::next_segment_size_min() const {
     const std::uint64_t usual =
         options_.segment_size_min != 0 ? options_.segment_size_min : options_.segment_size;
     return std::max(usual, needed_size_);
+}
+
+/// After a refused write, only written zeros show that there is space again.
+segment_filling log_writer::next_segment_filling() const {
+    const std::uint64_t batch_count = last_sequence_ + 1 - segments_.back().first_sequence;
+    const bool are_large =
+        batch_count != 0 && (offset_ - batches_offset) / batch_count >= options_.large_batch_size;
+    return are_large && !has_met_full_disk_ ? segment_filling::none : segment_filling::zeros;
 }
 
 std::uint64_t log_writer::body_size_max() const {

@@ -4,6 +4,7 @@
 #include "server/disk/log/file_system.hpp"
 #include "server/disk/log/record_batch.hpp"
 #include "server/disk/log/recovery.hpp"
+#include "server/disk/log/segment_files.hpp"
 
 #include <deque>
 #include <memory>
@@ -25,6 +26,8 @@ struct log_writer_options {
     /// The next segment is wanted at the latest when the current one has less room than this: what
     /// the owner needs to keep its promises while there is no next one.
     std::uint64_t room_min = 0;
+    /// From this mean size of a batch on, the next segment is not filled with zeros.
+    std::uint64_t large_batch_size = std::uint64_t{32} << 10;
     std::uint32_t block_size = 512; ///< 512, 1024, 2048 or 4096: what the device writes as one
     bool force_sync = true; ///< false: `sync` reports success without syncing (forceSync=no)
     unique_id cluster{};
@@ -89,6 +92,9 @@ public:
     [[nodiscard]] std::uint64_t next_segment_size() const;
     [[nodiscard]] std::uint64_t next_segment_size_min() const;
 
+    /// Depends on the batches of the current segment: zeros cost large ones more than they save.
+    [[nodiscard]] segment_filling next_segment_filling() const;
+
     /// Tells that `prepare_segment` has succeeded with that size since `wants_segment` said true.
     void adopt_prepared(std::uint64_t size) {
         next_size_ = size;
@@ -121,6 +127,9 @@ public:
     /// once; the caller removes the files with `remove_segments`, in this order.
     std::vector<std::string> take_purgeable(zxid up_to, std::uint64_t retained_size);
 
+    /// The segments that could be purged but for the retained size, each of them once.
+    std::vector<std::string> take_unneeded(zxid up_to);
+
     /// The largest `record_batch::body_size` that `append` takes.
     [[nodiscard]] std::uint64_t body_size_max() const;
 
@@ -144,6 +153,7 @@ private:
         std::uint64_t first_sequence;
         zxid base;
         std::uint64_t size;
+        bool is_unneeded = false;
     };
 
     log_writer(file_system& files, std::string directory, log_writer_options options)

@@ -207,6 +207,14 @@ std::error_code posix_file_system::sync_directory(const std::string& path) {
     return error;
 }
 
+/// After a failure the pages stay until the kernel needs them, which does no harm.
+void posix_file_system::release_cache(const std::string& path) {
+    if (const int descriptor = open_descriptor(path, O_RDONLY); descriptor >= 0) {
+        ::posix_fadvise(descriptor, 0, 0, POSIX_FADV_DONTNEED);
+        ::close(descriptor);
+    }
+}
+
 std::uint64_t posix_file_system::free_size(const std::string& directory) {
     struct statvfs status {};
 

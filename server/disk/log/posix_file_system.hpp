@@ -15,6 +15,7 @@ public:
     io_result<std::vector<std::string>> list(const std::string& directory) override;
     std::error_code make_directory(const std::string& path) override;
     std::error_code sync_directory(const std::string& path) override;
+    void release_cache(const std::string& path) override;
     std::uint64_t free_size(const std::string& directory) override;
 };
 

@@ -32,6 +32,11 @@ public:
 
     void clear();
 
+    /// Makes room for records of so many bytes, with their headers, and for the padding.
+    void reserve(std::size_t body_size) {
+        buffer_.reserve(padded_batch_size(body_size, block_size_max));
+    }
+
     [[nodiscard]] bool empty() const { return record_count_ == 0; }
 
     [[nodiscard]] std::uint32_t record_count() const { return record_count_; }

@@ -17,14 +17,7 @@ constexpr std::uint64_t write_size = 4096;
 /// written the current one. At 300 MB/s that takes less than a millisecond.
 constexpr std::uint64_t sync_size = std::uint64_t{256} << 10;
 
-std::error_code
-fill_with_zeros(file& target, std::uint64_t size, function_ref<void()> on_reserved) {
-    const std::error_code reservation = target.reserve(size);
-    if (!reservation) {
-        on_reserved();
-    } else if (reservation != std::errc::operation_not_supported) {
-        return reservation;
-    }
+std::error_code fill_with_zeros(file& target, std::uint64_t size) {
     const bytes zeros(std::min(size, write_size), '\0');
     std::uint64_t unsynced = 0;
     for (std::uint64_t offset = 0; offset < size;) {
@@ -45,13 +38,26 @@ fill_with_zeros(file& target, std::uint64_t size, function_ref<void()> on_reserv
     return {};
 }
 
+std::error_code allocate(
+    file& target, std::uint64_t size, function_ref<void()> on_reserved, segment_filling filling
+) {
+    const std::error_code reservation = target.reserve(size);
+    if (reservation) {
+        const bool is_unsupported = reservation == std::errc::operation_not_supported;
+        return is_unsupported ? fill_with_zeros(target, size) : reservation;
+    }
+    on_reserved();
+    return filling == segment_filling::zeros ? fill_with_zeros(target, size) : target.sync_data();
+}
+
 } // namespace
 
 std::error_code prepare_segment(
     file_system& files,
     const std::string& directory,
     std::uint64_t size,
-    function_ref<void()> on_reserved
+    function_ref<void()> on_reserved,
+    segment_filling filling
 ) {
     const std::string path = join_path(directory, std::string{prepared_segment_name});
     // What an earlier attempt left may be half a file, or a whole one whose head was stamped: start
@@ -63,7 +69,7 @@ std::error_code prepare_segment(
     if (!target) {
         return target.error();
     }
-    const std::error_code error = fill_with_zeros(**target, size, on_reserved);
+    const std::error_code error = allocate(**target, size, on_reserved, filling);
     if (error) {
         // The answer is the first error; a file that cannot be removed either is replaced by the
         // next attempt.

@@ -10,10 +10,16 @@
 
 namespace conclave::txnlog {
 
-/// Makes "log.next" in `directory`: `size` octets of zeros, durable. Real zeros and not only
-/// reserved blocks, because the first sync of a reserved but unwritten block changes metadata as
-/// well (zab.md 6.1: a quarter slower). Its directory entry is made durable when the file becomes a
-/// segment, which is before anything relies on it (F7).
+/// The first sync of a reserved block changes metadata as well, which makes a small batch a quarter
+/// slower (zab.md 6.1). Writing zeros first avoids that, and doubles the bytes that the disk
+/// writes.
+enum class segment_filling {
+    zeros,
+    none, ///< unless the file system cannot reserve blocks
+};
+
+/// Makes "log.next" in `directory`: `size` bytes that read as zeros, durable. Its directory entry
+/// is made durable when the file becomes a segment, which is before anything relies on it (F7).
 ///
 /// `on_reserved` is called once the file system has promised the room, which is long before the
 /// zeros are written; never where it makes no such promise.
@@ -24,7 +30,8 @@ std::error_code prepare_segment(
     file_system& files,
     const std::string& directory,
     std::uint64_t size,
-    function_ref<void()> on_reserved
+    function_ref<void()> on_reserved,
+    segment_filling filling = segment_filling::zeros
 );
 
 /// The same, for those who wait for the whole of it.

@@ -28,10 +28,12 @@ segment_worker::~segment_worker() {
     stop();
 }
 
-void segment_worker::order_segment(std::uint64_t size, std::uint64_t size_min) {
+void segment_worker::order_segment(
+    std::uint64_t size, std::uint64_t size_min, segment_filling filling
+) {
     const std::lock_guard lock{mutex_};
     if (!order_ && !segment_is_there_) {
-        order_ = size_range{size, size_min};
+        order_ = segment_order{size, size_min, filling};
         changed_.notify_one();
     }
 }
@@ -51,6 +53,12 @@ void segment_worker::remove(std::vector<std::string> names) {
     changed_.notify_one();
 }
 
+void segment_worker::release_cache(const std::vector<std::string>& names) {
+    const std::lock_guard lock{mutex_};
+    cached_.insert(cached_.end(), names.begin(), names.end());
+    changed_.notify_one();
+}
+
 void segment_worker::stop() {
     {
         const std::lock_guard lock{mutex_};
@@ -67,15 +75,26 @@ void segment_worker::run() {
     while (!stopping_) {
         if (removal_is_due_) { // first: it may make the room that the order needs
             remove_next(lock);
+        } else if (!cached_.empty()) {
+            release_cached(lock);
         } else if (order_) {
             fill_order(lock);
         } else {
             look_at_disk(lock);
             changed_.wait_for(lock, retry_interval_, [this] {
-                return stopping_ || removal_is_due_ || order_;
+                return stopping_ || removal_is_due_ || order_ || !cached_.empty();
             });
         }
     }
+}
+
+void segment_worker::release_cached(std::unique_lock<std::mutex>& lock) {
+    const std::vector<std::string> names = std::exchange(cached_, {});
+    lock.unlock();
+    for (const std::string& each : names) {
+        files_.release_cache(join_path(directory_, each));
+    }
+    lock.lock();
 }
 
 void segment_worker::look_at_disk(std::unique_lock<std::mutex>& lock) {
@@ -90,39 +109,41 @@ void segment_worker::look_at_disk(std::unique_lock<std::mutex>& lock) {
 
 /// A segment takes at most a quarter of the free space, because the checkpoint may share the disk.
 /// Small segments can also be removed sooner.
-std::error_code segment_worker::prepare(size_range sizes) {
+std::error_code segment_worker::prepare(const segment_order& order) {
     free_size_ = files_.free_size(directory_);
     const std::uint64_t share = free_size_ / 4 / block_size_max * block_size_max;
-    std::error_code error = prepare_with(std::clamp(share, sizes.least, sizes.wanted));
-    if (is_out_of_room(error) && segment_size_ > sizes.least) {
-        error = prepare_with(sizes.least);
+    std::error_code error =
+        prepare_with(std::clamp(share, order.size_min, order.size), order.filling);
+    if (is_out_of_room(error) && segment_size_ > order.size_min) {
+        error = prepare_with(order.size_min, segment_filling::zeros);
     }
     if (is_out_of_room(error) && reserve_.size != 0 &&
         release_reserve(files_, reserve_.directory)) {
         lacks_reserve_ = true;
-        error = prepare_with(sizes.least);
+        error = prepare_with(order.size_min, segment_filling::zeros);
     }
     return error;
 }
 
-std::error_code segment_worker::prepare_with(std::uint64_t size) {
+std::error_code segment_worker::prepare_with(std::uint64_t size, segment_filling filling) {
     has_reserved_ = false;
     segment_size_ = size;
-    return prepare_segment(files_, directory_, size, [this] {
+    const auto on_reserved = [this] {
         has_reserved_ = true;
         on_news_();
-    });
+    };
+    return prepare_segment(files_, directory_, size, on_reserved, filling);
 }
 
 void segment_worker::fill_order(std::unique_lock<std::mutex>& lock) {
-    const size_range sizes = *order_;
+    const segment_order order = *order_;
     lock.unlock();
-    const std::error_code error = prepare(sizes);
+    const std::error_code error = prepare(order);
     if (error && !attempt_failed_) {
         log(log_level::error,
             "next log segment could not be prepared directory={} size={} error=\"{}\"",
             directory_,
-            sizes.least,
+            order.size_min,
             error.message());
     } else if (!error && attempt_failed_) {
         log(log_level::info, "next log segment prepared after failures directory={}", directory_);
@@ -133,6 +154,7 @@ void segment_worker::fill_order(std::unique_lock<std::mutex>& lock) {
                        error != std::errc::too_many_files_open_in_system;
     if (error) {
         has_reserved_ = false;
+        order_->filling = segment_filling::zeros; // only they show that there is space again
     } else {
         order_.reset();
         segment_is_there_ = true;

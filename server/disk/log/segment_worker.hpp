@@ -3,6 +3,7 @@
 #pragma once
 
 #include "server/disk/log/file_system.hpp"
+#include "server/disk/log/segment_files.hpp"
 
 #include <atomic>
 #include <chrono>
@@ -52,7 +53,9 @@ public:
     void order_segment(std::uint64_t size) { order_segment(size, size); }
 
     /// The same for a segment that may be as small as `size_min` if the disk has little space.
-    void order_segment(std::uint64_t size, std::uint64_t size_min);
+    void order_segment(
+        std::uint64_t size, std::uint64_t size_min, segment_filling filling = segment_filling::zeros
+    );
 
     /// The size of the segment that is reserved or ready. Ask after `has_reserved` or
     /// `take_segment`.
@@ -77,20 +80,25 @@ public:
     /// Removes files, oldest first. What cannot be removed is tried again before the next ones.
     void remove(std::vector<std::string> names);
 
+    /// Drops these files from the page cache.
+    void release_cache(const std::vector<std::string>& names);
+
     void stop();
 
 private:
-    struct size_range {
-        std::uint64_t wanted = 0;
-        std::uint64_t least = 0;
+    struct segment_order {
+        std::uint64_t size = 0;
+        std::uint64_t size_min = 0;
+        segment_filling filling{};
     };
 
     void run();
     void look_at_disk(std::unique_lock<std::mutex>& lock);
-    std::error_code prepare(size_range sizes);
-    std::error_code prepare_with(std::uint64_t size);
+    std::error_code prepare(const segment_order& order);
+    std::error_code prepare_with(std::uint64_t size, segment_filling filling);
     void fill_order(std::unique_lock<std::mutex>& lock);
     void remove_next(std::unique_lock<std::mutex>& lock);
+    void release_cached(std::unique_lock<std::mutex>& lock);
 
     file_system& files_;
     const std::string directory_;
@@ -101,10 +109,11 @@ private:
 
     std::mutex mutex_;
     std::condition_variable changed_;
-    std::optional<size_range> order_;
+    std::optional<segment_order> order_;
     bool segment_is_there_ = false;
     std::deque<std::string> garbage_;
     bool removal_is_due_ = false;
+    std::vector<std::string> cached_; ///< for `release_cached`
     bool stopping_ = false;
     std::atomic<bool> attempt_failed_ = false;
     std::atomic<bool> refused_by_disk_ = false;

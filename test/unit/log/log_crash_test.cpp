@@ -51,7 +51,9 @@ bool purged(log_files& files, log_writer& log, progress& done) {
 /// Opens the log, appends groups of one to three batches with a sync after each group, writes
 /// floors, rolls over several segments and purges. Goes on from what `done` says.
 void run_workload(log_files& files, progress& done, std::uint8_t nonce, int groups) {
-    io_result<log_writer> opened = open_log(files, small_log(nonce));
+    log_writer_options options = small_log(nonce);
+    options.large_batch_size = 1024; // so that only some segments are filled with zeros
+    io_result<log_writer> opened = open_log(files, options);
     if (!opened) {
         return;
     }

@@ -620,6 +620,31 @@ TEST_CASE("log thread: a server that hardly writes needs one segment alone", "[l
     CHECK(*log.files.list(log_directory) == std::vector<std::string>{segment_name(1)});
 }
 
+TEST_CASE("log thread: a segment that is only retained leaves the cache", "[log][thread]") {
+    struct observed_files : log_files {
+        void release_cache(const std::string& path) override {
+            released = path;
+            has_released.set();
+        }
+
+        std::string released;
+        event has_released;
+    } files;
+
+    log_writer writer = std::move(*open_log(files));
+    for (std::int64_t id = 1; id <= 20; ++id) {
+        REQUIRE_FALSE(append_synced(writer, id));
+    }
+    log_thread thread{files, log_directory, std::move(writer), without_floors()};
+
+    thread.purge(zxid{20}, 10 * small_segment_size);
+
+    files.has_released.wait();
+    thread.stop();
+    CHECK(files.released == segment_path(1));
+    CHECK(files.exists(segment_path(1)));
+}
+
 TEST_CASE("log thread: purging makes the room that a waiting group needs", "[log][thread]") {
     event full;
     log_thread_options options = without_floors();

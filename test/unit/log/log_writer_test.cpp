@@ -658,6 +658,31 @@ TEST_CASE(
     CHECK(log.size() == small_segment_size);
 }
 
+TEST_CASE("log writer: a retained segment is reported once as unneeded", "[log][purge]") {
+    log_files files;
+    log_writer log = std::move(*open_log(files));
+    for (std::int64_t id = 1; id <= 40; ++id) {
+        REQUIRE_FALSE(append_synced(log, id));
+    }
+    CHECK(log.take_unneeded(zxid{15}).empty());
+    CHECK(log.take_unneeded(zxid{16}) == std::vector<std::string>{segment_name(1)});
+    CHECK(log.take_unneeded(zxid{1000}) == std::vector<std::string>{segment_name(17)});
+    CHECK(log.segment_count() == 3);
+}
+
+TEST_CASE("log writer: the next segment gets zeros unless batches are large", "[log][writer]") {
+    log_files files;
+    log_writer_options options = small_log();
+    options.large_batch_size = 1536;
+    log_writer log = std::move(*open_log(files, options));
+    CHECK(log.next_segment_filling() == segment_filling::zeros);
+    REQUIRE_FALSE(append_synced(log, 1, bytes(2400, 'x'))); // five blocks
+    REQUIRE_FALSE(append_synced(log, 2));
+    CHECK(log.next_segment_filling() == segment_filling::none);
+    REQUIRE_FALSE(append_synced(log, 3));
+    CHECK(log.next_segment_filling() == segment_filling::zeros);
+}
+
 TEST_CASE("log writer: purging leaves the retained size", "[log][purge]") {
     log_files files;
     log_writer log = std::move(*open_log(files));

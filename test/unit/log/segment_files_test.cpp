@@ -49,6 +49,23 @@ TEST_CASE(
     CHECK(files.durable_content(prepared) == bytes(16384, '\0'));
 }
 
+TEST_CASE("segment files: reserved blocks need no written zeros", "[log][files]") {
+    const bool can_reserve = GENERATE(true, false);
+    log_files files;
+    std::size_t write_count = 0;
+    files.set_fault([&](const operation_view& operation) {
+        write_count += operation.kind == file_operation::write ? 1 : 0;
+        return operation.kind == file_operation::reserve && !can_reserve
+                   ? std::make_error_code(std::errc::operation_not_supported)
+                   : std::error_code{};
+    });
+    const auto ignore = [] {
+    };
+    REQUIRE_FALSE(prepare_segment(files, log_directory, 16384, ignore, segment_filling::none));
+    CHECK(write_count == (can_reserve ? 0 : 4));
+    CHECK(files.durable_content(prepared) == bytes(16384, '\0'));
+}
+
 TEST_CASE("segment files: what an earlier attempt left is replaced", "[log][files]") {
     log_files files;
     files.put(prepared, bytes(100000, 'x'));
