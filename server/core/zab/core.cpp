@@ -115,7 +115,10 @@ void core::persisted(operation_id operation) {
 void core::applied(zxid at) {
     applied_ = at;
     history_.settle(at);
-    history_.forget(at, settings_.limits.memory_size, settings_.limits.memory_count);
+    // Memory that is freed at once is reused while it is cached. A server that joins needs the
+    // entries in memory to count as caught up.
+    const bool is_alone = is_leading(role_) && leading_.followers.empty();
+    history_.forget(at, settings_.limits.memory_size, is_alone ? 0 : settings_.limits.memory_count);
     serve_if_ready();
 }
 

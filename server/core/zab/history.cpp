@@ -116,13 +116,18 @@ void history::forget(zxid limit, std::size_t size, std::size_t count) {
 }
 
 std::size_t history::index_behind(zxid at) const {
+    // The zxids of an epoch have no gaps. A search would miss the cache at each step.
+    if (at <= last_.at && at.in_epoch() == last_.at.in_epoch()) {
+        const auto later_count = static_cast<std::size_t>(last_.at.value - at.value);
+        return entries_.size() - std::min(entries_.size(), later_count);
+    }
     const auto first = std::lower_bound(entries_.begin(), entries_.end(), at.next(), is_before);
     return static_cast<std::size_t>(first - entries_.begin());
 }
 
 const shared_entry* history::find(zxid at) const {
-    const auto found = std::lower_bound(entries_.begin(), entries_.end(), at, is_before);
-    return found == entries_.end() || (*found)->at != at ? nullptr : &*found;
+    const std::size_t next = index_behind(at);
+    return next == 0 || entries_[next - 1]->at != at ? nullptr : &entries_[next - 1];
 }
 
 std::optional<position> history::place(zxid at) const {

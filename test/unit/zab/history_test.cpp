@@ -61,6 +61,15 @@ TEST_CASE("history: entries are found by their place", "[zab][history]") {
     CHECK(made.index_behind(zxid{}) == 0);
     CHECK(made.index_behind(at(1, 3)) == 4);
     CHECK(made.index_behind(at(4, 1)) == made.memory_count());
+    CHECK(made.index_behind(at(4, 0)) == 5);
+    CHECK(made.index_behind(at(4, 2)) == 6);
+    CHECK(made.find(at(4, 2)) == nullptr);
+
+    made.forget(at(4, 1), 0, 0);
+    append(made, {maker.write("later")});
+    CHECK(made.index_behind(at(4, 0)) == 0);
+    CHECK(made.find(at(4, 1)) == nullptr);
+    CHECK(made.find(at(4, 2)) == &made[0]);
 }
 
 TEST_CASE("history: only a successor may follow", "[zab][history]") {

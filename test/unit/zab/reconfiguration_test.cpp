@@ -298,6 +298,24 @@ TEST_CASE("reconfiguration: a leader that is removed hands over", "[zab][reconfi
     servers.write("third");
 }
 
+TEST_CASE(
+    "reconfiguration: the joiner of a lone leader may lag a little", "[zab][reconfiguration]"
+) {
+    ensemble servers{voters(1)};
+    servers.begin();
+    servers.write("first");
+    CHECK(servers[1].entries().memory_count() == 0);
+    servers.add(2, members_of({voter(1), observer(2)}));
+    servers.start(2);
+    servers.run_for(milliseconds{300});
+
+    servers.hold_disk(2);
+    servers.write("second");
+    servers.write("third");
+
+    CHECK(servers[1].is_caught_up(server_id{2}));
+}
+
 TEST_CASE("B63: removed and added again, in the same process", "[zab][reconfiguration]") {
     ensemble servers{voters(3)};
     servers.begin();
