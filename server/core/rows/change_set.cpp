@@ -7,6 +7,50 @@
 
 namespace conclave::rows {
 
+namespace {
+
+/// The eight bytes at `offset` as a number that sorts like them; zeros after the end.
+std::uint64_t word_at(bytes_view key, std::size_t offset) {
+    std::uint64_t word = 0;
+    for (std::size_t index = offset; index < offset + sizeof word; ++index) {
+        word = word << 8U | (index < key.size() ? static_cast<unsigned char>(key[index]) : 0U);
+    }
+    return word;
+}
+
+/// A row with the first bytes in which the keys of its table differ.
+using ranked_row = std::pair<std::uint64_t, const changed_row*>;
+
+/// For a pass in the order of the indexes: it also prefetches a later row.
+const changed_row& row_at(const std::vector<ranked_row>& in, std::size_t index) {
+    constexpr std::size_t distance = 16;
+    const changed_row* const later = in[std::min(index + distance, in.size() - 1)].second;
+    __builtin_prefetch(later);
+    __builtin_prefetch(later + 1); // its key
+    return *in[index].second;
+}
+
+/// The rows are scattered in memory, and most comparisons need not look at them.
+std::vector<ranked_row> sorted_rows(const row_table& of) {
+    std::vector<ranked_row> ranked;
+    ranked.reserve(of.row_count());
+    of.for_each([&](const changed_row& each) { ranked.emplace_back(0, &each); });
+    bytes_view common = ranked.empty() ? bytes_view{} : ranked.front().second->key();
+    for (std::size_t index = 0; index < ranked.size(); ++index) {
+        common = {common.begin(), std::ranges::mismatch(common, row_at(ranked, index).key()).in1};
+    }
+    for (std::size_t index = 0; index < ranked.size(); ++index) {
+        ranked[index].first = word_at(row_at(ranked, index).key(), common.size());
+    }
+    std::ranges::sort(ranked, [](const ranked_row& left, const ranked_row& right) {
+        return left.first != right.first ? left.first < right.first
+                                         : left.second->key() < right.second->key();
+    });
+    return ranked;
+}
+
+} // namespace
+
 template <std::size_t... Index>
 change_set::changed_tables
 change_set::make_tables(std::uint64_t hash_seed, std::index_sequence<Index...>) {
@@ -27,10 +71,11 @@ std::vector<change_set::change> change_set::in_order(table in) const {
     const changed_table& changed = changes_of(in);
     std::vector<change> ordered;
     ordered.reserve(changed.rows.row_count());
-    changed.rows.for_each([&](const changed_row& each) {
+    const std::vector<ranked_row> ranked = sorted_rows(changed.rows);
+    for (std::size_t index = 0; index < ranked.size(); ++index) {
+        const changed_row& each = row_at(ranked, index);
         ordered.push_back({each.key(), each.value()});
-    });
-    std::ranges::sort(ordered, {}, &change::key);
+    }
     key_index::position added = changed.added.lower_bound({});
     for (change& each : ordered) {
         const bool is_added = !added.is_at_end() && added.key() == each.key;

@@ -2,6 +2,7 @@
 
 #include "server/core/rows/checked_row.hpp"
 #include "server/disk/store/page_use.hpp"
+#include "server/disk/store/prefetch_lines.hpp"
 
 #include <conclave/jute.hpp>
 
@@ -67,6 +68,7 @@ void run_writer::write(const rows::change_set& changes, rows::table in, const ru
         limits != nullptr && may_be_in_runs(in) && is_run_cheaper(ordered, in, *limits);
     // A transaction that has failed refuses reads too, which would look like damage.
     for (std::size_t index = 0; index < ordered.size() && !rows_.has_failed(); ++index) {
+        prefetch_lines(ordered[std::min(index + 2 * prefetch_distance, ordered.size() - 1)].key, 1);
         if (has_runs && index + prefetch_distance < ordered.size()) {
             before_->index.prefetch(before_->hash_of(in, ordered[index + prefetch_distance].key));
         }
@@ -129,6 +131,11 @@ std::shared_ptr<run_set> run_writer::finish(std::int32_t row_format) {
     );
     const std::uint64_t first_block = list.next_block;
     for (std::size_t index = first; index < first + entries_.size(); ++index) {
+        const std::size_t far_ahead = (index + 2 * prefetch_distance) % entries_.size();
+        prefetch_lines(entries_[far_ahead].what.key, 1);
+        if (const std::optional<bytes_view>& value = entries_[far_ahead].what.value) {
+            prefetch_lines(*value, 4);
+        }
         const new_entry& ahead = entries_[(index + prefetch_distance) % entries_.size()];
         next->index.prefetch(next->hash_of(ahead.in, ahead.what.key));
         append(*next, entries_[index % entries_.size()], list.merged.lap + index / entries_.size());

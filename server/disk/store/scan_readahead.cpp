@@ -15,11 +15,14 @@ constexpr std::size_t requested_count_max = 128;
 
 /// A failure only makes the scan slower.
 void request(const environment& in, std::uint64_t offset, std::uint64_t size) {
+    constexpr std::uint64_t size_max = std::uint64_t{128} << 10U; // the kernel may cut a larger one
     int descriptor = -1;
-    if (mdb_env_get_fd(in.handle(), &descriptor) == MDB_SUCCESS) {
-        ::posix_fadvise(
-            descriptor, static_cast<off_t>(offset), static_cast<off_t>(size), POSIX_FADV_WILLNEED
-        );
+    if (mdb_env_get_fd(in.handle(), &descriptor) != MDB_SUCCESS) {
+        return;
+    }
+    for (const std::uint64_t end = offset + size; offset < end; offset += size_max) {
+        const auto part_size = static_cast<off_t>(std::min(size_max, end - offset));
+        ::posix_fadvise(descriptor, static_cast<off_t>(offset), part_size, POSIX_FADV_WILLNEED);
     }
 }
 

@@ -27,6 +27,23 @@ TEST_CASE("change set: rows are visited in ascending key order", "[rows][change_
     CHECK(visited == "a+b+c-m+z+");
 }
 
+TEST_CASE("change set: keys are ordered by all of their bytes", "[rows][change_set]") {
+    using namespace std::string_literals;
+    const std::vector<bytes> expected{
+        "/a", "/a\0"s, "/a\0\0"s, "/a12345678", "/a12345678a", "/a12345678b", "/a\x7f", "/a\x80"};
+    test::memory_tables base;
+    write_buffer rows{base};
+    for (const bytes& key : expected) {
+        rows.put(table::node, key, "");
+    }
+
+    std::vector<bytes> visited;
+    rows.freeze()->for_each(table::node, [&](bytes_view key, const change_set::row& /*value*/) {
+        visited.emplace_back(key);
+    });
+    CHECK(visited == expected);
+}
+
 TEST_CASE("change set: tables do not mix", "[rows][change_set]") {
     test::memory_tables base;
     write_buffer rows{base};
