@@ -356,6 +356,67 @@ TEST_CASE("shrinking: a crash before the end leaves the old file and no copy", "
     CHECK_FALSE(fs::exists(there.path() / "checkpoint.staging"));
 }
 
+TEST_CASE("shrinking: the copy is durable before it gets the name", "[store][shrink]") {
+    modelled_store test{2000};
+    test.commit(test.scattered(100, 10));
+    REQUIRE_FALSE(test.store->shrink(10'000).value());
+    const fs::path directory = test.settings().directory;
+    const fs::path copy = staging_of(directory) / "data.mdb";
+    const bytes before = file_octets(copy);
+    std::vector<disk_event> writes;
+    std::vector<bytes> syncs;
+    {
+        const disk_tap file_tap{copy};
+        const directory_tap name_tap;
+        for (bool is_replaced = false; !is_replaced;) {
+            test.commit(test.scattered(100, 10));
+            REQUIRE(test.store->merge(3));
+            is_replaced = test.store->shrink(50'000).value();
+        }
+        writes = file_tap.events();
+        syncs = name_tap.events();
+    }
+
+    // Its last sync has the old name, and the new name is durable before the next commit.
+    CHECK(syncs.at(syncs.size() - 2) == "sync " + copy.string());
+    CHECK(syncs.back() == "sync " + directory.string());
+    const power_loss losses{before, writes};
+    for (std::uint32_t seed = 1; seed <= 4; ++seed) {
+        std::mt19937 random{seed};
+        const temporary_directory there;
+        write_file(there.path() / "data.mdb", losses.image(losses.event_count(), random));
+        CHECK((contents(must_open(settings_in(there.path()))->reader()) == test.model));
+    }
+}
+
+TEST_CASE("shrinking: the old file survives a power loss at any step", "[store][shrink]") {
+    modelled_store test{400};
+    const bytes before = file_octets(test.file());
+    std::vector<row_map> states{test.model};
+    disk_tap tap{test.file()};
+    for (bool is_replaced = false; !is_replaced;) {
+        test.commit(test.scattered(24, 12));
+        tap.note(states.size());
+        states.push_back(test.model);
+        is_replaced = test.store->shrink(15'000).value();
+    }
+    REQUIRE(states.size() > 3);
+    states.push_back(test.model);
+
+    const power_loss losses{before, tap.events()};
+    std::mt19937 random{1};
+    for (std::size_t cut = 0; cut <= losses.event_count(); ++cut) {
+        const temporary_directory there;
+        write_file(there.path() / "data.mdb", losses.image(cut, random));
+        // The rename of the lock file may be durable although that of the data is not.
+        fs::copy_file(test.settings().directory / "lock.mdb", there.path() / "lock.mdb");
+        const row_map found = contents(must_open(settings_in(there.path()))->reader());
+        const std::uint64_t durable = losses.noted_before(cut, 0);
+        CAPTURE(cut, durable);
+        REQUIRE((found == states.at(durable) || found == states.at(durable + 1)));
+    }
+}
+
 TEST_CASE("upkeep: free space is returned when writes are rare, or on request", "[store][shrink]") {
     modelled_store test{100};
     checkpoint_reserve reserve{*test.store, 0};
