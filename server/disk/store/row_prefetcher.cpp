@@ -14,7 +14,9 @@ namespace {
 
 constexpr std::size_t keys_per_check = 32;
 constexpr std::size_t known_page_count = std::size_t{1} << 16U;
-constexpr std::chrono::seconds trust_in_page{1};
+
+/// Under pressure, the kernel evicts a page that was read once within a fraction of a second.
+constexpr std::chrono::milliseconds trust_in_page{50};
 
 // Caution begins with 4 waits within 0.1 s, and ends after a second with fewer than 20 misses.
 constexpr long waits_for_caution = 4;

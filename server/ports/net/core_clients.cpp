@@ -7,8 +7,6 @@
 #include <boost/asio/post.hpp>
 
 #include <algorithm>
-#include <array>
-#include <iterator>
 #include <utility>
 
 namespace conclave::net {
@@ -55,9 +53,17 @@ void core_loop::feed_client(const connection_pointer& from, bytes_view frames) {
     client_connection::core_notes& notes = from->notes_of_core();
     const bool is_held = frames.data() == notes.held.data();
     const std::size_t size_before = frames.size();
-    bool is_repeated = std::exchange(notes.has_awaited_rows, false);
+    const bool must_queue = !std::exchange(notes.has_cold_turn, false) && notes.is_cold;
+    if (must_queue && !frames.empty()) {
+        if (!is_held) {
+            notes.held.assign(frames);
+        }
+        return cold_queue_.push_back(from);
+    }
+    const bool has_waited = std::exchange(notes.has_awaited_rows, false);
+    warm_feed_count_ += notes.is_cold ? 0 : 1;
     while (!frames.empty()) {
-        const std::optional<std::size_t> size = prefetch(frames, std::exchange(is_repeated, false));
+        const std::optional<std::size_t> size = prefetch(frames);
         if (!size) {
             notes.has_awaited_rows = true;
             break;
@@ -74,43 +80,8 @@ void core_loop::feed_client(const connection_pointer& from, bytes_view frames) {
     } else if (frames.size() != size_before) {
         bytes{frames}.swap(notes.held);
     }
+    notes.is_cold = notes.has_awaited_rows || has_waited;
     (notes.has_awaited_rows ? waiting_for_rows_ : waiting_for_turn_).push_back(from);
-}
-
-/// @return the size of the first frames that can be answered without the disk; nothing if none can
-std::optional<std::size_t> core_loop::prefetch(bytes_view frames, bool is_repeated) const {
-    const zookeeper::service& service = replica_.zookeeper();
-    bytes_view rest = frames;
-    const bytes_view first = take_frame(rest);
-    if (!service.nodes().wants_prefetch(rest.empty() ? 1 : rows::prefetch_count_max)) {
-        return frames.size();
-    }
-    // Each report of the disk brings all waiting connections here, and few of them can continue.
-    if (is_repeated && service.prefetch({&first, 1}).any()) {
-        return std::nullopt;
-    }
-    std::array<bytes_view, rows::prefetch_count_max> group{first};
-    std::size_t count = 1;
-    for (; count < group.size() && !rest.empty(); ++count) {
-        group.at(count) = take_frame(rest);
-    }
-    const rows::key_marks on_disk = service.prefetch({group.data(), count});
-    std::optional<std::size_t> size;
-    for (std::size_t index = 0; index < count && !on_disk[index]; ++index) {
-        size = static_cast<std::size_t>(group.at(index).data() - frames.data()) +
-               group.at(index).size();
-    }
-    return size;
-}
-
-void core_loop::on_rows_fetched() {
-    asio::post(context(), [this] {
-        open_batch();
-        std::ranges::move(
-            std::exchange(waiting_for_rows_, {}), std::back_inserter(waiting_for_turn_)
-        );
-        replica_.etcd().on_rows_fetched(now_);
-    });
 }
 
 void core_loop::on_room(const connection_pointer& from) {
@@ -220,6 +191,7 @@ void core_loop::deliver_outputs() {
 
 /// Lets connections go on whose frames the replica has taken, or would take now.
 void core_loop::give_turns() {
+    give_cold_turns();
     std::erase_if(waiting_for_turn_, [this](const connection_pointer& each) {
         client_connection::core_notes& notes = each->notes_of_core();
         if (notes.is_closing) {

@@ -103,6 +103,9 @@ void core_loop::close_batch() {
     if (!waiting_local_.empty()) {
         give_local_turns();
     }
+    if (!cold_queue_.empty()) {
+        open_batch();
+    }
     if (replica_.needs_restart()) {
         begin_restart();
     }

@@ -11,6 +11,7 @@
 #include "server/ports/net/zookeeper/client_service.hpp"
 
 #include <chrono>
+#include <deque>
 #include <functional>
 #include <optional>
 #include <unordered_map>
@@ -180,12 +181,13 @@ private:
     [[nodiscard]] bytes_view
     feed(zookeeper::connection_id from, bytes_view frames, replica::time_point arrived);
     void feed_client(const connection_pointer& from, bytes_view frames);
-    [[nodiscard]] std::optional<std::size_t> prefetch(bytes_view frames, bool is_repeated) const;
+    [[nodiscard]] std::optional<std::size_t> prefetch(bytes_view frames) const;
     [[nodiscard]] bool wants(zookeeper::connection_id from, bytes_view frames) const;
     [[nodiscard]] bool has_room_for_replies();
     void hand_to_logins();
     void deliver_outputs();
     void give_turns();
+    void give_cold_turns();
     void deliver_to_local(zookeeper::client_output output);
     void give_local_turns();
     void close_all_local();
@@ -246,6 +248,8 @@ private:
     std::vector<std::function<void()>> awaiting_whole_state_;
     std::vector<connection_pointer> waiting_for_turn_; ///< the core has their turn
     std::vector<connection_pointer> waiting_for_rows_; ///< likewise; their next node is on disk
+    std::deque<connection_pointer> cold_queue_;        ///< likewise; see `give_cold_turns`
+    std::size_t warm_feed_count_ = 0;                  ///< in this batch
 };
 
 } // namespace conclave::net

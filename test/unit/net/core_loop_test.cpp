@@ -212,6 +212,31 @@ TEST_CASE("core loop: a request for a node on disk delays only its own connectio
     }
 }
 
+TEST_CASE("core loop: one report of the disk lets many cold connections continue", "[net]") {
+    std::atomic<bool> is_fetched = false;
+    server_fixture server{GENERATE(0, 2), {}, [&](rows::table /*in*/, bytes_view key) {
+                              return !is_fetched && key.ends_with("cold");
+                          }};
+    std::vector<decltype(open_session(server))> clients;
+    for (int count = 0; count < 20; ++count) {
+        clients.push_back(open_session(server));
+        clients.back()->send(get(1, "/") + get(2, "/cold"));
+        REQUIRE(header_of(clients.back()->receive_frame()).id == xid{1});
+    }
+    clients.erase(clients.begin()); // it closes while it waits
+
+    is_fetched = true;
+    server.core.on_rows_fetched();
+
+    for (const auto& each : clients) {
+        REQUIRE(header_of(each->receive_frame()).id == xid{2});
+    }
+    for (const auto& each : clients) { // these pass the queue without any report
+        each->send(get(3, "/"));
+        REQUIRE(header_of(each->receive_frame()).id == xid{3});
+    }
+}
+
 TEST_CASE("core loop: writes that arrive together reach the log together", "[net]") {
     server_fixture server{0};
     const auto client = open_session(server);

@@ -79,6 +79,8 @@ public:
         bytes held;                    ///< frames that the replica does not want yet
         bool is_closing = false;       ///< it was told to close, or is gone
         bool has_awaited_rows = false; ///< for the first of the held frames
+        bool is_cold = false;          ///< its last frames needed the disk
+        bool has_cold_turn = false;    ///< it has left the queue of the cold ones
     };
 
     core_notes& notes_of_core() { return notes_of_core_; }
