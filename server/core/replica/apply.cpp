@@ -72,7 +72,12 @@ void replica::apply(const zab::entry& committed) {
         diverged(committed.at, "its EpochStart cannot be decoded");
     }
     if (committed.kind != zab::entry_kind::application) {
-        apply_members(committed, known);
+        const bool is_asked_here =
+            committed.kind == zab::entry_kind::membership && is_own(committed);
+        if (is_asked_here) {
+            member_changes_.await_activation(writes_.take_committed(committed.from.sequence));
+        }
+        member_changes_.on_applied(committed, known);
     } else if (is_own(committed)) {
         own_write own = writes_.take_committed(committed.from.sequence);
         own.owner->apply(committed, &own);
@@ -82,7 +87,7 @@ void replica::apply(const zab::entry& committed) {
         owner_of(committed).apply(committed, nullptr);
         ++counters_.commits;
     }
-    note_digest();
+    digests_.on_applied(last_applied());
     if (core_ == nullptr) {
         return;
     }

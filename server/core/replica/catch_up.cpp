@@ -13,7 +13,7 @@ namespace conclave::replica {
 /// committed would take something back, so a newer one is made first.
 bool catch_up::open_wanted(std::vector<zab::snapshot_request>& wanted, zxid newest, outputs& into) {
     snapshots_.request(wanted);
-    if (!snapshots_.has_requests() || host_.checkpoint() == checkpoint_state::running) {
+    if (!snapshots_.has_requests() || host_.is_checkpoint_running()) {
         return true;
     }
     if (snapshots_.needs_newer_than(newest) && host_.history().last_applied().at > newest) {

@@ -30,7 +30,7 @@ void replica::on_link_down(server_id peer, zab::link_loss why, instant now) {
     now_ = now;
     core_->advance(now.monotonic, now.wall_ms);
     link_versions_.erase(peer);
-    configured_.forget(peer);
+    member_changes_.on_link_down(peer);
     core_->link_down(peer, why);
     note_disk_of(peer, std::nullopt);
     pump();
@@ -57,9 +57,9 @@ void replica::on_message(server_id from, peer_message message) {
     } else if (auto* forwarded = std::get_if<forward_message>(&message)) {
         on_forward(from, std::move(*forwarded));
     } else if (const auto* digests = std::get_if<digests_message>(&message)) {
-        on_digests(from, *digests);
+        digests_.on_digests(from, *digests);
     } else if (const auto* divergence = std::get_if<divergence_message>(&message)) {
-        on_divergence(from, *divergence);
+        digests_.on_divergence(from, *divergence);
     } else if (const auto* disk = std::get_if<disk_message>(&message)) {
         reports_.on_disk_told(from, *disk);
     } else if (const auto* report = std::get_if<report_message>(&message)) {
@@ -67,8 +67,7 @@ void replica::on_message(server_id from, peer_message message) {
             note_disk_of(from, settings_.reports_full_disk(report->content));
         }
     } else if (auto* configured = std::get_if<configured_members_message>(&message)) {
-        configured_.learn(from, std::move(configured->listed));
-        core_->readdress_founders(configured_.founders());
+        member_changes_.on_server_lines(from, std::move(configured->listed));
     }
 }
 
@@ -98,6 +97,10 @@ bool replica::is_following() const {
 
 bool replica::is_serving() const {
     return is_leading() || is_following();
+}
+
+bool replica::needs_restart() const {
+    return core_->needs_restart() || !quarantine().empty();
 }
 
 /// Looks at what has become of the core; every input ends here.
@@ -162,7 +165,6 @@ void replica::begin_serving() {
     const bool is_new_epoch = served_epoch_ != core_->current_epoch();
     served_epoch_ = core_->current_epoch();
     was_leading_ = is_leading();
-    configured_.compare_again();
     bytes fields;
     for (const service* each : services_) {
         fields += each->describe();
@@ -174,11 +176,11 @@ void replica::begin_serving() {
         served_epoch_.value,
         last_applied().value,
         fields);
-    warn_of_other_lines();
+    member_changes_.on_serving();
     if (is_new_epoch) {
         // Origins ask again from the first request that is not in the history.
         forwarded_.restart();
-        divergence_.restart();
+        digests_.on_new_epoch();
     }
     resend(is_new_epoch ? new_contact::epoch : new_contact::same_leader);
 }

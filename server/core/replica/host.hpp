@@ -33,8 +33,6 @@ struct ensemble_place {
     [[nodiscard]] bool is_serving() const { return is_leading || is_following; }
 };
 
-enum class checkpoint_state { current, behind, running };
-
 /// Port: implemented by `service_port`, and by a fake in tests. Returned references stay valid and
 /// current as long as the host lives. While the log is replayed, only the facts,
 /// `request_checkpoint`, `require_version` and `audit` may be used. Core thread only.
@@ -122,7 +120,7 @@ public:
     /// This follower cannot log further entries, and would serve old data without end.
     [[nodiscard]] virtual bool is_stuck_on_full_log() const = 0;
 
-    [[nodiscard]] virtual checkpoint_state checkpoint() const = 0;
+    [[nodiscard]] virtual bool is_checkpoint_running() const = 0;
     virtual void request_checkpoint() = 0;
 
     /// Asks for a checkpoint that returns free space to the file system, even if nothing has

@@ -15,6 +15,10 @@ std::optional<cluster_id> replica::cluster() const {
                                    : std::nullopt;
 }
 
+bool replica::has_history() const {
+    return last_applied() > zxid{} || !recovery_->tail().empty();
+}
+
 std::optional<epoch> replica::origin() const {
     const zab::base_state& reached = history_.reached();
     if (!reached.epochs_are_cut || reached.epochs.size() < 2) {

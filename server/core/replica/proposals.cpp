@@ -37,7 +37,7 @@ void replica::send_waiting_writes() {
     if (prefers_own_writes_ && writes_.has_unsent()) {
         send_unsent();
     }
-    if (forwarded_.has_held() && can_prepare() && !lacks_log_room()) {
+    if (forwarded_.has_held() && can_prepare() && !limits_.lacks_log_room()) {
         for (auto& [from, held] : forwarded_.take_held()) {
             on_forward(from, std::move(held));
         }
@@ -78,7 +78,7 @@ void replica::on_forward(server_id from, forward_message what) {
         return; // it asks again when it knows the leader
     }
     // A follower may serve before this server's own disk has the EpochStart.
-    if (!core_->can_propose() || lacks_log_room() || forwarded_.has_held()) {
+    if (!core_->can_propose() || limits_.lacks_log_room() || forwarded_.has_held()) {
         return forwarded_.hold(from, std::move(what));
     }
     if (!forwarded_.continues(from, what)) {
@@ -112,7 +112,8 @@ bool replica::can_take(const service& by, const forwarded_request& request) cons
 }
 
 bool replica::may_propose_own() const {
-    return is_leading() && core_->can_propose() && has_room_for(0) && !lacks_log_room();
+    return is_leading() && core_->can_propose() && limits_.has_room_for(0) &&
+           !limits_.lacks_log_room();
 }
 
 /// Precondition: `can_take`.

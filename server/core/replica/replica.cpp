@@ -42,9 +42,7 @@ replica::replica(
     , rows_(base, settings_.fresh_hash_seed)
     , history_(rows_)
     , checkpoints_(checkpoint_settings_of(settings_), last_applied())
-    , divergence_(settings_.self)
-    , expiry_(timeout_max)
-    , configured_(settings_.self, settings_.ensemble) {
+    , expiry_(timeout_max) {
     // Until the ensemble has written down its members, the configuration names them.
     const zab::membership_state& members = history_.members();
     if (!members.is_joint && members.stable.version == zxid{}) {
@@ -159,9 +157,8 @@ void replica::on_tick(instant now) {
     expiry_.on_tick(due, now.monotonic);
     core_->advance(now.monotonic, now.wall_ms);
     pump();
-    expiry_.on_input(has_too_much_in_flight(), now.monotonic);
-    adopt_configured_members();
-    give_awaited_vote();
+    expiry_.on_input(limits_.is_overloaded(), now.monotonic);
+    member_changes_.on_tick();
     const bool may_propose = may_propose_own();
     for (service* each : services_) {
         each->on_tick();
@@ -206,7 +203,7 @@ void replica::start_checkpoint_if_due() {
         !checkpoints_.begin(last_applied(), unsaved_size, now_.monotonic)) {
         return;
     }
-    disk_.on_checkpoint_begun(unsaved_rows());
+    disk_.on_checkpoint_begun(limits_.unsaved_rows());
     for (service* each : services_) {
         each->save();
     }
@@ -236,7 +233,7 @@ void replica::on_checkpoint(bool succeeded, instant now) {
         // The log still holds everything; the next attempt includes later changes too.
         rows_.restore_frozen();
     }
-    disk_.on_checkpoint_ended(succeeded, last_applied(), unsaved_rows(), now.monotonic);
+    disk_.on_checkpoint_ended(succeeded, last_applied(), limits_.unsaved_rows(), now.monotonic);
     for (service* each : services_) {
         each->on_checkpoint(succeeded);
     }
@@ -246,20 +243,19 @@ void replica::on_checkpoint(bool succeeded, instant now) {
 
 void replica::end_batch(outputs& into, instant now) {
     now_ = now;
-    expiry_.on_input(has_too_much_in_flight(), now.monotonic);
+    expiry_.on_input(limits_.is_overloaded(), now.monotonic);
     for (service* each : services_) {
         each->end_batch();
     }
-    divergence_.stop_if_undecided();
-    compare_digests();
-    if (!checkpoints_.is_running() && disk_.needs_checkpoint(unsaved_rows())) {
+    digests_.end_batch();
+    if (!checkpoints_.is_running() && disk_.needs_checkpoint(limits_.unsaved_rows())) {
         checkpoints_.request();
     }
     start_checkpoint_if_due();
     const std::optional<stall_cause> stall = cause_of_stall();
     const zxid reached = stall == stall_cause::log_write ? core_->durable() : last_applied();
     input_stall_.note(stall, reached, now.monotonic);
-    turns_.end_batch(write_pressure());
+    turns_.end_batch(limits_.pressure());
     turns_.applying_steps() += catching_up_steps(committed_size_);
     prefers_own_writes_ = !prefers_own_writes_;
     zab::core_outputs wanted;
@@ -278,7 +274,7 @@ void replica::end_batch(outputs& into, instant now) {
     into.history = std::move(wanted.history);
     std::move(pending_.audit.begin(), pending_.audit.end(), std::back_inserter(into.audit));
     pending_.audit.clear();
-    into.members = std::exchange(pending_.members, std::nullopt);
+    into.members = member_changes_.take_announcement();
     if (!catch_up_.open_wanted(wanted.snapshots, checkpoints_.newest().at, into)) {
         request_checkpoint(now);
     }

@@ -10,15 +10,14 @@
 
 #include "server/core/replica/catch_up.hpp"
 #include "server/core/replica/checkpoint_schedule.hpp"
-#include "server/core/replica/configured_members.hpp"
-#include "server/core/replica/disk_room.hpp"
-#include "server/core/replica/divergence_detector.hpp"
-#include "server/core/replica/forwarded_writes.hpp"
+#include "server/core/replica/digest_exchange.hpp"
 #include "server/core/replica/input_stall.hpp"
+#include "server/core/replica/member_changes.hpp"
 #include "server/core/replica/member_reports.hpp"
 #include "server/core/replica/outputs.hpp"
 #include "server/core/replica/service_port.hpp"
 #include "server/core/replica/status.hpp"
+#include "server/core/replica/write_limits.hpp"
 #include "server/core/zab/core.hpp"
 
 #include <deque>
@@ -74,9 +73,7 @@ public:
     /// Bytes that the log can certainly take after what was reported persisted. The writes in
     /// flight never need more, so that a disk that fills up leaves no accepted write unanswered.
     /// `reserve`: further bytes, for the writes that continue on a full disk.
-    void limit_log_room(std::uint64_t size, std::uint64_t reserve = 0) {
-        disk_.set_log_room(size, reserve);
-    }
+    void limit_log_room(std::uint64_t size, std::uint64_t reserve = 0);
 
     // ---- time ----
 
@@ -91,10 +88,7 @@ public:
     void on_idle(instant now);
 
     /// The owner has worked for so long without a look at its sockets. For operators only.
-    void note_stretch(std::chrono::microseconds took) {
-        counters_.stretch_time.add(took);
-        profile_.add_stretch(took, now_.monotonic);
-    }
+    void note_stretch(std::chrono::microseconds took);
 
     // ---- orderly stop, and commands of operators ----
 
@@ -146,9 +140,7 @@ public:
     [[nodiscard]] const member_reports& reports() const { return reports_; }
 
     /// Reports of the other servers in the current election. Empty before `start`.
-    [[nodiscard]] zab::election_view election() const {
-        return core_ == nullptr ? zab::election_view{} : core_->election();
-    }
+    [[nodiscard]] zab::election_view election() const;
 
     [[nodiscard]] const checkpoint_point& newest_checkpoint() const;
     [[nodiscard]] const std::deque<digest_point>& digest_log() const;
@@ -166,23 +158,17 @@ public:
     /// that entry is finished.
     [[nodiscard]] bool is_within_entry() const { return is_within_entry_; }
 
-    [[nodiscard]] load_report recent_load(instant now) const {
-        return profile_.report(now.monotonic);
-    }
+    [[nodiscard]] load_report recent_load(instant now) const;
 
     /// True once there is anything in the history, committed or not; while it recovers.
-    [[nodiscard]] bool has_history() const {
-        return last_applied() > zxid{} || recovery_->has_tail();
-    }
+    [[nodiscard]] bool has_history() const;
 
     /// The lowest version of the protocol between servers that can carry this history.
     [[nodiscard]] std::uint16_t peer_version_needed() const;
 
     /// The replica has stopped and the server must restart: with the snapshot that is installed and
     /// durable, or, if there is a `quarantine`, without its present state.
-    [[nodiscard]] bool needs_restart() const {
-        return core_->needs_restart() || !quarantine().empty();
-    }
+    [[nodiscard]] bool needs_restart() const;
 
     /// Why the state here must not be used any more; empty if it may.
     [[nodiscard]] const std::string& quarantine() const { return core_->quarantine(); }
@@ -210,14 +196,6 @@ protected:
 private:
     friend class service_port;
 
-    /// A write whose preparation takes several batches.
-    struct unfinished_write {
-        service* by{};
-        zab::origin from;
-        forwarded_request request;
-        epoch in;
-    };
-
     // replica.cpp
     void pump();
     void on_barrier(const zab::barrier_result& result);
@@ -227,15 +205,6 @@ private:
     // room.cpp
     void note_disk_of(server_id member, std::optional<bool> is_full);
     void follow_full_disks();
-    [[nodiscard]] disk_load writes_in_flight() const;
-    [[nodiscard]] disk_load unsaved_rows() const;
-    [[nodiscard]] std::size_t backlog_size() const;
-    [[nodiscard]] bool lacks_log_room() const;
-    [[nodiscard]] bool has_room_for(std::size_t write_size) const;
-    [[nodiscard]] bool has_room_for_long_work() const;
-    [[nodiscard]] double write_pressure() const;
-    [[nodiscard]] bool has_too_much_in_flight() const;
-    [[nodiscard]] bool is_exhausted() const;
     [[nodiscard]] std::optional<stall_cause> cause_of_stall() const;
 
     // proposals.cpp
@@ -260,14 +229,6 @@ private:
     [[nodiscard]] service& owner_of(const zab::entry& committed) const;
     [[nodiscard]] bool is_own(const zab::entry& committed) const;
 
-    // reconfiguration.cpp
-    void apply_members(const zab::entry& committed, zxid known);
-    void announce_members(bytes text);
-    [[nodiscard]] bool may_files_change(const zab::membership& in_force) const;
-    void adopt_configured_members();
-    void give_awaited_vote();
-    void warn_of_other_lines();
-
     // ensemble.cpp
     void on_message(server_id from, peer_message message);
     void follow_role();
@@ -275,14 +236,6 @@ private:
     void begin_serving();
     void resend(new_contact why);
     [[nodiscard]] bool begin_hand_over(server_id to);
-
-    // divergence.cpp
-    void note_digest();
-    void note_late_digests(const service& by);
-    void compare_digests();
-    void on_digests(server_id from, const digests_message& what);
-    void on_divergence(server_id from, const divergence_message& what);
-    void act_on(const divergence_detector::findings& found);
 
     // identity.cpp
     void take_over_lone_data();
@@ -300,8 +253,7 @@ private:
     std::optional<zab::recovery> recovery_; ///< until `start`
     std::unique_ptr<zab::core> core_;       ///< from `start` on
     checkpoint_schedule checkpoints_;
-    divergence_detector divergence_;
-    std::deque<digest_point> late_digests_; ///< without the share of an unfinished entry's service
+    digest_exchange digests_{port_, core_, services_};
     catch_up catch_up_{port_, core_};
 
     // Committed entries that are not applied yet.
@@ -319,9 +271,8 @@ private:
     std::optional<unfinished_write> preparing_;
     bool prefers_own_writes_ = false; ///< to forwarded ones, in this batch
     barrier_table barriers_;
-    std::optional<own_write> awaiting_activation_; ///< a change of the members that is not in force
     disk_room disk_;
-    bool writes_refused_ = false;    ///< those that add data: a disk is full
+    write_limits limits_{settings_.flow, writes_, forwarded_, rows_, disk_};
     bool yields_leadership_ = false; ///< to a member with room on its disk
     expiry_delay expiry_;
 
@@ -332,8 +283,7 @@ private:
     bool was_leading_ = false;
     bool has_resigned_ = false;
     std::map<server_id, std::uint16_t> link_versions_;
-    configured_members configured_;
-    bytes other_lines_; ///< how the own server lines differ from the members, as last logged
+    member_changes member_changes_{port_, core_, services_};
 
     instant now_; ///< of the input that is being worked on
     instant started_;

@@ -20,13 +20,17 @@ void replica::on_disk_space(const disk_space& measured, instant now) {
     now_ = now;
     disk_.set_space(measured);
     if (!checkpoints_.is_running() &&
-        disk_.may_gain_by_checkpoint(last_applied(), unsaved_rows(), now.monotonic)) {
+        disk_.may_gain_by_checkpoint(last_applied(), limits_.unsaved_rows(), now.monotonic)) {
         checkpoints_.request();
     }
     if (core_ != nullptr) {
         follow_full_disks(); // the members may have changed
         pump();              // writes of other servers may have waited for room
     }
+}
+
+void replica::limit_log_room(std::uint64_t size, std::uint64_t reserve) {
+    disk_.set_log_room(size, reserve);
 }
 
 void replica::note_disk_of(server_id member, std::optional<bool> is_full) {
@@ -37,12 +41,12 @@ void replica::note_disk_of(server_id member, std::optional<bool> is_full) {
 void replica::follow_full_disks() {
     const bool is_quorum_full =
         core_ != nullptr && disk_.is_quorum_full(core_->members(), settings_.self);
-    if (is_quorum_full && !writes_refused_ && !disk_.is_full()) {
+    if (is_quorum_full && !limits_.refuses_growth() && !disk_.is_full()) {
         log(log_level::error,
             "writes that add data are refused, because too many other servers have a full disk. "
             "Delete data, or free space on those servers");
     }
-    writes_refused_ = disk_.is_full() || is_quorum_full;
+    limits_.refuse_growth(disk_.is_full() || is_quorum_full);
     // Another leader helps only if the members with room are a quorum.
     const bool should_yield = core_ != nullptr && disk_.is_full() && !is_quorum_full &&
                               core_->members().voter_count() > 1;
@@ -52,56 +56,7 @@ void replica::follow_full_disks() {
     }
 }
 
-// ---- writes ----
-
-disk_load replica::writes_in_flight() const {
-    return {writes_.count() + forwarded_.count(), writes_.size() + forwarded_.size()};
-}
-
-disk_load replica::unsaved_rows() const {
-    return {rows_.active_row_count(), rows_.active_size()};
-}
-
-/// True if the writes in flight may need all the room that the log or the next checkpoint certainly
-/// has.
-bool replica::lacks_log_room() const {
-    return disk_.must_wait(writes_in_flight(), unsaved_rows(), writes_refused_);
-}
-
-bool replica::has_room_for(std::size_t write_size) const {
-    return disk_.can_take(write_size, writes_in_flight(), writes_refused_);
-}
-
-/// The rows of a repeated checkpoint still count, or each attempt would admit as many again.
-std::size_t replica::backlog_size() const {
-    return rows_.active_size() + disk_.repeated_size();
-}
-
-bool replica::has_room_for_long_work() const {
-    return disk_.cannot_save() || (backlog_size() <= settings_.flow.long_work_backlog_max() &&
-                                   !disk_.fills_checkpoint(unsaved_rows()));
-}
-
-double replica::write_pressure() const {
-    const auto share = [](std::size_t size, std::size_t limit) {
-        return static_cast<double>(size) / static_cast<double>(std::max<std::size_t>(limit, 1));
-    };
-    return std::max(
-        share(writes_.size(), settings_.flow.uncommitted_size_max),
-        disk_.cannot_save() ? 0 : share(backlog_size(), settings_.flow.dirty_backlog_max)
-    );
-}
-
-bool replica::is_exhausted() const {
-    constexpr double pressure_max = 1.25;
-    return write_pressure() > pressure_max || lacks_log_room();
-}
-
-bool replica::has_too_much_in_flight() const {
-    return writes_.size() > settings_.flow.uncommitted_size_max ||
-           (backlog_size() > settings_.flow.dirty_backlog_max && !disk_.cannot_save()) ||
-           lacks_log_room();
-}
+// ---- stalls ----
 
 /// Writes in flight also wait while there is no leader, which the health checks report as such.
 std::optional<stall_cause> replica::cause_of_stall() const {
@@ -109,17 +64,17 @@ std::optional<stall_cause> replica::cause_of_stall() const {
     const auto is_stuck = [this](const service* each) {
         return each->oldest_unfinished() && (disk_.has_checkpoint_failed() || each->is_full());
     };
-    if (!has_room_for_long_work() && std::ranges::any_of(services_, is_stuck)) {
+    if (!limits_.has_room_for_long_work() && std::ranges::any_of(services_, is_stuck)) {
         return stall_cause::unsaved_changes;
     }
-    if (!has_too_much_in_flight()) {
+    if (!limits_.is_overloaded()) {
         const bool awaits_log = core_->durable() < core_->last().at;
         return awaits_log ? std::optional{stall_cause::log_write} : std::nullopt;
     }
     if (writes_.size() > settings_.flow.uncommitted_size_max) {
         return is_serving() ? std::optional{stall_cause::writes_in_flight} : std::nullopt;
     }
-    if (lacks_log_room()) {
+    if (limits_.lacks_log_room()) {
         return is_serving() ? std::optional{stall_cause::log_room} : std::nullopt;
     }
     return stall_cause::unsaved_changes;

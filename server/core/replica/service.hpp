@@ -19,6 +19,14 @@ struct write_request {
     own_write* own = nullptr; ///< null: another server has forwarded it
 };
 
+/// A write whose preparation takes several batches.
+struct unfinished_write {
+    service* by{};
+    zab::origin from;
+    forwarded_request request;
+    epoch in;
+};
+
 /// The reason why all writes in flight are sent to the leader again.
 enum class new_contact {
     epoch,       ///< this server serves in a new epoch

@@ -101,31 +101,31 @@ std::uint64_t service_port::request_barrier(barrier_request what) {
 }
 
 void service_port::on_entry_finished(const service& by) {
-    replica_.note_late_digests(by);
+    replica_.digests_.on_entry_finished(by);
 }
 
 bool service_port::is_overloaded() const {
-    return replica_.has_too_much_in_flight();
+    return replica_.limits_.is_overloaded();
 }
 
 bool service_port::is_exhausted() const {
-    return replica_.is_exhausted();
+    return replica_.limits_.is_exhausted();
 }
 
 bool service_port::lacks_log_room() const {
-    return replica_.lacks_log_room();
+    return replica_.limits_.lacks_log_room();
 }
 
 bool service_port::has_room_for(std::size_t write_size) const {
-    return replica_.has_room_for(write_size);
+    return replica_.limits_.has_room_for(write_size);
 }
 
 bool service_port::refuses_growth() const {
-    return replica_.writes_refused_;
+    return replica_.limits_.refuses_growth();
 }
 
 bool service_port::has_room_for_long_work() const {
-    return replica_.has_room_for_long_work();
+    return replica_.limits_.has_room_for_long_work();
 }
 
 bool service_port::is_stuck_on_full_log() const {
@@ -133,12 +133,8 @@ bool service_port::is_stuck_on_full_log() const {
            !replica_.input_stall_.describe(replica_.now_.monotonic).empty();
 }
 
-checkpoint_state service_port::checkpoint() const {
-    if (replica_.checkpoints_.is_running()) {
-        return checkpoint_state::running;
-    }
-    return replica_.unsaved_rows().count == 0 ? checkpoint_state::current
-                                              : checkpoint_state::behind;
+bool service_port::is_checkpoint_running() const {
+    return replica_.checkpoints_.is_running();
 }
 
 void service_port::request_checkpoint() {

@@ -39,7 +39,7 @@ public:
     [[nodiscard]] bool refuses_growth() const override;
     [[nodiscard]] bool has_room_for_long_work() const override;
     [[nodiscard]] bool is_stuck_on_full_log() const override;
-    [[nodiscard]] checkpoint_state checkpoint() const override;
+    [[nodiscard]] bool is_checkpoint_running() const override;
     void request_checkpoint() override;
     void request_shrinking() override;
     [[nodiscard]] const zab::membership_state& members() const override;

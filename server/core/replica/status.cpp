@@ -49,7 +49,7 @@ ensemble_status replica::current_ensemble_status() const {
     told.in_flight_size = writes_.size();
     told.forwarded_count = forwarded_.count();
     told.unsaved_size = rows_.active_size();
-    told.other_lines = other_lines_;
+    told.other_lines = member_changes_.other_lines();
     told.counted = core_->statistics();
     told.heartbeat_times = core_->heartbeat_times();
     for (const server_id id : core_->members().servers()) {
@@ -81,6 +81,23 @@ status replica::own_status(instant now) const {
 
 const checkpoint_point& replica::newest_checkpoint() const {
     return checkpoints_.newest();
+}
+
+void replica::note_stretch(std::chrono::microseconds took) {
+    counters_.stretch_time.add(took);
+    profile_.add_stretch(took, now_.monotonic);
+}
+
+zab::election_view replica::election() const {
+    return core_ == nullptr ? zab::election_view{} : core_->election();
+}
+
+load_report replica::recent_load(instant now) const {
+    return profile_.report(now.monotonic);
+}
+
+const std::deque<digest_point>& replica::digest_log() const {
+    return digests_.points();
 }
 
 } // namespace conclave::replica

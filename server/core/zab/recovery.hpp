@@ -42,9 +42,6 @@ public:
     /// them down.
     void found_anew(const membership& founders, apply on_committed);
 
-    /// There are entries that are not known to be committed.
-    [[nodiscard]] bool has_tail() const { return !state_.tail.empty(); }
-
     /// The entries that are not handed on yet, oldest first.
     [[nodiscard]] const std::deque<shared_entry>& tail() const { return state_.tail; }
 

@@ -1,4 +1,5 @@
 /// What being one of several changes for clients, and at the start.
+#include "test/support/log_capture.hpp"
 #include "test/support/peer_messages.hpp"
 #include "test/unit/replica/one_of_several.hpp"
 
@@ -102,6 +103,24 @@ TEST_CASE("member: data of a server that ran alone continues under another id", 
     CHECK(server.server().is_serving());
     CHECK(server.server().zookeeper().nodes().find("/precious"));
     CHECK(server.server().members_in_force().members.front().id == server_id{2});
+}
+
+TEST_CASE("member: a server that still votes alone warns the operator", "[identity]") {
+    replica_disk disk;
+    core::settings configured;
+    configured.storage = own_storage;
+    { const replica_driver alone{disk, configured}; }
+    configured.ensemble = members(3, true);
+    const log_capture logged;
+    replica_driver server{disk, configured};
+    const auto warnings_after = [&](int second_count) {
+        for (int count = 0; count < second_count; ++count) {
+            server.advance(milliseconds{1000});
+        }
+        return log_capture::count("are not in force yet voters=1");
+    };
+    CHECK(warnings_after(25) == 0);
+    CHECK(warnings_after(60) == 1);
 }
 
 TEST_CASE("member: a server alone does not begin without data if it must not", "[initialize]") {

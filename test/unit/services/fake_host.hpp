@@ -169,9 +169,7 @@ private:
 
     [[nodiscard]] bool is_stuck_on_full_log() const override { return false; }
 
-    [[nodiscard]] replica::checkpoint_state checkpoint() const override {
-        return replica::checkpoint_state::current;
-    }
+    [[nodiscard]] bool is_checkpoint_running() const override { return false; }
 
     void request_checkpoint() override {}
 

@@ -221,7 +221,7 @@ void service::end_batch() {
     if (!calls_.wants_checkpoint() || !unfinished_orders_.empty() || keys_.has_to_sweep()) {
         return;
     }
-    if (host_.checkpoint() != replica::checkpoint_state::running) {
+    if (!host_.is_checkpoint_running()) {
         calls_.assign_checkpoint();
         const bool is_empty = host_.history().last_applied().at == zxid{};
         is_empty ? calls_.on_checkpoint(true) : host_.request_shrinking();

@@ -1,5 +1,4 @@
-/// Changes of the membership: by a client, and by the configuration files (zab 5.1, 5.3).
-#include "server/core/replica/replica.hpp"
+#include "server/core/replica/member_changes.hpp"
 
 #include <conclave/log_line.hpp>
 
@@ -19,14 +18,10 @@ std::ptrdiff_t unseen_count(const zab::membership& members) {
 
 } // namespace
 
-/// An entry about the members was applied; `known`: the version of those in force before it.
-void replica::apply_members(const zab::entry& committed, zxid known) {
+void member_changes::on_applied(const zab::entry& committed, zxid known) {
     configured_.compare_again();
-    if (committed.kind == zab::entry_kind::membership && is_own(committed)) {
-        awaiting_activation_ = writes_.take_committed(committed.from.sequence);
-    }
     const bool is_activation = committed.kind == zab::entry_kind::activation;
-    if (bytes text = history_.text_of_members_since(known); !text.empty()) {
+    if (bytes text = host_.history().text_of_members_since(known); !text.empty()) {
         for (service* each : services_) {
             each->show_members(committed, text);
         }
@@ -43,7 +38,23 @@ void replica::apply_members(const zab::entry& committed, zxid known) {
     }
 }
 
-void replica::announce_members(bytes text) {
+void member_changes::on_server_lines(server_id from, zab::membership listed) {
+    configured_.learn(from, std::move(listed));
+    core_->readdress_founders(configured_.founders());
+}
+
+void member_changes::on_serving() {
+    next_warning_.reset();
+    configured_.compare_again();
+    warn_of_other_lines();
+}
+
+void member_changes::on_tick() {
+    adopt_configured_members();
+    give_awaited_vote();
+}
+
+void member_changes::announce_members(bytes text) {
     const zab::membership& members = members_in_force();
     const log_level level = has_named_members(members) ? log_level::debug : log_level::info;
     for (const zab::member& each : members.members) {
@@ -55,7 +66,7 @@ void replica::announce_members(bytes text) {
         members.voter_count(),
         members.members.size() - members.voter_count(),
         unseen_count(members));
-    pending_.members = std::move(text);
+    announcement_ = std::move(text);
     warn_of_other_lines();
 }
 
@@ -71,15 +82,15 @@ bool ran_alone(const zab::membership& members) {
 /// The configuration files decide until a client changes the members with `reconfig`: from then on
 /// the files may be out of date. A membership from the files has the first zxid of an epoch as its
 /// version, which no `reconfig` can have.
-bool replica::may_files_change(const zab::membership& in_force) const {
+bool member_changes::may_files_change(const zab::membership& in_force) const {
     return !settings_.reconfig_enabled && in_force.configured.counter() == 0 &&
            !has_named_members(in_force);
 }
 
 /// Changes the members to those of the configuration files: at once if this server was standalone
 /// before and a quorum of them follows it, else once the files of a quorum agree (decision 10).
-void replica::adopt_configured_members() {
-    if (configured_.is_settled() || is_alone() || !is_leading() ||
+void member_changes::adopt_configured_members() {
+    if (configured_.is_settled() || host_.place().is_alone || !host_.place().is_leading ||
         !core_->can_change_membership()) {
         return;
     }
@@ -92,12 +103,14 @@ void replica::adopt_configured_members() {
         next = configured_.change_of(now);
     }
     if (!next) {
+        next_warning_.reset();
         return configured_.settle();
     }
     next = core_->with_storages(*std::move(next));
     if (!core_->could_decide(*next)) {
-        return;
+        return warn_of_delay();
     }
+    next_warning_.reset();
     if (now.configured < version) {
         next->configured = version;
     }
@@ -107,9 +120,25 @@ void replica::adopt_configured_members() {
     core_->propose_membership(zab::origin{settings_.self, settings_.boot, 0}, *std::move(next));
 }
 
+/// All servers serve meanwhile, so an operator could believe that the new ones vote.
+void member_changes::warn_of_delay() {
+    constexpr std::chrono::seconds patience{30};
+    const time_point now = host_.time_of_input().monotonic;
+    if (!next_warning_) {
+        next_warning_ = now + patience;
+    } else if (now >= *next_warning_) {
+        next_warning_ = now + 10 * patience;
+        log(log_level::warning,
+            "the members of the configuration files are not in force yet voters={} change=\"{}\": "
+            "no majority of them has caught up with this leader. Start them, or reduce the writes",
+            members_in_force().voter_count(),
+            configured_.difference_from(members_in_force()));
+    }
+}
+
 /// Until then the quorum does not depend on a server that may never be started.
-void replica::give_awaited_vote() {
-    if (!is_leading() || !core_->can_change_membership()) {
+void member_changes::give_awaited_vote() {
+    if (!host_.place().is_leading || !core_->can_change_membership()) {
         return;
     }
     const std::vector<zab::member>& members = core_->members().stable.members;
@@ -130,10 +159,11 @@ void replica::give_awaited_vote() {
 }
 
 /// Warns an operator who has edited the server lines that they are not in force.
-void replica::warn_of_other_lines() {
-    zab::membership expected = history_.members().stable;
-    const bool is_settled = expected.version > zxid{} && !history_.members().is_joint &&
-                            !ran_alone(expected) && !is_alone() && !has_named_members(expected);
+void member_changes::warn_of_other_lines() {
+    zab::membership expected = members_in_force();
+    const bool is_settled = expected.version > zxid{} && !host_.history().members().is_joint &&
+                            !ran_alone(expected) && !host_.place().is_alone &&
+                            !has_named_members(expected);
     const zab::member* const own = configured_.own().find(settings_.self);
     const bool is_joining =
         own != nullptr && !may_files_change(expected) && expected.find(settings_.self) == nullptr;
@@ -148,7 +178,7 @@ void replica::warn_of_other_lines() {
         "the server lines of the configuration differ from the members of the ensemble "
         "difference=\"{}\": {}",
         difference,
-        may_files_change(history_.members().stable)
+        may_files_change(members_in_force())
             ? "they take effect once a majority of the servers has been restarted with the same "
               "lines"
             : "they have no effect, because the members of this ensemble are changed with reconfig"

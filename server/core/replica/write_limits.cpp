@@ -1,0 +1,53 @@
+#include "server/core/replica/write_limits.hpp"
+
+#include <algorithm>
+
+namespace conclave::replica {
+
+disk_load write_limits::writes_in_flight() const {
+    return {writes_.count() + forwarded_.count(), writes_.size() + forwarded_.size()};
+}
+
+disk_load write_limits::unsaved_rows() const {
+    return {rows_.active_row_count(), rows_.active_size()};
+}
+
+bool write_limits::lacks_log_room() const {
+    return disk_.must_wait(writes_in_flight(), unsaved_rows(), refuses_growth_);
+}
+
+bool write_limits::has_room_for(std::size_t write_size) const {
+    return disk_.can_take(write_size, writes_in_flight(), refuses_growth_);
+}
+
+/// The rows of a repeated checkpoint still count, or each attempt would admit as many again.
+std::size_t write_limits::backlog_size() const {
+    return rows_.active_size() + disk_.repeated_size();
+}
+
+bool write_limits::has_room_for_long_work() const {
+    return disk_.cannot_save() || (backlog_size() <= flow_.long_work_backlog_max() &&
+                                   !disk_.fills_checkpoint(unsaved_rows()));
+}
+
+double write_limits::pressure() const {
+    const auto share = [](std::size_t size, std::size_t limit) {
+        return static_cast<double>(size) / static_cast<double>(std::max<std::size_t>(limit, 1));
+    };
+    return std::max(
+        share(writes_.size(), flow_.uncommitted_size_max),
+        disk_.cannot_save() ? 0 : share(backlog_size(), flow_.dirty_backlog_max)
+    );
+}
+
+bool write_limits::is_exhausted() const {
+    constexpr double pressure_max = 1.25;
+    return pressure() > pressure_max || lacks_log_room();
+}
+
+bool write_limits::is_overloaded() const {
+    return writes_.size() > flow_.uncommitted_size_max ||
+           (backlog_size() > flow_.dirty_backlog_max && !disk_.cannot_save()) || lacks_log_room();
+}
+
+} // namespace conclave::replica

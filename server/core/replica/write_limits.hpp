@@ -1,0 +1,54 @@
+/// Decides whether further writes fit into memory and onto the disk.
+#pragma once
+
+#include "server/core/replica/disk_room.hpp"
+#include "server/core/replica/forwarded_writes.hpp"
+#include "server/core/replica/settings.hpp"
+#include "server/core/replica/write_pipeline.hpp"
+#include "server/core/rows/write_buffer.hpp"
+
+namespace conclave::replica {
+
+/// Reads the other parts of the replica, and changes none of them. `host` describes the queries.
+/// Owner: the replica; core thread only.
+class write_limits {
+public:
+    /// All must outlive this.
+    write_limits(
+        const flow_limits& flow,
+        const write_pipeline& own,
+        const forwarded_writes& forwarded,
+        const rows::write_buffer& unsaved,
+        const disk_room& disk
+    )
+        : flow_(flow), writes_(own), forwarded_(forwarded), rows_(unsaved), disk_(disk) {}
+
+    /// To be set while this disk, or those of too many other members, are full.
+    void refuse_growth(bool is_refused) { refuses_growth_ = is_refused; }
+
+    [[nodiscard]] bool refuses_growth() const { return refuses_growth_; }
+
+    [[nodiscard]] disk_load unsaved_rows() const;
+    [[nodiscard]] bool lacks_log_room() const;
+    [[nodiscard]] bool has_room_for(std::size_t write_size) const;
+    [[nodiscard]] bool has_room_for_long_work() const;
+
+    /// The largest share of a limit for memory that is in use.
+    [[nodiscard]] double pressure() const;
+
+    [[nodiscard]] bool is_overloaded() const;
+    [[nodiscard]] bool is_exhausted() const;
+
+private:
+    [[nodiscard]] disk_load writes_in_flight() const;
+    [[nodiscard]] std::size_t backlog_size() const;
+
+    const flow_limits& flow_;
+    const write_pipeline& writes_;
+    const forwarded_writes& forwarded_;
+    const rows::write_buffer& rows_;
+    const disk_room& disk_;
+    bool refuses_growth_ = false;
+};
+
+} // namespace conclave::replica
