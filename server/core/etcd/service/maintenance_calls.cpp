@@ -72,6 +72,8 @@ void key_calls::begin_maintenance_call(const kv::call& what) {
     case method::move_leader:
         return move_leader(what);
     case method::defragment:
+        // Copying a large file takes longer than the port waits for a usual call.
+        output_.push_back({what.id, {}, nullptr, std::nullopt, kv::delay_news::under_way});
         return awaiting_checkpoint_.push_back(what.id);
     case method::downgrade:
         return end(what.id, downgrade_error(what.request));
