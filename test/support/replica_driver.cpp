@@ -131,14 +131,13 @@ bool replica_driver::take() {
     }
     for (kv::call_output& each : out.calls) {
         call_log& log = calls_[each.to];
-        if (each.shared != nullptr) {
-            each.message += *each.shared;
-        }
+        each.message = each.take_whole();
         if (!each.message.empty()) {
             replica_->etcd().on_call_sent(each.to, each.message.size(), now_);
             log.messages.push_back(std::move(each.message));
         }
         log.end = each.end;
+        log.is_under_way = log.is_under_way || each.delay == kv::delay_news::under_way;
     }
     std::move(out.peers.begin(), out.peers.end(), std::back_inserter(peer_frames_));
     if (!out.records.empty()) {

@@ -60,6 +60,7 @@ private:
 struct call_log {
     std::deque<bytes> messages; ///< in protobuf
     std::optional<kv::error> end;
+    bool is_under_way = false; ///< only its client's deadline ends it
 
     /// Takes the oldest message. Precondition: there is one, and it is of that type.
     template <class Message>

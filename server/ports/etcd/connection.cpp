@@ -123,8 +123,8 @@ void connection::deliver(std::vector<kv::call_output> answers) {
     run([answers = std::move(answers)](connection& me) mutable {
         const auto deliver_all = [&] {
             for (kv::call_output& each : answers) {
-                if (each.end && each.message.size() >= kv::large_answer_size) {
-                    me.large_answers_.emplace_back(each.to.stream, each.message.size());
+                if (each.end && each.size() >= kv::large_answer_size) {
+                    me.large_answers_.emplace_back(each.to.stream, each.size());
                 }
                 if (each.delay == kv::delay_news::ends) {
                     me.session_->note_time(std::chrono::steady_clock::now());

@@ -50,9 +50,10 @@ public:
     }
 
     void deliver(kv::call_output what, session_requests& /*into*/) override {
-        answer_ = answer_.empty() ? std::move(what.message) : answer_ + what.message;
-        if (what.shared != nullptr) {
-            answer_ += *what.shared;
+        const std::size_t size = answer_.size() + what.size();
+        const bool is_too_large = size > kv::default_answer_size_max; // it is converted in one go
+        if (!is_too_large || !what.end) {
+            answer_ = answer_.empty() ? what.take_whole() : answer_ + what.take_whole();
         }
         if (!what.end) {
             return;
@@ -61,11 +62,12 @@ public:
         if (*what.end != kv::error::none) {
             return fail(grpc_status_of(*what.end, method().what));
         }
-        if (answer_.size() > kv::default_answer_size_max) { // it is converted in one go
+        if (is_too_large) {
+            bytes{}.swap(answer_);
             log(log_level::warning,
                 "answer to an etcd client refused size_bytes={} reason=\"the limit for JSON is {} "
                 "bytes: read fewer keys at once, or use gRPC\"",
-                std::exchange(answer_, {}).size(),
+                size,
                 kv::default_answer_size_max);
             return fail(grpc_status_of(kv::error::request_too_large));
         }

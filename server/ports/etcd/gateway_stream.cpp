@@ -89,9 +89,7 @@ void gateway_stream::deliver(kv::call_output what, session_requests& into) {
 }
 
 void gateway_stream::append_message(kv::call_output what) {
-    if (what.shared != nullptr) {
-        what.message += *what.shared;
-    }
+    what.message = what.take_whole();
     begin_response_once(kv::grpc_code::ok);
     bytes line = "{\"result\":";
     method().append_answer(line, what.message);

@@ -181,13 +181,31 @@ bytes message_reader::take() {
     return std::exchange(message_, {});
 }
 
-void message_queue::push(bytes first, std::shared_ptr<const bytes> rest) {
+void message_queue::push(
+    bytes first, std::shared_ptr<const bytes> rest, std::vector<bytes> pieces
+) {
+    std::size_t size = first.size() + (rest == nullptr ? 0 : rest->size());
+    for (const bytes& each : pieces) {
+        size += each.size();
+    }
+    add(std::move(first), std::move(rest), size).prefix_size = message_prefix_size;
+    for (bytes& each : pieces) {
+        if (!each.empty()) { // `move` would not reach an empty one at the end
+            add(std::move(each), nullptr, size);
+        }
+    }
+    parts_.back().ends_message = true;
+    size_ += message_prefix_size + size;
+}
+
+message_queue::part&
+message_queue::add(bytes first, std::shared_ptr<const bytes> rest, std::size_t message_size) {
     const auto holders = static_cast<std::size_t>(rest.use_count());
     const std::size_t shared_size = holders == 0 ? 0 : rest->size() / holders;
-    const std::size_t memory_size = sizeof(message) + first.size() + shared_size;
-    messages_.push_back({std::move(first), std::move(rest), memory_size});
+    const std::size_t memory_size = sizeof(part) + first.size() + shared_size;
     memory_size_ += memory_size;
-    size_ += message_prefix_size + messages_.back().size();
+    parts_.push_back({std::move(first), std::move(rest), memory_size, 0, message_size});
+    return parts_.back();
 }
 
 std::size_t message_queue::move(std::size_t count, bytes& out) {
@@ -195,25 +213,25 @@ std::size_t message_queue::move(std::size_t count, bytes& out) {
     size_ -= count;
     std::size_t completed = 0;
     while (count > 0) {
-        const std::size_t whole = message_prefix_size + messages_.front().size();
-        const std::size_t part = std::min(count, whole - sent_);
-        append_front(part, out);
-        count -= part;
-        sent_ += part;
-        if (sent_ == whole) {
-            completed += whole - message_prefix_size;
-            memory_size_ -= messages_.front().memory_size;
-            messages_.pop_front();
+        const part& front = parts_.front();
+        const std::size_t moved = std::min(count, front.size() - sent_);
+        append_front(moved, out);
+        count -= moved;
+        sent_ += moved;
+        if (sent_ == front.size()) {
+            completed += front.ends_message ? front.message_size : 0;
+            memory_size_ -= front.memory_size;
+            parts_.pop_front();
             sent_ = 0;
         }
     }
     return completed;
 }
 
-/// Appends the next `count` bytes of the first message.
+/// Appends the next `count` bytes of the first part.
 void message_queue::append_front(std::size_t count, bytes& out) const {
-    const message& front = messages_.front();
-    const std::size_t size = front.size();
+    const part& front = parts_.front();
+    const std::size_t size = front.message_size;
     const std::array<char, message_prefix_size> prefix{
         0,
         static_cast<char>(size >> 24U),
@@ -221,13 +239,13 @@ void message_queue::append_front(std::size_t count, bytes& out) const {
         static_cast<char>(size >> 8U),
         static_cast<char>(size)};
     std::size_t skipped = sent_;
-    const auto append = [&](bytes_view part) {
-        const bytes_view rest = part.substr(std::min(skipped, part.size()));
+    const auto append = [&](bytes_view text) {
+        const bytes_view rest = text.substr(std::min(skipped, text.size()));
         out += rest.substr(0, count);
-        skipped -= part.size() - rest.size();
+        skipped -= text.size() - rest.size();
         count -= std::min(count, rest.size());
     };
-    append({prefix.data(), prefix.size()});
+    append({prefix.data(), front.prefix_size});
     append(front.first);
     if (front.rest != nullptr) {
         append(*front.rest);

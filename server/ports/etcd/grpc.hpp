@@ -14,6 +14,7 @@
 #include <list>
 #include <memory>
 #include <optional>
+#include <vector>
 
 namespace conclave::etcd {
 
@@ -104,8 +105,9 @@ private:
 /// The messages of a stream that wait to be sent.
 class message_queue {
 public:
-    /// Appends the message that consists of `first` and `rest`, which may be null.
-    void push(bytes first, std::shared_ptr<const bytes> rest);
+    /// Appends the message that consists of `first`, `rest`, which may be null, and `pieces`. Each
+    /// piece is freed as soon as it has left.
+    void push(bytes first, std::shared_ptr<const bytes> rest, std::vector<bytes> pieces = {});
 
     /// With the prefixes.
     [[nodiscard]] std::size_t size() const { return size_; }
@@ -118,20 +120,25 @@ public:
     std::size_t move(std::size_t count, bytes& out);
 
 private:
-    struct message {
+    /// A message, or a piece of one.
+    struct part {
         bytes first;
         std::shared_ptr<const bytes> rest;
         std::size_t memory_size{};
+        std::size_t prefix_size{}; ///< 0 unless it begins its message
+        std::size_t message_size{};
+        bool ends_message = false;
 
         [[nodiscard]] std::size_t size() const {
-            return first.size() + (rest == nullptr ? 0 : rest->size());
+            return prefix_size + first.size() + (rest == nullptr ? 0 : rest->size());
         }
     };
 
+    part& add(bytes first, std::shared_ptr<const bytes> rest, std::size_t message_size);
     void append_front(std::size_t count, bytes& out) const;
 
-    std::list<message> messages_;
-    std::size_t sent_ = 0; ///< of the first message, with its prefix
+    std::list<part> parts_;
+    std::size_t sent_ = 0; ///< of the first part, with its prefix
     std::size_t size_ = 0;
     std::size_t memory_size_ = 0;
 };

@@ -99,7 +99,7 @@ void h2_session::push(h2_stream& of, kv::call_output what) {
         return;
     }
     of.unanswered -= of.unanswered == 0 ? 0 : 1;
-    of.output.push(std::move(what.message), std::move(what.shared));
+    of.output.push(std::move(what.message), std::move(what.shared), std::move(what.pieces));
 }
 
 /// Ends the answer, after the messages that are queued. The rest of the request does not matter.

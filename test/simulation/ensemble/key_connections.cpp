@@ -225,10 +225,7 @@ void key_world::deliver(server& from, std::vector<kv::call_output> outputs) {
 }
 
 void key_world::pass_on(server& from, connection& via, kv::call_output what) {
-    bytes message = std::move(what.message);
-    if (what.shared) {
-        message += *what.shared;
-    }
+    bytes message = what.take_whole();
     const kv::call_id id = what.to;
     if (via.open.contains(id.stream)) { // a stream: the server counts what is unsent
         const std::size_t size = message.size();

@@ -19,7 +19,7 @@ std::size_t cost_of(const core::outputs& made) {
         size += each.frames.size();
     }
     for (const kv::call_output& each : made.calls) {
-        size += each.message.size();
+        size += each.size();
     }
     return made.clients.size() + made.calls.size() + size / rows::bytes_per_step;
 }

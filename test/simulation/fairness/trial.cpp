@@ -289,8 +289,7 @@ private:
         if (output.end.value_or(kv::error::none) != kv::error::none) {
             violated("T3: a call with {} has failed beside {}", to.sends.name, greedy_names_);
         }
-        const std::size_t size =
-            output.message.size() + (output.shared ? output.shared->size() : 0);
+        const std::size_t size = output.size();
         if (to.sends.name == "key watches") {
             from.on_call_sent(output.to, size, {1h + events_.now(), 0});
         } else if (output.delay == kv::delay_news::none) {

@@ -93,6 +93,21 @@ TEST_CASE("gRPC reader: a flag other than 0 is refused", "[grpc]") {
     CHECK(read(2) == result::unknown_flag);
 }
 
+TEST_CASE(
+    "gRPC queue: the pieces of a message have one prefix and are freed one by one", "[grpc]"
+) {
+    message_queue queue;
+    queue.push("a", nullptr, {"b", "", "c", ""});
+    const std::size_t whole_memory_size = queue.memory_size();
+    bytes out;
+    CHECK(queue.move(message_prefix_size + 2, out) == 0);
+    CHECK(queue.memory_size() == whole_memory_size / 3);
+    CHECK(queue.move(1, out) == 3);
+    CHECK(out == framed_abc);
+    CHECK(queue.size() == 0);
+    CHECK(queue.memory_size() == 0);
+}
+
 TEST_CASE("gRPC queue: messages leave in parts of any size", "[grpc]") {
     const auto shared = std::make_shared<const bytes>("c");
     for (std::size_t part = 1; part <= 20; ++part) {

@@ -237,6 +237,33 @@ TEST_CASE("kv range: a long one sees one revision whatever happens meanwhile", "
     }
 }
 
+TEST_CASE("kv range: a large answer is made in pieces that give the same message", "[kv][range]") {
+    key_store store;
+    const std::size_t value_size = GENERATE(200'000U, 1U << 20U);
+    for (char name = 'a'; name <= 'z'; ++name) {
+        store.put(bytes{name}, bytes(value_size, name));
+    }
+    const bytes request = encode(range_request{.key = "a", .range_end = "{"});
+    reading at_once{*store, method::range, request, {}};
+    std::size_t steps = test::any_steps;
+    REQUIRE(at_once.work(steps));
+    const bytes expected = at_once.take_answer();
+
+    reading read{*store, method::range, request, {}};
+    for (steps = 100; !read.work(steps);) {
+        steps = 100;
+    }
+
+    CHECK(read.size() == expected.size());
+    call_output answer = read.take_output();
+    CHECK(answer.pieces.size() >= 2);
+    for (const bytes& each : answer.pieces) {
+        CHECK(each.size() < (3U << 20U));
+    }
+    CHECK(answer.size() == expected.size());
+    CHECK((answer.take_whole() == expected));
+}
+
 TEST_CASE("kv range: one that waits sees the state at its first step", "[kv][range]") {
     key_store store;
     store.put("a", "1");

@@ -68,6 +68,7 @@ TEST_CASE("defragment: it ends with the checkpoint that finishes the smaller fil
     const kv::call_id call = server.begin(method::defragment, kv::empty_request{});
     for (int count = 0; count < 3; ++count) {
         REQUIRE_FALSE(server.await(call).end.has_value());
+        CHECK(server.await(call).is_under_way);
         REQUIRE(server.member().has_checkpoint());
         if (count < 2) {
             server.member().server().etcd().note_unfinished_shrinking();

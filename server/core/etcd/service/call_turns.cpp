@@ -66,8 +66,7 @@ void call_turns::spend_on_message(std::uint32_t connection, std::size_t size) {
 }
 
 void call_turns::note_watch_message(const kv::call_output& sent) {
-    const std::size_t size = sent.message.size() + (sent.shared ? sent.shared->size() : 0);
-    if (profile_.count(steps_per_call + size / rows::bytes_per_step)) {
+    if (profile_.count(steps_per_call + sent.size() / rows::bytes_per_step)) {
         account& to = writable_account(sent.to.connection);
         sample(to, to.address, [] { return kv::call_summary{}; });
     }

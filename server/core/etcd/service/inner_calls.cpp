@@ -33,10 +33,8 @@ void key_calls::begin_inner_calls(time_point now) {
 void key_calls::deliver_inner_output(std::vector<kv::call_output>& all) {
     for (kv::call_output& each : all) {
         if (is_inner(each.to)) {
-            watches_.on_sent(
-                each.to, each.message.size() + (each.shared ? each.shared->size() : 0)
-            );
-            locks_.on_inner_output({each.to, std::move(each.message), each.shared, each.end});
+            watches_.on_sent(each.to, each.size());
+            locks_.on_inner_output({each.to, each.take_whole(), nullptr, each.end});
         }
     }
     std::erase_if(all, [](const kv::call_output& each) { return is_inner(each.to); });

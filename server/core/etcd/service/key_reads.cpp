@@ -270,10 +270,11 @@ bool key_reads::advance(kv::call_id of, kv::reading& read, call_turns::describer
         refuse(of, describe().key, failed, reason);
         return true;
     }
-    answers_.push_back(
-        {of, failed == kv::error::none ? read.take_answer() : bytes{}, nullptr, failed}
-    );
-    const std::size_t size = answers_.back().message.size();
+    kv::call_output& answer =
+        answers_.emplace_back(failed == kv::error::none ? read.take_output() : kv::call_output{});
+    answer.to = of;
+    answer.end = failed;
+    const std::size_t size = answer.size();
     untaken_size_ += size;
     turns_.pay_answer(size, describe);
     if (size >= kv::large_answer_size) {

@@ -14,6 +14,8 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <utility>
+#include <vector>
 
 namespace conclave::kv {
 
@@ -42,7 +44,7 @@ struct call {
 };
 
 /// While a call waits for a budget, or for the end of a compaction, the server must not give it up
-/// as late. Neither must it give up a read that is `under_way`: its client would only repeat it.
+/// as late. Neither must it give up a call that is `under_way`: its client would only repeat it.
 enum class delay_news : std::uint8_t { none, begins, ends, under_way };
 
 struct call_output {
@@ -51,6 +53,28 @@ struct call_output {
     std::shared_ptr<const bytes> shared; ///< the rest of the message, which other calls get too
     std::optional<error> end;            ///< the call is over, after the message
     delay_news delay = delay_news::none; ///< any other comes without a message
+    std::vector<bytes> pieces{};         ///< the rest of a large message, instead of `shared`
+
+    /// The size of the whole message.
+    [[nodiscard]] std::size_t size() const {
+        std::size_t sum = message.size() + (shared != nullptr ? shared->size() : 0);
+        for (const bytes& each : pieces) {
+            sum += each.size();
+        }
+        return sum;
+    }
+
+    /// Takes the whole message, which copies its rest.
+    [[nodiscard]] bytes take_whole() {
+        message.reserve(size());
+        if (shared != nullptr) {
+            message += *std::exchange(shared, nullptr);
+        }
+        for (bytes& each : std::exchange(pieces, {})) {
+            message += bytes{std::move(each)}; // frees it
+        }
+        return std::exchange(message, {});
+    }
 };
 
 } // namespace conclave::kv

@@ -6,6 +6,9 @@
 #include <conclave/jute.hpp>
 
 #include <xxhash.h>
+#ifdef CONCLAVE_XXHASH_DISPATCH
+#include <xxh_x86dispatch.h> // the same hashes, with the widest instructions of this processor
+#endif
 
 #include <array>
 #include <string>
@@ -94,10 +97,23 @@ decode_event(const change_place& at, bytes_view row, bool wants_value, bool is_c
     return read;
 }
 
+#ifdef CONCLAVE_XXHASH_DISPATCH
+/// xxHash 0.8.1 leaves the wide registers in use, which slows SSE code on Intel's processors.
+[[gnu::target("avx")]] void release_wide_registers() {
+    __builtin_ia32_vzeroupper();
+}
+#endif
+
 } // namespace
 
 std::uint64_t hash_value(bytes_view value) {
-    return XXH3_64bits(value.data(), value.size());
+    const std::uint64_t hash = XXH3_64bits(value.data(), value.size());
+#ifdef CONCLAVE_XXHASH_DISPATCH
+    if (__builtin_cpu_supports("avx") != 0) {
+        release_wide_registers();
+    }
+#endif
+    return hash;
 }
 
 std::size_t stored_put_size_max(std::size_t key_size, std::size_t value_size) {

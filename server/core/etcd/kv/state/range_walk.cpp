@@ -173,6 +173,11 @@ void range_walk::write(
     } else {
         from.read_value(found);
         spend(steps, found.found.value.size() / bytes_per_step);
+        // The few bytes after a large value must not make the answer double.
+        constexpr std::size_t other_fields_size = 128;
+        answer.reserve(
+            answer.size() + found.found.key.size() + found.found.value.size() + other_fields_size
+        );
     }
     append_field(answer, kvs_field, found.found);
     ++written_count_;

@@ -55,13 +55,15 @@ public:
         if (failed_ != error::none) {
             return true;
         }
-        const bool is_finished = growth_.make_room(answer_, steps) && work_on_part(steps);
+        const bool is_finished = make_room(steps) && work_on_part(steps);
         if (is_finished && what_ == method::range_stream) {
             append_field(answer_, header_field, header_);
         }
         if (size() > size_max_) {
             failed_ = error::request_too_large;
             answer_ = {};
+            pieces_.clear();
+            pieces_size_ = 0;
             part_ = std::monostate{};
         }
         if (!is_finished && !kept_) {
@@ -73,7 +75,18 @@ public:
 
     [[nodiscard]] error failed() const { return failed_; }
 
-    [[nodiscard]] bytes take_answer() { return std::exchange(answer_, {}); }
+    [[nodiscard]] call_output take_output() {
+        call_output made;
+        made.message = std::exchange(answer_, {});
+        if (!pieces_.empty()) {
+            pieces_.push_back(std::move(made.message));
+            made.message = std::move(pieces_.front());
+            pieces_.erase(pieces_.begin());
+            made.pieces = std::exchange(pieces_, {});
+            pieces_size_ = 0;
+        }
+        return made;
+    }
 
     [[nodiscard]] std::size_t size() const {
         std::size_t collected_size = 0;
@@ -82,10 +95,26 @@ public:
         } else if (const auto* txn = std::get_if<txn_run>(&part_)) {
             collected_size = txn->collected_size();
         }
-        return answer_.size() + own_request_.size() + collected_size;
+        return pieces_size_ + answer_.size() + own_request_.size() + collected_size;
     }
 
 private:
+    /// The answer to a Range continues in a new piece, which saves copying it. The others fill in
+    /// sizes after they have written the content, or are small.
+    bool make_room(std::size_t& steps) {
+        constexpr std::size_t piece_size = std::size_t{2} << 20U;
+        constexpr std::size_t room_size = piece_size / 4; // for the small values of one `work`
+        if (what_ != method::range) {
+            return growth_.make_room(answer_, steps);
+        }
+        if (answer_.size() >= piece_size - room_size) {
+            pieces_size_ += answer_.size();
+            pieces_.push_back(std::exchange(answer_, {}));
+            answer_.reserve(piece_size);
+        }
+        return true;
+    }
+
     void begin() {
         const seen_state seen = from_.seen();
         header_.revision = seen.revision;
@@ -178,6 +207,8 @@ private:
     std::variant<std::monostate, range_request, txn_request> request_;
     std::variant<std::monostate, range_walk, hash_walk, txn_run, lease_keys_walk, lease_list_walk>
         part_;
+    std::vector<bytes> pieces_; ///< of the answer, before `answer_`
+    std::size_t pieces_size_ = 0;
     bytes answer_;
     rows::stepwise_growth growth_;
     error failed_ = error::none;
@@ -214,7 +245,11 @@ error reading::failed() const {
 }
 
 bytes reading::take_answer() {
-    return content_->take_answer();
+    return take_output().take_whole();
+}
+
+call_output reading::take_output() {
+    return content_->take_output();
 }
 
 std::size_t reading::size() const {

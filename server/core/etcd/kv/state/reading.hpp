@@ -1,6 +1,7 @@
 /// Carries out calls that only read.
 #pragma once
 
+#include "server/core/etcd/kv/messages/call.hpp"
 #include "server/core/etcd/kv/state/state.hpp"
 
 #include <conclave/types.hpp>
@@ -47,6 +48,9 @@ public:
     /// Precondition: it is finished, or a RangeStream. Of that, each call takes the keys that were
     /// found since the last one; header and count come at the end.
     [[nodiscard]] bytes take_answer();
+
+    /// Takes the same without joining the pieces of a large answer. Only the message is set.
+    [[nodiscard]] call_output take_output();
 
     /// Bytes of memory that it holds.
     [[nodiscard]] std::size_t size() const;

@@ -117,9 +117,6 @@ void lock_service::await_inner(client_call& call, method what, bytes_view user, 
 }
 
 void lock_service::on_inner_output(kv::call_output what) {
-    if (what.shared != nullptr) {
-        what.message += *what.shared;
-    }
     if (const auto reader = readers_.find(what.to); reader != readers_.end()) {
         on_read(reader->second, what);
     } else if (const auto awaited = awaiting_.extract(what.to)) {

@@ -61,6 +61,7 @@ public:
         return std::exchange(inner_calls_, {});
     }
 
+    /// `what` has its whole message in one part.
     void on_inner_output(kv::call_output what);
     void take_output(std::vector<kv::call_output>& into);
 
