@@ -11,14 +11,14 @@ import pathlib
 import shutil
 import signal
 import subprocess
-import threading
 import time
 from collections.abc import Iterator
 
-from comparison import clients, processes
+from comparison import clients
 from comparison.arguments import add_common, names
 from comparison.bench import Bench
 from comparison.ensembles import ConclaveEnsemble, Member, path_of_last_node
+from comparison.heaps import largest_heaps_kb
 from comparison.measurements import median_of
 
 MANY = ("--connections", "64", "--pipeline", "16")
@@ -26,31 +26,12 @@ HOT = ("--operation", "get", "--nodes", "1000", "--connections", "1", "--pipelin
 PATIENCE_S = 3600
 
 
-def heap_kb(pid: int) -> int:
-    """With its children: `doctor` reads the checkpoint in one."""
-    children = pathlib.Path(f"/proc/{pid}/task/{pid}/children").read_text(encoding="ascii").split()
-    return int(processes.resident_kb(pid)["RssAnon"]) + sum(heap_kb(int(each)) for each in children)
-
-
 @contextlib.contextmanager
 def reporting(what: str, *pids: int) -> Iterator[None]:
     """Prints how long the block took, and the largest heap of each process meanwhile."""
-    largest, has_ended = dict.fromkeys(pids, 0), threading.Event()
-
-    def watch() -> None:
-        while not has_ended.wait(0.1):
-            for pid in pids:
-                with contextlib.suppress(OSError):  # it has ended
-                    largest[pid] = max(largest[pid], heap_kb(pid))
-
-    watcher = threading.Thread(target=watch)
-    watcher.start()
     began = time.monotonic()
-    try:
+    with largest_heaps_kb(*pids) as largest:
         yield
-    finally:
-        has_ended.set()
-        watcher.join()
     heaps = "".join(f", largest heap {size / 1024:.0f} MB" for size in largest.values())
     print(f"{what}: {time.monotonic() - began:.2f} s{heaps}", flush=True)
 

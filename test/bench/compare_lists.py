@@ -6,6 +6,7 @@ It needs Debian's python3-etcd3."""
 import argparse
 import pathlib
 import statistics
+import time
 from collections.abc import Callable, Sequence
 
 import grpc
@@ -22,6 +23,7 @@ KEY_COUNT = 200_000
 PAGE_SIZE = 500
 POD_COUNT = 10_000
 POD_SIZES = (2000, 3000, 4000, 5000, 6000)
+REST_S = 5
 
 
 def cpu_seconds(server: Ensemble) -> float:
@@ -78,6 +80,8 @@ def measure(server: Ensemble, settings: argparse.Namespace) -> dict[str, float]:
         revision = keys.Range(etcdrpc.RangeRequest(key=b"/")).header.revision
         keys.Compact(etcdrpc.CompactionRequest(revision=revision, physical=True))
     figures["file"] = file_size(server)
+    time.sleep(REST_S)
+    figures["file_at_rest"] = file_size(server)
     figures["list"] = median_cpu_seconds(
         server, 3 * settings.repeat, lambda: server.run("--operation", "etcd-range-all", "--root", "/pods"))
     return figures
@@ -103,6 +107,7 @@ def main() -> None:
         Row(f"{KEY_COUNT:,} keys of 1 KB in pages of {PAGE_SIZE}: CPU", "pages", "ms", 1000),
         Row(f"{POD_COUNT:,} Pods of 2 to 6 KB in one answer: CPU", "list", "ms", 1000),
         Row(f"— data file after {settings.rewrites} rewrites and compactions", "file", "MB", 1e-6),
+        Row(f"— {REST_S} s later", "file_at_rest", "MB", 1e-6),
     ])
 
 

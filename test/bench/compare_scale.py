@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Measures one server of each system with few and with many znodes or keys, and prints a Markdown table. Requests are
+"""Measures each system with few and with many znodes or keys, and prints a Markdown table. Requests are
 uniform over all of them. Run it from the top of the repository; nothing else should run."""
 
 import argparse
@@ -7,15 +7,15 @@ import os
 import pathlib
 import subprocess
 import sys
-import threading
 from collections.abc import Sequence
 
-from comparison import ensemble_comparison, processes
+from comparison import ensemble_comparison
 from comparison.arguments import add_common, names
 from comparison.bench import Bench
 from comparison.ensemble_table import Row
 from comparison.ensembles import ConclaveEnsemble, Ensemble, EtcdEnsemble, ZooKeeperEnsemble
 from comparison.etcd_servers import ConclaveForEtcdClients
+from comparison.heaps import largest_heaps_kb
 from comparison.measurements import median_of, prefixed
 
 Figures = dict[str, float]
@@ -52,28 +52,17 @@ def cached_share(directory: pathlib.Path) -> float:
 
 def run_load(server: Ensemble, *arguments: str) -> Figures:
     member = server.members[0]
-    pid, heap_sizes, has_ended = member.process.pid, [0], threading.Event()
-
-    def watch_heap() -> None:
-        while not has_ended.wait(0.1):
-            heap_sizes.append(processes.resident_kb(pid)["RssAnon"])
-
-    watcher = threading.Thread(target=watch_heap)
-    watcher.start()
     before = written_bytes(member.directory)
-    try:
+    with largest_heaps_kb(*(each.process.pid for each in server.members)) as heaps:
         figures: Figures = server.run(*LOAD, *arguments)
-    finally:
-        has_ended.set()
-        watcher.join()
     disk_bytes = (written_bytes(member.directory) - before) / figures["operations"]
-    return {**figures, "disk_bytes": disk_bytes, "heap_kb": max(heap_sizes), "cached": cached_share(member.directory)}
+    return {**figures, "disk_bytes": disk_bytes, "heap_kb": max(heaps.values()), "cached": cached_share(member.directory)}
 
 
 def measure_size(server: Ensemble, size: int, settings: argparse.Namespace) -> Figures:
     load, read, write = ("load", "get", "set") if server.load_operation == "set" else ("etcd-load", "etcd-range", "etcd-put")
-    nodes = ("--nodes", str(size))
-    server.start_fresh(1)
+    nodes = ("--nodes", str(size), "--payload", str(settings.payload))
+    server.start_fresh(settings.servers)
     server.run("--operation", load, "--connections", "16", "--pipeline", "64", *nodes)
     figures = {}
     for name, operation in (("read", read), ("write", write)):
@@ -105,6 +94,8 @@ def main() -> None:
                         help="measure only some: peer,conclave. The peer is ZooKeeper or etcd")
     parser.add_argument("--sizes", type=lambda text: [int(each) for each in text.split(",")], default=[10_000, 1_000_000],
                         help="numbers of znodes or keys (default: 10000,1000000)")
+    parser.add_argument("--servers", type=int, default=1, help="CPU time and bytes are those of all (default: %(default)s)")
+    parser.add_argument("--payload", type=int, default=100, help="bytes of a value (default: %(default)s)")
     parser.add_argument("--saturation", type=float, default=120,
                         help="writes are measured after as many as there are rows, or so many seconds (default: %(default)s)")
     parser.add_argument("--etcd", default="etcd", help="the program (default: %(default)s)")
@@ -120,8 +111,8 @@ def main() -> None:
         }
         return [makers[name]() for name in settings.systems]
 
-    ensemble_comparison.run(settings, make, measure, title=f"{settings.data} of 100 bytes, 64 connections × 16 in flight",
-                            rows=[row for size in settings.sizes for row in rows_of(size)])
+    title = f"{settings.data} of {settings.payload} bytes, 64 connections × 16 in flight, servers: {settings.servers}"
+    ensemble_comparison.run(settings, make, measure, title=title, rows=[row for size in settings.sizes for row in rows_of(size)])
 
 
 if __name__ == "__main__":

@@ -15,4 +15,4 @@ class ConclaveForEtcdClients(ConclaveEnsemble):
         member.session_port = free_port()
         super().configure(member)
         with open(member.directory / "zoo.cfg", "a", encoding="ascii") as configuration:
-            configuration.write(f"etcd.clientPort={member.client_port}\n")
+            configuration.write(f"etcd.clientPort={member.client_port}\netcd.quotaBackendBytes={8 << 30}\n")  # as for etcd
