@@ -326,8 +326,8 @@ TEST_CASE_METHOD(long_reads, "reads: Ranges pass the usual limit one by one", "[
         rounds.resize(output.size(), round);
     }
     REQUIRE(output.size() == 2);
-    CHECK(output.front().message.size() > 3'000'000);
-    CHECK(output.back().message == output.front().message);
+    CHECK(output.front().size() > 3'000'000);
+    CHECK(output.back().take_whole() == output.front().take_whole());
     CHECK(rounds.back() > rounds.front() * 3 / 2);
 }
 

@@ -316,6 +316,23 @@ TEST_CASE(
     CHECK(servers[1].is_caught_up(server_id{2}));
 }
 
+TEST_CASE(
+    "reconfiguration: a leader keeps a bounded history for a joiner", "[zab][reconfiguration]"
+) {
+    ensemble_options options;
+    options.limits.memory_count = 4;
+    ensemble servers{voters(1), options};
+    servers.begin();
+    servers.add(2, members_of({voter(1), observer(2)}));
+    servers.start(2);
+    servers.run_for(milliseconds{300});
+    for (int count = 0; count < 20; ++count) {
+        servers.write("write");
+    }
+    CHECK(servers[1].entries().memory_count() == 4);
+    CHECK(servers[1].entries().memory_base().at == at(1, 16));
+}
+
 TEST_CASE("B63: removed and added again, in the same process", "[zab][reconfiguration]") {
     ensemble servers{voters(3)};
     servers.begin();

@@ -361,19 +361,17 @@ TEST_CASE("B59: a barrier waits until the EpochStart is applied", "[zab][single]
     CHECK(results[0].at == at(1, 0));
 }
 
-TEST_CASE("single server: applied entries leave memory when there are too many", "[zab][single]") {
-    core_limits limits;
-    limits.memory_count = 4;
-    core single = make_core(nothing(), limits);
+TEST_CASE("single server: entries leave memory when they are applied", "[zab][single]") {
+    core single = make_core(nothing());
     lead(single);
     for (std::uint64_t number = 1; number <= 20; ++number) {
         single.propose(request(number), 5, "write");
     }
-    CHECK(single.entries().memory_count() == 21);
+    CHECK(single.entries().memory_count() == 20);
     persist_all(single);
     apply_all(single);
-    CHECK(single.entries().memory_count() == 4);
-    CHECK(single.entries().memory_base().at == at(1, 16));
+    CHECK(single.entries().memory_count() == 0);
+    CHECK(single.entries().memory_base().at == at(1, 20));
 }
 
 TEST_CASE("B5: before the counter is used up a new epoch begins", "[zab][single]") {
