@@ -24,7 +24,7 @@ build() {
     cd "$folder/source" # presets are looked up in the working directory
     cmake --preset test -DCMAKE_CXX_FLAGS_DEBUG=-O0 -DCONCLAVE_TESTS=OFF -DCONCLAVE_BENCH=OFF >/dev/null
     # shellcheck disable=SC2086 # several names
-    cmake --build --preset test --target ${programs[$version]}
+    GLIBC_TUNABLES=glibc.malloc.hugetlb=1 cmake --build --preset test --target ${programs[$version]}
     cd "$root"
     mv "$folder/source/build/test/bin" "$folder/bin" # last, so that it shows a complete build
     rm -rf "$folder/source"
