@@ -28,7 +28,7 @@ public:
     )
         : gateway_exchange(stream, request, settings, method) {
         if (!kv::is_open_ended(method.what)) {
-            limit_time(call_timeout, false);
+            deadline().limit_by_server();
         }
     }
 

@@ -42,7 +42,7 @@ gateway_exchange::gateway_exchange(
         return;
     }
     if (const auto limit = parse_timeout(asked)) {
-        limit_time(*limit, true);
+        deadline().limit_by_client(*limit);
     } else {
         fail({kv::grpc_code::invalid_argument, fmt::format("invalid grpc-timeout: {}", asked)});
     }

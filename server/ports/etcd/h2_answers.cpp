@@ -39,7 +39,10 @@ void h2_session::deliver(kv::call_output what, session_requests& into) {
         gate_.on_ended(what.to.stream);
     }
     h2_stream* const of = find(exchange_of(what.to.stream));
-    if (what.delay == kv::delay_news::begins) {
+    if (what.delay != kv::delay_news::none && of != nullptr && of->exchange != nullptr) {
+        of->exchange->deadline().on_delay(what.delay, now_);
+        set_deadline(*of, of->exchange->deadline().end());
+    } else if (what.delay == kv::delay_news::begins) {
         if (of != nullptr && of->deadline != time_point::max()) {
             of->is_delayed = true;
             set_deadline(*of, of->asked_deadline);

@@ -318,10 +318,9 @@ void h2_session::on_request_end(h2_stream& of) {
         return;
     case role::web:
         of.exchange->end_request(requests_);
-        if (const auto limit = of.exchange->time_limit()) {
-            set_deadline(of, now_ + std::chrono::duration_cast<time_point::duration>(*limit));
-            of.asked_deadline = *limit == call_timeout ? of.asked_deadline : of.deadline;
-        }
+        of.exchange->deadline().on_request_end(now_);
+        of.asked_deadline = of.exchange->deadline().client_end();
+        set_deadline(of, of.exchange->deadline().end());
         return send_web(of);
     case role::unary:
     case role::health:

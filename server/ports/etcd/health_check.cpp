@@ -146,7 +146,7 @@ health_check::health_check(
     session_requests& into
 )
     : web_exchange(stream, settings), request_(std::move(request)), report_(report) {
-    limit_time(call_timeout, false);
+    deadline().limit_by_server();
     if (report_ == report_non_learner) {
         begin_call({stream, kv::method::status, {}, false, {}, true}, into);
         return;

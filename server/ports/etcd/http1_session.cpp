@@ -51,11 +51,7 @@ void http1_session::receive(bytes_view data, time_point now, session_requests& i
 void http1_session::deliver(kv::call_output what, session_requests& into) {
     if (exchange_ != nullptr && exchange_of(what.to.stream) == stream_) {
         if (what.delay != kv::delay_news::none) {
-            if (exchange_->time_limit() == call_timeout) { // else it is the client's
-                const bool is_limited = what.delay == kv::delay_news::ends;
-                deadline_ = is_limited ? now_ + call_timeout : time_point::max();
-                is_read_under_way_ = what.delay == kv::delay_news::under_way;
-            }
+            exchange_->deadline().on_delay(what.delay, now_);
         } else {
             exchange_->deliver(std::move(what), into);
         }
@@ -75,7 +71,7 @@ void http1_session::on_time(time_point now, session_requests& into) {
     if (exchange_ != nullptr && is_stopping_) {
         exchange_->stop(into);
     }
-    if (exchange_ != nullptr && deadline_ <= now) {
+    if (exchange_ != nullptr && exchange_->deadline().end() <= now) {
         exchange_->on_time_over(into);
     }
     advance(into);
@@ -190,9 +186,7 @@ void http1_session::read_body(session_requests& into) {
         return;
     }
     exchange_->end_request(into);
-    if (const auto limit = exchange_->time_limit()) {
-        deadline_ = now_ + std::chrono::duration_cast<time_point::duration>(*limit);
-    }
+    exchange_->deadline().on_request_end(now_);
 }
 
 void http1_session::refuse(const http1_refusal& why, session_requests& into) {
@@ -295,8 +289,6 @@ void http1_session::write_body(bytes& to, std::size_t size_max) {
 
 void http1_session::end_exchange() {
     exchange_.reset();
-    deadline_ = time_point::max();
-    is_read_under_way_ = false;
     if (!keeps_alive_) {
         is_finished_ = true;
         input_.clear();
@@ -335,7 +327,11 @@ bool http1_session::is_busy() const {
 }
 
 bool http1_session::has_deadline() const {
-    return deadline_ != time_point::max() || is_read_under_way_ || (is_stopping_ && !is_over()) ||
+    // A call that is under way ends by itself, so a client that has closed its side may wait.
+    const bool ends_by_itself =
+        exchange_ != nullptr &&
+        (exchange_->deadline().end() != time_point::max() || exchange_->deadline().is_under_way());
+    return ends_by_itself || (is_stopping_ && !is_over()) ||
            (exchange_ == nullptr && !is_finished_ && !lacks_input_);
 }
 

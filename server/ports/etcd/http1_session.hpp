@@ -66,9 +66,6 @@ private:
 
     std::uint32_t stream_ = 0;               ///< of the current request, or of the last one
     std::unique_ptr<web_exchange> exchange_; ///< null once the response is complete
-    time_point deadline_ = time_point::max();
-    bool is_read_under_way_ =
-        false; ///< it ends by itself, so a half-closed connection waits for it
     bool keeps_alive_ = true;
     bool has_body_ = true; ///< a response to HEAD has none
     bool is_chunked_ = false;

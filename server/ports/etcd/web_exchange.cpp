@@ -49,20 +49,13 @@ std::vector<bytes_view> web_request::parameters(bytes_view name) const {
 
 // ---- calls ----
 
-void web_exchange::limit_time(std::chrono::nanoseconds limit, bool is_asked_for) {
-    if (!time_limit_ || limit < *time_limit_) {
-        time_limit_ = limit;
-        is_limit_of_client_ = is_asked_for;
-    }
-}
-
 void web_exchange::begin_call(started_call begun, session_requests& into) {
     open_calls_.push_back(begun.stream);
     into.calls.push_back(std::move(begun));
 }
 
 void web_exchange::on_time_over(session_requests& into) {
-    end_calls(is_limit_of_client_ ? kv::error::deadline_exceeded : kv::error::timeout, into);
+    end_calls(deadline_.failure(), into);
 }
 
 void web_exchange::end_calls(kv::error why, session_requests& into) {

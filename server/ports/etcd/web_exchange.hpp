@@ -7,6 +7,7 @@
 #pragma once
 
 #include "server/ports/etcd/call_statistics.hpp"
+#include "server/ports/etcd/exchange_deadline.hpp"
 #include "server/ports/etcd/session.hpp"
 #include "server/ports/http/message_parts.hpp"
 
@@ -103,10 +104,10 @@ public:
     /// True while the replica has calls of this exchange.
     [[nodiscard]] bool has_calls() const { return !open_calls_.empty(); }
 
-    /// How long the replica may take, from the end of the request on. Nothing: any time.
-    [[nodiscard]] std::optional<std::chrono::nanoseconds> time_limit() const { return time_limit_; }
+    /// The session reports the end of the request and delays to it.
+    [[nodiscard]] exchange_deadline& deadline() { return deadline_; }
 
-    /// That time is over: gives up the calls that have not ended, and tells the client.
+    /// The deadline has passed: gives up the calls that have not ended, and tells the client.
     void on_time_over(session_requests& into);
 
     /// The server stops: ends a response that would never end by itself.
@@ -152,9 +153,6 @@ protected:
 
     [[nodiscard]] std::uint32_t stream() const { return stream_; }
 
-    /// The client may ask for less time than a call may take, or for a limit where there is none.
-    void limit_time(std::chrono::nanoseconds limit, bool is_asked_for);
-
     /// Begins a call with the number `stream()` or the one below.
     void begin_call(started_call begun, session_requests& into);
 
@@ -185,8 +183,7 @@ private:
     bytes_view allowed_origin_; ///< empty: none
     std::uint32_t stream_;
     std::vector<std::uint32_t> open_calls_;
-    std::optional<std::chrono::nanoseconds> time_limit_;
-    bool is_limit_of_client_ = false;
+    exchange_deadline deadline_;
     std::optional<web_response> response_;
     bytes body_;
     std::size_t sent_size_ = 0; ///< of `body_`

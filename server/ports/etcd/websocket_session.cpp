@@ -23,8 +23,8 @@ void websocket_session::receive(bytes_view data, time_point now, session_request
     has_received_ = true;
     read_frames(std::exchange(held_input_, {}), into);
     read_frames(data, into);
-    if (const auto limit = exchange_->time_limit(); limit && !had_calls) {
-        deadline_ = now + std::chrono::duration_cast<time_point::duration>(*limit);
+    if (!had_calls) {
+        exchange_->deadline().on_request_end(now);
     }
 }
 
@@ -62,8 +62,8 @@ void websocket_session::deliver(kv::call_output what, session_requests& into) {
     }
     if (what.delay == kv::delay_news::none) {
         exchange_->deliver(std::move(what), into);
-    } else if (exchange_->time_limit() == call_timeout) { // else it is the client's
-        deadline_ = what.delay == kv::delay_news::begins ? time_point::max() : now_ + call_timeout;
+    } else {
+        exchange_->deadline().on_delay(what.delay, now_);
     }
 }
 
@@ -74,7 +74,7 @@ void websocket_session::on_time(time_point now, session_requests& into) {
     } else if (is_stopping_) {
         exchange_->stop(into);
     }
-    if (deadline_ <= now) {
+    if (exchange_->deadline().end() <= now) {
         exchange_->on_time_over(into);
     }
 }
@@ -161,8 +161,8 @@ bool websocket_session::is_busy() const {
 }
 
 bool websocket_session::has_deadline() const {
-    return !is_over_ &&
-           (is_stopping_ || (exchange_->has_calls() && deadline_ != time_point::max()));
+    return !is_over_ && (is_stopping_ || (exchange_->has_calls() &&
+                                          exchange_->deadline().end() != time_point::max()));
 }
 
 } // namespace conclave::etcd

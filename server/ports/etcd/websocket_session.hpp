@@ -66,7 +66,6 @@ private:
     const std::uint32_t stream_;
     const std::unique_ptr<web_exchange> exchange_;
     time_point now_{};
-    time_point deadline_ = time_point::max(); ///< holds while the exchange has calls
 
     bytes held_input_;
     bool has_received_ = false;

@@ -152,7 +152,8 @@ TEST_CASE("gateway: metadata of gRPC comes as header fields", "[etcd][gateway]")
     const web_client client =
         post("/v3/kv/range", "{}", {{"grpc-metadata-hasleader", "true"}, {"grpc-timeout", "250m"}});
     CHECK(client.asked.calls.front().needs_leader);
-    CHECK(client.exchange->time_limit() == std::chrono::milliseconds{250});
+    client.exchange->deadline().on_request_end({});
+    CHECK(client.exchange->deadline().end() == session::time_point{std::chrono::milliseconds{250}});
     CHECK(
         post("/v3/kv/range", "{}", {{"grpc-timeout", "x"}}).response() ==
         R"(400 {"error":"invalid grpc-timeout: x","message":"invalid grpc-timeout: x","code":3})"
@@ -161,12 +162,14 @@ TEST_CASE("gateway: metadata of gRPC comes as header fields", "[etcd][gateway]")
 
 TEST_CASE("gateway: a call that takes too long is given up", "[etcd][gateway]") {
     web_client client = post("/v3/kv/range", "{}");
-    CHECK(client.exchange->time_limit() == call_timeout);
+    client.exchange->deadline().on_request_end({});
+    CHECK(client.exchange->deadline().end() == session::time_point{call_timeout});
     client.exchange->on_time_over(client.asked);
     CHECK(client.asked.gone == streams{web_client::stream});
     CHECK(client.response().starts_with(R"(503 {"error":"etcdserver: request timed out")"));
 
     web_client impatient = post("/v3/kv/range", "{}", {{"grpc-timeout", "1S"}});
+    impatient.exchange->deadline().on_request_end({});
     impatient.exchange->on_time_over(impatient.asked);
     CHECK(impatient.response().starts_with(R"(504 {"error":"context deadline exceeded")"));
 }
@@ -202,7 +205,8 @@ TEST_CASE("gateway: each message of a watch is a line", "[etcd][gateway]") {
     client.answer_on_stream(event_at(6));
     CHECK(client.response() == "200 {\"result\":{\"header\":{\"revision\":\"6\"}}}\n...");
     CHECK_FALSE(client.exchange->response()->length);
-    CHECK_FALSE(client.exchange->time_limit());
+    client.exchange->deadline().on_request_end({});
+    CHECK(client.exchange->deadline().end() == session::time_point::max());
 }
 
 TEST_CASE("gateway: bytes of watch messages count as sent with their text", "[etcd][gateway]") {

@@ -349,6 +349,28 @@ TEST_CASE("http1_session: a read that is under way has no time limit", "[etcd][h
     CHECK_FALSE(client.session.has_deadline());
 }
 
+TEST_CASE(
+    "http1_session: a call that is under way ends at its client's deadline", "[etcd][http1]"
+) {
+    const bool is_request_complete = GENERATE(true, false);
+    const bytes last_chunk = "0\r\n\r\n";
+    web_connection client;
+    client.send(
+        "POST /v3/maintenance/defragment HTTP/1.1\r\nHost: x\r\nGrpc-Timeout: 30S\r\n"
+        "Transfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n" +
+        (is_request_complete ? last_chunk : "")
+    );
+    const kv::call_id call{1, client.asked.calls.at(0).stream};
+    client.session.deliver(
+        {call, {}, nullptr, std::nullopt, kv::delay_news::under_way}, client.asked
+    );
+    client.send(is_request_complete ? "" : last_chunk);
+    client.session.on_time(client.now + 30s - 1ms, client.asked);
+    CHECK(client.output().empty());
+    client.session.on_time(client.now + 30s, client.asked);
+    CHECK(client.output().starts_with("HTTP/1.1 504"));
+}
+
 TEST_CASE("http1_session: a closed connection gives up its call", "[etcd][http1]") {
     web_connection client;
     client.send(post_request("/v3/watch", "{}"));

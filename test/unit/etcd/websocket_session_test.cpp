@@ -209,6 +209,19 @@ TEST_CASE("websocket: the time of a call counts from its request", "[etcd][webso
     CHECK(client.asked.gone.size() == 1);
 }
 
+TEST_CASE("websocket: a call that is under way has no time limit", "[etcd][websocket]") {
+    websocket_client client;
+    client.shake_hands(upgrade_request("/v3/maintenance/defragment"));
+    client.send(client_frame("{}"));
+    const kv::call_id call{1, client.asked.calls.at(0).stream};
+    client.server->deliver(
+        {call, {}, nullptr, std::nullopt, kv::delay_news::under_way}, client.asked
+    );
+    client.server->on_time(client.now + 10 * call_timeout, client.asked);
+    CHECK(client.output().empty());
+    CHECK(client.asked.gone.empty());
+}
+
 TEST_CASE("websocket: a server that stops closes it", "[etcd][websocket]") {
     websocket_client client;
     client.shake_hands(upgrade_request("/v3/watch") + GENERATE(bytes{}, client_frame("{}")));
