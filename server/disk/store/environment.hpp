@@ -22,9 +22,11 @@ namespace conclave::store {
 inline constexpr std::int32_t format_version = rows::format_max;
 inline constexpr bytes_view format_version_key = "format_version";
 
-/// The format that a checkpoint has while it holds runs. Snapshots never have it.
+/// The least format of a checkpoint that holds runs. No table has it, and so no snapshot.
 inline constexpr std::int32_t format_with_runs = 4;
-static_assert(format_version < format_with_runs);
+static_assert(
+    std::ranges::count(rows::table_list, format_with_runs, &rows::table_facts::format) == 0
+);
 
 struct run_set;
 

@@ -83,7 +83,7 @@ result<void, store_error> environment::check_format(MDB_txn* txn) {
     if (!in.ok() || version < 1) {
         return damaged(data_file(directory_), "its format version cannot be read");
     }
-    if (version > format_with_runs) {
+    if (const std::int32_t newest = std::max(format_version, format_with_runs); version > newest) {
         return unexpected{store_error{
             store_errc::newer_format,
             fmt::format(
@@ -91,7 +91,7 @@ result<void, store_error> environment::check_format(MDB_txn* txn) {
                 "written by a later version; nothing was changed; start that version",
                 data_file(directory_).string(),
                 version,
-                format_with_runs
+                newest
             )}};
     }
     find_map(view_of(value));

@@ -74,6 +74,7 @@ file_copy::extend(const std::shared_ptr<environment>& from, std::size_t size) {
         if (is_full) {
             next_key_ = key;
         } else if (in != rows::table::meta || key != format_version_key) {
+            scan_readahead::on_value(*from, value);
             copied.write(in, key, value);
             copied_size += key.size() + value.size();
         }

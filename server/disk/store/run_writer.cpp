@@ -34,7 +34,7 @@ std::uint64_t draw_hash_seed() {
 void save_run_list(row_writer& rows, run_list& runs) {
     ++runs.version;
     bytes format;
-    jute::writer{format}(runs.runs.empty() ? runs.row_format : format_with_runs);
+    jute::writer{format}(std::max(runs.row_format, runs.runs.empty() ? 0 : format_with_runs));
     rows.write(rows::table::meta, format_version_key, format);
     if (runs.runs.empty()) {
         rows.write(rows::table::meta, run_list_key, std::nullopt);
