@@ -28,6 +28,7 @@ public:
 
     member_record run() {
         inspect_directory();
+        refuse_forgotten_force();
         if (stays_removed()) {
             return *record_;
         }
@@ -51,6 +52,7 @@ public:
         }
         check_schemes(flags_, *record_, configured_.quorum_uses_tls, false);
         keep_record();
+        remember_force();
         keep_member_folder(directory_);
         complete_settings();
         return *record_;
@@ -156,6 +158,29 @@ private:
         record_ = std::move(place);
     }
 
+    /// A flag that was left in a unit would drop the members that have joined since, with the
+    /// writes that only they have.
+    void refuse_forgotten_force() const {
+        if (is_forced() && record_ && record_->members.servers.size() > 1 &&
+            std::filesystem::exists(force_mark_)) {
+            refuse_start(
+                "{} is still set from the last start, and would drop the members that have joined "
+                "since; "
+                "remove it. To force a new cluster again, delete {}",
+                flags_.origin("force-new-cluster"),
+                force_mark_
+            );
+        }
+    }
+
+    void remember_force() const {
+        if (is_forced()) {
+            write_private_file(force_mark_, "The last start had --force-new-cluster.\n");
+        } else {
+            std::filesystem::remove(force_mark_);
+        }
+    }
+
     /// The state lasts until the log has the new membership, so a start after a crash finishes
     /// this.
     void drop_other_members() {
@@ -193,6 +218,7 @@ private:
     const given_flags& flags_;
     configuration::settings& configured_;
     const std::string directory_ = configured_.data_directory;
+    const std::string force_mark_ = directory_ + "/conclave-forced";
     const bool joins_ = joins_existing_cluster(flags_);
     bool is_locked_ = false;
     bool has_data_ = false; ///< of Conclave, from before this start
@@ -203,7 +229,18 @@ private:
 } // namespace
 
 member_record prepare_start(const given_flags& flags, configuration::settings& configured) {
-    return data_start{flags, configured}.run();
+    try {
+        return data_start{flags, configured}.run();
+    } catch (const std::filesystem::filesystem_error& problem) {
+        if (problem.code() != std::errc::permission_denied) {
+            throw;
+        }
+        refuse_start(
+            "cannot use {}: Permission denied; give the directory to the user of this program with "
+            "chown -R, as is needed after a restore by root",
+            problem.path1().string()
+        );
+    }
 }
 
 } // namespace conclave::as_etcd

@@ -131,6 +131,10 @@ void keep_member_folder(const std::string& data_directory) {
             "The data of this member are in ../conclave.\n"
             "To empty it, delete the whole data directory.\n"
         );
+        write_private_file(
+            data_directory + "/member/snap",
+            "This file keeps etcd's own program from starting here with an empty store.\n"
+        );
     }
 }
 

@@ -121,7 +121,8 @@ void member_life::report_missing_leader(const member_view& now) {
         complaint_due_ = time + 60s;
         log(log_level::warning,
             "no leader: this member is connected to {} of the {} others, and an election needs a "
-            "majority that has its data. Start the missing members. If a majority has lost its "
+            "majority. Members that are down, refused or started without data do not count. Only "
+            "if a majority has lost its "
             "data, stop all members, and start the one with the newest data once with "
             "--force-new-cluster, or restore a snapshot",
             std::ranges::count_if(

@@ -173,6 +173,24 @@ class Changes(MemberCase):
         self.add(newcomer, [survivor])
         self.assertEqual((newcomer.start().get(b"key"), newcomer.get(b"later")), (b"x", b"x"))
 
+    def test_a_forgotten_force_drops_no_member_that_has_joined_since(self):
+        first, = self.start_all(self.founders(1))
+        first.flags["force-new-cluster"] = "true"
+        for _ in range(2):  # alone, it may repeat the flag
+            first.stop()
+            first.start()
+        second = self.member("second")
+        self.add(second, [first])
+        second.start()
+        first.await_log("remote member")
+        first.stop()
+        self.assert_refused(first, 1, "still set from the last start", "conclave-forced")
+        del first.flags["force-new-cluster"]
+        self.assertEqual(set(first.start().members()), {first.peer_url, second.peer_url})
+        first.stop()
+        first.flags["force-new-cluster"] = "true"
+        self.assertEqual(list(first.start().members()), [first.peer_url])
+
     def test_forcing_a_member_that_runs_changes_nothing(self):
         first, second = self.start_all(self.founders(2))
         twin = self.member("twin")
