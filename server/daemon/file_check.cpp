@@ -84,6 +84,25 @@ void check_audit_file(const configuration::settings& configured) {
     }
 }
 
+/// Only warns: the files of the other servers may give this one another host.
+void check_own_certificate(const tls::context& keys, const configuration::settings& configured) {
+    const auto is_covered = [&keys](const peer_address& each) {
+        return each.host == "0.0.0.0" || each.host == "::" ||
+               tls::is_for_host(SSL_CTX_get0_certificate(keys.native()), each.host);
+    };
+    for (const auto& [id, line] : configured.members.servers) {
+        if (id == configured.server && configured.quorum_tls.verifies_host_name &&
+            std::ranges::none_of(line.addresses, is_covered)) {
+            log(log_level::warning,
+                "the certificate in ssl.quorum.keyStore.location is not for {}, the host of "
+                "server.{}, "
+                "so the other servers will refuse it; check that file and myid",
+                line.addresses.front().host,
+                id.value);
+        }
+    }
+}
+
 } // namespace
 
 std::vector<std::string> problems_in_files(const configuration::loaded& read) {
@@ -111,7 +130,7 @@ std::vector<std::string> problems_in_files(const configuration::loaded& read) {
     attempt([&] {
         const auto servers = peer_tls_settings(read.values);
         if (servers && configuration::is_ensemble(read.values)) {
-            const tls::context usable{*servers};
+            check_own_certificate(tls::context{*servers}, read.values);
         }
     });
     attempt([&] { static_cast<void>(make_endpoint_settings(read)); });

@@ -28,6 +28,16 @@ class Check(harness.TestCase):
         self.assertRegex(errors, pattern)
         return errors
 
+    def test_the_certificate_of_another_server_causes_a_warning(self):
+        authority = Authority(self.scratch)
+        settings = {"dataDir": self.scratch, "server.1": "127.0.0.1:2888:3888", "server.2": "127.0.0.2:2888:3888",
+                    "sslQuorum": "true", "ssl.quorum.keyStore.location": authority.issue("first") + ".pem",
+                    "ssl.quorum.trustStore.location": authority.certificate}
+        for number, verifies, warns in ((1, "true", False), (2, "true", True), (2, "false", False)):
+            Path(self.scratch, "myid").write_text(str(number), encoding="ascii")
+            code, errors = self.check({**settings, "ssl.quorum.hostnameVerification": verifies})
+            self.assertEqual((code, f"is not for 127.0.0.{number}" in errors), (0, warns), errors)
+
     def test_the_keys_of_each_port_for_etcd_clients_are_read(self):
         authority = Authority(self.scratch)
         stem = authority.issue("server")

@@ -1,8 +1,17 @@
 #include "server/system/tls/openssl.hpp"
 
 #include <openssl/err.h>
+#include <openssl/x509v3.h>
 
 namespace conclave::tls {
+
+bool is_for_host(X509* certificate, const std::string& host) {
+    return certificate != nullptr &&
+           (X509_check_ip_asc(certificate, host.c_str(), 0) == 1 ||
+            X509_check_host(
+                certificate, host.data(), host.size(), X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS, nullptr
+            ) == 1);
+}
 
 std::string take_error_text() {
     const unsigned long code = ERR_get_error();

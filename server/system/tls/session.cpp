@@ -126,12 +126,7 @@ progress session::end_output() {
 }
 
 bool session::is_peer_named(const std::string& host) const {
-    X509* const certificate = SSL_get0_peer_certificate(native_.get());
-    return certificate != nullptr &&
-           (X509_check_ip_asc(certificate, host.c_str(), 0) == 1 ||
-            X509_check_host(
-                certificate, host.data(), host.size(), X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS, nullptr
-            ) == 1);
+    return is_for_host(SSL_get0_peer_certificate(native_.get()), host);
 }
 
 bool session::is_peer_nameless() const {
