@@ -17,8 +17,8 @@ groups:
         annotations:
           summary: "Conclave server {{ $labels.instance }} is down"
           description: >-
-            Its admin endpoint has not answered for 1 minute. Check whether conclaved runs on that machine; if not, read
-            its log and start it. If it runs, check the network and admin.serverAddress.
+            Its metrics could not be read for 1 minute. Check whether conclaved runs on that machine; if not, read
+            its log and start it. If it runs, check the network, and metricsProvider.httpHost or admin.serverAddress.
 
       - alert: ConclaveNotServing
         expr: conclave_serving == 0

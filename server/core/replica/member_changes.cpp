@@ -114,9 +114,10 @@ void member_changes::adopt_configured_members() {
     if (now.configured < version) {
         next->configured = version;
     }
+    const bytes change = configured_.difference_from(now);
     log(log_level::info,
         "members change to those of the configuration files change=\"{}\"",
-        configured_.difference_from(now));
+        change.empty() ? "changes addresses" : change);
     core_->propose_membership(zab::origin{settings_.self, settings_.boot, 0}, *std::move(next));
 }
 

@@ -44,7 +44,7 @@ bytes_view name_of(zab::denial answer) {
 constexpr bytes_view without_vote =
     " cannot vote until it has followed a leader, because its disk is new or it has missed the "
     "first election. Start the other voters. If the servers elect no leader although all of them "
-    "run, put the old disk back, or restore a backup on a majority";
+    "run, put the old disk back, or see \"A lost majority\" in docs/repair.md";
 
 /// Why that voter does not help; empty if nothing speaks against it.
 bytes objection_of(const replica::member_status& voter, const leadership_facts& facts) {
@@ -66,7 +66,11 @@ bytes objection_of(const replica::member_status& voter, const leadership_facts& 
         );
     }
     if (peer->status->in == zab::role::stopped) {
-        return fmt::format("{} cannot vote: it has no data or is quarantined", who);
+        return fmt::format(
+            "{} cannot vote: it has no data or is quarantined. It needs a leader to recover; if "
+            "the others are too few, see \"A lost majority\" in docs/repair.md",
+            who
+        );
     }
     if (peer->is_disk_new) {
         return fmt::format("{}{}", who, without_vote);

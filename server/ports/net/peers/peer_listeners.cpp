@@ -27,7 +27,8 @@ std::string problem_text(const tcp::endpoint& at, const error_code& failed) {
         "cannot listen for other servers on {}: {}", endpoint_text(at), failed.message()
     );
     if (failed == boost::system::errc::address_not_available) {
-        text += ". This machine does not have the address now; if the other servers reach it "
+        text += ". This machine does not have the address now; check that this server has the "
+                "right id or name. If the other servers reach it "
                 "through address translation (NAT), set quorumListenOnAllIPs=true";
     }
     return text;
