@@ -10,7 +10,7 @@
 #                                              (which brings a Java runtime) and etcd, clang for the fuzz targets,
 #                                              spin for the protocol models, Doxygen for the reference,
 #                                              the programs that scripts/lint.py runs, and the browser below
-#   scripts/install-dependencies.sh bench      what Conclave is measured beside (test/bench); in no other group
+#   scripts/install-dependencies.sh bench      what scripts/measure.sh needs in addition to build and test
 #   scripts/install-dependencies.sh browser    a browser for the tests of the console, 300 MB
 set -euo pipefail
 
@@ -30,7 +30,7 @@ test_packages=(
     collectd-core
     debhelper lintian
     default-jdk-headless doxygen etcd-client etcd-server libcurator-discovery-java libcurator-recipes-java
-    curl libzookeeper-mt-dev openssl pkg-config prometheus python3 python3-etcd3 python3-etcd3gw
+    curl iproute2 libzookeeper-mt-dev openssl pkg-config prometheus python3 python3-etcd3 python3-etcd3gw
     python3-kazoo python3-kubernetes python3-lmdb python3-tooz python3-websocket python3-yaml
     krb5-admin-server krb5-kdc krb5-user python3-gssapi python3-kerberos python3-pure-sasl
     mold
@@ -38,7 +38,7 @@ test_packages=(
     tmux
     zktop zookeeper zookeeper-bin
 )
-bench_packages=(etcd-server zookeeper)
+bench_packages=(linux-perf python3-matplotlib util-linux-extra)
 browser_packages=(chromium chromium-driver fonts-dejavu-core)
 
 if [ $# -eq 0 ]; then

@@ -1,4 +1,4 @@
-# The benchmark program, and the script that runs it against ZooKeeper and Conclave (compare.py).
+# The benchmark program, and the script that runs it against ZooKeeper, etcd and Conclave (measure.py).
 
 find_package(CLI11 REQUIRED)
 
@@ -14,7 +14,7 @@ if(CONCLAVE_TESTS)
     target_link_libraries(unit-bench PRIVATE conclave-test-main conclave-warnings)
     add_test(NAME unit-bench COMMAND unit-bench)
     add_test(NAME unit-bench-comparison
-        COMMAND /usr/bin/python3 -m unittest comparison.table_test comparison.ensemble_table_test
+        COMMAND /usr/bin/python3 -B -m unittest comparison.pages_test
         WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
     set_tests_properties(unit-bench unit-bench-comparison PROPERTIES LABELS unit TIMEOUT 60)
 endif()

@@ -13,10 +13,11 @@ import tempfile
 from comparison import machine
 from comparison.arguments import names
 from comparison.ensembles import EtcdEnsemble, ZooKeeperEnsemble
+from comparison.etcd_servers import ConclaveForEtcdClients
 from fairness import etcd_rows, systems, zookeeper_rows
 from fairness.trial import Figures, Row
 
-System = systems.Conclave | ZooKeeperEnsemble | EtcdEnsemble
+System = ConclaveForEtcdClients | ZooKeeperEnsemble | EtcdEnsemble
 
 ROW_NAMES = [row.name for row in (*zookeeper_rows.ROWS, *etcd_rows.ROWS)]
 COLUMNS = {
@@ -58,7 +59,7 @@ def make_ensembles(settings: argparse.Namespace, directory: pathlib.Path) -> dic
         label, program = each.split("=", 1) if "=" in each else ("Conclave", each)
         if label in (*ensembles, "ZooKeeper", "etcd"):
             raise SystemExit(f"the label {label} is taken; give each build its own with --conclaved LABEL=PATH")
-        ensembles[label] = systems.Conclave(None, directory, program)
+        ensembles[label] = ConclaveForEtcdClients(None, directory, program)
     if settings.zookeeper:
         ensembles["ZooKeeper"] = ZooKeeperEnsemble(None, directory)
     if settings.etcd:
@@ -70,7 +71,7 @@ def rows_for(ensemble: System, is_etcd: bool, chosen: list[str]) -> list[Row]:
     if isinstance(ensemble, ZooKeeperEnsemble if is_etcd else EtcdEnsemble):
         return []
     return [row for row in (etcd_rows.ROWS if is_etcd else zookeeper_rows.ROWS)
-            if row.name in chosen and (isinstance(ensemble, systems.Conclave) or not row.is_conclave_only)]
+            if row.name in chosen and (isinstance(ensemble, ConclaveForEtcdClients) or not row.is_conclave_only)]
 
 
 def cell(result: Figures, key: str) -> str:

@@ -1,1 +1,1 @@
-"""Measures ZooKeeper and Conclave side by side; see compare.py."""
+"""Measures ZooKeeper and Conclave side by side; see measure.py."""

@@ -12,12 +12,12 @@ from comparison import clients, processes
 from comparison.servers import CONFIGURATION, ZooKeeper, conclave_version, free_port, zookeeper_version
 
 SIZE = 3
-TREE_SIZE = 10_000
-START_PATIENCE_S = 120
+START_PATIENCE_S = 1200
+ELECTION_PATIENCE_S = 120
 ATTEMPT_PATIENCE_S = 2  # a server that starts may accept a connection and never serve it
 
 
-def path_of_last_node(size=TREE_SIZE, root="/bench"):
+def path_of_last_node(size, root="/bench"):
     return f"{root}/d{(size - 1) // 1000:06}/n{size - 1:09}"
 
 
@@ -61,13 +61,13 @@ class Ensemble:
 
     name = ""
     client = clients.ZooKeeperSession
-    load_operation = "set"  # of conclave-bench
-    takes_back_wiped_members = True
 
     def __init__(self, bench, directory):
         self.bench = bench
         self.directory = pathlib.Path(directory)
         self.members = []
+        self.has_keys = self.client is clients.EtcdGateway
+        self.read_operation, self.write_operation = ("etcd-range", "etcd-put") if self.has_keys else ("get", "set")
 
     def start_fresh(self, size=SIZE):
         self.stop()
@@ -102,14 +102,14 @@ class Ensemble:
                 client = await asyncio.wait_for(self.client.open(member.client_port), ATTEMPT_PATIENCE_S)
                 return await asyncio.wait_for(call(client), ATTEMPT_PATIENCE_S)
             except (OSError, asyncio.TimeoutError):
-                await asyncio.sleep(0.002)
+                await asyncio.sleep(0.01)
             finally:
                 if client is not None:
                     client.close()
         raise SystemExit(f"{self.name} {member.number} does not serve, see {member.directory}/output.log")
 
     def leader(self):
-        give_up_at = time.monotonic() + START_PATIENCE_S
+        give_up_at = time.monotonic() + ELECTION_PATIENCE_S
         while time.monotonic() < give_up_at:
             for member in self.members:
                 if member.is_running() and self.leads(member):
@@ -123,13 +123,14 @@ class Ensemble:
 
     def run(self, *arguments, members=None):
         """A run of the benchmark against some of the members; CPU time is that of all that run."""
-        servers = ",".join(f"127.0.0.1:{member.client_port}" for member in members or self.members)
+        servers = ",".join(f"127.0.0.1:{member.client_port}" for member in members or self.members if member.is_running())
         pids = ",".join(str(member.process.pid) for member in self.members if member.is_running())
         return self.bench.run("--servers", servers, "--pid", pids, *arguments)
 
-    def load_tree(self, tree):
-        """Creates the znodes on which the load works."""
-        self.run("--operation", "load", "--connections", "16", *tree)
+    def fill(self, count, root="/bench", payload=100):
+        """Creates the znodes or keys on which a load works."""
+        return self.run("--operation", "etcd-load" if self.has_keys else "load", "--connections", 16, "--pipeline", 64,
+                        "--root", root, "--nodes", count, "--payload", payload)
 
     def configure(self, member):
         raise NotImplementedError
@@ -153,13 +154,13 @@ class Ensemble:
 
 
 class ZooKeeperEnsemble(Ensemble):
-    """Debian's package; the JVM arguments are those of the comparison of single servers."""
+    """Debian's package."""
 
     name = "ZooKeeper"
 
     def __init__(self, bench, directory):
         super().__init__(bench, directory)
-        self.single = ZooKeeper(bench, directory)
+        self.single = ZooKeeper()
 
     def configure(self, member):
         member.command = self.single.command_for(member.directory, self.write_configuration(member))
@@ -181,7 +182,7 @@ class ConclaveEnsemble(Ensemble):
         super().__init__(bench, directory)
         self.program = pathlib.Path(program).resolve()
         if not self.program.exists():
-            raise SystemExit(f"there is no {program}; build it, or give --conclaved")
+            raise SystemExit(f"there is no {program}; build it first")
 
     def configure(self, member):
         member.command = [str(self.program), str(self.write_configuration(member))]
@@ -191,23 +192,21 @@ class ConclaveEnsemble(Ensemble):
 
     @staticmethod
     def settings():
-        return "defaults"
+        return "defaults, with the same quota for keys"
 
 
 class EtcdEnsemble(Ensemble):
-    """Debian's package. The load is gRPC over HTTP/2, as etcd's own clients speak it."""
+    """The load is gRPC over HTTP/2, as etcd's own clients speak it."""
 
     name = "etcd"
     client = clients.EtcdGateway
-    load_operation = "etcd-put"
-    takes_back_wiped_members = False  # they would have to be removed and added anew
     arguments = ["--quota-backend-bytes", "8589934592"]  # the largest; the default would end a long run
 
     def __init__(self, bench, directory, program="etcd"):
         super().__init__(bench, directory)
         self.program = shutil.which(program)
         if self.program is None:
-            raise SystemExit(f"there is no program {program}; Debian's package etcd-server has one")
+            raise SystemExit(f"there is no program {program}; test/interop/etcd/etcd_programs.py builds one")
 
     def configure(self, member):
         names = ",".join(f"m{each.number}=http://127.0.0.1:{each.peer_ports[0]}" for each in self.members)
@@ -219,10 +218,6 @@ class EtcdEnsemble(Ensemble):
             "--listen-peer-urls", peer_url, "--initial-advertise-peer-urls", peer_url,
             "--initial-cluster", names, "--initial-cluster-token", str(self.directory), *self.arguments,
         ]
-
-    def load_tree(self, tree):
-        """Keys come into being with the first write; one is asked for by name."""
-        asyncio.run(self.first_answer(self.members[0], lambda client: client.create(path_of_last_node())))
 
     def leads(self, member):
         async def ask():

@@ -9,7 +9,6 @@ class ConclaveForEtcdClients(ConclaveEnsemble):
     """`client_port` is the port for etcd clients, so that the same measurements work on both systems."""
 
     client = clients.EtcdGateway
-    load_operation = "etcd-put"
 
     def configure(self, member: Member) -> None:
         member.session_port = free_port()

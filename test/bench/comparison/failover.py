@@ -6,8 +6,9 @@ import time
 
 WRITER_COUNT = 9
 PACE_S = 0.005  # between an acknowledgement and the next write of the same writer
-LEAD_TIME_S = 2.0  # of undisturbed load
-WATCH_S = 12.0  # after the kill
+LEAD_TIME_S = 1.0  # of undisturbed load
+WATCH_S = 12.0  # after the kill, at most
+RECOVERY_COUNT = 1000  # so many acknowledgements after the kill show that the outage has ended
 # The same for all systems. etcd holds a call for 7 s if its leader dies, so a longer one would measure the writers' patience.
 DEADLINE_S = 0.25
 RETRY_S = 0.005
@@ -24,7 +25,7 @@ class Record:
     def longest_gap_s(self, since):
         times = sorted(self.acknowledged_at)
         gaps = [(late - early, early) for early, late in zip(times, times[1:]) if late >= since]
-        return max(gaps)[0] if gaps else None
+        return max(gaps)[0]
 
 
 async def write_for_ever(ensemble, number, record):
@@ -58,7 +59,11 @@ async def kill_under_load(ensemble, leader):
     await asyncio.sleep(LEAD_TIME_S)
     killed_at = time.monotonic()
     leader.process.kill()
-    await asyncio.sleep(WATCH_S)
+    recovered_count = len(record.acknowledged_at) + RECOVERY_COUNT
+    while len(record.acknowledged_at) < recovered_count:
+        if time.monotonic() > killed_at + WATCH_S:
+            raise SystemExit(f"{ensemble.name}: writes have not resumed {WATCH_S:g} s after the leader was killed")
+        await asyncio.sleep(0.1)
     record.is_over = True
     for writer in writers:
         writer.cancel()
@@ -72,7 +77,5 @@ def measure(ensemble):
     record, killed_at = asyncio.run(kill_under_load(ensemble, leader))
     leader.process.wait()
     gap_s = record.longest_gap_s(killed_at)
-    if gap_s is None:
-        raise SystemExit(f"{ensemble.name}: no write was acknowledged any more after the leader was killed")
     survivors_lost = sum(1 for when, member in record.losses if when >= killed_at and member is not leader)
     return {"failover_gap_ms": gap_s * 1000, "failover_connections_lost": survivors_lost}

@@ -5,6 +5,7 @@ import pathlib
 import platform
 import statistics
 import subprocess
+import tempfile
 import time
 
 
@@ -22,7 +23,7 @@ def distribution():
 
 def file_system(directory):
     shown = subprocess.run(
-        ["findmnt", "-n", "-o", "FSTYPE,OPTIONS", "-T", str(directory)],
+        ["findmnt", "-n", "-o", "FSTYPE", "-T", str(directory)],
         check=False, capture_output=True, text=True,
     )
     return " ".join(shown.stdout.split()) or "unknown"
@@ -30,9 +31,8 @@ def file_system(directory):
 
 def sync_us_median(directory, count=500):
     """How long the disk takes to make 4 KiB durable, appended to a file. Bounds every durable write."""
-    path = pathlib.Path(directory) / "sync-probe"
     times = []
-    fd = os.open(path, os.O_RDWR | os.O_CREAT, 0o600)
+    fd, path = tempfile.mkstemp(dir=directory)
     try:
         for _ in range(count):
             started_at = time.perf_counter()
@@ -41,17 +41,15 @@ def sync_us_median(directory, count=500):
             times.append(time.perf_counter() - started_at)
     finally:
         os.close(fd)
-        path.unlink()
+        os.unlink(path)
     return statistics.median(times) * 1e6
 
 
 def description(directory):
     memory_kb = int(first_value("/proc/meminfo", "MemTotal").split()[0])
-    load = os.getloadavg()[0]
     return [
         f"{first_value('/proc/cpuinfo', 'model name')}, {os.cpu_count()} CPUs, {memory_kb / 2**20:.0f} GiB;"
         f" server and client share the CPUs",
         f"{distribution()}, Linux {platform.release()}",
         f"data on {file_system(directory)}; 4 KiB append + fdatasync: {sync_us_median(directory):.0f} µs (median)",
-        f"load average before the first run: {load:.2f}",
     ]

@@ -14,7 +14,7 @@ def raise_descriptor_limit(needed):
     try:
         resource.setrlimit(resource.RLIMIT_NOFILE, (needed, max(hard, needed)))
     except (ValueError, PermissionError) as error:
-        raise SystemExit(f"compare.py: cannot raise the limit of open files to {needed}: {error}") from error
+        raise SystemExit(f"cannot raise the limit of open files to {needed}: {error}") from error
 
 
 def stop(pid, how=signal.SIGTERM, patience_s=30):

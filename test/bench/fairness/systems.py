@@ -8,23 +8,13 @@ import signal
 import socket
 import time
 from argparse import Namespace
-from collections.abc import Generator, Sequence
+from collections.abc import Callable, Generator, Sequence
 
 from comparison.clients import LOOPBACK
-from comparison.ensembles import Ensemble, EtcdEnsemble, Member, ZooKeeperEnsemble
-from comparison.etcd_measurements import term_of
+from comparison.ensembles import Ensemble, EtcdEnsemble, ZooKeeperEnsemble
 from comparison.etcd_servers import ConclaveForEtcdClients
 from fairness import polite
 from fairness.trial import Action, Figures, Row, Trial
-
-
-class Conclave(ConclaveForEtcdClients):
-    """Conclave with both ports, and with the quota that etcd is given."""
-
-    def configure(self, member: Member) -> None:
-        super().configure(member)
-        with open(member.directory / "zoo.cfg", "a", encoding="ascii") as configuration:
-            configuration.write(f"etcd.quotaBackendBytes={8 << 30}\n")
 
 
 class TimeLimit(Exception):
@@ -37,8 +27,9 @@ def on_alarm(*_: object) -> None:
 
 def epoch_of(ensemble: Ensemble) -> int:
     """Returns the epoch or the term, which each election raises."""
-    if not isinstance(ensemble, ZooKeeperEnsemble):
-        return asyncio.run(term_of(ensemble))
+    if ensemble.has_keys:
+        status = ensemble.first_answer(ensemble.members[0], lambda client: client.call("/v3/maintenance/status", {}))
+        return int(asyncio.run(status)["raftTerm"])
     with socket.create_connection((LOOPBACK, ensemble.leader().session_port)) as link:
         link.sendall(b"srvr")
         found = re.search(rb"Zxid: 0x(\w+)", b"".join(iter(lambda: link.recv(4096), b"")))
@@ -65,7 +56,7 @@ def make_trial(ensemble: Ensemble, is_etcd: bool, settings: Namespace) -> Trial:
     leader = ensemble.leader()
     trial = Trial(leader.client_port if is_etcd else leader.session_port, leader.admin_port, settings.scale, settings.seconds)
     if not settings.alone:
-        core_pid = leader.process.pid if isinstance(ensemble, Conclave) else None
+        core_pid = leader.process.pid if isinstance(ensemble, ConclaveForEtcdClients) else None
         trial.polite_clients = (polite.etcd_clients if is_etcd else polite.zookeeper_clients)(trial.port, core_pid)
         if not isinstance(ensemble, EtcdEnsemble):
             trial.polite_clients["ping"] = polite.pinging_session(leader.session_port)
@@ -103,7 +94,8 @@ def run_row(ensemble: Ensemble, row: Row, is_etcd: bool, fills: set[Action | Non
 
 
 def run_rows(
-    ensemble: Ensemble, rows: Sequence[Row], is_etcd: bool, settings: Namespace
+    ensemble: Ensemble, rows: Sequence[Row], is_etcd: bool, settings: Namespace,
+    warm_up: Callable[[Ensemble], None] = lambda _: None,
 ) -> Generator[tuple[Row, Figures], None, None]:
     """Runs rows of one protocol on a new ensemble."""
     fills: set[Action | None] = set()
@@ -112,6 +104,7 @@ def run_rows(
         for row in rows:
             if needs_start:
                 ensemble.start_fresh()
+                warm_up(ensemble)
                 fills.clear()
             figures = run_row(ensemble, row, is_etcd, fills, settings)
             needs_start = "failure" in figures

@@ -1,4 +1,4 @@
-# The load of ../logins.py.
+# The load of ../sections/logins.py.
 
 add_executable(bench-logins main.cpp ../connection.cpp ../endpoint.cpp ../histogram.cpp)
 target_link_libraries(bench-logins PRIVATE conclave-common conclave-kerberos Threads::Threads ${CMAKE_DL_LIBS} conclave-warnings)

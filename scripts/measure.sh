@@ -1,0 +1,15 @@
+#!/usr/bin/env bash
+# Builds the release and etcd 3.7, measures them beside Debian's ZooKeeper, and writes the tables and charts of
+# docs/performance.md and of README.md. It needs Go, and root for the sections profile and beyond_memory.
+#
+#   scripts/measure.sh                       everything
+#   scripts/measure.sh --only sizes --print  one section, without writing files; test/bench/measure.py --help has all options
+set -euo pipefail
+
+cd "$(dirname "${BASH_SOURCE[0]}")/.." # presets are looked up in the working directory
+scripts/install-dependencies.sh build test bench
+cmake --preset release >/dev/null
+cmake --build --preset release --target conclaved conclaved-tools conclave conclave-bench bench-{client,logins,recipes}
+PATH=$PATH:/usr/local/go/bin:${XDG_CACHE_HOME:-$HOME/.cache}/conclave/go-toolchain/bin # as in test.sh
+/usr/bin/python3 -B test/interop/etcd/etcd_programs.py
+exec /usr/bin/python3 -B test/bench/measure.py "$@"

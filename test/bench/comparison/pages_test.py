@@ -1,0 +1,52 @@
+"""The tables of the documents follow from the measured figures."""
+
+import importlib
+import re
+import unittest
+
+import measure
+from comparison import figures, pages
+from comparison.figures import KEYS, ZNODES, Figure
+
+
+def cells(unit, values):
+    return pages.table([Figure("load", "", column, value, unit) for column, value in values.items()]).splitlines()[-1]
+
+
+class TableTest(unittest.TestCase):
+    def test_a_figure_has_three_digits_and_no_exponent(self):
+        self.assertEqual(cells("µs", {"a": 1_212_612, "b": 0.08234, "c": 0}), "| load | 1,210,000 µs | 0.0823 µs | 0 µs |")
+
+    def test_a_peer_with_a_lower_cost_is_bold(self):
+        self.assertEqual(cells("B", {"ZooKeeper": 2, ZNODES: 7}), "| load | **2 B** | 7 B |")
+
+    def test_a_peer_with_a_higher_rate_is_bold(self):
+        self.assertEqual(cells("/s", {"etcd": 7, KEYS: 2}), "| load | **7 /s** | 2 /s |")
+
+    def test_a_peer_is_compared_with_its_own_protocol_only(self):
+        self.assertEqual(cells("B", {ZNODES: 9, "etcd": 5, KEYS: 2}), "| load | 9 B | 5 B | 2 B |")
+
+    def test_the_quantities_of_a_subject_stay_together(self):
+        table = pages.table([Figure("a", "CPU", "x", 1, ""), Figure("b", "CPU", "x", 2, ""), Figure("a", "p99", "y", 3, "")])
+        self.assertEqual(table.splitlines()[2:], ["| a: CPU | 1 |  |", "| — p99 |  | 3 |", "| b: CPU | 2 |  |"])
+
+
+class PageTest(unittest.TestCase):
+    def test_only_the_given_blocks_change(self):
+        page = "text\n<!-- measured: a -->\n\n{}\n<!-- end -->\ntext\n<!-- measured: b -->\n\nold\n\n<!-- end -->\n"
+        self.assertEqual(pages.filled(page.format("old\n"), {"a": "new\n"}), page.format("new\n"))
+
+    def test_the_documents_show_the_measured_figures(self):
+        blocks = pages.blocks_of(figures.read(pages.FIGURES))
+        text = "".join(each.read_text(encoding="utf-8") for each in pages.PAGES)
+        self.assertCountEqual(blocks, [*measure.SECTIONS, "headlines"])
+        self.assertCountEqual(re.findall(r"<!-- measured: (\S+) -->\n\n", text), [*blocks, "conditions"])
+        self.assertEqual(text, pages.filled(text, blocks))
+
+    def test_each_section_can_be_loaded(self):
+        for name in measure.SECTIONS:
+            self.assertTrue(callable(importlib.import_module(f"sections.{name}").measure))
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,68 @@
+"""One server with few and with many entries. Requests are uniform over all of them."""
+
+import os
+import pathlib
+import signal
+import subprocess
+import sys
+from collections.abc import Iterator
+
+from comparison.ensembles import Ensemble, path_of_last_node
+from comparison.figures import KEYS, ZNODES, Figure
+from comparison.heaps import largest_heaps_kb
+from comparison.lab import FLOOD, SYSTEMS, Lab, Report, seconds_to_serve
+
+# Ten million exceed ZooKeeper's heap, and etcd would load them for a quarter of an hour.
+SIZES = {10_000: SYSTEMS, 1_000_000: SYSTEMS, 10_000_000: (ZNODES, KEYS)}
+
+
+def written_bytes(directory: pathlib.Path) -> int:
+    """Of the whole device. The count of a process includes clean pages that the kernel keeps together with changed ones."""
+    device = directory.stat().st_dev
+    fields = pathlib.Path(f"/sys/dev/block/{os.major(device)}:{os.minor(device)}/stat").read_text(encoding="ascii").split()
+    return int(fields[6]) * 512
+
+
+def read_into_cache(directory: pathlib.Path) -> None:
+    """Some machines evict idle pages by themselves. ZooKeeper has no such file: it keeps all data in its heap."""
+    for file in (*directory.rglob("data.mdb"), *directory.rglob("db")):
+        subprocess.run(["cat", file], check=True, stdout=subprocess.DEVNULL)
+        subprocess.run(["fincore", file], check=True, stdout=sys.stderr)
+
+
+def measure_size(lab: Lab, system: str, server: Ensemble, size: int) -> Iterator[Figure]:
+    member, subject = server.members[0], f"{size:,}"
+
+    def run(operation: str, seconds: float, *more: object) -> Report:
+        return server.run("--operation", operation, *FLOOD, "--nodes", size, "--skip-load", "--seconds", seconds, *more)
+
+    server.fill(size)
+    read_into_cache(member.directory)
+    run(server.read_operation, max(lab.seconds, lab.warm_up_seconds(server)))
+    reads = lab.median(lambda: run(server.read_operation, lab.seconds))
+    yield Figure(subject, "CPU per read", system, reads["server_cpu_us_per_operation"], "µs")
+    yield Figure(subject, "reads", system, reads["operations_per_second"], "/s")
+
+    def write() -> Report:
+        before = written_bytes(member.directory)
+        report = run(server.write_operation, 2 * lab.seconds)
+        return {**report, "bytes": (written_bytes(member.directory) - before) / report["operations"]}
+
+    with largest_heaps_kb(member.process.pid) as heaps:
+        run(server.write_operation, lab.warm_up_seconds(server))
+        if system in (ZNODES, KEYS):  # it puts off the merging of runs, which must be part of the measurement
+            run(server.write_operation, 600, "--operations", size // 2)
+        writes = lab.median(write)
+    yield Figure(subject, "CPU per write", system, writes["server_cpu_us_per_operation"], "µs")
+    yield Figure(subject, "writes", system, writes["operations_per_second"], "/s")
+    yield Figure(subject, "bytes to disk per write", system, writes["bytes"], "B")
+    yield Figure(subject, "largest heap", system, heaps[member.process.pid] / 1024, "MiB")
+    member.end(signal.SIGKILL)
+    yield Figure(subject, "first answer after `kill -9`", system, seconds_to_serve(server, member, path_of_last_node(size)), "s")
+
+
+def measure(lab: Lab) -> Iterator[Figure]:
+    for size, systems in SIZES.items():
+        for system in systems:
+            with lab.running(system) as server:
+                yield from measure_size(lab, system, server, lab.scaled(size))
