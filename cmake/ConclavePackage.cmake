@@ -29,5 +29,5 @@ function(conclave_install_server)
     install(FILES ${PROJECT_SOURCE_DIR}/conf/conclave.service DESTINATION lib/systemd/system COMPONENT server)
     # The configuration file, the unit and messages refer to these pages.
     install(FILES ${PROJECT_SOURCE_DIR}/README.md ${PROJECT_SOURCE_DIR}/CHANGELOG.md TYPE DOC COMPONENT server)
-    install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs TYPE DOC COMPONENT server FILES_MATCHING PATTERN "*.md")
+    install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs TYPE DOC COMPONENT server PATTERN "*.in" EXCLUDE)
 endfunction()
