@@ -23,3 +23,17 @@ if(CONCLAVE_EXAMPLES)
         ${CMAKE_CURRENT_BINARY_DIR}/scratch)
     set_tests_properties(documentation-examples PROPERTIES LABELS integration TIMEOUT 300)
 endif()
+
+if(TARGET conclave)
+    set(reference ${CONCLAVE_PYTHON3} -B -W ignore ${CMAKE_CURRENT_SOURCE_DIR}/reference_test.py $<TARGET_FILE:conclaved>)
+    add_custom_target(reference-pages COMMAND ${reference} --write DEPENDS conclaved conclaved-tools conclave etcd)
+    add_test(NAME documentation-reference COMMAND ${reference})
+    set_tests_properties(documentation-reference PROPERTIES LABELS integration TIMEOUT 300)
+endif()
+
+if(TARGET conclave AND NOT CMAKE_CXX_FLAGS_DEBUG MATCHES "-fsanitize")
+    add_test(NAME documentation-commands COMMAND ${CONCLAVE_PYTHON3} -B ${CMAKE_CURRENT_SOURCE_DIR}/commands_test.py
+        ${PROJECT_BINARY_DIR}/test/packages/scratch/packages)
+    set_tests_properties(documentation-commands PROPERTIES
+        LABELS integration FIXTURES_REQUIRED packages TIMEOUT 900 SKIP_RETURN_CODE 77)
+endif()

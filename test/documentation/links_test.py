@@ -8,7 +8,7 @@ ROOT = Path(__file__).resolve().parents[2]
 PAGES = [ROOT / "README.md", ROOT / "CHANGELOG.md", *(ROOT / "docs").rglob("*.md")]
 
 # Installed files of earlier releases name these.
-RELEASED = ["docs/operations.md#day-one", "docs/sasl.md", "docs/migration.md"]
+RELEASED = ["docs/operations.md#day-one", "docs/sasl.md", "docs/migration.md", "docs/shell.md"]
 
 
 def anchors_of(page):
@@ -37,6 +37,12 @@ class LinksTest(unittest.TestCase):
 
     def test_released_addresses_remain(self):
         self.assertEqual([each for each in RELEASED if is_broken(each, ROOT / "README.md")], [])
+
+    def test_pages_that_programs_and_samples_name_exist(self):
+        files = [each for folder in ("server", "client", "conf", "scripts") for each in (ROOT / folder).rglob("*.*")]
+        named = {name for each in files for name in re.findall(r"docs/[\w/-]+\.md", each.read_text(errors="replace"))}
+        self.assertIn("docs/from-etcd.md", named)
+        self.assertEqual([each for each in named if not (ROOT / each).exists()], [])
 
     def test_a_missing_file_or_heading_is_found(self):
         self.assertTrue(is_broken("docs/nowhere.md", ROOT / "README.md"))

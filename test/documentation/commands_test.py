@@ -1,0 +1,333 @@
+"""The commands of the README and of the pages for tasks do what the pages say: commands_test.py PACKAGES [TEST...]
+
+PACKAGES is a directory with the Debian packages. Each block of commands runs as it is written, except for the number in its
+line `N=`. The machines need root; without it, the test exits with 77, which ctest calls skipped.
+"""
+
+import concurrent.futures
+import os
+import re
+import shutil
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+from hosts import Host
+
+ROOT = Path(__file__).resolve().parents[2]
+sys.path.append(str(ROOT / "test/interop"))
+
+from servers import await_that  # noqa: E402
+
+TASKS = "install deploy secure monitor members backup upgrade troubleshoot repair migration from-etcd".split()
+PAGES = {"README": (ROOT / "README.md").read_text(), **{name: (ROOT / f"docs/{name}.md").read_text() for name in TASKS}}
+BLOCK = re.compile(r"^```(\w+)\n(.*?)^```", re.MULTILINE | re.DOTALL)
+PACKAGES = None
+
+NOT_RUN = {
+    ("README", "scripts/test.sh"): "it runs this test",
+    ("install", "scripts/package.sh"): "the test `packages` runs it, and leaves its packages for this one",
+    ("install", "cmake --install"): "it would compile everything again; the test `install` installs these components",
+    ("install", "docker run"): "it needs a container engine",
+    **{("migration", each): "it needs an ensemble of ZooKeeper; the tests interop-takeover-* have one"
+       for each in ("follow --check", "follow --status", "conclaved switch", "follow --finish")},
+}
+
+
+def block(page, text):
+    """The one block of the page that has this text."""
+    found = [code for _, code in BLOCK.findall(PAGES[page]) if text in code]
+    assert len(found) == 1, f"{len(found)} blocks of {page} have {text!r}"
+    return found[0]
+
+
+def on(hosts, script):
+    """Runs on all at once, and returns their outputs."""
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        return list(pool.map(lambda host: host.run(re.sub(r"\AN=\d", f"N={host.number}", script)), hosts))
+
+
+def await_success(host, script):
+    """For commands that a user would type once the servers have started."""
+    try:
+        await_that(lambda: host.try_run(script)[0] == 0, script, 60)
+    except AssertionError as failure:
+        raise AssertionError(f"{failure}\n{host.try_run(script)[1]}\n{host.try_run('tail /var/log/*.journal')[1]}") from None
+
+
+def await_ready(hosts, url="http://127.0.0.1:2180/readyz"):
+    for each in hosts:
+        await_success(each, f"curl -fsS {url.format(each.number)}")
+
+
+class PagesTest(unittest.TestCase):
+    def test_each_block_of_commands_is_run_or_has_a_reason(self):
+        calls = re.findall(r'block\("([\w-]+)", "([^"]+)"\)', Path(__file__).read_text())
+        covered = {(page, block(page, text)) for page, text in [*calls, *NOT_RUN]}
+        written = {(page, code) for page, text in PAGES.items() for language, code in BLOCK.findall(text) if language == "sh"}
+        self.assertEqual(written - covered, set())
+
+    def test_no_block_escapes_by_its_form(self):
+        for page, text in PAGES.items():
+            self.assertNotRegex(BLOCK.sub("", text), r"\n\n {4}|```", page)
+            self.assertLessEqual({language for language, _ in BLOCK.findall(text)}, {"sh", "properties", "yaml", "text"}, page)
+
+
+class WithHosts(unittest.TestCase):
+    def setUp(self):
+        self.scratch = self.enterContext(tempfile.TemporaryDirectory(prefix="conclave-manual-"))
+        self.first = None
+        self.first = self.host(1)
+
+    def host(self, number):
+        made = Host(number, self.scratch, PACKAGES)
+        self.addCleanup(lambda: made.process.returncode is None and made.close())
+        made.join(self.first or made)
+        return made
+
+    def hand_out_certificates(self, hosts):
+        for each in hosts:
+            each.fetch(self.first, "ca.crt", "root.crt", "root.key", f"s{each.number}.crt", f"s{each.number}.key")
+
+    def assert_prometheus_sees_three(self, configuration, metric):
+        self.first.file("prometheus.yml").write_text(f"global: {{scrape_interval: 1s}}\n{configuration}")
+        self.first.run("prometheus --config.file=prometheus.yml --storage.tsdb.path=tsdb >/var/log/prometheus.journal 2>&1 &")
+        await_success(self.first, f"curl -fsS 'localhost:9090/api/v1/query?query=sum({metric})' | grep '\"3\"'")
+
+
+class OneMachineTest(WithHosts):
+    def install_stopped(self):
+        self.first.run(block("install", "./conclave-server_") + "systemctl stop conclave; rm -rf /var/lib/conclave/conclave")
+
+    def serve(self):
+        self.first.run("systemctl start conclave")
+        await_ready([self.first])
+
+    def test_the_readme_leads_to_a_server_and_to_an_ensemble(self):
+        host = self.first
+        self.install_stopped()
+        shutil.copytree(ROOT / "scripts", host.file("scripts"))
+        # The programs of the packages take the place of a build.
+        host.run("mkdir -p build/release/bin; ln -s /usr/bin/conclave{,d} build/release/bin")
+        host.run("ln -s /bin/true /opt/stand-ins/cmake")
+        host.run("(exec " + block("README", "scripts/start.sh") + ") >/var/log/start.journal 2>&1 & echo $! >/run/conclave.pid")
+        await_ready([host])
+        self.assertIn("hello\n", host.run(block("README", "conclave backup")))
+        self.assertEqual(host.run(block("README", "zkCli.sh")).count("\nhello\n"), 2)
+        host.run("systemctl stop conclave")
+        self.assertIn("/after-the-kill", host.run(block("README", "cluster.sh")))
+
+    def test_an_installation_from_source_gets_a_user_and_a_file(self):
+        self.first.run("dpkg-deb --extract conclave-server_*.deb files; cp -r files/usr/{bin,share} /usr/local")
+        self.first.run(block("install", "useradd"))
+        settings = self.first.run("runuser -u conclave -- conclaved --check /etc/conclave/conclave.cfg")
+        self.assertIn("dataDir=/var/lib/conclave\n", settings)
+
+    def test_a_stopped_zookeeper_is_imported(self):
+        self.install_stopped()
+        self.first.run("/usr/share/zookeeper/bin/zkServer.sh start-foreground >/var/log/zk.journal 2>&1 & echo $! >/run/zk.pid")
+        await_success(self.first, "conclave --timeout 4000 ls /")
+        self.first.run("conclave create /old kept; systemctl stop zk")
+        self.first.run(block("migration", "conclaved import"))
+        self.first.run(block("repair", "conclaved doctor"))
+        self.serve()
+        self.assertEqual(self.first.run("conclave get /old"), "kept\n")
+
+    def test_etcd_is_imported_and_mirrored(self):
+        self.install_stopped()
+        self.first.run("echo 127.0.0.1 etcd1 etcd2 etcd3 >>/etc/hosts")
+        for number, way in enumerate((
+            lambda: self.first.run(block("from-etcd", "snapshot save")),
+            lambda: self.first.run("systemctl stop etcd\n" + block("from-etcd", "import /var/lib/etcd")),
+            self.mirror,
+        )):
+            self.first.run("systemctl stop conclave; rm -rf /var/lib/conclave/conclave; systemctl start etcd")
+            await_success(self.first, f"etcdctl put way {number}")
+            way()
+            self.first.run("systemctl stop etcd")
+            self.serve()
+            self.assertEqual(self.first.run("etcdctl get way"), f"way\n{number}\n")
+
+    def mirror(self):
+        self.first.run("(" + block("from-etcd", "mirror etcd1") + ") >/var/log/mirror.journal 2>&1 &")
+        await_success(self.first, "grep -w following /var/log/mirror.journal")
+        self.first.run(block("from-etcd", "mirror --finish"))
+
+
+class ThreeServersTest(WithHosts):
+    def test_an_ensemble_is_deployed_and_operated(self):
+        self.hosts = [self.first, self.host(2), self.host(3)]
+        self.deploy()
+        self.secure()
+        self.monitor()
+        self.replace_a_dead_server()
+        self.back_up_and_restore()
+        self.upgrade()
+        self.reconfigure()
+
+    def test_a_dead_server_is_replaced_under_another_name(self):
+        self.hosts = [self.first, self.host(2), self.host(3)]
+        self.deploy()
+        self.first.run(block("secure", "openssl req").replace("1 2 3", "1 2 3 4"))
+        self.hand_out_certificates(self.hosts[1:])
+        self.on_all(block("secure", "sslQuorum"))
+        self.first.run(block("secure", "[default]"))
+        on(self.hosts, "sed -i s/server.3=s3/server.4=s4/ /etc/conclave/conclave.cfg")
+        self.replace_the_third(4)
+        for each in self.hosts[:2]:
+            each.run("systemctl restart conclave")
+            await_ready([each])
+        self.first.run("sed -i s/s3/s4/ .config/conclave/config")
+        self.await_two_followers()
+
+    def on_all(self, script):
+        on(self.hosts, script)
+        await_ready(self.hosts)
+
+    def await_two_followers(self, command="conclave status"):
+        await_success(self.first, f"shown=$({command}); echo \"$shown\"; [ $(grep -cw follower <<<\"$shown\") = 2 ]")
+
+    def deploy(self):
+        self.on_all(block("install", "./conclave-server_"))
+        on(self.hosts, block("deploy", "/myid"))
+        self.on_all(block("deploy", "server.1="))
+        self.await_two_followers(block("deploy", "example.org status"))
+        on(self.hosts, block("deploy", "db.autocreate"))
+
+    def secure(self):
+        self.first.run(block("secure", "openssl req"))
+        self.hand_out_certificates(self.hosts[1:])
+        self.on_all(block("secure", "sslQuorum"))
+        self.assertIn("leader", self.first.run(block("secure", "[default]")))
+        self.assertIn("https://s3.example.org:2379", self.first.run(block("secure", "ETCDCTL_")))
+        self.first.run("conclave create /app first")
+        self.assertIn("[app, zookeeper]", self.first.run(block("secure", "zkCli.sh")))
+        self.assertNotIn(":2181", self.first.run("ss --listening --tcp --numeric"))
+        for port in (2281, 2379):
+            self.assertIn("certificate required", self.first.try_run(
+                f"timeout 60 openssl s_client -quiet -CAfile ca.crt -connect s1.example.org:{port}")[1])
+
+    def monitor(self):
+        self.on_all(block("monitor", "metricsProvider"))
+        self.first.run("cp /usr/share/conclave/prometheus-alerts.yml /etc/prometheus")
+        self.assert_prometheus_sees_three(block("monitor", "job_name: conclave"), "conclave_serving")
+        self.assertIn("ConclaveDown", self.first.run("curl -fsS localhost:9090/api/v1/rules"))
+        self.first.run(block("monitor", "2180/readyz"))
+        self.first.run(block("troubleshoot", "why no-leader"))
+
+    def replace_the_third(self, number):
+        self.hosts[2].close()
+        new = self.hosts[2] = self.host(number)
+        new.run(block("install", "./conclave-server_"))
+        await_ready([new])
+        new.fetch(self.first, "/etc/conclave/conclave.cfg", "/etc/conclave/ca.crt")
+        self.hand_out_certificates([new])
+        on([new], block("members", "the dead server"))
+
+    def replace_a_dead_server(self):
+        self.replace_the_third(3)
+        self.await_two_followers()
+        self.hosts[1].run("systemctl stop conclave")  # the new one must vote now
+        await_success(self.first, "conclave set /app second")
+        self.on_all("systemctl start conclave")
+
+    def back_up_and_restore(self):
+        self.first.run("etcdctl get greeting")  # the read makes this server catch up
+        self.assertIn("whole", self.first.run(block("backup", "--verify")))
+        self.first.run("conclave set /app slip\n" + block("backup", "--subtree"))
+        self.assertEqual(self.first.run("conclave sync /app >/dev/null; conclave get /app"), "second\n")
+        self.first.run("conclave set /app last; etcdctl get greeting")
+        on(self.hosts[1:], "systemctl stop conclave")  # a lost majority
+        await_success(self.first, "! curl -fs http://127.0.0.1:2180/readyz")
+        self.first.run(block("backup", "--verify"))
+        for each in self.hosts[1:]:
+            each.fetch(self.first, "/var/backups/conclave")
+        on(self.hosts, block("backup", "systemctl stop conclave"))
+        on(self.hosts, block("backup", "conclave /etc/conclave/conclave.cfg"))
+        self.on_all(block("backup", "systemctl start conclave"))
+        self.assertEqual(self.first.run("conclave get /app; etcdctl get greeting"), "last\ngreeting\nhello\n")
+        self.await_two_followers()
+
+    def upgrade(self):
+        self.hosts[1].run(block("upgrade", "dpkg-deb"))
+        self.await_two_followers()
+
+    def reconfigure(self):
+        self.on_all(block("members", "reconfigEnabled"))
+        self.assertIn("server.4=", self.first.run(block("members", "reconfig -members")))
+
+
+class ThreeMembersWithFlagsTest(WithHosts):
+    def test_a_cluster_is_deployed_and_operated(self):
+        self.hosts = [self.first, self.host(2), self.host(3)]
+        self.first.run(block("secure", "openssl req").replace("1 2 3", "1 2 3 4"))
+        self.hand_out_certificates(self.hosts[1:])
+        self.configure(self.hosts)
+        self.start()
+        on(self.hosts, block("deploy", "STATE=existing"))
+        self.assertIn("https://10.0.0.3:2379", self.first.run(block("secure", "ETCDCTL_")))
+        self.first.run(block("monitor", "2381/readyz"))
+        self.assert_prometheus_sees_three(block("monitor", "job_name: etcd"), "etcd_server_has_leader")
+        self.replace_a_dead_member(3)
+        self.replace_a_dead_member(4)
+        self.back_up_and_restore()
+        self.first.run(block("upgrade", "conclave-etcd"))
+        await_success(self.first, "etcdctl get greeting | grep again")
+        on(self.hosts[1:], "systemctl stop etcd")
+        self.first.run(block("repair", "FORCE_NEW"))
+        await_success(self.first, "etcdctl put greeting alone")
+        self.check_slips(self.hosts[1])
+        self.first.run(block("repair", "member add"))
+        self.hosts[1].run("rm -r /var/lib/etcd/*\n" + block("members", "STATE=existing"))
+        await_ready(self.hosts[:2], "http://10.0.0.{}:2381/readyz/non_learner")
+
+    def check_slips(self, host):
+        for command, message in (
+            ("etcd.distrib --data-dir /var/lib/etcd/production", "not a directory"),
+            ("install -d -m 0700 /srv/root; runuser -u etcd -- etcd --data-dir /srv/root", "chown -R"),
+        ):
+            code, printed = host.try_run(f"timeout 60 sh -c '{command}'")
+            self.assertIn(code, (1, 2), printed)
+            self.assertIn(message, printed)
+
+    def configure(self, hosts):
+        on(hosts, block("install", "./conclave-etcd_"))
+        on(hosts, block("deploy", "ETCD_NAME"))
+
+    def start(self):
+        on(self.hosts, block("deploy", "--no-block"))
+        await_ready(self.hosts, "http://10.0.0.{}:2381/readyz")
+
+    def replace_a_dead_member(self, number):
+        self.hosts[2].close()
+        new = self.hosts[2] = self.host(number)
+        self.hand_out_certificates([new])
+        self.configure([new])
+        if number == 4:
+            await_success(self.first, "etcdctl put leader elected")
+            self.first.run(block("members", "member add"))
+            on(self.hosts, block("members", "sed -i"))
+        new.run(block("members", "STATE=existing"))
+        await_success(new, "grep 'ready to serve' /var/log/etcd.journal")
+        await_success(new, f"curl -fs http://10.0.0.{number}:2381/readyz/non_learner")
+        self.hosts[1].run("systemctl stop etcd")  # the new one must vote now
+        await_success(self.first, "etcdctl put greeting again")
+        self.start()
+
+    def back_up_and_restore(self):
+        self.first.run(block("backup", "snapshot save"))
+        self.first.run("etcdctl del greeting")
+        for each in self.hosts[1:]:
+            each.fetch(self.first, "backup.db")
+        on(self.hosts, block("backup", "systemctl stop etcd"))
+        self.start()
+        self.assertEqual(self.first.run("etcdctl get greeting"), "greeting\nagain\n")
+
+
+if __name__ == "__main__":
+    PACKAGES = Path(sys.argv.pop(1)).resolve()
+    if os.geteuid() != 0:
+        print("skipped: the packages are installed as root")
+        sys.exit(77)
+    unittest.main(verbosity=2)
