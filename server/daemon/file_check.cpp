@@ -95,8 +95,7 @@ void check_own_certificate(const tls::context& keys, const configuration::settin
             std::ranges::none_of(line.addresses, is_covered)) {
             log(log_level::warning,
                 "the certificate in ssl.quorum.keyStore.location is not for {}, the host of "
-                "server.{}, "
-                "so the other servers will refuse it; check that file and myid",
+                "server.{}, so the other servers will refuse it; check that file and myid",
                 line.addresses.front().host,
                 id.value);
         }

@@ -165,8 +165,7 @@ private:
             std::filesystem::exists(force_mark_)) {
             refuse_start(
                 "{} is still set from the last start, and would drop the members that have joined "
-                "since; "
-                "remove it. To force a new cluster again, delete {}",
+                "since; remove it. To force a new cluster again, delete {}",
                 flags_.origin("force-new-cluster"),
                 force_mark_
             );

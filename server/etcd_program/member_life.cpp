@@ -122,9 +122,8 @@ void member_life::report_missing_leader(const member_view& now) {
         log(log_level::warning,
             "no leader: this member is connected to {} of the {} others, and an election needs a "
             "majority. Members that are down, refused or started without data do not count. Only "
-            "if a majority has lost its "
-            "data, stop all members, and start the one with the newest data once with "
-            "--force-new-cluster, or restore a snapshot",
+            "if a majority has lost its data, stop all members, and start the one with the newest "
+            "data once with --force-new-cluster, or restore a snapshot",
             std::ranges::count_if(
                 now.linked,
                 [this](server_id each) { return record_.members.servers.contains(each); }

@@ -28,8 +28,8 @@ std::string problem_text(const tcp::endpoint& at, const error_code& failed) {
     );
     if (failed == boost::system::errc::address_not_available) {
         text += ". This machine does not have the address now; check that this server has the "
-                "right id or name. If the other servers reach it "
-                "through address translation (NAT), set quorumListenOnAllIPs=true";
+                "right id or name. If the other servers reach it through address translation "
+                "(NAT), set quorumListenOnAllIPs=true";
     }
     return text;
 }
