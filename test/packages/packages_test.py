@@ -245,7 +245,7 @@ class PackagesTest(unittest.TestCase):
         sandbox.run("rm -f /usr/sbin/policy-rc.d && cat >/usr/local/bin/apt-get <<'END'\n" + FAKE_APT + "END\n"
                     "chmod +x /usr/local/bin/apt-get && dpkg --force-depends --purge etcd-server")
         script = (ROOT / "scripts" / "install-dependencies.sh").read_text(encoding="utf-8")
-        printed = sandbox.run(f"bash -c {shlex.quote(script)} install-dependencies.sh bench")
+        printed = sandbox.run(f"bash -c {shlex.quote(script)} install-dependencies.sh test")
         self.assertIn("enabled\nthe policy says 101\n", printed)
         sandbox.run("test ! -e /etc/systemd/system/multi-user.target.wants/etcd.service && test ! -e /usr/sbin/policy-rc.d")
 
@@ -256,7 +256,7 @@ class PackagesTest(unittest.TestCase):
                     "chmod +x /usr/local/bin/apt-get && cp /lib/systemd/system/etcd.service /etc/systemd/system/ && "
                     f"dpkg --force-depends --purge etcd-server && ln -sf /etc/systemd/system/etcd.service {wanted}")
         script = (ROOT / "scripts" / "install-dependencies.sh").read_text(encoding="utf-8")
-        sandbox.run(f"bash -c {shlex.quote(script)} install-dependencies.sh bench && test -e {wanted}")
+        sandbox.run(f"bash -c {shlex.quote(script)} install-dependencies.sh test && test -e {wanted}")
 
     def test_another_user_can_check_the_configuration_of_the_service(self):
         sandbox = self.sandbox()

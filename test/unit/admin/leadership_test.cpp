@@ -95,7 +95,7 @@ TEST_CASE("leadership: a server with a new disk is reported as having no vote", 
         const auto reasons = reasons_for_no_leader(facts);
         REQUIRE(reasons.size() == 1);
         CHECK_THAT(reasons[0], Catch::StartsWith("server 2 (10.0.0.2:2888) cannot vote"));
-        CHECK_THAT(reasons[0], Catch::Contains("restore a backup"));
+        CHECK_THAT(reasons[0], Catch::Contains("see \"A lost majority\" in docs/repair.md"));
     }
     SECTION("its own") {
         facts.election.is_disk_new = true;
