@@ -22,7 +22,8 @@ build() {
     mkdir -p "$folder/source"
     git -C "$root" archive "${commits[$version]}" | tar --extract --directory "$folder/source"
     cd "$folder/source" # presets are looked up in the working directory
-    cmake --preset test -DCMAKE_CXX_FLAGS_DEBUG=-O0 -DCONCLAVE_TESTS=OFF -DCONCLAVE_BENCH=OFF >/dev/null
+    cmake --preset test -DCMAKE_CXX_FLAGS_DEBUG='-Og -w --param=ggc-min-heapsize=1048576' \
+        -DCONCLAVE_TESTS=OFF -DCONCLAVE_BENCH=OFF >/dev/null
     # shellcheck disable=SC2086 # several names
     GLIBC_TUNABLES=glibc.malloc.hugetlb=1 cmake --build --preset test --target ${programs[$version]}
     cd "$root"

@@ -1,6 +1,6 @@
-# Catch2's main is compiled once, without optimisation or debug information: it is the slowest file of the tree.
+# Catch2's main is compiled once, without debug information: it is the slowest file of the tree.
 add_library(conclave-test-main STATIC test_main.cpp source_tree.cpp)
-target_compile_options(conclave-test-main PRIVATE -O0 -g0)
+target_compile_options(conclave-test-main PRIVATE -g0)
 target_include_directories(conclave-test-main PRIVATE ${PROJECT_SOURCE_DIR})
 set_source_files_properties(source_tree.cpp PROPERTIES COMPILE_DEFINITIONS CONCLAVE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 

@@ -8,12 +8,11 @@ Exits with 77, which ctest calls skipped, where Go is not installed or the modul
 import fcntl
 import os
 import re
-import subprocess
 import sys
 from pathlib import Path
 
 from etcd_servers import SKIPPED
-from go_test import COMPILE_TIMEOUT_S, SOURCES, explain_missing
+from go_test import SOURCES, compile_go, explain_missing
 
 PACKAGES = {"etcd": "go.etcd.io/etcd/server/v3", "etcdctl": "go.etcd.io/etcd/etcdctl/v3", "etcdutl": "go.etcd.io/etcd/etcdutl/v3"}
 
@@ -45,8 +44,7 @@ def main():
             return SKIPPED
         for name in missing_programs():
             path = os.path.join(FOLDER, name)
-            command = ["go", "build", "-o", f"{path}.new", PACKAGES[name]]
-            subprocess.run(command, cwd=SOURCES, check=True, timeout=COMPILE_TIMEOUT_S)
+            compile_go(["build"], PACKAGES[name], f"{path}.new")
             os.rename(f"{path}.new", path)  # last, so that it shows a complete build
     return 0
 

@@ -30,11 +30,16 @@ def explain_missing():
     return f"Go's modules cannot be fetched: {fetched.stderr[-500:]}" if fetched.returncode else None
 
 
+def compile_go(command, package, program):
+    """Compiles with little priority, so that tests that measure time can run beside it. The options save time, and leave the
+    machine code as it is."""
+    subprocess.run(["nice", "go", *command, "-gcflags=all=-dwarf=false", "-ldflags=-w", "-o", program, package],
+                   env=dict(os.environ, GOGC="400"), cwd=SOURCES, check=True, timeout=COMPILE_TIMEOUT_S)
+
+
 def build(group, scratch):
-    """Compiles with little priority, so that tests that measure time can run beside it."""
     program = os.path.join(scratch, group)
-    command = ["go", "build"] if group == "failover" else ["go", "test", "-c"]
-    subprocess.run(["nice", *command, "-o", program, f"./{group}"], cwd=SOURCES, check=True, timeout=COMPILE_TIMEOUT_S)
+    compile_go(["build"] if group == "failover" else ["test", "-c"], f"./{group}", program)
     return program
 
 

@@ -23,11 +23,12 @@ namespace {
 /// the simulator moves that seed, the search only takes longer.
 std::uint64_t first_seed_of(std::string_view mutant) {
     static const std::map<std::string_view, std::uint64_t> last_found{
-        {"moved session asks again under the next leader", 28},
+        {"moved session asks again under the next leader", 41},
+        {"session not applied here is over", 22},
         {"one checkpoint for each zxid", 196},
         {"deletion at the compacted revision removed", 17},
-        {"listing not corrected before its cursor", 26},
-        {"read sees a part of an entry", 120},
+        {"listing not corrected before its cursor", 196},
+        {"read sees a part of an entry", 174},
         {"fairness: batch never full", 17}};
     const auto found = last_found.find(mutant);
     // The world of seed 1 takes half a minute, and most faults would repeat it.
