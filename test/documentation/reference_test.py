@@ -68,6 +68,13 @@ def metric_table(metrics):
     return table(("metric", "type", "labels", "meaning"), [(f"`{name}`", *metrics[name]) for name in sorted(metrics)])
 
 
+def takeover_table():
+    """From the source, because only a server that follows a ZooKeeper shows them."""
+    source = (ROOT / "server/tools/from_zookeeper/takeover/status.cpp").read_text()
+    return metric_table({f"conclave_takeover_{name}": ("gauge", "", meaning)
+                         for name, meaning in re.findall(r'gauge\(\s*"(\w+)",\s*"(.*?)"', source)})
+
+
 class ReferenceTest(harness.TestCase):
     def assert_page(self, name, title, introduction, sections):
         text = f"# {title}\n\n<!-- Written by: {REMEDY} -->\n\n{introduction}\n"
@@ -94,7 +101,7 @@ class ReferenceTest(harness.TestCase):
         # Some metrics exist only once there is something to count.
         for command in ("create /app", "setquota -n 5 /app", "setquota -readRate 1000 /app", "kv put key value"):
             output_of("conclave", "-s", leader.connect_string, *command.split())
-        declared = {name for file in (ROOT / "server/ports/admin/metrics").glob("*.cpp")
+        declared = {name for file in (*ROOT.glob("server/ports/admin/metrics/*.cpp"), *ROOT.glob("server/core/**/status.hpp"))
                     for name in re.findall(r'"(conclave_\w+)"', file.read_text())}
 
         def complete_metrics():
@@ -112,7 +119,8 @@ class ReferenceTest(harness.TestCase):
                              ("ZooKeeper's names", "The admin endpoint also has these, with ZooKeeper's meaning, and times in "
                               "milliseconds. Those of a quota name its top-level znode.\n\n"
                               + table(("type", "metrics"), inherited)),
-                             ("The port for etcd clients", metric_table(for_etcd))])
+                             ("The port for etcd clients", metric_table(for_etcd)),
+                             ("While a server follows ZooKeeper", takeover_table())])
 
 
 if __name__ == "__main__":

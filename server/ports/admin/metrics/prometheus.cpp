@@ -273,14 +273,8 @@ void add_state(prometheus::exposition& out, const measured_facts& from) {
     out.gauge("conclave_watched_paths", "Paths that have a watch", status.watched_path_count);
     out.gauge("conclave_checkpoint_size_bytes", "Size of the checkpoint on disk", from.sizes.data);
     out.gauge("conclave_log_size_bytes", "Size of the transaction log on disk", from.sizes.log);
-    out.counter("conclave_checkpoints_total", "Checkpoints written", counted.checkpoints);
-    out.counter("conclave_sessions_opened_total", "Sessions opened", counted.sessions_opened);
-    out.counter("conclave_sessions_expired_total", "Sessions expired", counted.sessions_expired);
-    out.counter(
-        "conclave_connections_throttled_total",
-        "Connections closed because of connection_throttle_tokens",
-        counted.connections_throttled
-    );
+    replica::add_metrics(out, counted);
+    zookeeper::add_metrics(out, counted);
 }
 
 void add_ensemble(prometheus::exposition& out, const replica::ensemble_status& ensemble) {
