@@ -55,7 +55,6 @@ TEST_CASE("quota: statistics are written as ZooKeeper writes them", "[tree][quot
 }
 
 TEST_CASE("quota: paths of limits and statistics", "[tree][quota]") {
-    CHECK(quota_limits_path("/a/b") == "/zookeeper/quota/a/b/zookeeper_limits");
     CHECK(quota_stats_path("/a/b") == "/zookeeper/quota/a/b/zookeeper_stats");
     CHECK(prefix_of_quota_limits("/zookeeper/quota/a/b/zookeeper_limits") == "/a/b");
     CHECK(prefix_of_quota_stats("/zookeeper/quota/a/b/zookeeper_stats") == "/a/b");

@@ -27,13 +27,6 @@ std::optional<std::int64_t> parse_number(bytes_view text) {
     return text::to_number<std::int64_t>(text);
 }
 
-bytes quota_node_path(bytes_view prefix, bytes_view name) {
-    bytes path{quota_path};
-    path += prefix;
-    path += name;
-    return path;
-}
-
 bytes_view prefix_of(bytes_view path, bytes_view name) {
     if (!path.starts_with(quota_path) || !path.ends_with(name) ||
         path.size() <= quota_path.size() + name.size()) {
@@ -135,12 +128,8 @@ quota_limits quota_limits::parse(bytes_view text) {
         record->value("watchLimit")};
 }
 
-bytes quota_limits_path(bytes_view prefix) {
-    return quota_node_path(prefix, limits_name);
-}
-
 bytes quota_stats_path(bytes_view prefix) {
-    return quota_node_path(prefix, stats_name);
+    return bytes{quota_path}.append(prefix).append(stats_name);
 }
 
 bool is_root_quota(bytes_view path) {

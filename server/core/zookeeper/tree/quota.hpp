@@ -64,8 +64,7 @@ struct quota_limits {
     friend bool operator==(const quota_limits&, const quota_limits&) = default;
 };
 
-/// "/zookeeper/quota/a/zookeeper_limits" for "/a".
-[[nodiscard]] bytes quota_limits_path(bytes_view prefix);
+/// "/zookeeper/quota/a/zookeeper_stats" for "/a".
 [[nodiscard]] bytes quota_stats_path(bytes_view prefix);
 
 /// The limits node of a quota on "/", which must not be created: it kills a ZooKeeper server (15,
