@@ -84,6 +84,34 @@ TEST_CASE("long work: it ends without further input and is saved", "[replica][ch
     CHECK(filled.server.server().etcd().wants_calls());
 }
 
+TEST_CASE("long work: after a crash a standalone server ends it before it serves", "[replica]") {
+    filled_server filled;
+    filled.server.hold_checkpoints = true;
+    filled.begin_long_work(GENERATE(kv::method::delete_range, kv::method::lease_revoke));
+    filled.server.deliver();
+    filled.server.persist(); // no later record says that it is committed
+
+    const instant now = filled.server.now();
+    core::server restarted{filled_server::small_limits(), filled.disk.tables};
+    for (const zab::log_record& record : filled.disk.log) {
+        REQUIRE(restarted.recover(record));
+    }
+    REQUIRE(restarted.etcd().keys().key_count() == 1000);
+    restarted.start(now);
+    for (int round = 0; !restarted.is_serving(); ++round) {
+        REQUIRE(round < 10);
+        core::outputs out;
+        restarted.take_outputs(out, now);
+        if (out.records.empty()) {
+            restarted.on_idle(now);
+        } else {
+            restarted.on_persisted(out.operation, now);
+        }
+    }
+
+    CHECK(restarted.etcd().keys().key_count() == 0);
+}
+
 TEST_CASE("long work: it waits for a slow checkpoint and clients do not", "[replica][checkpoint]") {
     filled_server filled;
     filled.server.hold_checkpoints = true;

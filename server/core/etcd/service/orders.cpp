@@ -332,7 +332,8 @@ void service::apply(const zab::entry& committed, replica::own_write* own) {
 }
 
 void service::apply_order(const zab::entry& committed, const kv::order& what, kv::call_id from) {
-    const bool has_started = host_.place().has_started;
+    const replica::ensemble_place place = host_.place();
+    const bool has_started = place.has_started;
     // The leader revokes expired leases by orders of its own, which have no number.
     if (has_started && what.what == method::lease_revoke && committed.from.sequence == 0) {
         note_lease_expiry(what.request);
@@ -344,8 +345,10 @@ void service::apply_order(const zab::entry& committed, const kv::order& what, kv
     if (what.request.size() > small_order_size_max) {
         exclude_small_logs();
     }
-    // At the start no client waits.
-    const std::size_t granted = !has_started ? rows::unlimited_steps : settings_.steps_at_once;
+    // At the start no client waits. A standalone server reads without barriers, so it also finishes
+    // the end of its log before it serves: it may have acknowledged that before a crash.
+    const bool is_recovering = !has_started || (place.is_alone && !place.is_serving());
+    const std::size_t granted = is_recovering ? rows::unlimited_steps : settings_.steps_at_once;
     std::size_t steps = granted;
     const bool wants_answer = from != kv::call_id{};
     unfinished_order order{committed.at, from, what.what, is_physical(what), committed.from.server};
