@@ -16,9 +16,6 @@ namespace conclave::etcd {
 
 namespace {
 
-/// The size of the output that one write takes from the session.
-constexpr std::size_t write_size_max = std::size_t{256} << 10U;
-
 /// With so many bytes of requests that the replica has not taken, the socket is not read.
 constexpr std::size_t handed_size_max = std::size_t{16} << 20U;
 
@@ -429,7 +426,7 @@ void connection::finish_if_over() {
     } else if (is_over && !session_->failure().empty()) {
         // It broke the rules and does not read either: nothing to wait for.
         drop(session_->failure());
-    } else if (has_peer_ended_ && output_.empty() && !session_->has_deadline()) {
+    } else if (has_peer_ended_ && output_.empty() && !is_writing_ && !session_->has_deadline()) {
         close();
     } else {
         note_deadline();

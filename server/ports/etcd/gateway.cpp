@@ -50,20 +50,26 @@ public:
     }
 
     void deliver(kv::call_output what, session_requests& /*into*/) override {
-        const std::size_t size = answer_.size() + what.size();
-        const bool is_too_large = size > kv::default_answer_size_max; // it is converted in one go
-        if (!is_too_large || !what.end) {
-            answer_ = answer_.empty() ? what.take_whole() : answer_ + what.take_whole();
+        const std::optional<kv::error> end = what.end;
+        const std::uint32_t call = what.to.stream;
+        if (answer_.size() == 0) {
+            answer_ = std::move(what);
+        } else {
+            answer_.pieces.push_back(what.take_whole());
         }
-        if (!what.end) {
-            return;
+        if (end) {
+            on_call_ended(call);
+            finish(*end, std::exchange(answer_, {}));
         }
-        on_call_ended(what.to.stream);
-        if (*what.end != kv::error::none) {
-            return fail(grpc_status_of(*what.end, method().what));
+    }
+
+private:
+    void finish(kv::error how, kv::call_output answer) {
+        if (how != kv::error::none) {
+            return fail(grpc_status_of(how, method().what));
         }
-        if (is_too_large) {
-            bytes{}.swap(answer_);
+        const std::size_t size = answer.size();
+        if (size > kv::default_answer_size_max) {
             log(log_level::warning,
                 "answer to an etcd client refused size_bytes={} reason=\"the limit for JSON is {} "
                 "bytes: read fewer keys at once, or use gRPC\"",
@@ -72,12 +78,9 @@ public:
             return fail(grpc_status_of(kv::error::request_too_large));
         }
         count_end(kv::grpc_code::ok);
-        bytes json;
-        method().append_answer(json, std::exchange(answer_, {}));
-        respond(200, json_type, std::move(json));
+        respond(200, json_type, method().convert_answer(std::move(answer)));
     }
 
-private:
     [[nodiscard]] bool needs_request() const { return response() == nullptr && !has_calls(); }
 
     /// Begins the call as soon as its request is there. Whatever follows is ignored, as in etcd.
@@ -87,7 +90,7 @@ private:
         }
     }
 
-    bytes answer_; ///< in protobuf
+    kv::call_output answer_;
 };
 
 } // namespace

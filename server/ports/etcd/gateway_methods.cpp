@@ -8,7 +8,6 @@
 #include "server/core/etcd/kv/messages/maintenance_messages.hpp"
 #include "server/core/etcd/kv/messages/watch_messages.hpp"
 #include "server/ports/etcd/json_reader.hpp"
-#include "server/ports/etcd/json_writer.hpp"
 
 #include <algorithm>
 #include <array>
@@ -19,18 +18,9 @@ namespace {
 
 using kv::method;
 
-template <class Answer>
-void append_answer(bytes& to, bytes_view answer) {
-    // The answer to the deepest Txn has one level more than a request may have: its header.
-    constexpr int depth_at_start = -1;
-    Answer decoded;
-    kv::wire::read_message({answer.data(), answer.size()}, decoded, depth_at_start);
-    json_writer::write_message(to, decoded);
-}
-
 template <class Request, class Answer>
 constexpr gateway_method row(bytes_view path, method what) {
-    return {path, what, encode_json<Request>, append_answer<Answer>};
+    return {path, what, encode_json<Request>, json_conversion::of<Answer>};
 }
 
 /// The most frequent ones first. Those of leases have two paths in etcd as well.

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "server/core/etcd/kv/messages/method.hpp"
+#include "server/ports/etcd/json_conversion.hpp"
 
 #include <conclave/result.hpp>
 #include <conclave/types.hpp>
@@ -15,8 +16,7 @@ struct gateway_method {
     /// The request in protobuf, or a sentence that says what is wrong with it.
     result<bytes, bytes> (*encode_request)(bytes_view json) = nullptr;
 
-    /// Appends an answer, which is given in protobuf, as JSON.
-    void (*append_answer)(bytes& to, bytes_view answer) = nullptr;
+    json_conversion (*convert_answer)(kv::call_output answer) = nullptr;
 };
 
 /// @return null if there is no such call

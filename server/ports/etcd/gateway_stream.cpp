@@ -89,12 +89,11 @@ void gateway_stream::deliver(kv::call_output what, session_requests& into) {
 }
 
 void gateway_stream::append_message(kv::call_output what) {
-    what.message = what.take_whole();
+    const std::size_t size = what.size();
     begin_response_once(kv::grpc_code::ok);
-    bytes line = "{\"result\":";
-    method().append_answer(line, what.message);
-    line += "}\n";
-    append_body(line, kv::is_paced(method().what) ? what.message.size() : 0);
+    append_body("{\"result\":");
+    append_body(method().convert_answer(std::move(what)));
+    append_body("}\n", kv::is_paced(method().what) ? size : 0);
     unanswered_count_ -= unanswered_count_ == 0 ? 0 : 1;
 }
 

@@ -46,7 +46,7 @@ private:
         return is_keep_alive() && has_calls() ? unanswered_count_ : 0;
     }
 
-    [[nodiscard]] bool takes_input() const { return !is_complete() && !has_input_ended_; }
+    [[nodiscard]] bool takes_input() const { return !has_ended() && !has_input_ended_; }
 
     void send_messages(session_requests& into);
     void reject(const grpc_status& why, session_requests& into);

@@ -93,11 +93,12 @@ struct h2_stream {
 
     [[nodiscard]] cost present_cost() const {
         const bool is_web = exchange != nullptr;
+        const std::size_t unsent_size = is_web ? exchange->unsent_size() : output.size();
         return {
             base_size + head_size +
                 (is_web ? exchange->held_size() : input.size() + unanswered * renewal_size),
             is_web ? exchange->body_memory_size() : output.memory_size(),
-            is_paced() ? 0 : sendable_size(),
+            is_paced() ? 0 : unsent_size,
             awaits_rest() ? 1U : 0U};
     }
 

@@ -59,7 +59,7 @@ void http1_session::deliver(kv::call_output what, session_requests& into) {
     advance(into);
 }
 
-/// The next request is read by `on_time`: metrics are the only response that ends here.
+/// The next request is read by `on_time`, as after a large answer.
 void http1_session::deliver_metrics(std::uint32_t stream, std::shared_ptr<const bytes> page) {
     if (exchange_ != nullptr && stream == stream_) {
         exchange_->deliver_metrics(*page);
@@ -239,7 +239,9 @@ void http1_session::write_response(bytes& to, std::size_t size_max) {
     if (!std::exchange(is_head_written_, true)) {
         write_head(to, *response);
     }
-    write_body(to, size_max);
+    do {
+        write_body(to, size_max);
+    } while (to.size() < size_max && !exchange_->body().empty());
     if (const std::size_t size = exchange_->take_sent(); size > 0) {
         sent_.emplace_back(stream_, size);
     }
@@ -320,6 +322,10 @@ std::size_t http1_session::answer_size() const {
 
 bool http1_session::has_room_for_answers() const {
     return unsent_size() < output_size_max;
+}
+
+bool http1_session::can_resume() const {
+    return exchange_ == nullptr && !input_.empty() && can_read_on();
 }
 
 bool http1_session::is_busy() const {

@@ -35,6 +35,7 @@ public:
     [[nodiscard]] std::size_t input_size() const override;
     [[nodiscard]] std::size_t answer_size() const override;
     [[nodiscard]] bool has_room_for_answers() const override;
+    [[nodiscard]] bool can_resume() const override;
     [[nodiscard]] bool is_busy() const override;
     [[nodiscard]] bool has_deadline() const override;
     [[nodiscard]] bool is_over() const override;

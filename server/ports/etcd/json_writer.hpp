@@ -32,6 +32,9 @@ public:
         to += '}';
     }
 
+    /// Appends a value without a name, also a default one.
+    static void write_value(bytes& to, const auto& value) { json_writer{to}.write(value); }
+
 private:
     template <class Value>
     void add(const char* name, const Value& value) {

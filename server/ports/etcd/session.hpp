@@ -50,6 +50,9 @@ inline constexpr std::size_t renewal_size = 128;
 /// A stream with so many unanswered renewals may send no more. They pile up without a leader.
 inline constexpr std::size_t unanswered_count_max = 4'096;
 
+/// The size of the output that one write takes from the session.
+inline constexpr std::size_t write_size_max = std::size_t{256} << 10U;
+
 class session {
 public:
     using time_point = std::chrono::steady_clock::time_point;

@@ -13,6 +13,9 @@ namespace {
 /// With so much unsent output, a client must read before it may ask for more.
 constexpr std::size_t unsent_size_max = std::size_t{1} << 20U;
 
+/// So much of an answer is converted ahead: one whole write, after which other connections run.
+constexpr std::size_t converted_size_min = write_size_max;
+
 /// A buffer that has grown beyond this is released once it is empty.
 constexpr std::size_t kept_capacity_max = std::size_t{1} << 10U;
 
@@ -74,7 +77,7 @@ void web_exchange::abandon(session_requests& into) {
 // ---- the response ----
 
 bool web_exchange::wants_body() const {
-    return body_.size() - sent_size_ < unsent_size_max;
+    return unsent_size() < unsent_size_max;
 }
 
 void web_exchange::begin_response(unsigned status, bytes_view content_type, name_values more) {
@@ -101,12 +104,56 @@ void web_exchange::add_cors_fields() {
     fields.emplace_back("access-control-allow-origin", allowed_origin_);
 }
 
-void web_exchange::append_body(bytes_view text, std::size_t message_size) {
+void web_exchange::drop_sent_body() {
     if (sent_size_ > body_.size() / 2) {
         body_.substr(std::exchange(sent_size_, 0)).swap(body_); // returns the memory
     }
-    body_ += text;
+}
+
+void web_exchange::append_body(bytes_view text, std::size_t message_size) {
     unsent_message_size_ += message_size;
+    if (is_converting()) {
+        later_.back().text_after += text;
+        later_size_ += text.size();
+    } else {
+        drop_sent_body();
+        body_ += text;
+    }
+}
+
+void web_exchange::append_body(json_conversion answer) {
+    if (answer.memory_size() <= json_conversion::whole_size_max) {
+        bytes text;
+        static_cast<void>(answer.append_to(text, SIZE_MAX)); // which ends it
+        return append_body(text);
+    }
+    later_size_ += answer.memory_size();
+    later_.push_back({std::move(answer)});
+    convert_more();
+}
+
+void web_exchange::convert_more() {
+    while (is_converting() && body().size() < converted_size_min) {
+        drop_sent_body();
+        later_part& next = later_.front();
+        later_size_ -= next.answer.memory_size();
+        if (next.answer.append_to(body_, sent_size_ + converted_size_min)) {
+            body_ += next.text_after;
+            later_size_ -= next.text_after.size();
+            later_.pop_front();
+        } else {
+            later_size_ += next.answer.memory_size();
+        }
+    }
+}
+
+void web_exchange::respond(unsigned status, bytes_view content_type, json_conversion answer) {
+    begin_response(status, content_type);
+    append_body(std::move(answer));
+    if (!is_converting()) {
+        response_->length = body_.size();
+    }
+    complete_response();
 }
 
 void web_exchange::respond(unsigned status, bytes_view content_type, bytes body, name_values more) {
@@ -125,6 +172,7 @@ void web_exchange::respond(unsigned status, bytes_view line, name_values more) {
 /// never too early for one that does not.
 void web_exchange::on_body_sent(std::size_t size) {
     sent_size_ += size;
+    convert_more();
     if (sent_size_ < body_.size()) {
         return;
     }

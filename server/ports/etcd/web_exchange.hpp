@@ -8,11 +8,13 @@
 
 #include "server/ports/etcd/call_statistics.hpp"
 #include "server/ports/etcd/exchange_deadline.hpp"
+#include "server/ports/etcd/json_conversion.hpp"
 #include "server/ports/etcd/session.hpp"
 #include "server/ports/http/message_parts.hpp"
 
 #include <atomic>
 #include <chrono>
+#include <list>
 #include <optional>
 
 namespace conclave::etcd {
@@ -129,7 +131,13 @@ public:
     [[nodiscard]] bytes_view body() const { return bytes_view{body_}.substr(sent_size_); }
 
     /// Bytes of memory for the body, of which some may be sent.
-    [[nodiscard]] std::size_t body_memory_size() const { return body_.size(); }
+    [[nodiscard]] std::size_t body_memory_size() const { return body_.size() + later_size_; }
+
+    /// About the bytes that are still to be sent, also those that `body` does not have yet.
+    [[nodiscard]] std::size_t unsent_size() const { return body().size() + later_size_; }
+
+    /// True if `body` grows as it is sent. Only then may it end within a line.
+    [[nodiscard]] bool is_converting() const { return !later_.empty(); }
 
     /// True if `body` has messages whose amount the replica limits (`kv::is_paced`).
     [[nodiscard]] bool is_paced() const { return unsent_message_size_ > 0; }
@@ -138,7 +146,7 @@ public:
     void on_body_sent(std::size_t size);
 
     /// True once `body` has the rest of the response.
-    [[nodiscard]] bool is_complete() const { return is_complete_; }
+    [[nodiscard]] bool is_complete() const { return has_ended_ && !is_converting(); }
 
     /// The size, in protobuf, of the messages of a watch that were sent since the last call. For
     /// `session::take_sent`.
@@ -168,16 +176,32 @@ protected:
     /// Continues the body of the response. `message_size`: see `take_sent`.
     void append_body(bytes_view text, std::size_t message_size = 0);
 
-    void complete_response() { is_complete_ = true; }
+    /// Continues it with an answer, which is converted as the client reads.
+    void append_body(json_conversion answer);
+
+    void complete_response() { has_ended_ = true; }
+
+    /// True after `complete_response`.
+    [[nodiscard]] bool has_ended() const { return has_ended_; }
 
     /// The whole response at once.
     void respond(unsigned status, bytes_view content_type, bytes body, name_values more = {});
+
+    /// The same with an answer. The response to a large one has no length.
+    void respond(unsigned status, bytes_view content_type, json_conversion answer);
 
     /// The same with a line of text, as a Go server does it.
     void respond(unsigned status, bytes_view line, name_values more = {});
 
 private:
+    struct later_part {
+        json_conversion answer;
+        bytes text_after{};
+    };
+
     void add_cors_fields();
+    void drop_sent_body();
+    void convert_more();
 
     const web_settings& settings_;
     bytes_view allowed_origin_; ///< empty: none
@@ -186,9 +210,11 @@ private:
     exchange_deadline deadline_;
     std::optional<web_response> response_;
     bytes body_;
-    std::size_t sent_size_ = 0; ///< of `body_`
-    bool is_complete_ = false;
-    std::size_t unsent_message_size_ = 0; ///< of messages in `body_`
+    std::size_t sent_size_ = 0;   ///< of `body_`
+    std::list<later_part> later_; ///< the body after `body_`, which is not empty meanwhile
+    std::size_t later_size_ = 0;
+    bool has_ended_ = false;
+    std::size_t unsent_message_size_ = 0; ///< of messages in `body_` and `later_`
     std::size_t sent_message_size_ = 0;
 };
 

@@ -29,11 +29,11 @@ std::size_t size_byte_count(unsigned second_byte) {
 
 } // namespace
 
-void append_websocket_head(bytes& to, websocket_opcode what, std::size_t size) {
+void append_websocket_head(bytes& to, websocket_opcode what, std::size_t size, bool is_final) {
     const unsigned second_byte = size <= short_size_max ? static_cast<unsigned>(size)
                                  : size <= 0xffff       ? size_in_two_bytes
                                                         : size_in_eight_bytes;
-    to += static_cast<char>(final_bit | static_cast<unsigned>(what));
+    to += static_cast<char>((is_final ? final_bit : 0U) | static_cast<unsigned>(what));
     to += static_cast<char>(second_byte);
     for (std::size_t left = size_byte_count(second_byte); left > 0; --left) {
         to += static_cast<char>(std::uint64_t{size} >> (8 * (left - 1)));

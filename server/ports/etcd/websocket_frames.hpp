@@ -16,8 +16,10 @@ enum class websocket_opcode : std::uint8_t {
     pong = 10,
 };
 
-/// Appends the head of a frame from the server that holds a whole message of `size` bytes.
-void append_websocket_head(bytes& to, websocket_opcode what, std::size_t size);
+/// Appends the head of a frame from the server with `size` bytes. `is_final`: it ends its message.
+void append_websocket_head(
+    bytes& to, websocket_opcode what, std::size_t size, bool is_final = true
+);
 
 /// Reads the frames of a client. It passes on messages in the pieces in which they arrive, so it
 /// keeps no more than the head of a frame, or a control frame of 125 bytes.

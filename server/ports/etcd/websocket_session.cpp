@@ -97,20 +97,23 @@ void websocket_session::take_output(bytes& out, std::size_t size_max) {
         const bytes_view piece = exchange_->body().substr(0, std::min(frame_rest_size_, room));
         out += piece;
         frame_rest_size_ -= piece.size();
-        const bool ends_line = frame_rest_size_ == 0 && exchange_->body().size() > piece.size();
+        const bool ends_line =
+            is_frame_final_ && frame_rest_size_ == 0 && exchange_->body().size() > piece.size();
         exchange_->on_body_sent(piece.size() + (ends_line ? 1 : 0));
     }
 }
 
-/// Writes the control frames that are due, and the head of the frame for the next line. The body of
-/// an exchange grows by whole lines, of which the last may lack its line end.
+/// Writes the control frames that are due, and the head of the frame for the next line. A line that
+/// is still being converted takes several frames. The last line may lack its line end.
 /// @return false if no line follows
 bool websocket_session::begin_frame(bytes& out) {
     out += std::exchange(pongs_, {});
     const bytes_view lines = closing_ ? bytes_view{} : exchange_->body();
     if (!lines.empty()) {
         frame_rest_size_ = std::min(lines.find('\n'), lines.size());
-        append_websocket_head(out, websocket_opcode::text, frame_rest_size_);
+        const auto what = is_frame_final_ ? websocket_opcode::text : websocket_opcode::continuation;
+        is_frame_final_ = frame_rest_size_ < lines.size() || !exchange_->is_converting();
+        append_websocket_head(out, what, frame_rest_size_, is_frame_final_);
         return true;
     }
     if (closing_ || exchange_->is_complete()) {
@@ -153,7 +156,7 @@ std::size_t websocket_session::answer_size() const {
 }
 
 bool websocket_session::has_room_for_answers() const {
-    return exchange_->body().size() < unsent_lines_size_max;
+    return exchange_->unsent_size() < unsent_lines_size_max;
 }
 
 bool websocket_session::is_busy() const {

@@ -73,6 +73,7 @@ private:
 
     bytes pongs_;                     ///< whole frames, which wait for the end of the current one
     std::size_t frame_rest_size_ = 0; ///< bytes of the exchange's body that the current frame lacks
+    bool is_frame_final_ = true;      ///< the newest frame ends its line
     std::optional<close_code> closing_; ///< the exchange is given up
     bool is_stopping_ = false;
     bool is_over_ = false;

@@ -220,6 +220,36 @@ TEST_CASE("gateway: bytes of watch messages count as sent with their text", "[et
     CHECK(client.exchange->take_sent() == 0);
 }
 
+TEST_CASE("gateway: a large answer is converted as its client reads", "[etcd][gateway]") {
+    kv::watch_response large = event_at(5);
+    large.events.assign(100'000, {kv::event_type::put, kv::key_value{"a", 5, 5, 1, "b", 0}, {}});
+    bytes expected = "{\"result\":";
+    json_writer::write_message(expected, large);
+    expected += "}\n";
+    expected += "{\"result\":{\"header\":{\"revision\":\"6\"}}}\n" + expected;
+    web_client client = post("/v3/watch", R"({"create_request":{}})");
+    web_exchange& exchange = *client.exchange;
+
+    client.answer_on_stream(large);
+    client.answer_on_stream(event_at(6));
+    client.answer(large);
+
+    const std::size_t size = 2 * kv::encoded_size(large) + kv::encoded_size(event_at(6));
+    CHECK(exchange.body_memory_size() > size);
+    CHECK_FALSE(exchange.wants_body());
+    bytes text;
+    while (!exchange.body().empty()) {
+        REQUIRE(exchange.body().size() < write_size_max + 200);
+        REQUIRE(exchange.take_sent() == 0);
+        text += exchange.body();
+        REQUIRE(exchange.is_complete() == (text.size() == expected.size()));
+        exchange.on_body_sent(exchange.body().size());
+    }
+    CHECK((text == expected));
+    CHECK(exchange.take_sent() == size);
+    CHECK(exchange.body_memory_size() == 0);
+}
+
 TEST_CASE("gateway: a watch lasts until the replica ends it", "[etcd][gateway]") {
     web_client client = post("/v3/watch", R"({"create_request":{}})");
     client.answer_on_stream(event_at(5));

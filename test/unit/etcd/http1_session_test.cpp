@@ -458,4 +458,26 @@ TEST_CASE("http1_session: unanswered renewals stop the input", "[etcd][http1]") 
     CHECK(client.session.wants_input());
 }
 
+TEST_CASE("http1: a request that was sent ahead resumes after a large answer", "[etcd][http1]") {
+    web_connection client;
+    client.send(post_request("/v3/kv/range", "{}") + get_version);
+    kv::range_response listed;
+    listed.kvs.assign(30'000, {"foo", 2, 4, 3, "bar", 0});
+    client.session.deliver(
+        {{1, client.asked.calls.back().stream}, kv::encode(listed), nullptr, kv::error::none},
+        client.asked
+    );
+
+    // Only a whole write makes the connection give others their turn.
+    for (bytes part; !(part = client.output(write_size_max)).ends_with("\r\n0\r\n\r\n");) {
+        REQUIRE(part.size() >= write_size_max);
+        REQUIRE_FALSE(client.session.can_resume());
+    }
+
+    CHECK(client.session.can_resume());
+    client.session.on_time(client.now, client.asked);
+    CHECK(client.output() == version_response);
+    CHECK_FALSE(client.session.can_resume());
+}
+
 } // namespace conclave::etcd

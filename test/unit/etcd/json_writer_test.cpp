@@ -86,8 +86,54 @@ TEST_CASE("json_writer: the answer to the deepest Txn can be written", "[etcd][j
         answer = std::move(outer);
     }
     bytes text;
-    find_gateway_method("/kv/txn")->append_answer(text, kv::encode(answer));
+    auto conversion = find_gateway_method("/kv/txn")->convert_answer(
+        {{}, kv::encode(answer), nullptr, std::nullopt}
+    );
+    CHECK(conversion.append_to(text, SIZE_MAX));
     CHECK(text == json_of(answer));
+}
+
+TEST_CASE(
+    "json_conversion: the parts of a large answer are small and give its text", "[etcd][json]"
+) {
+    const bytes large_value(json_conversion::whole_size_max, 'v');
+    kv::range_response listed;
+    listed.header = header;
+    listed.kvs.assign(30'000, {"foo", 2, 4, 3, "bar", -7});
+    listed.kvs[5].value = large_value;
+    listed.more = true;
+    listed.count = 30'001;
+    kv::txn_response inner;
+    inner.responses = {{listed}, {kv::put_response{}}};
+    kv::txn_response answer;
+    answer.succeeded = true;
+    answer.responses = {{listed}};
+    kv::txn_response rest;
+    rest.responses = {{inner}};
+    kv::call_output encoded{{}, kv::encode(answer), nullptr, std::nullopt};
+    answer.responses.push_back({inner});
+    SECTION("in one piece") {
+        encoded.message += kv::encode(rest);
+    }
+    SECTION("in several pieces") {
+        encoded.pieces = {kv::encode(rest), bytes{}};
+    }
+    SECTION("with a rest that other calls share") {
+        encoded.shared = std::make_shared<const bytes>(kv::encode(rest));
+    }
+
+    auto conversion = find_gateway_method("/kv/txn")->convert_answer(std::move(encoded));
+    bytes text;
+    std::size_t largest_size = 0;
+    for (bool is_whole = false; !is_whole;) {
+        const std::size_t before = text.size();
+        is_whole = conversion.append_to(text, before + 1);
+        largest_size = std::max(largest_size, text.size() - before);
+    }
+
+    CHECK((text == json_of(answer)));
+    CHECK(largest_size < large_value.size() / 3 * 4 + 20);
+    CHECK(conversion.memory_size() == 0);
 }
 
 TEST_CASE("json_writer: bytes of a name that are not UTF-8 are replaced", "[etcd][json]") {
