@@ -269,4 +269,32 @@ TEST_CASE("locks: an observer with much unsent output gets the newest value", "[
     CHECK(values.back() == "newest");
 }
 
+TEST_CASE("locks: the observers of a large value get it a few at a time", "[replica][lock]") {
+    test::replica_disk disk;
+    test::replica_driver alone{disk};
+    std::vector<kv::call_id> observers(100);
+    for (kv::call_id& each : observers) {
+        each = alone.begin(method::observe, kv::leader_request{"e"});
+        alone.settle();
+    }
+    const auto count_served = [&] {
+        return std::ranges::count_if(observers, [&](kv::call_id each) {
+            return alone.log_of(each).messages.size() == 1;
+        });
+    };
+
+    alone.begin(method::put, kv::put_request{"e/1", bytes(1'000'000, 'x')});
+    for (int batch = 0; batch < 200; ++batch) {
+        const auto before = count_served();
+        alone.deliver();
+        alone.persist();
+        if (alone.server().has_work()) {
+            alone.server().on_idle(alone.now());
+        }
+        REQUIRE(count_served() - before <= 15);
+    }
+
+    CHECK(count_served() == 100);
+}
+
 } // namespace conclave::replica

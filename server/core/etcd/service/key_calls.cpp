@@ -350,7 +350,8 @@ bool key_calls::has_work() const {
         return may_begin(each);
     };
     return reads_.has_work() || ranges_.has_work() || watches_.has_work() || held_.has_ready() ||
-           locks_.has_inner_calls() || delayed_.has_due(host_.time_of_input().monotonic, can_begin);
+           locks_.has_inner_calls() || locks_.has_work() ||
+           delayed_.has_due(host_.time_of_input().monotonic, can_begin);
 }
 
 void key_calls::work(time_point now) {
@@ -360,6 +361,7 @@ void key_calls::work(time_point now) {
     std::size_t steps = settings_.steps_at_once;
     watches_.work(steps, now);
     ranges_.work(settings_.steps_at_once);
+    locks_.work();
 }
 
 void key_calls::on_swept() {

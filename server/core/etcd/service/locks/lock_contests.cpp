@@ -152,8 +152,12 @@ void lock_service::show_leader(const contest& in) {
 /// An observer that reads slowly misses leaders and values, but never the newest one.
 void lock_service::show_leader(const lock_queue& of, client_call& observer) {
     constexpr std::size_t unsent_size_max = std::size_t{64} << 10U;
-    if (of.holder() == nullptr || observer.unsent_size > unsent_size_max) {
+    if (of.holder() == nullptr || observer.unsent_size > unsent_size_max || observer.is_due) {
         return;
+    }
+    if (shown_size_ >= shown_size_max) {
+        observer.is_due = true;
+        return due_observers_.push_back(observer.id);
     }
     const std::int64_t revision =
         std::max({of.revision(), observer.begun_revision, keys_.compacted()});
@@ -163,6 +167,7 @@ void lock_service::show_leader(const lock_queue& of, client_call& observer) {
     std::size_t steps = std::numeric_limits<std::size_t>::max();
     static_cast<void>(one_key.work(steps)); // the steps suffice
     const bytes answer = one_key.take_answer();
+    shown_size_ += answer.size();
     const auto found = kv::decode<kv::range_response>(answer).value();
     // If the key is gone at that revision, the event that names the next leader is still to come.
     if (found.kvs.empty() || found.kvs.front().create_revision != of.holder()->create_revision) {
@@ -173,12 +178,22 @@ void lock_service::show_leader(const lock_queue& of, client_call& observer) {
         bytes message = kv::encode(kv::leader_response{found.header, leader});
         observer.unsent_size += message.size();
         // All observers of an election get the same bytes, one after the other.
-        std::shared_ptr<const bytes> shared = output_.empty() ? nullptr : output_.back().shared;
+        std::shared_ptr<const bytes> shared = last_shown_.lock();
         if (shared == nullptr || *shared != message) {
-            shared = std::make_shared<const bytes>(std::move(message));
+            last_shown_ = shared = std::make_shared<const bytes>(std::move(message));
         }
         output_.push_back({observer.id, {}, std::move(shared), std::nullopt});
     }
+}
+
+void lock_service::work() {
+    for (shown_size_ = 0; has_work() && shown_size_ < shown_size_max; due_observers_.pop_front()) {
+        const auto found = calls_.find(due_observers_.front());
+        if (found != calls_.end() && std::exchange(found->second.is_due, false)) {
+            show_leader(contests_.at(found->second.name).queue, found->second);
+        }
+    }
+    shown_size_ = 0; // the observers of other elections need not wait
 }
 
 void lock_service::on_sent(kv::call_id of, std::size_t size) {

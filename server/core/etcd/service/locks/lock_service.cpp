@@ -213,6 +213,7 @@ void lock_service::release_claim(const bytes& key) {
 }
 
 void lock_service::take_output(std::vector<kv::call_output>& into) {
+    shown_size_ = 0;
     std::move(output_.begin(), output_.end(), std::back_inserter(into));
     output_.clear();
 }

@@ -6,6 +6,7 @@
 #include "server/core/etcd/kv/state/state.hpp"
 #include "server/core/etcd/service/locks/lock_queue.hpp"
 
+#include <deque>
 #include <functional>
 #include <map>
 #include <set>
@@ -61,11 +62,20 @@ public:
         return std::exchange(inner_calls_, {});
     }
 
+    /// True while observers wait for their turn. `work` serves some of them.
+    [[nodiscard]] bool has_work() const { return !due_observers_.empty(); }
+
+    void work();
+
     /// `what` has its whole message in one part.
     void on_inner_output(kv::call_output what);
     void take_output(std::vector<kv::call_output>& into);
 
 private:
+    /// Each observer costs the size of the value, here and in the network. After so many bytes in
+    /// one go, the others wait for their turn.
+    static constexpr std::size_t shown_size_max = std::size_t{4} << 20U;
+
     struct client_call {
         kv::call_id id;
         kv::method what{};
@@ -82,6 +92,7 @@ private:
         std::int64_t begun_revision{};
         std::int64_t shown_revision{}; ///< the mod revision in its last answer
         std::size_t unsent_size{};
+        bool is_due = false; ///< it is in `due_observers_`
     };
 
     /// Calls with the same name and lease share a key.
@@ -136,6 +147,9 @@ private:
     contest_map contests_;                        ///< by name; each has a call
     std::map<kv::call_id, kv::call_id> awaiting_; ///< calls of clients, by their inner call
     std::map<kv::call_id, contest_map::iterator> readers_;
+    std::deque<kv::call_id> due_observers_; ///< some may have ended
+    std::size_t shown_size_ = 0; ///< bytes read for observers since `work` or `take_output`
+    std::weak_ptr<const bytes> last_shown_;
     std::uint32_t last_stream_ = 0;
     std::vector<inner_call> inner_calls_;
     std::vector<kv::call_output> output_;
