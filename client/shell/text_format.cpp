@@ -311,14 +311,17 @@ std::string describe_unreachable(std::string_view servers, const std::error_code
     // Nothing was requested yet, so nothing can have been executed.
     const std::string why =
         error == errc::connection_loss ? "no answer within the time limit" : describe_error(error);
-    // The admin endpoint, the port for etcd clients and those for other servers answer like this.
+    // The admin endpoint, the port for etcd clients and those for other servers answer like this,
+    // and so does a port with TLS.
     const bool is_other_port =
         error == client::error::bad_reply || error == client::error::server_hung_up;
     return fmt::format(
         "cannot reach {}: {}{}",
         servers,
         why,
-        is_other_port ? "; is this the port for ZooKeeper clients, usually 2181?" : ""
+        is_other_port ? "; is this the port for ZooKeeper clients, usually 2181? A port with TLS "
+                        "needs --tls-ca, or an @NAME with that setting"
+                      : ""
     );
 }
 

@@ -8,6 +8,7 @@
 #include "server/tools/from_etcd/etcd_membership.hpp"
 
 #include <conclave/log_line.hpp>
+#include <conclave/text.hpp>
 
 #include <xxhash.h>
 
@@ -94,9 +95,13 @@ import_etcd_data(const given_flags& flags, const configuration::settings& config
     log(log_level::info, "importing the data of etcd in {}/member, which stay unchanged", directory
     );
     try {
-        log_line(
-            log_level::info, migration::import_etcd(files, {directory, configured.log_directory})
-        );
+        const std::string report =
+            migration::import_etcd(files, {directory, configured.log_directory});
+        for (const std::string_view line : text::split(report, '\n')) {
+            if (!line.empty()) {
+                log_line(log_level::info, line);
+            }
+        }
     } catch (const std::exception&) {
         std::filesystem::remove(record_file(directory)); // the import has left nothing
         throw;

@@ -1,8 +1,11 @@
 /// Access control lists, quotas, data, paths: texts that are read and written.
 #include "client/shell/access_text.hpp"
 #include "client/shell/data_text.hpp"
+#include "client/shell/format.hpp"
 #include "client/shell/path_text.hpp"
 #include "client/shell/quota_text.hpp"
+
+#include <conclave/client/error.hpp>
 
 #include <catch2/catch.hpp>
 
@@ -121,4 +124,11 @@ TEST_CASE("path: a relative one begins at a node", "[shell][path]") {
     CHECK(absolute_path("/apps/web", "../db/") == "/apps/db");
     CHECK(absolute_path("/apps", "../../..") == "/");
     CHECK(absolute_path("/apps", ".") == "/apps");
+}
+
+TEST_CASE("texts: a server that hangs up may have another port or need TLS", "[shell]") {
+    CHECK_THAT(
+        describe_unreachable("s1:2281", conclave::client::error::server_hung_up),
+        Catch::Contains("usually 2181?") && Catch::Contains("--tls-ca")
+    );
 }
