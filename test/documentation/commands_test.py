@@ -149,6 +149,18 @@ class OneMachineTest(WithHosts):
             self.serve()
             self.assertEqual(self.first.run("etcdctl get way"), f"way\n{number}\n")
 
+    def test_debians_etcd_is_exchanged_and_gets_all_writes_back(self):
+        host = self.first
+        host.run("systemctl start etcd")
+        await_success(host, "etcdctl put old 1")
+        host.run(block("install", "./conclave-etcd_") + "systemctl restart etcd")
+        await_success(host, "etcdctl get old")
+        host.run("etcdctl put new 2; etcdctl snapshot save backup.db; systemctl stop etcd; dpkg --remove conclave-etcd")
+        host.run(block("backup", "systemctl stop etcd") + "systemctl start etcd")
+        await_success(host, "etcdctl get new")
+        self.assertRegex(host.run(block("from-etcd", "endpoint status")), r'("Revision" : \d+\n)\1"Version" : "3\.4\.')
+        self.assertEqual(host.run("etcdctl get --prefix ''"), "new\n2\nold\n1\n")
+
     def mirror(self):
         self.first.run("(" + block("from-etcd", "mirror etcd1") + ") >/var/log/mirror.journal 2>&1 &")
         await_success(self.first, "grep -w following /var/log/mirror.journal")
@@ -317,6 +329,9 @@ class ThreeMembersWithFlagsTest(WithHosts):
 
     def back_up_and_restore(self):
         self.first.run(block("backup", "snapshot save"))
+        *variables, job = self.first.file("/etc/cron.d/etcd-backup").read_text().splitlines()
+        self.first.run(f"env -i {' '.join(variables)} {job.partition(' root ')[2]}")
+        self.first.run("etcdctl snapshot status /var/backups/etcd-*.db")
         self.first.run("etcdctl del greeting")
         for each in self.hosts[1:]:
             each.fetch(self.first, "backup.db")
