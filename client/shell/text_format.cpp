@@ -312,7 +312,7 @@ std::string describe_unreachable(std::string_view servers, const std::error_code
     const std::string why =
         error == errc::connection_loss ? "no answer within the time limit" : describe_error(error);
     // The admin endpoint, the port for etcd clients and those for other servers answer like this,
-    // and so does a port with TLS.
+    // and so do a port with TLS and a server without a leader.
     const bool is_other_port =
         error == client::error::bad_reply || error == client::error::server_hung_up;
     return fmt::format(
@@ -320,7 +320,8 @@ std::string describe_unreachable(std::string_view servers, const std::error_code
         servers,
         why,
         is_other_port ? "; is this the port for ZooKeeper clients, usually 2181? A port with TLS "
-                        "needs --tls-ca, or an @NAME with that setting"
+                        "needs --tls-ca, or an @NAME with that setting. A server without a leader "
+                        "also hangs up: see conclave why no-leader"
                       : ""
     );
 }

@@ -126,9 +126,10 @@ TEST_CASE("path: a relative one begins at a node", "[shell][path]") {
     CHECK(absolute_path("/apps", ".") == "/apps");
 }
 
-TEST_CASE("texts: a server that hangs up may have another port or need TLS", "[shell]") {
+TEST_CASE("texts: a server that hangs up gets each likely cause named", "[shell]") {
     CHECK_THAT(
         describe_unreachable("s1:2281", conclave::client::error::server_hung_up),
-        Catch::Contains("usually 2181?") && Catch::Contains("--tls-ca")
+        Catch::Contains("usually 2181?") && Catch::Contains("--tls-ca") &&
+            Catch::Contains("no-leader")
     );
 }
