@@ -62,9 +62,10 @@ if(TARGET conclaved AND CONCLAVE_PYTHON3)
     conclave_interop_test(etcd-kubeadm 600 etcd/kubeadm_test.py $<TARGET_FILE:conclaved> ${scratch}/etcd-kubeadm)
     set_tests_properties(etcd-kubeadm PROPERTIES
         LABELS "interop;full" FIXTURES_REQUIRED "etcd-programs;kubernetes-programs" SKIP_RETURN_CODE 77)
+    # Two at once would each compile the packages that they share.
     foreach(group client storage failover)
         conclave_interop_test(etcd-go-${group} 1500 etcd/go_test.py $<TARGET_FILE:conclaved> ${scratch}/etcd-go ${group})
-        set_tests_properties(etcd-go-${group} PROPERTIES LABELS "interop;full" SKIP_RETURN_CODE 77)
+        set_tests_properties(etcd-go-${group} PROPERTIES LABELS "interop;full" RESOURCE_LOCK go-cache SKIP_RETURN_CODE 77)
     endforeach()
 
     set_tests_properties(interop-curator interop-admin-server interop-audit interop-monitors PROPERTIES SKIP_RETURN_CODE 77)
