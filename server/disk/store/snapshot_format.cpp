@@ -35,7 +35,7 @@ store_error damaged_stream(std::uint64_t offset, const char* what) {
     return {
         store_errc::damaged,
         fmt::format(
-            "snapshot stream is damaged at offset {}: {}; nothing was loaded", offset, what
+            "snapshot stream is damaged at offset {}: {}; nothing was restored", offset, what
         )};
 }
 

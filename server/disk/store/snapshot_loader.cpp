@@ -130,14 +130,14 @@ private:
                 fmt::format(
                     "snapshot was written by a later version of this program (stream format {}, "
                     "row format {}); "
-                    "nothing was loaded",
+                    "nothing was restored",
                     header.stream_version,
                     header.format_version
                 )}};
         }
         if (target_.cluster_id && *target_.cluster_id != header.cluster_id) {
             return unexpected{store_error{
-                store_errc::damaged, "snapshot belongs to another cluster; nothing was loaded"}};
+                store_errc::damaged, "snapshot belongs to another cluster; nothing was restored"}};
         }
         has_header_ = true;
         return keep_format(header.format_version);
