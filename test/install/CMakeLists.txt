@@ -4,10 +4,10 @@
 find_program(CONCLAVE_PYTHON3 NAMES python3 PATHS /usr/bin NO_DEFAULT_PATH)
 
 if(CONCLAVE_PYTHON3 AND NOT CMAKE_CXX_FLAGS_DEBUG MATCHES "-fsanitize")
-    add_test(NAME install COMMAND nice ${CONCLAVE_PYTHON3} -B ${CMAKE_CURRENT_SOURCE_DIR}/install_test.py
+    add_test(NAME install COMMAND ${CONCLAVE_PYTHON3} -B ${CMAKE_CURRENT_SOURCE_DIR}/install_test.py
         ${CMAKE_COMMAND} ${PROJECT_BINARY_DIR} ${CMAKE_CXX_COMPILER} ${CMAKE_CURRENT_BINARY_DIR}/scratch)
-    conclave_background_test(install-fetch integration ${CONCLAVE_PYTHON3} -B ${CMAKE_CURRENT_SOURCE_DIR}/fetch_test.py
+    add_test(NAME install-fetch COMMAND ${CONCLAVE_PYTHON3} -B ${CMAKE_CURRENT_SOURCE_DIR}/fetch_test.py
         ${CMAKE_COMMAND} ${CMAKE_CXX_COMPILER} $<TARGET_FILE:conclaved> ${CMAKE_CURRENT_BINARY_DIR}/fetch-scratch)
-    set_tests_properties(install PROPERTIES LABELS integration TIMEOUT 900)
-    set_tests_properties(install-fetch PROPERTIES SKIP_RETURN_CODE 77)
+    set_tests_properties(install install-fetch PROPERTIES LABELS integration RUN_SERIAL ON TIMEOUT 900)
+    set_tests_properties(install-fetch PROPERTIES LABELS "integration;full" SKIP_RETURN_CODE 77)
 endif()
