@@ -234,7 +234,6 @@ TEST_CASE("client connection: who makes no progress with much output is dropped"
 
 TEST_CASE("client connection: who lets too much pile up is dropped at once", "[net]") {
     net::network_settings settings = with_small_output(GENERATE(0, 2));
-    settings.limits.stall_timeout = 1h;
     network_fixture server{settings};
     server.core.react = [&](const net::connection_pointer& from, const std::vector<bytes>&) {
         for (int count = 0; count < 3; ++count) {
@@ -252,7 +251,6 @@ TEST_CASE("client connection: who lets too much pile up is dropped at once", "[n
 
 TEST_CASE("client connection: one reply may be larger than all that may pile up", "[net]") {
     net::network_settings settings = with_small_output(GENERATE(0, 2));
-    settings.limits.stall_timeout = 1h;
     network_fixture server{settings};
     const bytes huge(40 * mebibyte, 'x'); // 32 are the bound
     server.core.react = [&](const net::connection_pointer& from,

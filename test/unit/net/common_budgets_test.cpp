@@ -140,7 +140,6 @@ TEST_CASE("common budgets: half frames cost their senders the connection", "[net
 TEST_CASE("common budgets: unread replies cost their clients the connection", "[net]") {
     network_settings settings = test::on_any_port(GENERATE(0, 2));
     settings.common.answers = {std::size_t{1} << 30U, 100'000};
-    settings.limits.stall_timeout = 1h;
     test::network_fixture server{settings};
     server.core.react = [&](const connection_pointer& from, const std::vector<bytes>&) {
         constexpr std::size_t answer_size = 20'000'000;

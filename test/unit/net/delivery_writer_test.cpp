@@ -23,17 +23,18 @@ TEST_CASE("delivery writer: one batch reaches many clients whole and in order", 
 
     // The large frame exceeds what a socket takes at once.
     const bytes middle(GENERATE(std::size_t{10}, std::size_t{8} << 20U), 'x');
+    const bytes rest = framed(middle) + framed("last");
+    const bytes whole = framed("first") + rest;
     server.on_core([&] {
         for (const net::connection_pointer& each : server.core.clients) {
             server.core.deliver(each, framed("first"), next_step::none);
         }
         for (const net::connection_pointer& each : server.core.clients) {
-            server.core.deliver(each, framed(middle) + framed("last"), next_step::close);
+            server.core.deliver(each, rest, next_step::close);
         }
     });
     for (posix_client& each : clients) {
-        const bool is_whole =
-            each.receive_to_end() == framed("first") + framed(middle) + framed("last");
+        const bool is_whole = each.receive_to_end() == whole;
         CHECK(is_whole);
     }
 }

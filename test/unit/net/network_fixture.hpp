@@ -151,6 +151,9 @@ inline net::network_settings on_any_port(int io_threads = 0) {
     settings.io_threads = io_threads;
     settings.connection_count_max_per_address = 0;
     settings.limits.sweep_interval = std::chrono::milliseconds{5};
+    // Under a sanitizer, a client can be slower than the defaults allow. Their tests set them.
+    settings.limits.stall_timeout = std::chrono::hours{1};
+    settings.limits.flush_timeout = std::chrono::hours{1};
     return settings;
 }
 
