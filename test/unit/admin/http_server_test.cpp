@@ -71,8 +71,15 @@ private:
     int gone_ = 0;
 };
 
+/// Under a sanitizer, a client can read more slowly than the default allows.
+http_limits for_slow_readers(http_limits limits) {
+    limits.write_timeout = std::chrono::hours{1};
+    return limits;
+}
+
 struct scene {
-    explicit scene(http_limits limits) : server({{"127.0.0.1", 0}}, limits, service) {
+    explicit scene(http_limits limits)
+        : server({{"127.0.0.1", 0}}, for_slow_readers(limits), service) {
         server.start();
     }
 

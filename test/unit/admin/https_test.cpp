@@ -28,14 +28,14 @@ public:
 
 struct secure_server {
     explicit secure_server(
-        bool is_required, tls::client_auth authentication = tls::client_auth::none
+        bool is_required,
+        tls::client_auth authentication = tls::client_auth::none,
+        const http_limits& limits = {}
     ) {
         tls::settings keys;
         keys.key_store.location = files.key_store;
         keys.trust_store.location = files.trust_store;
         keys.authentication = authentication;
-        http_limits limits;
-        limits.idle_timeout = std::chrono::milliseconds{500};
         server.emplace(
             std::vector{http_door{
                 "127.0.0.1", 0, {std::make_shared<const tls::context>(keys), is_required}}},
@@ -149,7 +149,9 @@ TEST_CASE("https: a certificate may be asked for", "[admin][https]") {
 }
 
 TEST_CASE("https: a handshake that does not come is cut off", "[admin][https]") {
-    secure_server made{true};
+    http_limits limits;
+    limits.idle_timeout = std::chrono::milliseconds{500};
+    secure_server made{true, tls::client_auth::none, limits};
     const std::uint16_t port = made.server->ports().front();
     CHECK(plain_answer(port, "\x16\x03\x01").empty());
     CHECK(
