@@ -128,7 +128,7 @@ LIBRARY_HEADERS = [
     ("boost", r"boost/|asio"),
     ("fmt", r"fmt/"),
     ("openssl", r"openssl/"),
-    ("xxhash", r"(xxhash|xxh_x86dispatch)\.h$"),
+    ("xxhash", r"xxhash\.h$"),
     ("gssapi", r"gssapi/|krb5/"),
     ("lmdb", r"lmdb\.h$"),
     ("protozero", r"protozero/"),

@@ -5,7 +5,7 @@ target_sources(unit-zab PRIVATE zab/ensemble.cpp zab/ensemble_core.cpp zab/ensem
     ${PROJECT_SOURCE_DIR}/test/simulation/core/record_log.cpp)
 conclave_unit_test(rows USES conclave-rows conclave-test-support)
 conclave_unit_test(tree USES conclave-tree conclave-test-support)
-conclave_unit_test(kv USES conclave-kv conclave-test-support)
+conclave_unit_test(kv USES conclave-kv conclave-test-support XXHASH)
 target_sources(unit-kv PRIVATE kv/key_model.cpp kv/watch_driver.cpp)
 conclave_unit_test(session USES conclave-session)
 conclave_unit_test(replica USES conclave-core conclave-test-support)

@@ -1,14 +1,12 @@
 #include "server/core/etcd/kv/state/event_table.hpp"
 
 #include "server/core/etcd/kv/state/row_writer.hpp"
+#include "server/core/etcd/kv/state/wide_hash.hpp"
 #include "server/core/rows/corrupt_state.hpp"
 
 #include <conclave/jute.hpp>
 
 #include <xxhash.h>
-#ifdef CONCLAVE_XXHASH_DISPATCH
-#include <xxh_x86dispatch.h> // the same hashes, with the widest instructions of this processor
-#endif
 
 #include <array>
 #include <string>
@@ -97,23 +95,15 @@ decode_event(const change_place& at, bytes_view row, bool wants_value, bool is_c
     return read;
 }
 
-#ifdef CONCLAVE_XXHASH_DISPATCH
-/// xxHash 0.8.1 leaves the wide registers in use, which slows SSE code on Intel's processors.
-[[gnu::target("avx")]] void release_wide_registers() {
-    __builtin_ia32_vzeroupper();
-}
-#endif
-
 } // namespace
 
 std::uint64_t hash_value(bytes_view value) {
-    const std::uint64_t hash = XXH3_64bits(value.data(), value.size());
-#ifdef CONCLAVE_XXHASH_DISPATCH
-    if (__builtin_cpu_supports("avx") != 0) {
-        release_wide_registers();
+#ifdef __x86_64__
+    if (__builtin_cpu_supports("avx2") != 0) {
+        return wide_hash(value.data(), value.size());
     }
 #endif
-    return hash;
+    return XXH3_64bits(value.data(), value.size());
 }
 
 std::size_t stored_put_size_max(std::size_t key_size, std::size_t value_size) {
