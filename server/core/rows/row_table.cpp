@@ -57,6 +57,9 @@ std::size_t row_table::segment::index_of(std::uint64_t hash, bytes_view key) con
 }
 
 changed_row* row_table::find(bytes_view key) const {
+    if (row_count_ == 0) {
+        return nullptr;
+    }
     const std::uint64_t hash = hash_of(key);
     const segment& part = segments_[segment_of(hash)];
     return part.slots.empty() ? nullptr : part.slots[part.index_of(hash, key)].row;

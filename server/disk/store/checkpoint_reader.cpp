@@ -64,17 +64,37 @@ std::optional<run_entry> checkpoint_reader::find_in_runs(rows::table in, bytes_v
                             : std::nullopt;
 }
 
+/// The values of a list are often adjacent in the history, and LMDB looks in the page of a cursor
+/// before it searches the tree.
 std::optional<run_entry> checkpoint_reader::find_in_table(rows::table in, bytes_view key) const {
-    MDB_cursor* raw = nullptr;
-    int code = mdb_cursor_open(transaction_.get(), environment_->database(in), &raw);
-    const cursor position{raw};
+    const bool is_history = in == rows::table::kv_event;
+    cursor position = is_history ? std::exchange(history_cursor_, nullptr) : nullptr;
+    std::optional<run_entry> found;
+    if (position != nullptr && !prefetcher_.is_cautious()) { // or its page may be on disk
+        found = seek(position, in, key);
+    }
+    // Also after a miss: a damaged key in the cursor's page must not hide the rows of other pages.
+    if (!found) {
+        MDB_cursor* raw = nullptr;
+        if (const int code = mdb_cursor_open(transaction_.get(), environment_->database(in), &raw);
+            code != MDB_SUCCESS) {
+            fail_read(*environment_, in, key, code);
+        }
+        position.reset(raw);
+        found = seek(position, in, key);
+    }
+    if (found && is_history) {
+        history_cursor_ = std::move(position);
+    }
+    return found;
+}
+
+std::optional<run_entry>
+checkpoint_reader::seek(const cursor& with, rows::table in, bytes_view key) const {
     MDB_val stored_key = value_of(key);
     MDB_val value{};
-    if (code == MDB_SUCCESS) {
-        code = guarded([&] {
-            return mdb_cursor_get(position.get(), &stored_key, &value, MDB_SET_KEY);
-        });
-    }
+    const int code =
+        guarded([&] { return mdb_cursor_get(with.get(), &stored_key, &value, MDB_SET_KEY); });
     if (code != MDB_SUCCESS && code != MDB_NOTFOUND) {
         fail_read(*environment_, in, key, code);
     }
@@ -176,6 +196,7 @@ void checkpoint_reader::refresh() {
     } else if (environment_->should_reopen(heap_size_max_)) {
         reopen();
     } else {
+        history_cursor_.reset();
         mdb_txn_reset(transaction_.get());
         if (const int code = mdb_txn_renew(transaction_.get()); code != MDB_SUCCESS) {
             stop_for(environment_->explain("read", code));
@@ -212,6 +233,7 @@ std::size_t checkpoint_reader::resident_size() const {
 void checkpoint_reader::trim_resident(std::size_t limit) {
     if (resident_size() > limit) {
         environment_->drop_resident();
+        history_cursor_.reset();
         touched_.clear();
         read_count_ = 0;
     }

@@ -63,6 +63,7 @@ public:
     /// Ends the transaction, so that the environment can be reopened; `begin` starts a new one.
     void end() {
         prefetcher_.forget_file();
+        history_cursor_.reset();
         transaction_.reset();
     }
 
@@ -81,6 +82,8 @@ public:
 private:
     [[nodiscard]] std::optional<run_entry> find_in_runs(rows::table in, bytes_view key) const;
     [[nodiscard]] std::optional<run_entry> find_in_table(rows::table in, bytes_view key) const;
+    [[nodiscard]] std::optional<run_entry>
+    seek(const cursor& with, rows::table in, bytes_view key) const;
     void observe_environment();
     void reopen();
 
@@ -89,6 +92,7 @@ private:
     std::size_t heap_size_max_;
     mutable row_prefetcher prefetcher_;
     transaction transaction_;
+    mutable cursor history_cursor_; ///< at the last row of `kv_event` that `get` found, or null
     mutable recent_rows recent_;
     mutable scan_readahead readahead_;    ///< kept, because long scans come in parts
     std::shared_ptr<const run_set> runs_; ///< of that transaction; null: none

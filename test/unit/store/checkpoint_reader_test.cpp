@@ -184,4 +184,31 @@ TEST_CASE(
     CHECK_THROWS_AS(contents(store->reader()), rows::corrupt_state);
 }
 
+TEST_CASE("checkpoint reader: a damaged key hides no row of another page", "[store][reader]") {
+    const temporary_directory here;
+    const auto settings = settings_in(here.path() / "checkpoint");
+    row_changes known;
+    for (int number = 10; number < 30; ++number) {
+        known[{table::kv_event, "key-" + std::to_string(number)}] = bytes(1'200, 'v');
+    }
+    must_commit(*must_open(settings), known);
+    // Three rows fill a page, so the first page now seems to reach beyond all others.
+    bytes file = file_octets(settings.directory / "data.mdb");
+    file.replace(file.find("key-12v"), 6, "key-92");
+    write_file(settings.directory / "data.mdb", file);
+    const auto store = must_open(settings);
+
+    CHECK(store->reader().get(table::kv_event, "key-10"));
+    CHECK(store->reader().get(table::kv_event, "key-25"));
+}
+
+TEST_CASE("checkpoint reader: the row that was read last follows each commit", "[store][reader]") {
+    const temporary_directory here;
+    const auto store = must_open(settings_in(here.path() / "checkpoint"));
+    for (const char* value : {"first", "second", "third"}) {
+        must_commit(*store, {{{table::kv_event, "key"}, value}});
+        CHECK(store->reader().get(table::kv_event, "key") == value);
+    }
+}
+
 } // namespace conclave::store::testing
