@@ -162,6 +162,9 @@ public:
         open_endpoint(read);
         open_etcd_port(configured);
         loop_.call_when_started([this] {
+            // A checkpoint may be due at once, and without runs it takes a page of heap for each
+            // replayed write. The next review acts on the result.
+            static_cast<void>(review_upkeep());
             if (endpoint_) {
                 endpoint_->start();
             }
@@ -537,10 +540,16 @@ private:
         view_.look_around(now); // the other members must know at once
     }
 
-    void look_after_storage() {
-        constexpr std::chrono::milliseconds interval{500};
+    /// @return true if the upkeep wants a checkpoint
+    [[nodiscard]] bool review_upkeep() {
         // During a rolling upgrade, each server must be able to go back to the earlier release.
         constexpr std::uint16_t peer_version_of_runs = 5;
+        const bool may_add_runs = !replica_.has_member_before(peer_version_of_runs);
+        return storage_.review_upkeep(replica_.last_applied(), may_add_runs);
+    }
+
+    void look_after_storage() {
+        constexpr std::chrono::milliseconds interval{500};
         storage_timer_.expires_after(interval);
         storage_timer_.async_wait([this](const boost::system::error_code& error) {
             if (!error) {
@@ -549,8 +558,7 @@ private:
                     reuse_large_blocks();
                     release_code_pages();
                 }
-                const bool may_add_runs = !replica_.has_member_before(peer_version_of_runs);
-                if (storage_.review_upkeep(replica_.last_applied(), may_add_runs)) {
+                if (review_upkeep()) {
                     replica_.request_upkeep(loop_.begin_input());
                 }
                 review_space();

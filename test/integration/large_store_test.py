@@ -71,6 +71,13 @@ class Runs(harness.TestCase):
         self.server.start()
         self.assert_has_newest_data()
 
+    def test_they_are_allowed_from_the_first_checkpoint_after_a_start(self):
+        self.server.kill()
+        self.server.start()
+        self.await_checkpoint()
+        self.server.kill()
+        self.assertEqual(format_of(self.server), 4)
+
 
 class Shrinking(harness.TestCase):
 
