@@ -183,6 +183,8 @@ private:
         case CURLE_SSL_CACERT_BADFILE:
             return "cannot be asked, because a TLS file cannot be used";
         case CURLE_GOT_NOTHING:
+            return "closed without an answer. Either its server has stopped, or it does not speak "
+                   "HTTP, so this may be the port for clients or for HTTPS";
         case CURLE_WEIRD_SERVER_REPLY:
         case CURLE_UNSUPPORTED_PROTOCOL: // "HTTP/0.9": the answer is none of HTTP
             return "does not speak HTTP, so this may be the port for clients or for HTTPS";
