@@ -18,7 +18,7 @@ import harness
 from ensembles import Ensemble, names
 from harness import LOOPBACK, await_that, four_letter_word, free_port, main
 from key_clients import keys_of, open_port
-from steady_writers import KeyWriters, ZnodeWriter
+from steady_writers import KeyWriters, ZnodeWriter, await_end
 
 
 def read_metrics(node):
@@ -44,7 +44,7 @@ class Visitor:
     def __init__(self, visit, nodes):
         self.visit, self.nodes, self.count = visit, list(nodes), 0
         self.is_stopping = threading.Event()
-        self.thread = threading.Thread(target=self.run)
+        self.thread = threading.Thread(target=self.run, daemon=True)
         self.thread.start()
 
     def run(self):
@@ -59,7 +59,7 @@ class Visitor:
 
     def stop(self):
         self.is_stopping.set()
-        self.thread.join()
+        await_end(self.thread)
 
 
 class Load(harness.TestCase):

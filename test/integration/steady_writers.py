@@ -1,13 +1,22 @@
 """Writers of both protocols that keep running while servers stop and start."""
 
 import itertools
+import sys
 import threading
+import traceback
 
 from kazoo.exceptions import NodeExistsError
 from kazoo.retry import KazooRetry
 
-from harness import await_that
+from harness import WAIT_S, await_that
 from key_clients import Keys, Refused
+
+
+def await_end(thread):
+    """A client that hangs fails the test with its stack, instead of hiding all results until the time limit."""
+    thread.join(WAIT_S)
+    if thread.is_alive():
+        raise AssertionError("a client hangs:\n" + "".join(traceback.format_stack(sys._current_frames()[thread.ident])))
 
 
 class ZnodeWriter:
@@ -17,7 +26,7 @@ class ZnodeWriter:
         self.client, self.acknowledged, self.failure = client, [], None
         self.retry = KazooRetry(max_tries=-1, delay=0.05, max_delay=0.5)
         self.is_stopping = threading.Event()
-        self.thread = threading.Thread(target=self.run)
+        self.thread = threading.Thread(target=self.run, daemon=True)
         self.thread.start()
 
     def run(self):
@@ -40,7 +49,7 @@ class ZnodeWriter:
 
     def stop(self):
         self.is_stopping.set()
-        self.thread.join()
+        await_end(self.thread)
 
 
 class KeyWriters:
@@ -49,7 +58,7 @@ class KeyWriters:
     def __init__(self, nodes):
         self.clients, self.acknowledged = [Keys(node, timeout_s=2) for node in nodes], {}
         self.is_stopping = threading.Event()
-        self.thread = threading.Thread(target=self.run)
+        self.thread = threading.Thread(target=self.run, daemon=True)
         self.thread.start()
 
     def run(self):
@@ -68,6 +77,6 @@ class KeyWriters:
 
     def stop(self):
         self.is_stopping.set()
-        self.thread.join()
+        await_end(self.thread)
         for client in self.clients:
             client.close()
