@@ -45,7 +45,7 @@ public:
             session_.on_time(now_ += call_timeout, asked_);
             follow();
         }
-        if (choice == 8) {
+        if (choice == 8 || (choice == 16 && !session_.announce_stop())) {
             session_.stop();
         }
         bytes out;

@@ -9,7 +9,7 @@ import struct
 import harness
 from ensembles import Ensemble
 from faults_test import FaultyDisk
-from h2_client import DATA, END_HEADERS, END_STREAM, GOAWAY, HEADERS, Client, call_head, frame, message
+from h2_client import DATA, END_HEADERS, END_STREAM, GOAWAY, HEADERS, PING, Client, call_head, frame, message
 from harness import LOOPBACK, TestCase, await_that, free_port
 from key_clients import Keys, keys_of, open_port
 
@@ -70,6 +70,8 @@ class Standalone(WithHangingDisk):
         self.await_in_flight(3)
 
         self.server.process.terminate()
+        self.assertEqual(struct.unpack(">II", grpc.await_frame(GOAWAY)[:8]), (2**31 - 1, 0))
+        grpc.await_frame(PING)  # without a reply, the stop goes on after a second
         self.assertEqual(struct.unpack(">II", grpc.await_frame(GOAWAY)[:8]), (1, 0))
         self.server.await_log("stopping signal=")
         await_that(lambda: not harness.connects(self.server), "the port is closed")

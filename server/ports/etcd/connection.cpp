@@ -22,6 +22,9 @@ constexpr std::size_t handed_size_max = std::size_t{16} << 20U;
 /// For the first byte of a connection, and for the rest of a request that has begun.
 constexpr std::chrono::seconds request_timeout{30};
 
+/// For a client to confirm a stop. The rest of the stop's time is for the answers to its calls.
+constexpr std::chrono::seconds confirmation_timeout{1};
+
 /// HTTP/2 begins with "PRI * HTTP/2.0", and no method of HTTP/1.1 begins with these letters.
 constexpr bytes_view h2_mark = "PRI";
 
@@ -149,7 +152,11 @@ void connection::deliver_metrics(std::uint32_t stream, std::shared_ptr<const byt
 void connection::stop() {
     run([](connection& me) {
         if (me.phase_ == phase::open && me.session_ != nullptr) {
-            me.session_->stop();
+            if (me.session_->announce_stop()) {
+                me.stop_due_ = std::chrono::steady_clock::now() + confirmation_timeout;
+            } else {
+                me.session_->stop();
+            }
             me.flush();
         } else if (me.phase_ == phase::open) {
             me.shut_down();
@@ -495,7 +502,8 @@ bool connection::awaits_rest() const {
 }
 
 bool connection::is_timed() const {
-    return deadline_ != time_point::max() || awaits_rest() || !answer_memory_.is_empty() ||
+    return std::min(deadline_, stop_due_) != time_point::max() || awaits_rest() ||
+           !answer_memory_.is_empty() ||
            (!request_memory_.is_empty() && !request_memory_.is_stalled()) ||
            (session_ != nullptr && session_->has_deadline());
 }
@@ -511,6 +519,10 @@ void connection::note_deadline() {
 bool connection::on_sweep(time_point now) {
     if (!is_reading_) {
         last_read_ = now; // the client is not to blame
+    }
+    if (now >= stop_due_ && phase_ == phase::open) {
+        stop_due_ = time_point::max();
+        session_->stop();
     }
     if (now >= deadline_) {
         phase_ == phase::open ? drop("it does not read its answers") : close();

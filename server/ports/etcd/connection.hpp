@@ -156,6 +156,7 @@ private:
     std::vector<std::pair<std::uint32_t, std::size_t>> large_answers_;
     time_point last_read_ = std::chrono::steady_clock::now();
     time_point deadline_ = time_point::max(); ///< of output that makes no progress, or of draining
+    time_point stop_due_ = time_point::max(); ///< if the client does not confirm the stop before
     phase phase_ = phase::open;
     bool is_reading_ = false;     ///< waits for readability, or for its turn with held input
     bool is_writing_ = false;     ///< waits until it may write again

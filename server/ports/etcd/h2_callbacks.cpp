@@ -106,6 +106,8 @@ int h2_session::callbacks::on_frame(
     auto& session = *static_cast<h2_session*>(self);
     if (frame->hd.type == NGHTTP2_PING && (frame->hd.flags & NGHTTP2_FLAG_ACK) == 0) {
         session.on_ping();
+    } else if (frame->hd.type == NGHTTP2_PING && session.stopping_ == stop_phase::announced) {
+        session.stopping_ = stop_phase::confirmed;
     }
     if (frame->hd.type != NGHTTP2_HEADERS && frame->hd.type != NGHTTP2_DATA) {
         return 0;
@@ -198,6 +200,8 @@ int h2_session::callbacks::on_frame_sent(
     auto& session = *static_cast<h2_session*>(self);
     if (frame->hd.type == NGHTTP2_GOAWAY && frame->goaway.error_code != NGHTTP2_NO_ERROR) {
         session.fail(nghttp2_http2_strerror(frame->goaway.error_code));
+    } else if (frame->hd.type == NGHTTP2_GOAWAY && session.stopping_ == stop_phase::announced) {
+        nghttp2_submit_ping(native, NGHTTP2_FLAG_NONE, nullptr); // any earlier, it would overtake
     }
     if (frame->hd.type != NGHTTP2_HEADERS && frame->hd.type != NGHTTP2_DATA) {
         return 0;

@@ -35,7 +35,7 @@ bool is_valid_field(const h2_stream& of, bytes_view name, bytes_view value) {
 
 void h2_session::open_stream(std::uint32_t id) {
     const auto native_id = static_cast<std::int32_t>(id);
-    if (is_stopping_ || !has_room_for_input(h2_stream::base_size)) {
+    if (stopping_ == stop_phase::refusing || !has_room_for_input(h2_stream::base_size)) {
         // The code says that the request was not looked at, so that clients may repeat it.
         nghttp2_submit_rst_stream(
             native_.get(), NGHTTP2_FLAG_NONE, native_id, NGHTTP2_REFUSED_STREAM

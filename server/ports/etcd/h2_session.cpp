@@ -74,6 +74,9 @@ void h2_session::receive(bytes_view data, time_point now, session_requests& into
     unpacked_size_ = 0;
     read_within_turn(std::exchange(held_input_, {}));
     filter_.read(data, [this](bytes_view part) { read_within_turn(part); });
+    if (stopping_ == stop_phase::confirmed && held_input_.empty()) {
+        stop(); // only now: clients write the reply to a ping ahead of their queued calls
+    }
     hand_over(into);
 }
 
@@ -174,13 +177,23 @@ void h2_session::on_closed(session_requests& into) {
     total_ = {};
 }
 
+/// A single GOAWAY would refuse the calls that cross it. gRPC's C library 1.51 repeats such a call,
+/// and if that is a stream and the port is closed, it waits forever, even beyond its deadline.
+bool h2_session::announce_stop() {
+    if (is_broken_ || stopping_ != stop_phase::running) {
+        return false;
+    }
+    stopping_ = stop_phase::announced;
+    return nghttp2_submit_shutdown_notice(native_.get()) == 0;
+}
+
 /// Calls that have begun get their answers; streams would never end by themselves.
 void h2_session::stop() {
-    if (is_broken_) {
+    if (is_broken_ || stopping_ == stop_phase::refusing) {
         return;
     }
     // nghttp2 admits new streams until the GOAWAY has left, and their clients would repeat them.
-    is_stopping_ = true;
+    stopping_ = stop_phase::refusing;
     nghttp2_submit_goaway(
         native_.get(),
         NGHTTP2_FLAG_NONE,

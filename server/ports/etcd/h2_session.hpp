@@ -50,6 +50,7 @@ public:
     void take_sent(std::vector<std::pair<std::uint32_t, std::size_t>>& into) override;
     void on_time(time_point now, session_requests& into) override;
     void on_closed(session_requests& into) override;
+    [[nodiscard]] bool announce_stop() override;
     void stop() override;
 
     [[nodiscard]] bool has_deadline() const override;
@@ -85,6 +86,14 @@ public:
 private:
     struct callbacks; ///< nghttp2 calls these
     using role = h2_stream::role;
+
+    /// The steps of RFC 9113, section 6.8.
+    enum class stop_phase : std::uint8_t {
+        running,
+        announced, ///< by a GOAWAY that refuses no call, with a ping behind it
+        confirmed, ///< the ping has come back
+        refusing,  ///< the last GOAWAY is submitted, and perhaps not sent yet
+    };
 
     // h2_session.cpp: the connection
     void read_within_turn(bytes_view data);
@@ -159,8 +168,8 @@ private:
     bool has_sent_since_ping_ = false;
     bytes* out_ = nullptr; ///< during `take_output`
     std::size_t out_size_max_ = 0;
-    bool is_stopping_ = false; ///< the GOAWAY is submitted, and perhaps not sent yet
-    bool is_broken_ = false;   ///< nghttp2 must not be used any more
+    stop_phase stopping_ = stop_phase::running;
+    bool is_broken_ = false; ///< nghttp2 must not be used any more
     bytes failure_;
 };
 

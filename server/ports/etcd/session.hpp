@@ -116,6 +116,11 @@ public:
     /// The socket is closed: adds all calls that have not ended to `into.gone`. Nothing follows.
     virtual void on_closed(session_requests& into) = 0;
 
+    /// The first step of a stop, for a protocol that can tell its client to begin no more calls.
+    /// Those under way are still taken, until the client confirms or `stop` is called.
+    /// @return false if the protocol has no such step
+    [[nodiscard]] virtual bool announce_stop() { return false; }
+
     /// The server stops: asks the client to end, and refuses new calls.
     virtual void stop() = 0;
 

@@ -287,6 +287,33 @@ TEST_CASE("h2: a stop ends streams and lets calls finish", "[h2]") {
     CHECK(pair.server.failure().empty());
 }
 
+TEST_CASE("h2: no call that crosses the announcement of a stop is refused", "[h2]") {
+    const bool is_overtaken_by_confirmation = GENERATE(false, true);
+    h2_pair pair;
+    pair.run();
+    const std::uint32_t call = pair.client.call(put, as_message("a"));
+    const std::uint32_t stream = pair.client.call(watch, {}, {}, false);
+    const bytes calls = pair.client.take_output();
+
+    REQUIRE(pair.server.announce_stop());
+    bytes announcement;
+    pair.server.take_output(announcement, 1000);
+    pair.client.receive(announcement);
+    CHECK(pair.client.is_told_to_leave());
+    CHECK_FALSE(pair.server.is_over());
+    const bytes reply = pair.client.take_output();
+    pair.server.receive(
+        is_overtaken_by_confirmation ? reply + calls : calls + reply, pair.now, pair.asked
+    );
+    pair.run();
+
+    CHECK(status_of(pair.client.answer_to(stream)) == "14 etcdserver: server stopped");
+    pair.answer(call, "done");
+    CHECK(pair.client.answer_to(call).body == as_message("done"));
+    CHECK(pair.server.is_over());
+    CHECK(pair.server.failure().empty());
+}
+
 TEST_CASE("h2: a call that arrives before the GOAWAY has left is not begun", "[h2]") {
     h2_pair pair;
     pair.client.call(put, as_message("a"));
