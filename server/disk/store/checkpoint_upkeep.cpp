@@ -22,7 +22,7 @@ constexpr std::chrono::minutes delay_between_small_gains{30};
 
 /// LMDB keeps each changed page on the heap until its commit.
 constexpr std::size_t pages_per_merge = 8192;
-constexpr int merges_per_commit_max = 16;
+constexpr std::size_t merges_per_commit = 16;
 
 constexpr std::size_t copied_size_per_commit = 32 * mebibyte;
 constexpr std::uint64_t unreleased_size_max = 8 * mebibyte;
@@ -47,7 +47,7 @@ result<void, store_error> checkpoint_upkeep::commit(const rows::change_set& chan
         publish();
         return written;
     }
-    if (auto merged = merge(); !merged) {
+    if (auto merged = merge(changes.row_count()); !merged) {
         if (merged.error().is_fatal()) {
             return merged;
         }
@@ -97,12 +97,20 @@ bool checkpoint_upkeep::wants_commit() const {
     return (has_runs_ && wants_no_runs()) || (has_waste_ && calm_.load() >= calm_for_shrinking);
 }
 
-result<void, store_error> checkpoint_upkeep::merge() {
+result<void, store_error> checkpoint_upkeep::merge(std::size_t new_row_count) {
     // Merging frees space, but only for a later commit.
     const std::size_t affordable_pages = reserve_.room() / 4096 / 4;
-    const bool is_short = affordable_pages < merges_per_commit_max * pages_per_merge;
+    const bool is_short = affordable_pages < merges_per_commit * pages_per_merge;
     const std::size_t page_count = std::clamp<std::size_t>(affordable_pages, 16, pages_per_merge);
-    for (int count = 0; count < (is_short ? 1 : merges_per_commit_max); ++count) {
+    // In a huge table each row has a page of its own. Merging must keep up, or runs are switched
+    // off.
+    const std::size_t count_max = is_short
+                                      ? 1
+                                      : std::min(
+                                            merges_per_commit + new_row_count / pages_per_merge,
+                                            affordable_pages / pages_per_merge
+                                        );
+    for (std::size_t count = 0; count < count_max; ++count) {
         const file_use use = store_.measure();
         if (!use.has_too_many_runs && !(use.has_runs && wants_no_runs() && count < 2)) {
             break;

@@ -40,7 +40,7 @@ private:
     using clock = std::chrono::steady_clock;
 
     [[nodiscard]] bool wants_no_runs() const;
-    [[nodiscard]] result<void, store_error> merge();
+    [[nodiscard]] result<void, store_error> merge(std::size_t new_row_count);
     [[nodiscard]] result<void, store_error> shrink(const rows::change_set& changes);
     [[nodiscard]] bool is_wasteful(const file_use& use, bool is_calm) const;
     [[nodiscard]] bool has_room_for_copy(const file_use& use) const;

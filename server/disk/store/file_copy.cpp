@@ -5,6 +5,7 @@
 #include "server/disk/store/file_room.hpp"
 #include "server/disk/store/row_writer.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace conclave::store {
@@ -35,22 +36,29 @@ file_copy::~file_copy() {
     remove_staging(settings_.directory);
 }
 
+/// The copy has no runs, and LMDB keeps each changed page on the heap until its commit. Several
+/// commits do no harm, because a start discards the copy.
 result<void, store_error> file_copy::follow(const rows::change_set& changes) {
-    auto begun = staging_->begin_write();
-    if (!begun) {
-        return unexpected{begun.error()};
-    }
-    row_writer copied{*staging_, std::move(*begun)};
+    constexpr std::size_t pages_per_commit = 8192;
     for (std::size_t index = 0; index <= table_; ++index) {
         const rows::table in = all_tables.at(index);
-        changes.for_each(in, [&](bytes_view key, const rows::change_set::row& row) {
-            if (index < table_ || key < next_key_) {
-                copied.write(in, key, row);
-            }
+        const auto ordered = changes.in_order(in);
+        const auto end = std::ranges::partition_point(ordered, [&](const auto& each) {
+            return index < table_ || each.key < next_key_;
         });
-    }
-    if (const int code = copied.commit(); code != MDB_SUCCESS) {
-        return unexpected{staging_->explain("write", code)};
+        for (auto next = ordered.begin(); next != end;) {
+            auto begun = staging_->begin_write();
+            if (!begun) {
+                return unexpected{begun.error()};
+            }
+            row_writer copied{*staging_, std::move(*begun)};
+            for (; next != end && copied.page_count() < pages_per_commit; ++next) {
+                copied.write(in, next->key, next->value);
+            }
+            if (const int code = copied.commit(); code != MDB_SUCCESS) {
+                return unexpected{staging_->explain("write", code)};
+            }
+        }
     }
     return {};
 }

@@ -54,9 +54,10 @@ bool run_writer::is_run_cheaper(
             size += each.key.size() + each.value->size();
         }
     }
-    // A row in a run is written twice, and shares its pages with others only the second time.
-    constexpr std::uint64_t size_ratio_min = 6;
     const std::uint64_t table_size = table_page_size(environment_, rows_.txn(), in);
+    // A row in a run is written twice, and shares its pages with others only the second time. But
+    // without a run, most pages of a large table would be on the heap at once.
+    const std::uint64_t size_ratio_min = table_size < 3 * limits.table_size_min ? 6 : 2;
     return count >= limits.update_count_min && table_size >= limits.table_size_min &&
            table_size >= size_ratio_min * size;
 }

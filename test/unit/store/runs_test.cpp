@@ -223,6 +223,25 @@ TEST_CASE("runs: scattered updates write a fraction of the pages", "[store][runs
     CHECK(growth_of_file(true) * 8 < growth_of_file(false));
 }
 
+TEST_CASE("runs: a large backlog goes into one too", "[store][runs]") {
+    modelled_store test{4000};
+    test.commit(test.scattered(1800)); // about a third of the bytes
+    CHECK(test.format() == 4);
+    CHECK(test.is_right());
+}
+
+TEST_CASE(
+    "shrinking: the copy follows changes of more pages than one commit takes", "[store][shrink]"
+) {
+    modelled_store test{0};
+    test.commit(large_rows(2));
+    REQUIRE_FALSE(test.store->shrink(50'000).value());
+    test.commit(many_rows(table::node, 8500, 3000));
+    REQUIRE(test.store->shrink(1'000'000).value());
+    test.reopen();
+    CHECK(test.is_right());
+}
+
 TEST_CASE("runs: the format is 4 only while there are runs", "[store][runs]") {
     modelled_store test{2000};
     CHECK(test.format() == 2);
