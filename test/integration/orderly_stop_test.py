@@ -71,7 +71,7 @@ class Standalone(WithHangingDisk):
 
         self.server.process.terminate()
         self.assertEqual(struct.unpack(">II", grpc.await_frame(GOAWAY)[:8]), (2**31 - 1, 0))
-        grpc.await_frame(PING)  # without a reply, the stop goes on after a second
+        grpc.await_frame(PING)  # without a reply, the stop continues after a second
         self.assertEqual(struct.unpack(">II", grpc.await_frame(GOAWAY)[:8]), (1, 0))
         self.server.await_log("stopping signal=")
         await_that(lambda: not harness.connects(self.server), "the port is closed")

@@ -90,7 +90,7 @@ private:
     /// The steps of RFC 9113, section 6.8.
     enum class stop_phase : std::uint8_t {
         running,
-        announced, ///< by a GOAWAY that refuses no call, with a ping behind it
+        announced, ///< by a GOAWAY that refuses no call, with a ping after it
         confirmed, ///< the ping has come back
         refusing,  ///< the last GOAWAY is submitted, and perhaps not sent yet
     };
