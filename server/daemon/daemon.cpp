@@ -164,7 +164,7 @@ public:
         loop_.call_when_started([this] {
             // A checkpoint may be due at once, and without runs it takes a page of heap for each
             // replayed write. The next review acts on the result.
-            static_cast<void>(review_upkeep());
+            static_cast<void>(storage_.review_upkeep(replica_));
             if (endpoint_) {
                 endpoint_->start();
             }
@@ -540,14 +540,6 @@ private:
         view_.look_around(now); // the other members must know at once
     }
 
-    /// @return true if the upkeep wants a checkpoint
-    [[nodiscard]] bool review_upkeep() {
-        // During a rolling upgrade, each server must be able to go back to the earlier release.
-        constexpr std::uint16_t peer_version_of_runs = 5;
-        const bool may_add_runs = !replica_.has_member_before(peer_version_of_runs);
-        return storage_.review_upkeep(replica_.last_applied(), may_add_runs);
-    }
-
     void look_after_storage() {
         constexpr std::chrono::milliseconds interval{500};
         storage_timer_.expires_after(interval);
@@ -558,7 +550,7 @@ private:
                     reuse_large_blocks();
                     release_code_pages();
                 }
-                if (review_upkeep()) {
+                if (storage_.review_upkeep(replica_)) {
                     replica_.request_upkeep(loop_.begin_input());
                 }
                 review_space();

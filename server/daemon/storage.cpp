@@ -385,7 +385,14 @@ void storage::discard(std::shared_ptr<const rows::change_set> changes) {
     checkpoints_->discard(std::move(changes));
 }
 
-bool storage::review_upkeep(zxid applied, bool may_add_runs) {
+/// During a rolling upgrade, each server must be able to go back to the earlier release.
+void storage::allow_runs_for(const core::server& server) {
+    constexpr std::uint16_t peer_version_of_runs = 5;
+    upkeep_->allow_runs(!server.has_member_before(peer_version_of_runs));
+}
+
+bool storage::review_upkeep(const core::server& server) {
+    const zxid applied = server.last_applied();
     const auto now = std::chrono::steady_clock::now();
     const std::chrono::duration<double> passed = now - std::exchange(reviewed_at_, now);
     const std::uint64_t entry_count = applied.value - std::exchange(reviewed_, applied).value;
@@ -395,7 +402,7 @@ bool storage::review_upkeep(zxid applied, bool may_add_runs) {
         calm_since_ = now;
     }
     upkeep_->set_calm(std::chrono::duration_cast<std::chrono::milliseconds>(now - calm_since_));
-    upkeep_->allow_runs(may_add_runs);
+    allow_runs_for(server);
     return !is_writing_checkpoint() && upkeep_->wants_commit();
 }
 

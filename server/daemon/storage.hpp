@@ -114,9 +114,9 @@ public:
 
     [[nodiscard]] bool is_full() const { return space_.is_full(); }
 
-    /// To be called about twice a second, with the newest applied entry.
+    /// To be called about twice a second.
     /// @return true if the store wants a checkpoint for work of its own
-    [[nodiscard]] bool review_upkeep(zxid applied, bool may_add_runs);
+    [[nodiscard]] bool review_upkeep(const core::server& server);
 
     /// See `store::checkpoint_upkeep`. Any thread, after `recover_into`.
     [[nodiscard]] bool is_shrinking() const { return upkeep_->is_shrinking(); }
@@ -156,6 +156,11 @@ private:
     void open_checkpoint();
     void use_fetcher(std::function<void()> on_progress);
     [[nodiscard]] txnlog::recovery_report read_log(core::server& server);
+    [[nodiscard]] bool commit_replayed(
+        const rows::change_set& changes, const core::server& server, std::uint64_t segment
+    );
+    void prepare_upkeep();
+    void allow_runs_for(const core::server& server);
     void keep_newer_promise(bytes_view payload);
     void tell_room(std::uint64_t room);
     void

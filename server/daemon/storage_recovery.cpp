@@ -69,15 +69,61 @@ void storage::recover_into(core::server& server, storage_reports reports) {
         replayed_count_,
         report.segments.size() - report.first_read,
         (std::chrono::steady_clock::now() - started) / std::chrono::milliseconds{1});
+    prepare_upkeep();
+    start_log(report, std::move(reports));
+    use_fetcher(reports_.fetched);
+    checkpoints_ = std::make_unique<store::checkpoint_thread>(*store_, upkeep_.get());
+}
+
+void storage::prepare_upkeep() {
+    if (upkeep_ != nullptr) {
+        return;
+    }
     // The log has removed its prepared segment, and takes that space again when it starts.
     constexpr std::uint64_t small_files_size = std::uint64_t{256} << 10U;
     reserve_ = std::make_unique<store::checkpoint_reserve>(
         *store_, segment_size_min + small_files_size, segment_size_min
     );
-    start_log(report, std::move(reports));
-    use_fetcher(reports_.fetched);
     upkeep_ = std::make_unique<store::checkpoint_upkeep>(*store_, *reserve_);
-    checkpoints_ = std::make_unique<store::checkpoint_thread>(*store_, upkeep_.get());
+}
+
+/// `segment`: the one that is being read. @return false if the changes must stay in memory
+bool storage::commit_replayed(
+    const rows::change_set& changes, const core::server& server, std::uint64_t segment
+) {
+    prepare_upkeep();
+    allow_runs_for(server);
+    const auto give_up = [](std::string_view reason) {
+        log(log_level::warning, "the replay of the log keeps its changes in memory: {}", reason);
+        return false;
+    };
+    constexpr std::uint64_t room_min = std::uint64_t{1} << 30U; // the log has yet to take its room
+    if (reserve_->room() < room_min) {
+        return give_up("the disk has less than 2 GiB free");
+    }
+    // A killed process may have left records unsynced, and no checkpoint may be ahead of the log.
+    const auto file = files_.open(
+        directory_->log_path() + "/" + txnlog::segment_name(segment), txnlog::open_mode::read
+    );
+    if (const std::error_code error = file ? (*file)->sync_data() : file.error()) {
+        throw std::runtime_error{fmt::format(
+            "cannot sync the log in {}: {}. Check the disk, then start again",
+            directory_->log_path(),
+            error.message()
+        )};
+    }
+    result<void, store::store_error> written = upkeep_->commit(changes);
+    if (!written && written.error().code == store::store_errc::map_full) {
+        grow_map();
+        written = upkeep_->commit(changes);
+    }
+    if (!written && written.error().code == store::store_errc::damaged) {
+        throw damaged_state{written.error().text};
+    }
+    if (!written && written.error().is_fatal()) {
+        throw std::runtime_error{written.error().text};
+    }
+    return written || give_up(written.error().text);
 }
 
 void storage::use_fetcher(std::function<void()> on_progress) {
@@ -93,6 +139,7 @@ txnlog::recovery_report storage::read_log(core::server& server) {
     const zxid checkpoint = server.last_applied();
     std::string contradiction;
     zab::log_record next;
+    bool can_save = true; // after a failure, each further record would try again
     const auto hand_over = [&](const txnlog::record& record, const txnlog::record_position& at) {
         if (!contradiction.empty()) {
             return;
@@ -108,6 +155,11 @@ txnlog::recovery_report storage::read_log(core::server& server) {
             contradiction = fmt::format(
                 "{} (log segment {:016x}, offset {})", accepted.error(), at.segment, at.offset
             );
+        } else if (can_save) {
+            server.save_long_replay([&](const rows::change_set& changes) {
+                can_save = commit_replayed(changes, server, at.segment);
+                return can_save;
+            });
         }
     };
     txnlog::recovery_report report =

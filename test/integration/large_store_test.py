@@ -3,6 +3,7 @@
 
 import os
 import pathlib
+import re
 
 import harness
 from backup_test import conclaved
@@ -77,6 +78,27 @@ class Runs(harness.TestCase):
         self.await_checkpoint()
         self.server.kill()
         self.assertEqual(format_of(self.server), 4)
+
+
+class Replay(harness.TestCase):
+
+    def test_a_long_one_saves_its_progress(self):
+        server = self.node({"checkpointIntervalMs": 3_600_000, "checkpointSizeInKb": 128 << 10})
+        server.start()
+        client = self.session(server)
+        for number in range(80):
+            client.must("create", path=f"/n{number}", data=bytes([number]) * MEGABYTE)
+
+        def replayed_after_crash():
+            server.kill()
+            server.start()
+            return int(re.search(r"replayed_transactions=(\d+)", server.log())[1])
+
+        self.assertGreater(replayed_after_crash(), 80)
+        self.assertLess(replayed_after_crash(), 30)
+        client = self.session(server)
+        for number in range(80):
+            self.assertTrue(client.must("getData", path=f"/n{number}", watch=False)["data"] == bytes([number]) * MEGABYTE)
 
 
 class Shrinking(harness.TestCase):

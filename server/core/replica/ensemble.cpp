@@ -80,7 +80,8 @@ std::uint16_t replica::peer_version_needed() const {
 }
 
 bool replica::has_member_before(std::uint16_t version) const {
-    return std::ranges::any_of(members().servers(), [&](server_id each) {
+    const auto servers = recovery_ ? recovery_->members().servers() : members().servers();
+    return std::ranges::any_of(servers, [&](server_id each) {
         return each != self() && history_.versions().of(each) < version;
     });
 }

@@ -37,7 +37,8 @@ void replica::send_waiting_writes() {
     if (prefers_own_writes_ && writes_.has_unsent()) {
         send_unsent();
     }
-    if (forwarded_.has_held() && can_prepare() && !limits_.lacks_log_room()) {
+    if (forwarded_.has_held() && can_prepare() && !limits_.lacks_log_room() &&
+        !limits_.has_full_backlog()) {
         for (auto& [from, held] : forwarded_.take_held()) {
             on_forward(from, std::move(held));
         }
@@ -78,7 +79,8 @@ void replica::on_forward(server_id from, forward_message what) {
         return; // it asks again when it knows the leader
     }
     // A follower may serve before this server's own disk has the EpochStart.
-    if (!core_->can_propose() || limits_.lacks_log_room() || forwarded_.has_held()) {
+    if (!core_->can_propose() || limits_.lacks_log_room() || limits_.has_full_backlog() ||
+        forwarded_.has_held()) {
         return forwarded_.hold(from, std::move(what));
     }
     if (!forwarded_.continues(from, what)) {

@@ -18,11 +18,15 @@ settings with_members(settings configured) {
     return configured;
 }
 
-/// A follower acknowledges entries before it applies them, so nothing else bounds its backlog.
+/// A server that falls behind applies more in each batch, but not so much that it misses
+/// heartbeats.
 std::size_t catching_up_steps(std::size_t committed_size) {
     constexpr std::size_t tolerated_size = std::size_t{16} << 20U;
     constexpr std::size_t size_per_step = 1024;
-    return (std::max(committed_size, tolerated_size) - tolerated_size) / size_per_step;
+    constexpr std::size_t steps_max = 4000;
+    return std::min(
+        steps_max, (std::max(committed_size, tolerated_size) - tolerated_size) / size_per_step
+    );
 }
 
 /// Long work and input wait for a checkpoint, so one must be due before they do.
@@ -67,6 +71,22 @@ result<void, std::string> replica::recover(const zab::log_record& record) {
     });
 }
 
+/// Otherwise a server that has run out of memory would need as much again at each start.
+void replica::save_long_replay(function_ref<bool(const rows::change_set&)> commit) {
+    CONCLAVE_ASSERT(recovery_.has_value());
+    if (rows_.active_size() <= settings_.flow.dirty_backlog_max / 4 ||
+        !checkpoints_.begin(last_applied(), rows_.active_size(), now_.monotonic)) {
+        return;
+    }
+    const bool succeeded = commit(*freeze_state());
+    checkpoints_.end(succeeded, now_);
+    if (succeeded) {
+        static_cast<void>(rows_.release_frozen());
+    } else {
+        rows_.restore_frozen();
+    }
+}
+
 void replica::start(instant now) {
     CONCLAVE_ASSERT(recovery_.has_value());
     now_ = now;
@@ -95,6 +115,7 @@ void replica::start(instant now) {
     epoch_start own{settings_.fresh_password_key, settings_.boot, settings_.self};
     if (settings_.tells_version) {
         own.peer_version = peer_version_max;
+        history_.versions().note_link(self(), peer_version_max); // for receivers of a snapshot
     }
     core_->start(now.monotonic, now.wall_ms, encode(own));
 }
@@ -204,11 +225,15 @@ void replica::start_checkpoint_if_due() {
         return;
     }
     disk_.on_checkpoint_begun(limits_.unsaved_rows());
+    pending_.checkpoint = freeze_state();
+}
+
+std::shared_ptr<const rows::change_set> replica::freeze_state() {
     for (service* each : services_) {
         each->save();
     }
     history_.save();
-    pending_.checkpoint = rows_.freeze(checkpoints_.take_shrinking());
+    return rows_.freeze(checkpoints_.take_shrinking());
 }
 
 void replica::request_checkpoint(instant now) {
@@ -256,7 +281,10 @@ void replica::end_batch(outputs& into, instant now) {
     const zxid reached = stall == stall_cause::log_write ? core_->durable() : last_applied();
     input_stall_.note(stall, reached, now.monotonic);
     turns_.end_batch(limits_.pressure());
-    turns_.applying_steps() += catching_up_steps(committed_size_);
+    turns_.applying_steps() += core_->is_catching_up() ? 0 : catching_up_steps(committed_size_);
+    core_->set_congested(
+        limits_.is_congested(committed_size_, core_->is_catching_up(), checkpoints_.is_running())
+    );
     prefers_own_writes_ = !prefers_own_writes_;
     zab::core_outputs wanted;
     core_->take_outputs(wanted);

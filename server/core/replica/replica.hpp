@@ -41,6 +41,9 @@ public:
     /// not start then.
     [[nodiscard]] result<void, std::string> recover(const zab::log_record& record);
 
+    /// Between two records: has `commit` write a checkpoint if the replay has changed many rows.
+    void save_long_replay(function_ref<bool(const rows::change_set&)> commit);
+
     /// All records were given: look for a leader, that is, with a single server, become one.
     /// @throws std::runtime_error with a sentence for the operator if the data are another server's
     void start(instant now);
@@ -61,8 +64,7 @@ public:
 
     void on_persisted(zab::operation_id operation, instant now);
 
-    /// The checkpoint that was asked for is durable, or (`succeeded` false) it was abandoned and
-    /// nothing changed.
+    /// The checkpoint that was asked for is durable, or it was abandoned and nothing changed.
     void on_checkpoint(bool succeeded, instant now);
 
     /// The disk is full: writes that add data are refused until this is taken back.
@@ -102,8 +104,7 @@ public:
     /// If it leads, hands over to the follower with the newest history; it does not campaign again.
     void resign(instant now);
 
-    /// Hands leadership to that voter. @return false if it does not follow, or this server does not
-    /// lead.
+    /// Hands leadership to that voter. @return false unless it follows this server
     bool hand_over(server_id to, instant now);
 
     // ---- queries ----
@@ -116,8 +117,7 @@ public:
 
     [[nodiscard]] server_id self() const { return settings_.self; }
 
-    /// A standalone server: it was not configured as a member of an ensemble, and no server can
-    /// join it.
+    /// A standalone server: it is not configured as a member of an ensemble, and none can join it.
     [[nodiscard]] bool is_alone() const { return is_alone_; }
 
     /// The membership of the newest log entry, committed or not. Quorums are counted with it.
@@ -201,6 +201,7 @@ private:
     void on_barrier(const zab::barrier_result& result);
     void complete_barrier(std::uint64_t token, bool is_confirmed);
     void start_checkpoint_if_due();
+    [[nodiscard]] std::shared_ptr<const rows::change_set> freeze_state();
 
     // room.cpp
     void note_disk_of(server_id member, std::optional<bool> is_full);

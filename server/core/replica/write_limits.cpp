@@ -4,6 +4,16 @@
 
 namespace conclave::replica {
 
+namespace {
+
+constexpr double pressure_max = 1.25;
+
+double share(std::size_t size, std::size_t limit) {
+    return static_cast<double>(size) / static_cast<double>(std::max<std::size_t>(limit, 1));
+}
+
+} // namespace
+
 disk_load write_limits::writes_in_flight() const {
     return {writes_.count() + forwarded_.count(), writes_.size() + forwarded_.size()};
 }
@@ -31,9 +41,6 @@ bool write_limits::has_room_for_long_work() const {
 }
 
 double write_limits::pressure() const {
-    const auto share = [](std::size_t size, std::size_t limit) {
-        return static_cast<double>(size) / static_cast<double>(std::max<std::size_t>(limit, 1));
-    };
     return std::max(
         share(writes_.size(), flow_.uncommitted_size_max),
         disk_.cannot_save() ? 0 : share(backlog_size(), flow_.dirty_backlog_max)
@@ -41,8 +48,22 @@ double write_limits::pressure() const {
 }
 
 bool write_limits::is_exhausted() const {
-    constexpr double pressure_max = 1.25;
     return pressure() > pressure_max || lacks_log_room();
+}
+
+bool write_limits::has_full_backlog() const {
+    return !disk_.cannot_save() && share(backlog_size(), flow_.dirty_backlog_max) > pressure_max;
+}
+
+/// A follower has the limits of its leader, so that it holds up no writes that the leader allows.
+/// One that catches up gets entries as fast as it takes them, and would always reach those limits.
+bool write_limits::is_congested(std::size_t unapplied_size, bool is_catching_up, bool is_saving)
+    const {
+    if (has_full_backlog() || unapplied_size > flow_.uncommitted_size_max) {
+        return true;
+    }
+    return is_catching_up && (unapplied_size > flow_.uncommitted_size_max / 16 ||
+                              (is_saving && rows_.active_size() > flow_.dirty_backlog_max / 16));
 }
 
 bool write_limits::is_overloaded() const {

@@ -39,6 +39,13 @@ public:
     [[nodiscard]] bool is_overloaded() const;
     [[nodiscard]] bool is_exhausted() const;
 
+    /// The unsaved changes alone exhaust this server, so the writes of other servers wait too.
+    [[nodiscard]] bool has_full_backlog() const;
+
+    /// True if a follower should get no more entries for now.
+    [[nodiscard]] bool
+    is_congested(std::size_t unapplied_size, bool is_catching_up, bool is_saving) const;
+
 private:
     [[nodiscard]] disk_load writes_in_flight() const;
     [[nodiscard]] std::size_t backlog_size() const;

@@ -123,16 +123,17 @@ void core::applied(zxid at) {
 }
 
 /// A server serves clients once it has applied the EpochStart of its epoch. A follower must also
-/// have found that its log is a copy of the leader's (2.3).
+/// have found that its log is a copy of the leader's (2.3), and have applied what it had missed.
 void core::serve_if_ready() {
     if (applied_ < zxid{epoch_, 0}) {
         return;
     }
     const bool is_copy = following_.matched && applied_.in_epoch() == epoch_;
+    const bool is_recent = following_.missed_until && applied_ >= *following_.missed_until;
     if (role_ == role::leading_syncing) {
         role_ = role::leading;
         confirm_barriers();
-    } else if (role_ == role::following_syncing && is_copy) {
+    } else if (role_ == role::following_syncing && is_copy && is_recent) {
         role_ = role::following;
     }
 }

@@ -218,6 +218,9 @@ public:
     /// An impaired server (full disk, or shutting down) leaves leading to others if they can.
     void set_impaired(bool impaired) { is_impaired_ = impaired; }
 
+    /// A congested follower acknowledges hardly any entries, so its leader's window fills up.
+    void set_congested(bool congested);
+
     /// The state of this server cannot be trusted: it takes part in nothing any more.
     void withdraw(std::string why) { stop(std::move(why)); }
 
@@ -283,6 +286,11 @@ public:
     [[nodiscard]] const storage_id& storage() const { return settings_.storage; }
 
     [[nodiscard]] role current_role() const { return role_; }
+
+    /// It has found a leader, and still lacks entries that are committed there.
+    [[nodiscard]] bool is_catching_up() const {
+        return is_following(role_) && !following_.has_caught_up;
+    }
 
     /// The epoch that this server leads or follows; none without a leader.
     [[nodiscard]] epoch current_epoch() const { return epoch_; }
@@ -392,6 +400,7 @@ private:
     bool take_entry(position& cursor, const shared_entry& next);
     void note_gap();
     void attach_anew();
+    [[nodiscard]] zxid acknowledgeable() const;
     void acknowledge();
     void advance_following();
 
@@ -459,6 +468,7 @@ private:
     std::int64_t wall_ms_ = 0;
     bytes epoch_start_body_;
     bool is_impaired_ = false;
+    bool is_congested_ = false;
     std::set<server_id> links_;
 
     role role_ = role::looking;

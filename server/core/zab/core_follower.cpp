@@ -111,6 +111,8 @@ void core::on(server_id from, const append_message& what) {
     }
     if (following_.matched) {
         raise_commit(std::min(what.committed, following_.matched->at));
+        following_.missed_until = following_.missed_until.value_or(what.committed);
+        following_.has_caught_up |= following_.matched->at >= what.committed;
         serve_if_ready();
     }
     following_.acknowledge_is_due = true;
@@ -220,6 +222,27 @@ bool core::take_entry(position& cursor, const shared_entry& next) {
     return true;
 }
 
+void core::set_congested(bool congested) {
+    if (std::exchange(is_congested_, congested) && !congested) {
+        following_.acknowledge_is_due = true;
+    }
+}
+
+/// To tell less than is durable is always safe. A congested follower still confirms that its log
+/// matches, and adds one entry now and then: else its leader would give it up as stalled.
+zxid core::acknowledgeable() const {
+    const std::optional<position>& matched = following_.matched;
+    const zxid durable = matched ? std::min(matched->at, durability_.covered()) : zxid{};
+    const zxid told = following_.acknowledged;
+    if (!is_congested_ || told == zxid{} || durable <= told) {
+        return durable;
+    }
+    if (told.in_epoch() < durable.in_epoch()) {
+        return zxid{durable.in_epoch(), 0}; // a new leader needs its EpochStart to serve
+    }
+    return now_ - following_.acknowledged_at < settings_.times.stall / 10 ? told : told.next();
+}
+
 /// Acknowledges only what is durable, the vote for this epoch included (F2, I17).
 void core::acknowledge() {
     following_.acknowledge_is_due = false;
@@ -227,13 +250,14 @@ void core::acknowledge() {
     if (!may_tell) {
         return;
     }
-    const std::optional<position>& matched = following_.matched;
-    const zxid durable = matched ? std::min(matched->at, durability_.covered()) : zxid{};
+    const zxid durable = acknowledgeable();
     const round beat = following_.heard_beat;
     if (durable == following_.acknowledged && beat == following_.answered_beat) {
         return;
     }
-    following_.acknowledged = durable;
+    if (std::exchange(following_.acknowledged, durable) < durable) {
+        following_.acknowledged_at = now_;
+    }
     following_.answered_beat = beat;
     send(leader_, acknowledge_message{epoch_, attachment_, durable, applied_, beat});
 }

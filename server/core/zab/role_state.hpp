@@ -55,10 +55,13 @@ struct incoming_snapshot {
 /// Following a leader (zab 2.6, 2.7).
 /// Invariant: up to `matched`, the log is a copy of the leader's. Nothing else is acknowledged.
 struct following_state {
-    std::optional<position> matched; ///< none until an entry of the leader has proven it
+    std::optional<position> matched;  ///< none until an entry of the leader has proven it
+    std::optional<zxid> missed_until; ///< the commit in the first message of the leader
+    bool has_caught_up = false;       ///< at some time, `matched` covered all that was committed
     round heard_beat;
     round answered_beat;
     zxid acknowledged;
+    time_point acknowledged_at{}; ///< when that last rose
     bool acknowledge_is_due = false;
     time_point leader_contact{};
     time_point attached_at{};

@@ -90,22 +90,28 @@ void world::start(server& of) {
 }
 
 void world::recover(server& of) {
-    const auto give_records = [&](core::server& to) {
+    const auto replay = [&](core::server& to, bool saves) {
         of.log.for_each([&](const zab::log_record& record) {
             if (const auto taken = to.recover(record); !taken) {
                 violated("server {} cannot start: {}", of.id.value, taken.error());
             }
+            if (saves) {
+                to.save_long_replay([&](const rows::change_set& changes) {
+                    saves = !disk_random_.chance(plan_.failed_checkpoint);
+                    if (saves) {
+                        of.tables.commit(changes);
+                    }
+                    return saves;
+                });
+            }
         });
+        return std::tuple{
+            to.last_applied(), to.zookeeper().nodes().current_digest(), to.etcd().keys().digest()};
     };
-    give_records(*of.running);
-    // I39: the same disk gives the same state, however often it is read.
-    core::server again{settings_of(of), of.tables};
-    give_records(again);
-    const bool is_same = again.last_applied() == of.running->last_applied() &&
-                         again.zookeeper().nodes().current_digest() ==
-                             of.running->zookeeper().nodes().current_digest() &&
-                         again.etcd().keys().digest() == of.running->etcd().keys().digest();
-    if (!is_same) {
+    // I39: the same disk gives the same state, with checkpoints during the replay or without.
+    core::server unsaved{settings_of(of), of.tables};
+    const auto expected = replay(unsaved, false);
+    if (replay(*of.running, true) != expected) {
         violated("I39: server {} recovers differently from the same disk", of.id.value);
     }
     // A leader may crash when it has committed what nobody has applied yet.

@@ -1,0 +1,117 @@
+/// Members that cannot save their changes as fast as others make them.
+#include "test/unit/replica/etcd_ensemble.hpp"
+
+#include <fmt/format.h>
+
+namespace conclave::replica::congestion_test {
+
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr std::size_t backlog_max = 100'000;
+constexpr std::int64_t window_count = zab::core_limits{}.window_count;
+
+core::settings small_backlog() {
+    core::settings made;
+    made.flow.dirty_backlog_max = backlog_max;
+    return made;
+}
+
+/// Puts new keys one after the other. @return how many were answered before the first one waits
+int put_keys(test::etcd_ensemble& all, int count, std::size_t size = backlog_max / 10) {
+    const bytes value(size, 'x');
+    for (int number = 0; number < count; ++number) {
+        const bytes key = fmt::format("key-{}", number);
+        if (all.call(kv::method::put, kv::put_request{key, value}).end != kv::error::none) {
+            return number;
+        }
+    }
+    return count;
+}
+
+std::int64_t key_count_at(test::replica_driver& member) {
+    return static_cast<std::int64_t>(member.server().etcd().keys().key_count());
+}
+
+} // namespace
+
+TEST_CASE("congestion: a follower takes one window beyond its backlog", "[replica]") {
+    test::etcd_ensemble all{3, small_backlog()};
+    test::replica_driver& slow = all[all.follower()];
+    slow.hold_checkpoints = true;
+
+    CHECK(put_keys(all, 200) == 200);
+    CHECK(key_count_at(slow) < 20 + window_count);
+
+    slow.hold_checkpoints = false;
+    all.run_for(200ms);
+    CHECK(key_count_at(slow) == 200);
+}
+
+TEST_CASE(
+    "congestion: writes wait for a follower of the quorum, without an election", "[replica]"
+) {
+    test::etcd_ensemble all{2, small_backlog()};
+    test::replica_driver& slow = all[all.follower()];
+    slow.hold_checkpoints = true;
+    CHECK(put_keys(all, 200) < 20);
+    kv::call_id last;
+    for (int count = 0; count < 30; ++count) {
+        last = all.begin(kv::method::put, kv::put_request{"small"});
+    }
+
+    all.run_for(15s);
+    CHECK_FALSE(all.member().log_of(last).end);
+    CHECK(slow.server().elections().size() == 1);
+    CHECK(all.member().server().elections().size() == 1);
+
+    slow.hold_checkpoints = false;
+    all.run_for(200ms);
+    CHECK(all.member().log_of(last).end == kv::error::none);
+}
+
+TEST_CASE("congestion: it does not delay a new leader", "[replica]") {
+    test::etcd_ensemble all{3, small_backlog()};
+    const std::uint32_t leader = all.leader();
+    for (const std::uint32_t id : {1U, 2U, 3U}) {
+        all[id].hold_checkpoints = id != leader;
+    }
+    REQUIRE(put_keys(all, 200) < 20);
+
+    all.crash(leader);
+    all.run_for(500ms);
+    CHECK(all.leader() != 0);
+}
+
+TEST_CASE("congestion: a leader with a full backlog holds forwarded writes", "[replica]") {
+    test::etcd_ensemble all{3, small_backlog()};
+    test::replica_driver& slow = all[all.leader()];
+    slow.hold_checkpoints = true;
+    all.at = all.follower();
+
+    const int answered = put_keys(all, 200);
+    CHECK(answered < 20);
+
+    slow.hold_checkpoints = false;
+    all.run_for(200ms);
+    CHECK(key_count_at(slow) == answered + 1);
+}
+
+TEST_CASE("congestion: a follower serves only when it has what it had missed", "[replica]") {
+    test::etcd_ensemble all{3};
+    const std::uint32_t away = all.follower();
+    all.crash(away);
+    REQUIRE(put_keys(all, 1500, 1) == 1500); // more than one message holds
+
+    all.start(away);
+    for (int round = 0; !all[away].server().is_serving(); ++round) {
+        REQUIRE(round < 100);
+        if (!all.deliver_once()) {
+            all.advance(10ms);
+        }
+    }
+    CHECK(key_count_at(all[away]) == 1500);
+}
+
+} // namespace conclave::replica::congestion_test
