@@ -522,4 +522,28 @@ TEST_CASE(
     CHECK(test.is_right());
 }
 
+TEST_CASE("upkeep: a large checkpoint after a calm time goes into a run", "[store][runs]") {
+    constexpr int page_count = 24'000;
+    constexpr int rows_per_page = 3;
+    modelled_store test{0};
+    const row_changes all = many_rows(table::node, page_count * rows_per_page, 1200);
+    row_changes one_per_page;
+    int number = 0;
+    for (const auto& [key, value] : all) {
+        if (++number % rows_per_page == 0) {
+            one_per_page[key] = bytes(100, 'b');
+        }
+    }
+    test.commit(all);
+    test.reopen();
+    checkpoint_reserve reserve{*test.store, 0};
+    checkpoint_upkeep upkeep{*test.store, reserve};
+    upkeep.allow_runs(true);
+    upkeep.set_calm(60s);
+
+    REQUIRE(upkeep.commit(*test.freeze(one_per_page)));
+
+    CHECK(test.store->measure().has_runs); // one commit merges only a part of them
+}
+
 } // namespace conclave::store::testing::runs_test
