@@ -263,7 +263,15 @@ void core::acknowledge() {
 }
 
 void core::advance_following() {
-    if (now_ - following_.leader_contact >= settings_.times.lease) {
+    if (now_ - following_.leader_contact < settings_.times.lease) {
+        return;
+    }
+    const bool is_behind = is_catching_up() || role_ == role::following_syncing;
+    if (is_behind && applied_ < delivered_ && !following_.leader_is_lost) {
+        // Old entries can take that long to apply, with the leader's messages unread meanwhile.
+        // Each new attachment would also bring another window of entries.
+        following_.leader_contact = now_;
+    } else {
         look("leader_silent");
     }
 }

@@ -71,6 +71,24 @@ TEST_CASE(
     CHECK(all.member().log_of(last).end == kv::error::none);
 }
 
+TEST_CASE("congestion: a follower that catches up has a sixteenth of the limits", "[replica]") {
+    const flow_limits flow{.uncommitted_size_max = 1600, .dirty_backlog_max = 1'600'000};
+    const write_pipeline own;
+    const forwarded_writes forwarded;
+    const disk_room disk;
+    test::memory_tables tables;
+    rows::write_buffer unsaved{tables};
+    const write_limits limits{flow, own, forwarded, unsaved, disk};
+    const bool is_catching_up = GENERATE(false, true);
+    const bool is_saving = GENERATE(false, true);
+
+    CHECK_FALSE(limits.is_congested(100, is_catching_up, is_saving));
+    CHECK(limits.is_congested(101, is_catching_up, is_saving) == is_catching_up);
+    CHECK(limits.is_congested(1601, is_catching_up, is_saving));
+    unsaved.put(rows::table::meta, "large", bytes(100'001, 'x'));
+    CHECK(limits.is_congested(0, is_catching_up, is_saving) == (is_catching_up && is_saving));
+}
+
 TEST_CASE("congestion: it does not delay a new leader", "[replica]") {
     test::etcd_ensemble all{3, small_backlog()};
     const std::uint32_t leader = all.leader();
@@ -112,6 +130,29 @@ TEST_CASE("congestion: a follower serves only when it has what it had missed", "
         }
     }
     CHECK(key_count_at(all[away]) == 1500);
+}
+
+TEST_CASE("congestion: a follower that is busy catching up keeps its leader", "[replica]") {
+    core::settings configured;
+    configured.turns.log_steps = 10;
+    test::etcd_ensemble all{3, configured};
+    const std::uint32_t away = all.follower();
+    const std::uint32_t leader = all.leader();
+    all.crash(away);
+    REQUIRE(put_keys(all, 1500, 1) == 1500);
+    all.start(away);
+    test::replica_driver& busy = all[away];
+    busy.hold_log = true;
+    all.run_for(200ms);
+    busy.persist();
+    REQUIRE(busy.server().has_work());
+
+    busy.sleep(2s);
+    busy.server().on_tick(busy.now());
+    CHECK(busy.server().current_ensemble_status().leader == server_id{leader});
+
+    busy.advance(2s); // all is applied, and the leader is still silent
+    CHECK(busy.server().current_ensemble_status().leader == server_id{});
 }
 
 } // namespace conclave::replica::congestion_test
