@@ -42,7 +42,7 @@ public:
     /// The unsaved changes alone exhaust this server, so the writes of other servers wait too.
     [[nodiscard]] bool has_full_backlog() const;
 
-    /// True if a follower should get no more entries for now.
+    /// True while a follower has no room for more entries.
     [[nodiscard]] bool
     is_congested(std::size_t unapplied_size, bool is_catching_up, bool is_saving) const;
 
