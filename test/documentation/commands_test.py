@@ -323,6 +323,8 @@ class ThreeMembersWithFlagsTest(WithHosts):
         new.run(block("members", "STATE=existing"))
         await_success(new, "grep 'ready to serve' /var/log/etcd.journal")
         await_success(new, f"curl -fs http://10.0.0.{number}:2381/readyz/non_learner")
+        if number == 4:
+            await_success(new, "grep 'membership in force' /var/log/etcd.journal | tail -n 1 | grep -w voters=3")
         self.hosts[1].run("systemctl stop etcd")  # the new one must vote now
         await_success(self.first, "etcdctl put greeting again")
         self.start()
