@@ -74,7 +74,12 @@ class ToolsTest(ScriptsTest):
         cls.class_path = servers.java_class_path(str(SCRATCH))
         zookeeper = ZooKeeper(SCRATCH, {**NODE_SETTINGS, "snapCount": 40}).start()
         try:
-            write_everything(Session(zookeeper))
+            session = Session(zookeeper)
+            write_everything(session)
+            # As in a snapshot that was taken during writes, the statistics differ from the tree.
+            session.must("setData", path="/zookeeper/quota/app/zookeeper_stats", data=b"count=1,bytes=2")
+            zookeeper.stop()
+            zookeeper.start()  # it writes a snapshot of everything, whereas the others end at random
         finally:
             zookeeper.stop()
         cls.files = Path(zookeeper.data_directory) / "version-2"

@@ -210,6 +210,7 @@ int run_snapshot_formatter(const std::vector<std::string>& arguments) {
         fmt::print(stderr, "{} cannot be read: {}\n", asked->path, digest.error());
         return exit_failed;
     }
+    state.count_quotas();
     if (asked->is_json) {
         node_printer{state}.print_json();
     } else {

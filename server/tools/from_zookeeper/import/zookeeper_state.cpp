@@ -36,6 +36,10 @@ void zookeeper_state::forget_own_configuration() {
 
 void zookeeper_state::settle() {
     remove_orphans();
+    count_quotas();
+}
+
+void zookeeper_state::count_quotas() {
     std::vector<bytes> limits;
     for (const auto& [path, node] : nodes_) {
         if (!tree::prefix_of_quota_limits(path).empty()) {

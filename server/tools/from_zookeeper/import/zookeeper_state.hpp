@@ -19,6 +19,9 @@ public:
     /// the statistics of quotas are counted anew.
     void settle();
 
+    /// ZooKeeper does this whenever it loads a snapshot, whose statistics may include later writes.
+    void count_quotas();
+
     [[nodiscard]] const node_map& nodes() const { return nodes_; }
 
     [[nodiscard]] bool has_node(bytes_view path) const override {
