@@ -290,6 +290,7 @@ election_view core::election() const {
             const auto age = now_ - heard->second.at;
             peer.status = {
                 what.in, what.leader, what.promised, what.last.at, what.is_impaired, age};
+            peer.status->is_bootstrapped = what.members_version > zxid{};
             peer.is_disk_new = is_disk_new(id, what.storage);
         }
         if (const auto vote = last_votes_.find(id); vote != last_votes_.end()) {

@@ -17,6 +17,7 @@ struct told_status {
     zxid last;
     bool is_impaired{}; ///< it must not lead: its disk fails, or it is about to stop
     std::chrono::nanoseconds age{};
+    bool is_bootstrapped{}; ///< a leader has written its membership
 };
 
 /// What it last answered when it was asked for its vote.

@@ -141,6 +141,18 @@ TEST_CASE(
     CHECK_THAT(reasons_for_no_leader(facts)[0], Catch::Contains("because it is an observer"));
 }
 
+TEST_CASE("leadership: a server that has lost its disk waits for the others", "[admin][why]") {
+    leadership_facts facts = lonely();
+    facts.ensemble.membership_version = {};
+    zab::told_status& other = connect(facts, 0).status.value();
+    other.last = zxid{epoch{1}, 5};
+    other.is_bootstrapped = true;
+    CHECK(
+        reasons_for_no_leader(facts)[0] ==
+        "this server has no data, but others have: it waits until one of them leads"
+    );
+}
+
 TEST_CASE("leadership log: it speaks after a while and when the reasons change", "[admin][why]") {
     const test::log_capture captured;
     const auto count = [] {

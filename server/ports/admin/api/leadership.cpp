@@ -93,6 +93,14 @@ bool has_history(const std::vector<zab::peer_view>& peers) {
     });
 }
 
+/// A server that has lost its disk learns it from the others.
+bool is_bootstrapped(const leadership_facts& facts) {
+    return facts.ensemble.membership_version > zxid{} ||
+           std::ranges::any_of(facts.election.peers, [](const zab::peer_view& each) {
+               return each.status && each.status->is_bootstrapped;
+           });
+}
+
 /// What an ensemble waits for that has never had a leader (zab 2.4.4).
 void add_bootstrap_reasons(std::vector<bytes>& to, const leadership_facts& facts) {
     const auto last_of = [&](const replica::member_status& member) {
@@ -132,7 +140,7 @@ void add_own_reasons(std::vector<bytes>& to, const leadership_facts& facts) {
     if (facts.writes_refused) {
         to.emplace_back("this server leads only if no other server can: its disk is full");
     }
-    if (facts.ensemble.membership_version == zxid{} && !facts.ensemble.members.empty()) {
+    if (!is_bootstrapped(facts) && !facts.ensemble.members.empty()) {
         add_bootstrap_reasons(to, facts);
     }
     if (facts.election.stands_aside) {
