@@ -66,14 +66,9 @@ void memory_tables::refresh() {
 
 void memory_tables::commit(const rows::change_set& changes) {
     for (std::size_t index = 0; index < rows::table_count; ++index) {
-        changes.for_each(
-            static_cast<rows::table>(index),
-            [&](bytes_view key, const rows::change_set::row& value) {
-                committed_[index].insert_or_assign(
-                    bytes{key}, value ? std::optional<bytes>{*value} : std::nullopt
-                );
-            }
-        );
+        for (const auto& each : changes.in_order(static_cast<rows::table>(index))) {
+            committed_[index].insert_or_assign(bytes{each.key}, std::optional<bytes>{each.value});
+        }
     }
     ++commit_count_;
 }

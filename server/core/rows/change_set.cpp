@@ -60,13 +60,6 @@ change_set::make_tables(std::uint64_t hash_seed, std::index_sequence<Index...>) 
 change_set::change_set(std::uint64_t hash_seed)
     : tables_{make_tables(hash_seed, std::make_index_sequence<table_count>{})} {}
 
-void change_set::for_each(table in, function_ref<void(bytes_view key, const row& value)> visit)
-    const {
-    for (const change& each : in_order(in)) {
-        visit(each.key, each.value);
-    }
-}
-
 std::vector<change_set::change> change_set::in_order(table in) const {
     const changed_table& changed = changes_of(in);
     std::vector<change> ordered;

@@ -24,16 +24,13 @@ public:
     /// result.
     explicit change_set(std::uint64_t hash_seed = 0);
 
-    /// Visits the changed rows of one table, in ascending key order (what LMDB writes fastest).
-    void for_each(table in, function_ref<void(bytes_view key, const row& value)> visit) const;
-
     struct change {
         bytes_view key;
         row value;
         bool is_update = false; ///< it has a value, and the base has the row
     };
 
-    /// The changed rows of one table, in ascending key order.
+    /// The changed rows of one table, in ascending key order, which LMDB writes fastest.
     [[nodiscard]] std::vector<change> in_order(table in) const;
 
     /// True if the checkpoint is to begin to return its free space to the file system.

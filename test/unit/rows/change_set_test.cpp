@@ -20,10 +20,10 @@ TEST_CASE("change set: rows are visited in ascending key order", "[rows][change_
     const auto frozen = rows.freeze();
 
     bytes visited;
-    frozen->for_each(table::node, [&](bytes_view key, const change_set::row& value) {
-        visited += key;
-        visited += value ? '+' : '-';
-    });
+    for (const change_set::change& each : frozen->in_order(table::node)) {
+        visited += each.key;
+        visited += each.value ? '+' : '-';
+    }
     CHECK(visited == "a+b+c-m+z+");
 }
 
@@ -38,9 +38,10 @@ TEST_CASE("change set: keys are ordered by all of their bytes", "[rows][change_s
     }
 
     std::vector<bytes> visited;
-    rows.freeze()->for_each(table::node, [&](bytes_view key, const change_set::row& /*value*/) {
-        visited.emplace_back(key);
-    });
+    const auto frozen = rows.freeze();
+    for (const change_set::change& each : frozen->in_order(table::node)) {
+        visited.emplace_back(each.key);
+    }
     CHECK(visited == expected);
 }
 
