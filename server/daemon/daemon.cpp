@@ -22,6 +22,7 @@
 #include "server/daemon/replica_settings.hpp"
 #include "server/daemon/snapshot_service.hpp"
 #include "server/daemon/storage.hpp"
+#include "server/daemon/storage_upkeep.hpp"
 #include "server/daemon/takeover_guard.hpp"
 #include "server/daemon/takeover_guard/takeover_record.hpp"
 #include "server/daemon/tls_settings.hpp"
@@ -128,19 +129,7 @@ public:
         , membership_file_(configured)
         , signals_(loop_.context(), SIGTERM, SIGINT)
         , storage_timer_(loop_.context()) {
-        storage_.recover_into(
-            replica_,
-            {[this](zab::operation_id operation) { on_persisted(operation); },
-             [this](bool succeeded) { on_checkpoint(succeeded); },
-             [this] { post_space_review(); },
-             [this](const std::string& problem) { on_damaged(problem); },
-             [this](std::uint64_t size, std::uint64_t reserve) {
-                 loop_.limit_log_room(size, reserve);
-             },
-             [this] {
-                 loop_.on_rows_fetched();
-             }}
-        );
+        storage_.recover_into(replica_, upkeep_.reports());
         report_old_data(configured);
         if (configuration::is_ensemble(configured)) {
             join_ensemble(configured);
@@ -189,7 +178,7 @@ public:
             }
         });
         look_after_storage();
-        post_space_review();
+        upkeep_.post_space_review();
         loop_.run();
         endpoint_.reset();
     }
@@ -239,7 +228,8 @@ private:
                 replica_.members_in_force(),
                 replica_.etcd().is_published(),
                 replica_.is_serving(),
-                links_->network().is_dropped()};
+                links_->network().is_dropped(),
+                settings_.storage};
             for (const net::peer_status& each : links_->network().status()) {
                 if (each.link) {
                     now.linked.push_back(each.id);
@@ -326,7 +316,7 @@ private:
                 loop_.on_snapshot_stored(number, offset);
             },
             [this](zab::attachment number) { loop_.on_snapshot_refused(number); },
-            [this](const std::string& problem) { on_damaged(problem); },
+            [this](const std::string& problem) { upkeep_.on_damaged(problem); },
             [this, folder](const zab::base_state& with) {
                 return may_replace_state(folder, with);
             }};
@@ -486,60 +476,6 @@ private:
         return made;
     }
 
-    /// On the log thread.
-    void on_persisted(zab::operation_id operation) {
-        loop_.on_persisted(operation);
-        if (storage_.has_backlog()) {
-            boost::asio::post(loop_.context(), [this] { storage_.submit_backlog(); });
-        }
-    }
-
-    /// On the checkpoint thread. The map grows before the replica hears of the failure, and so
-    /// before it tries again.
-    void on_checkpoint(bool succeeded) {
-        if (storage_.wants_larger_map()) {
-            boost::asio::post(loop_.context(), [this] { storage_.grow_map(); });
-        }
-        if (storage_.is_shrinking()) {
-            boost::asio::post(loop_.context(), [this] {
-                replica_.etcd().note_unfinished_shrinking();
-            });
-        }
-        post_space_review();
-        loop_.on_checkpoint(succeeded);
-    }
-
-    /// On any thread. The loop ends with it, as if the core itself had met the damage.
-    void on_damaged(const std::string& problem) {
-        boost::asio::post(loop_.context(), [problem] {
-            throw damaged_state{"the checkpoint is damaged, which was found while " + problem};
-        });
-    }
-
-    /// On any thread.
-    void post_space_review() {
-        boost::asio::post(loop_.context(), [this] { review_space(); });
-    }
-
-    void review_space() {
-        const bool was_full = storage_.is_full();
-        const replica::disk_space limits = storage_.review_space();
-        const replica::instant now = loop_.begin_input();
-        replica_.refuse_writes(storage_.is_full());
-        replica_.on_disk_space(limits, now);
-        if (storage_.is_full() == was_full) {
-            return;
-        }
-        if (storage_.is_full()) {
-            log(log_level::error,
-                "the disk is full: writes are refused, reads go on. Deletions and compactions "
-                "still work: delete data or free some space; the server then accepts writes again");
-        } else {
-            log(log_level::info, "there is room on the disk again: writes are accepted");
-        }
-        view_.look_around(now); // the other members must know at once
-    }
-
     void look_after_storage() {
         constexpr std::chrono::milliseconds interval{500};
         storage_timer_.expires_after(interval);
@@ -550,11 +486,7 @@ private:
                     reuse_large_blocks();
                     release_code_pages();
                 }
-                if (storage_.review_upkeep(replica_)) {
-                    replica_.request_upkeep(loop_.begin_input());
-                }
-                review_space();
-                report_disk();
+                upkeep_.review();
                 view_.look_around(loop_.begin_input());
                 report_missing_leader();
                 if (replica_.last_applied() > zxid{}) {
@@ -574,34 +506,6 @@ private:
         }
     }
 
-    /// Once every few seconds: what the other servers are told of this one's disk.
-    void report_disk() {
-        constexpr std::chrono::seconds interval{5};
-        const auto now = std::chrono::steady_clock::now();
-        if (now < disk_report_due_) {
-            return;
-        }
-        disk_report_due_ = now + interval;
-        const disk_statistics measured = storage_.sync_statistics();
-        const auto us = [](auto time) {
-            return static_cast<std::uint64_t>(time / std::chrono::microseconds{1});
-        };
-        const auto count = static_cast<std::uint64_t>(measured.count);
-        const std::uint64_t recent = count - disk_reported_count_;
-        const std::uint64_t sum = us(measured.sum);
-        replica_.reports().report_disk(
-            {count,
-             us(measured.times.percentile(0.5)),
-             us(measured.times.percentile(0.99)),
-             us(measured.most),
-             recent,
-             recent == 0 ? 0 : (sum - disk_reported_sum_) / recent},
-            loop_.begin_input()
-        );
-        disk_reported_count_ = count;
-        disk_reported_sum_ = sum;
-    }
-
     const configuration::settings& configured_;
     missing_ports missing_ports_;
     std::optional<sasl::mechanism> mechanism_;
@@ -612,6 +516,7 @@ private:
     admin::leadership_log leadership_log_;
     admin::four_letter_words words_;
     net::core_loop loop_;
+    storage_upkeep upkeep_{storage_, replica_, view_, loop_};
     disk_stopper disk_stopper_; ///< what comes behind uses the threads, and goes before them
     word_queue listed_words_{words_, view_, loop_};
     std::unique_ptr<net::ensemble_links> links_;
@@ -626,9 +531,6 @@ private:
     bool is_stopping_ = false;
     bool has_etcd_clients_ = false; ///< during a stop: not all of their connections are closed
     bool is_takeover_proved_ = false;
-    std::chrono::steady_clock::time_point disk_report_due_;
-    std::uint64_t disk_reported_count_ = 0;
-    std::uint64_t disk_reported_sum_ = 0;
     std::unique_ptr<audit_log> audit_;
     etcd_snapshots etcd_snapshots_{storage_, replica_, loop_.context(), [this] {
                                        return loop_.begin_input();

@@ -19,6 +19,7 @@ struct member_view {
     bool is_published = false;      ///< the replicated state has its name and client URLs
     bool has_leader = false;
     bool is_dropped = false; ///< by --force-new-cluster on another member
+    zab::storage_id storage; ///< of its data directory
     std::vector<server_id> linked{};
 };
 
