@@ -43,6 +43,13 @@ void notify_systemd_of_readiness() {
     ::close(sender);
 }
 
+/// Scripts stop the next member as soon as this one is ready, so its vote must count by then.
+bool awaits_vote(const member_view& now, server_id self) {
+    const zab::member* const own = now.members.find(self);
+    return own != nullptr &&
+           (own->is_voter ? own->storage != now.storage : replica::awaits_vote(*own));
+}
+
 } // namespace
 
 void log_members(const member_record& of) {
@@ -74,7 +81,7 @@ std::optional<std::chrono::milliseconds> member_life::observe(const member_view&
     }
     report_links(now);
     report_missing_leader(now);
-    if (!is_ready_ && now.has_leader && now.is_published &&
+    if (!is_ready_ && now.has_leader && now.is_published && !awaits_vote(now, record_.server) &&
         now.members.version >= record_.version && record_.version != zxid{}) {
         is_ready_ = true;
         log(log_level::info, "ready to serve client requests");

@@ -238,8 +238,11 @@ class ThreeServersTest(WithHosts):
         on([new], block("members", "the dead server"))
 
     def replace_a_dead_server(self):
+        admissions = "grep 'storage of a member admitted' /var/log/conclave.journal | wc -l"
+        before = int(self.first.run(admissions))
         self.replace_the_third(3)
         self.await_two_followers()
+        await_success(self.first, f"[ $({admissions}) -gt {before} ]")
         self.hosts[1].run("systemctl stop conclave")  # the new one must vote now
         await_success(self.first, "conclave set /app second")
         self.on_all("systemctl start conclave")
@@ -323,8 +326,6 @@ class ThreeMembersWithFlagsTest(WithHosts):
         new.run(block("members", "STATE=existing"))
         await_success(new, "grep 'ready to serve' /var/log/etcd.journal")
         await_success(new, f"curl -fs http://10.0.0.{number}:2381/readyz/non_learner")
-        if number == 4:
-            await_success(new, "grep 'membership in force' /var/log/etcd.journal | tail -n 1 | grep -w voters=3")
         self.hosts[1].run("systemctl stop etcd")  # the new one must vote now
         await_success(self.first, "etcdctl put greeting again")
         self.start()

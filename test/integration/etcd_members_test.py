@@ -11,7 +11,7 @@ import harness
 from certificates import Authority
 from harness import await_that
 from key_clients import Refused
-from named_members import MemberCase, list_of
+from named_members import READY, MemberCase, list_of
 
 REMOVED = "the member has been permanently removed from the cluster"
 
@@ -60,6 +60,15 @@ class NewCluster(MemberCase):
         shutil.rmtree(members[2].directory)
         self.assertEqual((members[2].start().get(b"key"), members[2].ids()), (b"x", ids))
 
+    def test_a_member_with_a_new_disk_votes_before_it_reports_that_it_is_ready(self):
+        first, second, third = self.start_all(self.founders())
+        third.kill()
+        shutil.rmtree(third.directory)
+        third.start()
+        first.kill()
+        second.put(b"key")
+        self.assertEqual(third.get(b"key"), b"x")
+
     def test_a_first_member_that_lists_only_itself_follows_its_grown_cluster_after_losing_its_disk(self):
         members = [self.member("first").start()]
         members[0].put(b"key")
@@ -67,7 +76,6 @@ class NewCluster(MemberCase):
             newcomer = self.member(name)
             self.add(newcomer, members)
             members.append(newcomer.start())
-        members[2].await_log("voters=3")
         members[0].kill()
         members[1].put(b"later")
         shutil.rmtree(members[0].directory)
@@ -95,10 +103,15 @@ class Changes(MemberCase):
             members.append(newcomer.start())
             self.assertEqual((newcomer.get(name.encode()), newcomer.ids()[1]), (b"x", number))
             self.assertEqual(newcomer.members()[newcomer.peer_url]["name"], name)
-        members[2].await_log("voters=3")
         members[0].kill()
         members[1].put(b"without the first")
         self.assertEqual(members[0].start().get(b"without the first"), b"x")
+
+    def test_an_added_member_votes_before_it_reports_that_it_is_ready(self):
+        first, newcomer = self.member("first").start(), self.member("newcomer")
+        self.add(newcomer, [first])
+        self.assertIn("voters=2", newcomer.start().log().partition(READY)[0])
+        self.assertNotIn("isLearner", newcomer.call("maintenance/status"))
 
     def test_a_learner_gets_its_vote_by_promotion(self):
         first, learner = self.member("first").start(), self.member("learner")

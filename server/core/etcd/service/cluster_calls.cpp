@@ -159,7 +159,9 @@ void key_calls::answer_status(kv::call_id for_whom) {
     told.raft_applied_index = told.raft_index;
     told.raft_term = place.current.value;
     const zab::member* const own = host_.history().members().stable.find(server_.self);
-    told.is_learner = own == nullptr || is_learner(*own);
+    // Unlike the list, this includes a member that awaits its vote: probes decide by it whether
+    // another member may stop.
+    told.is_learner = own == nullptr || !own->is_voter;
     std::deque<bytes> texts; // the message holds views of them
     for (const kv::alarm_member& each : alarms()) {
         told.errors.push_back({texts.emplace_back(alarm_text(each))});

@@ -26,10 +26,6 @@ bytes default_name_of(server_id member) {
     return fmt::format("server.{}", member.value);
 }
 
-bool is_learner(const zab::member& which) {
-    return !which.is_voter && !replica::awaits_vote(which);
-}
-
 bytes row_after_change(
     const kv::call& what, std::uint64_t number, server_id id, std::optional<kv::member> before
 ) {
@@ -54,7 +50,8 @@ void member_list::add(const zab::member& which, const std::optional<kv::member>&
     ids_.push_back(which.id);
     kv::member& listed = members_.emplace_back(published.value_or(kv::member{}));
     listed.id = member_number(cluster_, which);
-    listed.is_learner = is_learner(which);
+    // A member that only awaits its vote needs no promotion.
+    listed.is_learner = !which.is_voter && !replica::awaits_vote(which);
     if (!published) {
         listed.name = kept(named ? named->name : default_name_of(which.id));
     }

@@ -14,9 +14,6 @@ namespace conclave::etcd {
 /// The name of a member that has no other: "server.3".
 [[nodiscard]] bytes default_name_of(server_id member);
 
-/// A member that only awaits its vote is no learner: it needs no promotion.
-[[nodiscard]] bool is_learner(const zab::member& which);
-
 /// The row that a member without an identity has after MemberAdd or MemberUpdate: the peer URLs as
 /// they were given, and no name until it has started. Empty for other calls.
 [[nodiscard]] bytes row_after_change(
