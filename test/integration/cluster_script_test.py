@@ -5,21 +5,14 @@ import os
 import random
 import socket
 import subprocess
+from pathlib import Path
 
 import harness
-from harness import await_that, main
+from harness import await_that, main, servers
 
 FOLDER = os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, os.pardir, "scripts")
 PEER_PORTS_BEHIND = 707     # the script's
-
-
-def are_free(ports):
-    try:
-        for port in ports:
-            socket.create_server((harness.LOOPBACK, port)).close()
-        return True
-    except OSError:
-        return False
+ADMIN_OFFSET, ETCD_OFFSET = 20, 198
 
 
 def free_base(count):
@@ -27,7 +20,8 @@ def free_base(count):
     while True:
         base = random.randrange(20000, 31000)
         peers = [base + PEER_PORTS_BEHIND + number for number in range(2, 2 * count + 2)]
-        if are_free([base + number for number in range(count)] + peers):
+        others = [base + offset + number for offset in (0, ADMIN_OFFSET, ETCD_OFFSET) for number in range(count)]
+        if all(map(servers.claim_port, others + peers)):
             return base
 
 
@@ -44,6 +38,8 @@ class ClusterScript(harness.TestCase):
     def begin(self, count):
         self.prepare(count)
         self.call("start", str(count))
+        logs = [Path(self.scratch, "cluster", str(number + 1), "log") for number in range(count)]
+        await_that(lambda: count == 1 or servers.all_vote(each.read_text("utf-8") for each in logs), "all votes count")
 
     def run_script(self, *arguments):
         return subprocess.run(["./cluster.sh", *arguments], cwd=FOLDER, env=self.environment, capture_output=True,

@@ -25,10 +25,10 @@ class WithConsoles(TestCase):
         self.ensemble = Ensemble(self, {"admin.enableServer": "true", "admin.tokenFile": token})
         for node in self.ensemble.nodes:
             node.settings["admin.serverPort"] = node.admin_port = free_port()
+        self.page = browser.shared()  # first: its start can stall a leader
         self.ensemble.start()
         self.leader = self.ensemble.leader()
         self.followers = self.ensemble.followers(self.leader)
-        self.page = browser.shared()
 
     def tearDown(self):
         self.assertEqual(console_test.complaints_of(self.page), [])

@@ -1,7 +1,6 @@
 """Several real servers as one service, for tests that need them."""
 
 import os
-import re
 import signal
 import subprocess
 import threading
@@ -9,7 +8,7 @@ import threading
 from faults_test import FaultyDisk
 from harness import LOOPBACK, await_that, four_letter_word
 from networks import Network
-from servers import free_ports
+from servers import all_vote, free_ports
 
 SHIMS = os.path.dirname(os.path.abspath(__file__))
 
@@ -76,9 +75,7 @@ class Ensemble:
         return self
 
     def all_vote(self):
-        """A founding counts those that took part; the votes of the others count a moment later."""
-        told = [re.findall(r" unseen=([0-9]+)", node.log()) for node in self.nodes]
-        return any(each and each[-1] == "0" for each in told)
+        return all_vote(node.log() for node in self.nodes)
 
     def last_words(self):
         """What the servers logged last, for a failure."""

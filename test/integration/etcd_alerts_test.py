@@ -202,6 +202,8 @@ class Mixin(TestCase):
         disk.begin("fsync_hangs", server.log_directory)
         client.headers = {"Grpc-Timeout": "1200m"}
         self.assertRaisesRegex(Refused, "deadline exceeded", client.put, b"a", b"2")
+        await_that(lambda: disk.has("hanging"), "the fsync has begun")
+        self.assertRaisesRegex(Refused, "deadline exceeded", client.put, b"a", b"3")  # so it lasts that long
         disk.end("fsync_hangs")
         await_rise(server, SYNCS + "_sum", synced_s + 1)
         await_rise(server, COMMITS + "_sum", committed_s + 0.5)

@@ -4,6 +4,7 @@
 It takes flags, variables and a file as etcd does, opens the ports that they name, and refuses what it cannot honour.
 """
 
+import contextlib
 import json
 import os
 import shutil
@@ -30,7 +31,10 @@ def status_of(url, body=None):
 
 
 def listening_ports(pid):
-    sockets = {os.readlink(f"/proc/{pid}/fd/{each}") for each in os.listdir(f"/proc/{pid}/fd")}
+    sockets = set()
+    for each in os.listdir(f"/proc/{pid}/fd"):
+        with contextlib.suppress(FileNotFoundError):  # a file was closed meanwhile
+            sockets.add(os.readlink(f"/proc/{pid}/fd/{each}"))
     ports = set()
     for table in filter(os.path.exists, (f"/proc/{pid}/net/tcp", f"/proc/{pid}/net/tcp6")):
         with open(table, encoding="ascii") as file:

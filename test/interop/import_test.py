@@ -11,6 +11,7 @@ import shutil
 import subprocess
 import sys
 import threading
+from pathlib import Path
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "integration"))
 
@@ -356,6 +357,9 @@ class ImportTest(harness.TestCase):
             write_something.must("create", path=f"/node-{number}", data=b"%d" % number)
         zxids = lambda: {re.search("Zxid: (.*)", trio.word(each, b"srvr")).group(1) for each in old.servers}  # noqa: E731
         await_that(lambda: len(zxids()) == 1, "all have the same transactions")
+        for server in old.servers:  # one may apply what only the others have logged
+            logs = Path(server.data_directory, "version-2")
+            await_that(lambda: any(b"/node-19" in each.read_bytes() for each in logs.glob("log.*")), "it has logged them")
         old.kill()
         ensemble = Ensemble(self)
         digests = set()

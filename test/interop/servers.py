@@ -61,17 +61,29 @@ def free_ports(count):
     found = []
     while len(found) < count:
         port = random.SystemRandom().randrange(lowest, behind_highest)
-        claim = socket.socket(socket.AF_UNIX)
-        with socket.socket() as probe:
-            try:
-                claim.bind(f"\0conclave-test-port-{port}")
-                probe.bind((LOOPBACK, port))
-            except OSError:
-                claim.close()
-                continue
-        CLAIMS.append(claim)
-        found.append(port)
+        if claim_port(port):
+            found.append(port)
     return found
+
+
+def claim_port(port):
+    """Returns False if the port is in use, or if a test has claimed it."""
+    claim = socket.socket(socket.AF_UNIX)
+    with socket.socket() as probe:
+        try:
+            claim.bind(f"\0conclave-test-port-{port}")
+            probe.bind((LOOPBACK, port))
+        except OSError:
+            claim.close()
+            return False
+    CLAIMS.append(claim)
+    return True
+
+
+def all_vote(logs):
+    """A new ensemble of Conclave counts the votes of its first election at once, and the others a moment later."""
+    told = [re.findall(r" unseen=([0-9]+)", each) for each in logs]
+    return any(each[-1:] == ["0"] for each in told)
 
 
 def java_class_path(configuration_dir):

@@ -2,6 +2,7 @@
 
 import functools
 import os
+from pathlib import Path
 
 import servers
 from servers import LOOPBACK, free_ports, make_server
@@ -39,6 +40,9 @@ class Ensemble:
                 server.launch()
         for server in self.servers:
             await_that(lambda: "Mode: " in word(server, b"srvr"), "it serves")
+        if isinstance(self.servers[0], servers.Conclave):
+            logs = [Path(each.log_path) for each in self.servers]
+            await_that(lambda: servers.all_vote(each.read_text("utf-8", "replace") for each in logs), "all votes count")
         return self
 
     def kill(self):

@@ -160,6 +160,8 @@ class StackedEtcd(ExchangeCase):
         self.check_members()
 
     def check_members(self):
+        await_that(lambda: all("clientURLs" in each for each in self.members(self.pods[-1]).values()),
+                   "all members have published their URLs", START_TIMEOUT_S)
         expected = {each.node.peer_url: (each.node.name, [each.url], False) for each in self.pods}
         self.assertEqual({url: (each.get("name"), each.get("clientURLs"), each.get("isLearner", False))
                           for url, each in self.members(self.pods[-1]).items()}, expected)

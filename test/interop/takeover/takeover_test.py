@@ -18,7 +18,7 @@ import browser
 import harness
 from certificates import Authority
 from import_test import NODE_SETTINGS, tree_of, write_everything
-from servers import LOOPBACK, free_port
+from servers import LOOPBACK, all_vote, free_port
 from trio import await_that
 
 
@@ -344,6 +344,7 @@ class StandaloneTest(TakeoverCase):
         for server in existing:
             server.launch()
         await_that(lambda: all(map(serves, existing)), "the ensemble serves")
+        await_that(lambda: all_vote(each.log() for each in existing), "all votes count")
         self.session(existing[0]).must("create", path="/kept", data=b"")
         existing[2].kill()
         copy = give_id(self.new_server({**lines, "takeover.files": self.old.configuration}), 3)
