@@ -49,10 +49,13 @@ void core::admit_storages() {
     membership next = members().stable;
     bool is_changed = false;
     for (member& each : next.members) {
-        const auto follower = leading_.followers.find(each.id);
-        if (each.is_voter && follower != leading_.followers.end() &&
-            follower->second.state.storage != each.storage && is_caught_up(each.id)) {
-            each.storage = follower->second.state.storage;
+        // The others may have elected this server before its own disk was admitted.
+        const storage_id present = each.id == settings_.self ? settings_.storage
+                                   : is_caught_up(each.id)
+                                       ? leading_.followers.at(each.id).state.storage
+                                       : each.storage;
+        if (each.is_voter && present != each.storage) {
+            each.storage = present;
             is_changed = true;
             ++counters_.storages_admitted;
             log(log_level::debug, "new disk admitted server={}", each.id.value);

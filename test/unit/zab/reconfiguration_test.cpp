@@ -372,6 +372,31 @@ TEST_CASE("5.4: a replaced disk is admitted by a change of the members", "[zab][
     CHECK(servers.applied(3) == list{"first", "second", "third"});
 }
 
+TEST_CASE("5.4: a leader admits its own replaced disk", "[zab][reconfiguration]") {
+    ensemble servers{voters(3)};
+    servers.begin();
+    servers.wipe(3);
+    servers.favour(3);
+    servers.start(3);
+    for (int round = 0; servers[3].last() != servers[1].last(); ++round) {
+        REQUIRE(round < 1000);
+        if (!servers.step()) {
+            servers.advance(3, milliseconds{10});
+        }
+    }
+    servers.crash(1); // before it learns that the third has caught up
+    servers.run_for(milliseconds{2000});
+    servers.start(1);
+    REQUIRE(servers.elect() == "");
+    servers.run_for(milliseconds{500});
+    REQUIRE(servers[3].current_role() == role::leading);
+
+    servers.crash(2);
+    servers.write("first");
+
+    CHECK(servers.applied(1) == list{"first"});
+}
+
 TEST_CASE("5.4: admitting a storage is no other configuration", "[zab][reconfiguration]") {
     ensemble servers{voters(3)};
     servers.begin();
