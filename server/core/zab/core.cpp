@@ -134,7 +134,15 @@ void core::serve_if_ready() {
         role_ = role::leading;
         confirm_barriers();
     } else if (role_ == role::following_syncing && is_copy && is_recent) {
-        role_ = role::following;
+        // It has missed more meanwhile. Waiting for that helps only while it gains on the leader.
+        const std::chrono::nanoseconds lag = now_ - following_.missed_at;
+        const bool gains = lag < std::exchange(following_.last_lag, lag);
+        if (gains && lag > settings_.times.lease && applied_ < following_.leader_commit) {
+            following_.missed_until = following_.leader_commit;
+            following_.missed_at = now_;
+        } else {
+            role_ = role::following;
+        }
     }
 }
 

@@ -287,9 +287,11 @@ public:
 
     [[nodiscard]] role current_role() const { return role_; }
 
-    /// It has found a leader, and still lacks entries that are committed there.
+    /// It has found a leader, and does not serve yet or still lacks entries that are committed
+    /// there.
     [[nodiscard]] bool is_catching_up() const {
-        return is_following(role_) && !following_.has_caught_up;
+        return role_ == role::following_syncing ||
+               (role_ == role::following && !following_.has_caught_up);
     }
 
     /// The epoch that this server leads or follows; none without a leader.

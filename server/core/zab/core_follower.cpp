@@ -111,7 +111,11 @@ void core::on(server_id from, const append_message& what) {
     }
     if (following_.matched) {
         raise_commit(std::min(what.committed, following_.matched->at));
-        following_.missed_until = following_.missed_until.value_or(what.committed);
+        following_.leader_commit = what.committed;
+        if (!following_.missed_until) {
+            following_.missed_until = what.committed;
+            following_.missed_at = now_;
+        }
         following_.has_caught_up |= following_.matched->at >= what.committed;
         serve_if_ready();
     }
@@ -266,8 +270,7 @@ void core::advance_following() {
     if (now_ - following_.leader_contact < settings_.times.lease) {
         return;
     }
-    const bool is_behind = is_catching_up() || role_ == role::following_syncing;
-    if (is_behind && applied_ < delivered_ && !following_.leader_is_lost) {
+    if (is_catching_up() && applied_ < delivered_ && !following_.leader_is_lost) {
         // Old entries can take that long to apply, with the leader's messages unread meanwhile.
         // Each new attachment would also bring another window of entries.
         following_.leader_contact = now_;

@@ -56,8 +56,11 @@ struct incoming_snapshot {
 /// Invariant: up to `matched`, the log is a copy of the leader's. Nothing else is acknowledged.
 struct following_state {
     std::optional<position> matched;  ///< none until an entry of the leader has proven it
-    std::optional<zxid> missed_until; ///< the commit in the first message of the leader
-    bool has_caught_up = false;       ///< at some time, `matched` covered all that was committed
+    std::optional<zxid> missed_until; ///< it serves when it has applied this commit
+    time_point missed_at{};           ///< when the leader reported that commit
+    std::chrono::nanoseconds last_lag = time_point::max(); ///< to reach the previous such commit
+    zxid leader_commit;         ///< the newest that the leader has reported
+    bool has_caught_up = false; ///< at some time, `matched` covered all that was committed
     round heard_beat;
     round answered_beat;
     zxid acknowledged;

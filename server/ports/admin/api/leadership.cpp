@@ -42,7 +42,7 @@ bytes_view name_of(zab::denial answer) {
 }
 
 constexpr bytes_view without_vote =
-    " cannot vote until it has followed a leader, because its disk is new or it has missed the "
+    " cannot vote until it has caught up, because its disk is new or it has missed the "
     "first election. Start the other voters. If the servers elect no leader although all of them "
     "run, put the old disk back, or see \"A lost majority\" in docs/repair.md";
 
