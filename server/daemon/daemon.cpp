@@ -28,6 +28,7 @@
 #include "server/daemon/tls_settings.hpp"
 #include "server/daemon/wall_clock.hpp"
 #include "server/daemon/word_queue.hpp"
+#include "server/disk/store/memory_limit.hpp"
 #include "server/ports/admin/api/leadership_log.hpp"
 #include "server/ports/admin/commands/four_letter_words.hpp"
 #include "server/ports/admin/endpoint.hpp"
@@ -60,6 +61,7 @@ core::settings make_settings(
 ) {
     core::settings made = make_replica_settings(configured, wall_clock_ms());
     made.forces_members = made.forces_members && is_first_start; // others may have joined since
+    made.flow.dirty_backlog_max = backlog_max_within(store::memory_limit());
     const txnlog::unique_id& storage = disk.identity().storage;
     bytes_view octets{reinterpret_cast<const char*>(storage.data()), storage.size()};
     jute::reader{octets}(made.storage);

@@ -45,6 +45,8 @@ inline drawn_limits draw_small_limits(function_ref<std::uint64_t(std::uint64_t)>
         drawn.turns.connection_steps = 1 + below(8);
         drawn.turns.log_steps = 1 + below(12);
     }
+    draw(drawn.flow.swept_page_size_max, 0, 20'000);
+    draw(drawn.flow.scattered_count_max, 5, 200);
     drawn.log_reserve = drawn_limits{}.log_room - drawn.log_room;
     return drawn;
 }

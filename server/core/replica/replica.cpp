@@ -74,8 +74,9 @@ result<void, std::string> replica::recover(const zab::log_record& record) {
 /// Otherwise a server that has run out of memory would need as much again at each start.
 void replica::save_long_replay(function_ref<bool(const rows::change_set&)> commit) {
     CONCLAVE_ASSERT(recovery_.has_value());
-    if (rows_.active_size() <= settings_.flow.dirty_backlog_max / 4 ||
-        !checkpoints_.begin(last_applied(), rows_.active_size(), now_.monotonic)) {
+    const bool is_long = rows_.active_size() > settings_.flow.dirty_backlog_max / 4 ||
+                         rows_.active_scattered_count() / 2 > settings_.flow.scattered_count_max;
+    if (!is_long || !checkpoints_.begin(last_applied(), rows_.active_size(), now_.monotonic)) {
         return;
     }
     const bool succeeded = commit(*freeze_state());
@@ -273,7 +274,8 @@ void replica::end_batch(outputs& into, instant now) {
         each->end_batch();
     }
     digests_.end_batch();
-    if (!checkpoints_.is_running() && disk_.needs_checkpoint(limits_.unsaved_rows())) {
+    if (!checkpoints_.is_running() &&
+        (disk_.needs_checkpoint(limits_.unsaved_rows()) || limits_.has_many_scattered_rows())) {
         checkpoints_.request();
     }
     start_checkpoint_if_due();
@@ -282,8 +284,12 @@ void replica::end_batch(outputs& into, instant now) {
     input_stall_.note(stall, reached, now.monotonic);
     turns_.end_batch(limits_.pressure());
     turns_.applying_steps() += core_->is_catching_up() ? 0 : catching_up_steps(committed_size_);
+    std::size_t unapplied_size = committed_size_;
+    for (const service* each : services_) {
+        unapplied_size += each->unfinished_size();
+    }
     core_->set_congested(
-        limits_.is_congested(committed_size_, core_->is_catching_up(), checkpoints_.is_running())
+        limits_.is_congested(unapplied_size, core_->is_catching_up(), checkpoints_.is_running())
     );
     prefers_own_writes_ = !prefers_own_writes_;
     zab::core_outputs wanted;

@@ -111,6 +111,9 @@ public:
 
     [[nodiscard]] virtual std::optional<zxid> oldest_unfinished() const { return std::nullopt; }
 
+    /// Bytes of those entries.
+    [[nodiscard]] virtual std::size_t unfinished_size() const { return 0; }
+
     /// True while it takes no further requests from any client.
     [[nodiscard]] virtual bool is_full() const { return false; }
 

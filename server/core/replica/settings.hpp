@@ -24,6 +24,10 @@ struct flow_limits {
     std::size_t dirty_backlog_max = std::size_t{256} << 20U;   ///< octets not yet in a checkpoint
     /// Octets of requests from which on a message to the leader is full.
     std::size_t forward_size_max = std::size_t{1} << 20U;
+    /// Bytes of the pages that a compaction changes for one checkpoint.
+    std::size_t swept_page_size_max = std::size_t{48} << 20U;
+    /// Rows that start a checkpoint: see `rows::change_set::scattered_count`.
+    std::size_t scattered_count_max = 16'384;
 
     /// Unsaved bytes from which on long deletions and compactions wait for a checkpoint. They never
     /// reach the limit at which the server stops reading from its clients.

@@ -55,6 +55,11 @@ bool write_limits::has_full_backlog() const {
     return !disk_.cannot_save() && share(backlog_size(), flow_.dirty_backlog_max) > pressure_max;
 }
 
+bool write_limits::has_many_scattered_rows() const {
+    return rows_.active_scattered_count() > flow_.scattered_count_max &&
+           !disk_.has_checkpoint_failed();
+}
+
 /// A follower has the limits of its leader, so that it holds up no writes that the leader allows.
 /// One that catches up gets entries as fast as it takes them, and would always reach those limits.
 bool write_limits::is_congested(std::size_t unapplied_size, bool is_catching_up, bool is_saving)
@@ -62,8 +67,10 @@ bool write_limits::is_congested(std::size_t unapplied_size, bool is_catching_up,
     if (has_full_backlog() || unapplied_size > flow_.uncommitted_size_max) {
         return true;
     }
-    return is_catching_up && (unapplied_size > flow_.uncommitted_size_max / 16 ||
-                              (is_saving && rows_.active_size() > flow_.dirty_backlog_max / 16));
+    const bool has_enough =
+        rows_.active_size() > flow_.dirty_backlog_max / 16 || has_many_scattered_rows();
+    return is_catching_up &&
+           (unapplied_size > flow_.uncommitted_size_max / 16 || (is_saving && has_enough));
 }
 
 bool write_limits::is_overloaded() const {

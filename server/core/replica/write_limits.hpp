@@ -42,6 +42,9 @@ public:
     /// The unsaved changes alone exhaust this server, so the writes of other servers wait too.
     [[nodiscard]] bool has_full_backlog() const;
 
+    /// True if the next checkpoint should begin now, because it may rewrite many pages.
+    [[nodiscard]] bool has_many_scattered_rows() const;
+
     /// True while a follower has no room for more entries.
     [[nodiscard]] bool
     is_congested(std::size_t unapplied_size, bool is_catching_up, bool is_saving) const;

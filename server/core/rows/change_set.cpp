@@ -49,6 +49,10 @@ std::vector<ranked_row> sorted_rows(const row_table& of) {
     return ranked;
 }
 
+std::size_t scattered_weight(table in) {
+    return in == table::kv_event ? 0 : 1;
+}
+
 } // namespace
 
 template <std::size_t... Index>
@@ -114,6 +118,7 @@ char* change_set::assign(table in, bytes_view key, std::size_t value_size, below
     const bool is_first_change = changed.rows.row_count() != row_count_before;
     if (is_first_change) {
         target.set_new(state == below::absent);
+        scattered_count_ += state == below::present ? 0 : scattered_weight(in);
     }
     if (!target.value() && (!is_first_change || state != below::present)) {
         changed.added.insert(target.key());
@@ -124,12 +129,18 @@ char* change_set::assign(table in, bytes_view key, std::size_t value_size, below
 void change_set::erase(table in, bytes_view key) {
     changed_table& changed = changes_of(in);
     const recount counting{*this, changed};
+    const std::size_t row_count_before = changed.rows.row_count();
     changed_row& target = changed.rows.find_or_add(key, 0);
     if (!target.value()) {
+        scattered_count_ += changed.rows.row_count() == row_count_before ? 0 : scattered_weight(in);
         return;
+    }
+    if (!target.is_new() && !changed.added.contains(key)) { // it was an update
+        scattered_count_ += scattered_weight(in);
     }
     changed.added.erase(target.key());
     if (target.is_new()) {
+        scattered_count_ -= scattered_weight(in);
         changed.rows.remove(target);
     } else {
         changed.rows.reset_value(target);
@@ -137,6 +148,7 @@ void change_set::erase(table in, bytes_view key) {
 }
 
 void change_set::put_under(const change_set& older) {
+    scattered_count_ += older.scattered_count_;
     for (std::size_t index = 0; index < table_count; ++index) {
         changed_table& changed = tables_[index];
         const recount counting{*this, changed};

@@ -45,6 +45,10 @@ public:
 
     [[nodiscard]] std::size_t row_count() const { return row_count_; }
 
+    /// Counts the created and erased rows outside the history of keys, which grows at its end. No
+    /// run can hold them, so each may take a page of heap while the checkpoint is written.
+    [[nodiscard]] std::size_t scattered_count() const { return scattered_count_; }
+
     /// Memory that the rows take, as an estimate that is good to a few percent; octets.
     [[nodiscard]] std::size_t size() const { return size_; }
 
@@ -88,6 +92,7 @@ private:
 
     changed_tables tables_;
     std::size_t row_count_ = 0;
+    std::size_t scattered_count_ = 0;
     std::size_t size_ = 0;
     bool wants_shrinking_ = false;
 };

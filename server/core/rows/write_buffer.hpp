@@ -107,6 +107,8 @@ public:
 
     [[nodiscard]] std::size_t active_row_count() const { return active_->row_count(); }
 
+    [[nodiscard]] std::size_t active_scattered_count() const { return active_->scattered_count(); }
+
 private:
     table_reader& base_;
     std::uint64_t hash_seed_;

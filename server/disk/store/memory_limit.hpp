@@ -1,4 +1,4 @@
-/// How much memory this process can use, page cache included. Private to server/disk/store.
+/// How much memory this process can use, page cache included.
 #pragma once
 
 #include <cstdint>

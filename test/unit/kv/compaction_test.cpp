@@ -1,6 +1,9 @@
+#include "server/core/etcd/kv/state/compaction.hpp"
 #include "test/unit/kv/key_store.hpp"
 
 #include <catch2/catch.hpp>
+
+#include <random>
 
 namespace conclave::kv {
 
@@ -109,7 +112,7 @@ TEST_CASE("kv compaction: what is kept can be read until it is released", "[kv][
 }
 
 TEST_CASE("kv compaction: a restart in the middle loses nothing", "[kv][compaction]") {
-    for (std::size_t count = 1; count < 12; ++count) {
+    for (std::size_t count = 1; count < 16; ++count) {
         INFO("steps " << count);
         key_store store;
         for (int round = 0; round < 3; ++round) {
@@ -130,6 +133,71 @@ TEST_CASE("kv compaction: a restart in the middle loses nothing", "[kv][compacti
         CHECK(store.changes() == texts{"6.0 put b", "8.0 put a", "9.0 put b", "10.0 delete a"});
         store->check_rows([] {});
     }
+}
+
+TEST_CASE("kv compaction: rounds and restarts do not change what stays", "[kv][compaction]") {
+    std::mt19937 random{GENERATE(range(0U, 20U))};
+    key_store store;
+    for (int count = 0; count < 200; ++count) {
+        const bytes key = std::to_string(random() % 20);
+        const error failed = random() % 3 == 0 ? store.remove(key).failed : store.put(key).failed;
+        REQUIRE(failed == error::none);
+    }
+    const std::int64_t compacted = store->revision() - 10;
+    store.compact(compacted);
+    store.checkpoint();
+    store.sweep();
+
+    rows::write_buffer unsaved{store.tables()};
+    usage used{unsaved};
+    for (compaction::position saved; saved.completed < compacted;) {
+        compaction restarted{unsaved, saved, used, 1 + random() % 10};
+        for (auto turns = random() % 8; turns != 0; --turns) {
+            std::size_t steps = 3;
+            restarted.work(compacted, steps);
+        }
+        saved = restarted.reached();
+    }
+
+    const auto rows_of = [](const rows::write_buffer& all) {
+        texts found;
+        for (const rows::table each : {rows::table::kv_event, rows::table::kv_key}) {
+            all.scan(each, {}, [&](bytes_view key, bytes_view /*value*/) {
+                found.emplace_back(key);
+                return true;
+            });
+        }
+        return found;
+    };
+    CHECK(rows_of(unsaved) == rows_of(store.rows()));
+}
+
+TEST_CASE("kv compaction: an imported history may have gaps after a deletion", "[kv][compaction]") {
+    key_store store;
+    key_value later;
+    later.key = "a";
+    later.create_revision = 4;
+    later.version = 2;
+    const event_type type = GENERATE(event_type::put, event_type::deletion);
+    REQUIRE(store->adopt({{3, 0}, event_type::deletion, later, {}}, true) == error::none);
+    REQUIRE(store->adopt({{5, 0}, type, later, {}}, true) == error::none);
+    store.compact(5);
+    store.sweep();
+    CHECK(store.changes() == texts{type == event_type::put ? "5.0 put a" : "5.0 delete a"});
+}
+
+TEST_CASE("kv compaction: scattered overwrites share their pages", "[kv][compaction]") {
+    key_store store;
+    for (const int stride : {1, 37}) {
+        for (int number = 0; number < 100; ++number) {
+            store.put(std::to_string(number * stride % 100));
+        }
+    }
+    store.compact(store->revision());
+    store.sweep();
+    CHECK(store->swept_page_size() == 25'600);
+    store.checkpoint();
+    CHECK(store->swept_page_size() == 0);
 }
 
 } // namespace conclave::kv

@@ -89,6 +89,37 @@ TEST_CASE("congestion: a follower that catches up has a sixteenth of the limits"
     CHECK(limits.is_congested(0, is_catching_up, is_saving) == (is_catching_up && is_saving));
 }
 
+TEST_CASE("congestion: many new keys start a checkpoint, and updates do not", "[replica]") {
+    core::settings configured;
+    configured.flow.scattered_count_max = 100;
+    test::etcd_ensemble all{3, configured};
+    REQUIRE(put_keys(all, 1, 1) == 1); // the first key has a checkpoint of its own
+    const auto checkpoints_for_puts = [&] {
+        const std::int64_t before = all.member().server().statistics().checkpoints;
+        REQUIRE(put_keys(all, 250, 1) == 250);
+        return all.member().server().statistics().checkpoints - before;
+    };
+    CHECK(checkpoints_for_puts() == 2);
+    CHECK(checkpoints_for_puts() == 0);
+}
+
+TEST_CASE("congestion: writes behind an unfinished deletion count as unapplied", "[replica]") {
+    core::settings configured = small_backlog();
+    configured.flow.uncommitted_size_max = 50'000;
+    configured.keys.steps_at_once = 5;
+    test::etcd_ensemble all{2, configured};
+    REQUIRE(put_keys(all, 1500, 1) == 1500);
+    test::replica_driver& slow = all[all.follower()];
+    slow.hold_checkpoints = true;
+    all.must(kv::method::delete_range, kv::delete_range_request{"key-", "key."});
+
+    CHECK(put_keys(all, 20) == 5);
+
+    slow.hold_checkpoints = false;
+    all.run_for(200ms);
+    CHECK(key_count_at(slow) == 6);
+}
+
 TEST_CASE("congestion: it does not delay a new leader", "[replica]") {
     test::etcd_ensemble all{3, small_backlog()};
     const std::uint32_t leader = all.leader();
@@ -126,6 +157,29 @@ TEST_CASE("congestion: a follower serves only when it has what it had missed", "
     for (int round = 0; !all[away].server().is_serving(); ++round) {
         REQUIRE(round < 100);
         if (!all.deliver_once()) {
+            all.advance(10ms);
+        }
+    }
+    CHECK(key_count_at(all[away]) == 1500);
+}
+
+TEST_CASE("congestion: a long catch-up also covers the writes during it", "[replica]") {
+    test::etcd_ensemble all{3, small_backlog()};
+    const std::uint32_t away = all.follower();
+    all.crash(away);
+    REQUIRE(put_keys(all, 100) == 100);
+    all.start(away);
+    all[away].hold_log = true;
+    all.run_for(1500ms);
+    REQUIRE(put_keys(all, 1500, 1) == 1500);
+    all.run_for(200ms);
+    REQUIRE_FALSE(all[away].server().is_serving());
+
+    all[away].hold_log = false;
+    for (int round = 0; !all[away].server().is_serving(); ++round) {
+        REQUIRE(round < 100);
+        all[away].persist();
+        if (!all[away].server().is_serving() && !all.deliver_once()) {
             all.advance(10ms);
         }
     }

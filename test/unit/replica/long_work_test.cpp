@@ -15,7 +15,8 @@ struct filled_server {
     static constexpr std::size_t backlog_max = 20'000;
     static constexpr std::int64_t lease = 7;
 
-    filled_server() {
+    explicit filled_server(const core::settings& configured = small_limits())
+        : server(disk, configured) {
         kv::lease_grant_request grant;
         grant.ttl = 1000;
         grant.id = lease;
@@ -62,7 +63,7 @@ struct filled_server {
     }
 
     test::replica_disk disk;
-    test::replica_driver server{disk, small_limits()};
+    test::replica_driver server;
 };
 
 kv::method any_long_work() {
@@ -123,6 +124,25 @@ TEST_CASE("long work: it waits for a slow checkpoint and clients do not", "[repl
     CHECK(filled.unsaved_size() < filled_server::backlog_max);
     CHECK(filled.server.server().etcd().wants_calls());
     CHECK(filled.server.server().zookeeper().wants_input(filled.server.open()));
+
+    filled.server.hold_checkpoints = false;
+    filled.server.settle();
+    CHECK(filled.server.log_of(call).end == kv::error::none);
+}
+
+TEST_CASE(
+    "long work: a compaction changes few pages for each checkpoint", "[replica][checkpoint]"
+) {
+    core::settings configured;
+    configured.flow.swept_page_size_max = 25'000; // a tenth of this history
+    filled_server filled{configured};
+    const kv::state& keys = filled.server.server().etcd().keys();
+    filled.server.hold_checkpoints = true;
+
+    const kv::call_id call = filled.begin_long_work(kv::method::compact);
+    filled.server.settle();
+    CHECK(keys.has_to_sweep());
+    CHECK(keys.swept_page_size() < 60'000);
 
     filled.server.hold_checkpoints = false;
     filled.server.settle();

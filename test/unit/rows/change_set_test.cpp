@@ -45,6 +45,26 @@ TEST_CASE("change set: keys are ordered by all of their bytes", "[rows][change_s
     CHECK(visited == expected);
 }
 
+TEST_CASE("change set: created and erased rows count as scattered, once", "[rows][change_set]") {
+    test::memory_tables base;
+    write_buffer rows{base};
+    rows.update(table::node, "old", "");
+    rows.insert(table::kv_event, "appended", "");
+    rows.insert(table::node, "brief", "");
+    rows.erase(table::node, "brief");
+    CHECK(rows.active_scattered_count() == 0);
+
+    rows.insert(table::node, "new", "");
+    rows.update(table::node, "new", "again");
+    for (const bytes_view key : {"old", "other", "other"}) {
+        rows.erase(table::node, key);
+    }
+    CHECK(rows.freeze()->scattered_count() == 3);
+    CHECK(rows.active_scattered_count() == 0);
+    rows.restore_frozen();
+    CHECK(rows.active_scattered_count() == 3);
+}
+
 TEST_CASE("change set: tables do not mix", "[rows][change_set]") {
     test::memory_tables base;
     write_buffer rows{base};

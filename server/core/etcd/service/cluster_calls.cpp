@@ -159,8 +159,8 @@ void key_calls::answer_status(kv::call_id for_whom) {
     told.raft_applied_index = told.raft_index;
     told.raft_term = place.current.value;
     const zab::member* const own = host_.history().members().stable.find(server_.self);
-    // Unlike the list, this includes a member that awaits its vote: probes decide by it whether
-    // another member may stop.
+    // Unlike the list, this includes a member that awaits its vote: /readyz/non_learner must
+    // not pass before an added member votes.
     told.is_learner = own == nullptr || !own->is_voter;
     std::deque<bytes> texts; // the message holds views of them
     for (const kv::alarm_member& each : alarms()) {

@@ -385,7 +385,7 @@ void service::on_members_changed(replica::own_write& own) {
 }
 
 /// Takes more steps if orders arrive faster than they are finished. Only a follower can have more
-/// than half of the limit without clients of its own, and nothing else bounds its backlog.
+/// than half of the limit without clients of its own.
 void service::continue_orders() {
     constexpr std::size_t size_per_step = 1024;
     const std::size_t size = keys_.unfinished_size();
@@ -417,6 +417,10 @@ void service::continue_orders() {
 
 std::optional<zxid> service::oldest_unfinished() const {
     return unfinished_orders_.empty() ? std::nullopt : std::optional{unfinished_orders_.front().at};
+}
+
+std::size_t service::unfinished_size() const {
+    return keys_.unfinished_size();
 }
 
 zxid service::orders_finished_up_to() const {

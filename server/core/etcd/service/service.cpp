@@ -113,14 +113,22 @@ std::uint16_t service::peer_version_needed() const {
 
 // ---- work in parts ----
 
-bool service::is_sweep_due() const {
-    return sweep_due_ <= now_.monotonic && keys_.has_to_sweep();
+/// A checkpoint keeps each changed page on the heap, so sweeping then waits for the next one.
+bool service::has_swept_enough() const {
+    return keys_.swept_page_size() > host_.configured().flow.swept_page_size_max;
 }
 
-/// A server with many writes takes no pause, or its history would grow faster than it is removed.
+bool service::is_sweep_due() const {
+    return sweep_due_ <= now_.monotonic && keys_.has_to_sweep() && !has_swept_enough();
+}
+
+/// A server with many writes pauses only for checkpoints, or its history would grow faster than it
+/// is removed.
 void service::sweep() {
     constexpr std::chrono::milliseconds idle_after{100};
-    std::size_t steps = settings_.steps_at_once;
+    const std::size_t share =
+        std::clamp(sweep_debt_, settings_.steps_at_once, 4 * settings_.steps_at_once);
+    std::size_t steps = share;
     const std::int64_t size_before = keys_.stored_size();
     const bool has_more = keys_.sweep(steps);
     swept_size_ += std::max<std::int64_t>(size_before - keys_.stored_size(), 0);
@@ -129,11 +137,11 @@ void service::sweep() {
     }
     // The file grows until a checkpoint has freed the pages of these rows.
     constexpr std::int64_t unsaved_size_max = std::int64_t{8} << 20U;
-    if (!has_more && swept_size_ >= unsaved_size_max) {
+    if (has_swept_enough() || (!has_more && swept_size_ >= unsaved_size_max)) {
         swept_size_ = 0;
         host_.request_checkpoint();
     }
-    rows::spend(sweep_debt_, settings_.steps_at_once);
+    rows::spend(sweep_debt_, share);
     if (sweep_debt_ == 0 && now_.monotonic < last_call_ + idle_after) {
         sweep_due_ = now_.monotonic + settings_.sweep_pause;
     }

@@ -139,6 +139,7 @@ private:
     // service.cpp
     [[nodiscard]] rows::digest digest() const override;
     void save() override;
+    [[nodiscard]] bool has_swept_enough() const;
     [[nodiscard]] bool is_sweep_due() const;
     void sweep();
     void on_checkpoint(bool succeeded) override;
@@ -189,6 +190,7 @@ private:
     }
 
     [[nodiscard]] std::optional<zxid> oldest_unfinished() const override;
+    [[nodiscard]] std::size_t unfinished_size() const override;
     [[nodiscard]] zxid orders_finished_up_to() const;
     void note_lease_expiry(bytes_view revocation);
 

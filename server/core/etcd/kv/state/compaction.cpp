@@ -6,6 +6,23 @@
 
 namespace conclave::kv {
 
+namespace {
+
+constexpr std::size_t rewritten_page_size = 4096;
+
+/// Estimates the part of a page between two changes, as if those between them had that size too.
+std::size_t page_share(const change_place& from, const change_place& to, std::size_t row_size) {
+    constexpr std::size_t share_min = rewritten_page_size / 16;
+    if (to < from) {
+        return rewritten_page_size;
+    }
+    const auto revisions = static_cast<std::size_t>(to.revision - from.revision);
+    const std::size_t distance = revisions == 0 ? to.sub - from.sub : revisions + to.sub;
+    return std::clamp(distance * row_size, share_min, rewritten_page_size);
+}
+
+} // namespace
+
 std::shared_ptr<const std::int64_t> compaction::keep(std::int64_t revision) {
     std::erase_if(kept_, [](const auto& each) { return each.expired(); });
     auto kept = std::make_shared<const std::int64_t>(revision);
@@ -32,54 +49,66 @@ void compaction::work(std::int64_t compacted, std::size_t& steps) {
         if (position_.completed == position_.target) {
             position_.target = limit(compacted);
             position_.next = {position_.completed, 0};
+            collected_to_ = position_;
         }
-        const std::size_t count_max = std::min(steps, batch_size);
-        const std::vector<old_change> changes = next_changes(count_max);
-        for (const old_change& each : changes) {
-            erase_after(each);
-        }
-        if (changes.size() < count_max) {
-            position_.completed = position_.target;
+        if (is_erasing_) {
+            erase(needless_.top());
+            needless_.pop();
             --steps;
         } else {
-            position_.next = {changes.back().at.revision, changes.back().at.sub + 1};
-            steps -= changes.size();
+            collect(steps);
+        }
+        if (needless_.empty()) {
+            position_ = collected_to_;
+            is_erasing_ = false;
         }
     }
 }
 
-std::vector<compaction::old_change> compaction::next_changes(std::size_t count_max) const {
-    std::vector<old_change> changes;
-    events_.for_each_head(position_.next, [&](const change_place& at, const event_record& what) {
+void compaction::collect(std::size_t& steps) {
+    constexpr std::size_t changes_per_step = 2;
+    const std::size_t count_max = changes_per_step * std::min(steps, batch_size);
+    std::size_t count = 0;
+    const change_place from = collected_to_.next;
+    events_.for_each_head(from, [&](const change_place& at, const event_record& what) {
         if (at.revision > position_.target) {
             return false;
         }
         const bool is_deletion = what.type == event_type::deletion;
-        const bool is_old_deletion = is_deletion && at.revision < position_.target;
         // Before the first version of a key there is a deletion, which removes itself.
-        const bool follows_put = is_deletion || what.version > 1;
-        changes.push_back(
-            {at,
-             follows_put ? what.previous : change_place{},
-             is_old_deletion ? bytes{what.key} : bytes{}}
-        );
-        return changes.size() < count_max;
+        const bool follows_put = what.previous.exists() && (is_deletion || what.version > 1);
+        // The last pass has been at the revision that it completed. It left only deletions to do.
+        if (follows_put && at.revision > position_.completed) {
+            needless_.push({what.previous, false});
+        }
+        if (is_deletion && at.revision < position_.target) {
+            needless_.push({at, true});
+        }
+        collected_to_.next = {at.revision, at.sub + 1};
+        return ++count < count_max;
     });
-    return changes;
+    spend(steps, std::max<std::size_t>(count / changes_per_step, 1));
+    const bool is_at_target = count < count_max;
+    if (is_at_target) {
+        collected_to_.completed = position_.target;
+    }
+    is_erasing_ = is_at_target || needless_.size() >= collected_max_;
 }
 
-void compaction::erase_after(const old_change& change) {
-    // The last pass has been at the revision that it completed. It left only deletions to do.
-    if (change.needless.exists() && change.at.revision > position_.completed) {
-        usage_.remove(events_.erase(change.needless));
-    }
-    if (!change.deleted_key.empty()) {
-        usage_.remove(events_.erase(change.at));
-        const std::optional<key_row> row = keys_.find(change.deleted_key);
+void compaction::erase(const needless_change& change) {
+    // In an imported history, a later change may have named this deletion as needless too.
+    if (change.is_deletion && events_.contains(change.at)) {
+        const bytes key{events_.read_head(change.at).key};
+        const std::optional<key_row> row = keys_.find(key);
         if (row && row->record().changes.newest == change.at) {
-            keys_.erase(change.deleted_key);
+            keys_.erase(key);
+            unsaved_page_size_ += rewritten_page_size;
         }
     }
+    const std::size_t size = events_.erase(change.at);
+    usage_.remove(size);
+    unsaved_page_size_ += page_share(last_erased_, change.at, size);
+    last_erased_ = change.at;
 }
 
 } // namespace conclave::kv

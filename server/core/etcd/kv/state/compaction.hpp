@@ -8,7 +8,10 @@
 #include <conclave/types.hpp>
 
 #include <cstdint>
+#include <deque>
+#include <functional>
 #include <memory>
+#include <queue>
 #include <vector>
 
 namespace conclave::kv {
@@ -19,6 +22,10 @@ namespace conclave::kv {
 /// A compaction at revision r keeps the newest change of each key at or before r, unless that is a
 /// deletion before r. A deletion at r stays until the next compaction, because a watch may begin
 /// there. So each change at or before r makes the one before it of the same key needless.
+///
+/// Those rows are scattered over the history. It collects many of their places and erases them in
+/// ascending order, so that they share the pages that a checkpoint rewrites. The position advances
+/// only after that; a restart collects the rest again.
 class compaction {
 public:
     struct position {
@@ -31,8 +38,19 @@ public:
         }
     };
 
-    compaction(rows::write_buffer& rows, const position& from, usage& used)
-        : keys_(rows), events_(rows), usage_(used), position_(from) {}
+    /// A collected place takes 24 bytes.
+    compaction(
+        rows::write_buffer& rows,
+        const position& from,
+        usage& used,
+        std::size_t collected_max = 1'000'000
+    )
+        : keys_(rows)
+        , events_(rows)
+        , usage_(used)
+        , collected_max_(collected_max)
+        , position_(from)
+        , collected_to_(from) {}
 
     [[nodiscard]] const position& reached() const { return position_; }
 
@@ -42,27 +60,39 @@ public:
 
     [[nodiscard]] bool has_work(std::int64_t compacted) const;
 
-    /// Erases rows up to the compacted revision. One step is one change.
+    /// Erases rows up to the compacted revision. One step reads two changes or erases one.
     /// Precondition: the usage is counted.
     void work(std::int64_t compacted, std::size_t& steps);
 
+    /// Estimates the bytes of the pages from which rows were erased since `on_save`. A checkpoint
+    /// has all of them on the heap.
+    [[nodiscard]] std::size_t unsaved_page_size() const { return unsaved_page_size_; }
+
+    void on_save() { unsaved_page_size_ = 0; }
+
 private:
-    /// A change that makes rows needless.
-    struct old_change {
+    struct needless_change {
         change_place at;
-        change_place needless; ///< the change before it, if that is a put
-        bytes deleted_key;     ///< empty: it is a put, or the deletion must stay
+        bool is_deletion = false;
+
+        friend auto operator<=>(const needless_change&, const needless_change&) = default;
     };
 
     /// The newest revision of which the history may be given up.
     [[nodiscard]] std::int64_t limit(std::int64_t compacted) const;
-    [[nodiscard]] std::vector<old_change> next_changes(std::size_t count_max) const;
-    void erase_after(const old_change& change);
+    void collect(std::size_t& steps);
+    void erase(const needless_change& change);
 
     key_table keys_;
     event_table events_;
     usage& usage_;
+    std::size_t collected_max_;
     position position_;
+    position collected_to_; ///< becomes `position_` when `needless_` is erased
+    std::priority_queue<needless_change, std::deque<needless_change>, std::greater<>> needless_;
+    bool is_erasing_ = false;
+    change_place last_erased_;
+    std::size_t unsaved_page_size_ = 0;
     std::vector<std::weak_ptr<const std::int64_t>> kept_;
 };
 

@@ -187,6 +187,10 @@ bool state::has_to_sweep() const {
     return !content_->used().is_counted() || content_->history_removal().has_work(compacted());
 }
 
+std::size_t state::swept_page_size() const {
+    return content_->history_removal().unsaved_page_size();
+}
+
 // ---- offline checks ----
 
 void state::skip_revisions(std::int64_t count) {

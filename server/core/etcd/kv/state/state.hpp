@@ -166,6 +166,9 @@ public:
 
     [[nodiscard]] bool has_to_sweep() const;
 
+    /// Estimates the bytes of the pages that sweeping has changed since the last `save`.
+    [[nodiscard]] std::size_t swept_page_size() const;
+
     // ---- offline work ----
 
     /// Raises the revision by `count` and counts everything before as compacted. Clients that have

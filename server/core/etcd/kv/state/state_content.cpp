@@ -86,6 +86,7 @@ void state::content::save() {
     }
     const saved_state now{finished(), compaction_.reached()};
     rows_.put(table::kv_meta, state_name, rows::encode_checked(now));
+    compaction_.on_save();
     usage_.save(stamp_of_history());
     unfinished_.save();
     if (const auto reached = running_ ? running_->reached() : std::nullopt) {
