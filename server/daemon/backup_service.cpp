@@ -8,6 +8,7 @@
 
 #include <fmt/format.h>
 
+#include <functional>
 #include <utility>
 
 #include "conclave/log_line.hpp"
@@ -155,28 +156,38 @@ opening open_zookeeper(storage& disk) {
     return opened;
 }
 
-/// Core thread. A checkpoint that is being written is waited for.
-std::optional<opening> open_backup(
-    storage& disk,
-    core::server& server,
-    admin::backup_format format,
-    zxid at_least,
-    replica::instant now
-) {
-    if (server.newest_checkpoint().at < at_least) {
-        server.request_checkpoint(now);
-        return std::nullopt;
+/// A full backup that waits for its checkpoint. Its functions run on the core thread.
+class wanted_backup : public std::enable_shared_from_this<wanted_backup> {
+public:
+    wanted_backup(storage& disk, core::server& server, admin::backup_format format, zxid at_least)
+        : disk_(disk), server_(server), format_(format), at_least_(at_least) {}
+
+    std::optional<opening> poll(replica::instant now) {
+        if (server_.newest_checkpoint().at < at_least_) {
+            server_.request_checkpoint(now);
+        } else if (!std::exchange(is_opening_, true)) {
+            disk_.between_checkpoints([self = shared_from_this()] { self->open(); });
+        }
+        return std::exchange(opened_, std::nullopt);
     }
-    if (disk.is_writing_checkpoint()) {
-        return std::nullopt;
+
+private:
+    void open() {
+        opening made = format_ == admin::backup_format::conclave ? open_conclave(disk_)
+                                                                 : open_zookeeper(disk_);
+        if (made) {
+            made->size_bytes = static_cast<std::int64_t>(disk_.checkpoint_size());
+        }
+        opened_ = std::move(made);
     }
-    opening opened =
-        format == admin::backup_format::conclave ? open_conclave(disk) : open_zookeeper(disk);
-    if (opened) {
-        opened->size_bytes = static_cast<std::int64_t>(disk.checkpoint_size());
-    }
-    return opened;
-}
+
+    storage& disk_;
+    core::server& server_;
+    admin::backup_format format_;
+    zxid at_least_;
+    bool is_opening_ = false;
+    std::optional<opening> opened_;
+};
 
 result<std::shared_ptr<admin::backup_source>, bytes>
 open_log(storage& disk, const admin::log_range& which) {
@@ -198,8 +209,11 @@ open_log(storage& disk, const admin::log_range& which) {
 
 admin::backup_port make_backup_port(storage& disk, core::server& server) {
     return {
-        [&disk, &server](admin::backup_format format, zxid at_least, replica::instant now) {
-            return open_backup(disk, server, format, at_least, now);
+        [&disk, &server](admin::backup_format format, zxid at_least) {
+            return std::bind_front(
+                &wanted_backup::poll,
+                std::make_shared<wanted_backup>(disk, server, format, at_least)
+            );
         },
         [&disk](const admin::log_range& which) {
             return open_log(disk, which);

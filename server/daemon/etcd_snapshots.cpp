@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <utility>
 
 #include "conclave/log_line.hpp"
 
@@ -66,13 +67,18 @@ void etcd_snapshots::start_timer() {
     timer_.expires_after(interval);
     timer_.async_wait([this](const boost::system::error_code& cancelled) {
         if (!cancelled && !transfers_.empty()) {
-            on_timer();
+            review_transfers();
+            if (std::ranges::any_of(transfers_, [this](const auto& each) {
+                    return can_open(each.second);
+                })) {
+                review_between_checkpoints();
+            }
             start_timer();
         }
     });
 }
 
-void etcd_snapshots::on_timer() {
+void etcd_snapshots::review_transfers() {
     constexpr std::chrono::seconds stall_max{60};
     for (auto next = transfers_.begin(); next != transfers_.end();) {
         auto& [id, each] = *next;
@@ -88,11 +94,24 @@ void etcd_snapshots::on_timer() {
     }
 }
 
+void etcd_snapshots::review_between_checkpoints() {
+    if (!std::exchange(awaits_checkpoint_end_, true)) {
+        disk_.between_checkpoints([this] {
+            awaits_checkpoint_end_ = false;
+            review_transfers();
+        });
+    }
+}
+
+bool etcd_snapshots::can_open(const transfer& which) const {
+    return !which.source && server_.newest_checkpoint().at >= which.needed;
+}
+
 kv::error etcd_snapshots::try_open(kv::call_id id, transfer& which) {
     if (which.source || disk_.is_writing_checkpoint()) {
         return kv::error::none;
     }
-    if (server_.newest_checkpoint().at < which.needed) {
+    if (!can_open(which)) {
         server_.request_checkpoint(begin_input_());
         return kv::error::none;
     }

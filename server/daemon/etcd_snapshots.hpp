@@ -53,7 +53,9 @@ private:
 
     [[nodiscard]] bool try_make_room(kv::call_id newcomer);
     void start_timer();
-    void on_timer();
+    void review_transfers();
+    void review_between_checkpoints();
+    [[nodiscard]] bool can_open(const transfer& which) const;
 
     /// @return the error that ends the call, if there is one
     [[nodiscard]] kv::error try_open(kv::call_id id, transfer& which);
@@ -67,6 +69,7 @@ private:
     std::function<replica::instant()> begin_input_;
     boost::asio::steady_timer timer_; ///< runs while there are transfers
     std::map<kv::call_id, transfer> transfers_;
+    bool awaits_checkpoint_end_ = false;
     std::vector<kv::call_output> output_;
     std::optional<boost::asio::thread_pool> reader_;
 };

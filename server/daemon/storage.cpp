@@ -372,6 +372,16 @@ void storage::note_checkpoint(
     reports_.checkpoint_done(outcome.has_value());
 }
 
+void storage::between_checkpoints(std::function<void()> open) {
+    is_writing_checkpoint() ? waiting_readers_.push_back(std::move(open)) : open();
+}
+
+void storage::open_waiting_readers() {
+    for (const std::function<void()>& open : std::exchange(waiting_readers_, {})) {
+        open();
+    }
+}
+
 void storage::grow_map() {
     wants_larger_map_ = false;
     if (const result<void, store::store_error> grown = store_->grow_map(); !grown) {

@@ -21,6 +21,7 @@
 #include <mutex>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace conclave {
 
@@ -133,6 +134,13 @@ public:
     /// True while LMDB is being written to.
     [[nodiscard]] bool is_writing_checkpoint() const { return checkpoints_->is_busy(); }
 
+    /// Calls `open` when no checkpoint is being written, perhaps at once. Polling would miss that
+    /// moment: under load, the next checkpoint begins as soon as the replica learns of it.
+    void between_checkpoints(std::function<void()> open);
+
+    /// Makes those calls. Must precede the report to the replica that a checkpoint has ended.
+    void open_waiting_readers();
+
     [[nodiscard]] std::uint64_t log_size() const { return log_ == nullptr ? 0 : log_->size(); }
 
     /// Bytes that wait to be written to the log.
@@ -188,6 +196,7 @@ private:
     zab::operation_id appended_operation_;
     std::optional<std::uint64_t> reported_room_; ///< belongs to the log thread once that runs
     storage_space space_;
+    std::vector<std::function<void()>> waiting_readers_;
     zxid reviewed_;                     ///< by `review_upkeep`
     std::uint64_t unreviewed_size_ = 0; ///< bytes that were logged since
     std::chrono::steady_clock::time_point reviewed_at_ = std::chrono::steady_clock::now();

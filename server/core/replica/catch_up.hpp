@@ -47,6 +47,8 @@ public:
     [[nodiscard]] bool
     open_wanted(std::vector<zab::snapshot_request>& wanted, zxid newest, outputs& into);
 
+    [[nodiscard]] bool has_unopened() const { return snapshots_.has_requests(); }
+
     void end_abandoned(outputs& into);
 
     /// See `snapshot_transfers::log_kept_above`.

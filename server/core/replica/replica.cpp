@@ -278,7 +278,9 @@ void replica::end_batch(outputs& into, instant now) {
         (disk_.needs_checkpoint(limits_.unsaved_rows()) || limits_.has_many_scattered_rows())) {
         checkpoints_.request();
     }
-    start_checkpoint_if_due();
+    if (!catch_up_.has_unopened()) { // a snapshot can be opened only between two checkpoints
+        start_checkpoint_if_due();
+    }
     const std::optional<stall_cause> stall = cause_of_stall();
     const zxid reached = stall == stall_cause::log_write ? core_->durable() : last_applied();
     input_stall_.note(stall, reached, now.monotonic);

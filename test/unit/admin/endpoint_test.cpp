@@ -646,9 +646,11 @@ endpoint_settings with_backups(const snapshot_command_policy& policy) {
     endpoint_settings configured;
     configured.credentials.token = "0123456789abcdef";
     configured.snapshot_commands = policy;
-    configured.backups.open = [](backup_format, zxid at, replica::instant) {
-        return std::optional{
-            result<opened_backup, bytes>{opened_backup{std::make_shared<small_backup>(), at, 4}}};
+    configured.backups.open = [](backup_format, zxid at) {
+        return [at](replica::instant) {
+            return std::optional{result<opened_backup, bytes>{
+                opened_backup{std::make_shared<small_backup>(), at, 4}}};
+        };
     };
     return configured;
 }

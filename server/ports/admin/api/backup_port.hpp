@@ -52,12 +52,12 @@ struct snapshot_command_policy {
     std::chrono::milliseconds interval_min{0}; ///< between two snapshots; 0: no limit
 };
 
+/// Returns nothing while it waits for a checkpoint: call it again soon. Core thread.
+using backup_poll = std::function<std::optional<result<opened_backup, bytes>>(replica::instant)>;
+
 struct backup_port {
-    /// A consistent state that holds everything up to `at_least`, if there is one on disk; else it
-    /// is asked for: ask again soon. Core thread.
-    std::function<
-        std::optional<result<opened_backup, bytes>>(backup_format, zxid at_least, replica::instant)>
-        open;
+    /// Asks for a consistent state that holds everything up to `at_least`. Any thread.
+    std::function<backup_poll(backup_format, zxid at_least)> open;
 
     /// An archive of transactions (docs/formats/backup.md); an error message if the log does not
     /// reach back so far. Waits for the disk; any thread but the core's.

@@ -98,15 +98,18 @@ public:
     /// Waits for a state that holds everything up to `at_least`, then calls `then` with it.
     template <class Then>
     void open(backup_format format, zxid at_least, Then then) {
+        await_opened(desk_.port.open(format, at_least), std::move(then));
+    }
+
+    template <class Then>
+    void await_opened(const backup_poll& poll, Then then) {
         desk_.context.core.command(
-            [open = desk_.port.open, format, at_least](server_view&, replica::instant now) {
-                return open(format, at_least, now);
-            },
-            [self = shared_from_this(), format, at_least, then](auto opened) {
+            [poll](server_view&, replica::instant now) { return poll(now); },
+            [self = shared_from_this(), poll, then](auto opened) {
                 if (!opened && self->waited_ < checkpoint_time_max) {
                     self->waited_ += poll_interval;
                     return self->desk_.context.call_after(poll_interval, [=] {
-                        self->open(format, at_least, then);
+                        self->await_opened(poll, then);
                     });
                 }
                 if (!opened || !*opened) {
