@@ -128,9 +128,9 @@ class ShellTerminal(harness.TestCase):
     def test_ctrl_c_reaches_a_program_that_is_run_once(self):
         program = os.path.join(self.scratch, "program")
         with open(program, "w", encoding="utf-8") as script:
-            script.write("import signal\n"
+            script.write("import os, signal\n"
                          "heard = []\n"
-                         "signal.signal(signal.SIGINT, lambda *_: (heard.append(1), print('heard', flush=True)))\n"
+                         "signal.signal(signal.SIGINT, lambda *_: (heard.append(1), os.write(1, b'heard\\n')))\n"
                          "print('runs', flush=True)\n"
                          "input()\n"
                          "print('interrupts:', len(heard))\n")

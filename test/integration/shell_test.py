@@ -486,8 +486,10 @@ class Ownership(ShellTest):
 
     def test_a_program_that_takes_its_time_to_end_has_the_lock_until_then(self):
         program = ("import signal, sys\n"
-                   "signal.signal(signal.SIGTERM, lambda *_: print('told', flush=True))\n"
+                   "signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGTERM})\n"
                    "print('ready', flush=True)\n"
+                   "signal.sigwait({signal.SIGTERM})\n"
+                   "print('told', flush=True)\n"
                    "sys.stdin.read()\n"
                    "sys.exit(7)\n")
         held = subprocess.Popen(

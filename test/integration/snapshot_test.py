@@ -142,6 +142,7 @@ class SnapshotTest(harness.TestCase):
         other = self.ensemble.followers()[1]
         count = self.write_until_log_is_cut(leader)
         # The one that takes over must not have it all in memory either.
+        count = self.write_until_log_is_cut(other, count)
         emptied.kill()
         empty(emptied)
         emptied.launch()
@@ -157,6 +158,7 @@ class SnapshotTest(harness.TestCase):
         away, leader = self.ensemble.followers()[0], self.ensemble.leader()
         away.kill()
         count = self.write_until_log_is_cut(leader)
+        leader = self.ensemble.leader()
         process = leader.process
         path = os.path.join(leader.own_directory, "checkpoint", "data.mdb")
         with open(path, "r+b") as file:

@@ -125,7 +125,7 @@ class Chaos(harness.TestCase):
         """With their timeout."""
         def opened():
             node = next((each for each in self.nodes if each.is_running() and Ensemble.mode(each)), None)
-            return Session(node, timeout_ms=2000) if node else None
+            return self.try_session(node, {"timeout_ms": 2000}) if node else None
         return await_that(opened, "a session is opened")
 
     def stop_all_for_longer_than_a_session(self):
