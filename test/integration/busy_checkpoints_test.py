@@ -29,6 +29,7 @@ class BusyCheckpoints(BackupTest):
         self.session(node).must("create", path="/load")
         writer = Writer(self.session(node), "/load/")
         self.addCleanup(writer.stop)
+        self.addCleanup(lambda: self.assertIsNone(writer.failure))
         disk.begin("fsync_hangs", "data.mdb")
         await_that(lambda: disk.has("hanging"), "a checkpoint runs")
         disk.end("fsync_hangs")
@@ -62,7 +63,7 @@ class BusyCheckpoints(BackupTest):
         self.assertIn(LAST_WRITE, b"".join(base64.b64decode(json.loads(line)["result"]["blob"]) for line in lines))
 
     def test_a_follower_gets_a_snapshot(self):
-        ensemble = Ensemble(self, SHORT_LOG)
+        ensemble = Ensemble(self, {**SHORT_LOG, "electionTimeout": 3000})
         disks = ensemble.have_faulty_disks()
         away = ensemble.start().followers()[0]
         away.kill()
