@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <atomic>
 #include <chrono>
 #include <csignal>
 #include <string>
@@ -21,8 +22,18 @@ using std::chrono::steady_clock;
 constexpr std::chrono::milliseconds silence{500}; ///< short commands print nothing
 constexpr std::chrono::milliseconds interval{200};
 
-void on_signal(int /*number*/) {
-    progress::current().interrupt();
+/// `timeout` and `sudo` can deliver one request to stop as two signals. A user who presses Ctrl-C
+/// again should not have to wait.
+void on_signal(int number) {
+    const std::chrono::milliseconds duplicate_delay_max{number == SIGINT ? 100 : 5000};
+    static constinit std::atomic<steady_clock::time_point> first_signal{};
+    const steady_clock::time_point now = steady_clock::now();
+    if (steady_clock::time_point first{}; first_signal.compare_exchange_strong(first, now)) {
+        progress::current().interrupt();
+    } else if (now - first > duplicate_delay_max) {
+        std::signal(number, SIG_DFL);
+        std::raise(number);
+    }
 }
 
 /// "200,201"
@@ -106,7 +117,7 @@ void catch_stop_signals() {
     struct sigaction action {};
 
     action.sa_handler = on_signal;
-    action.sa_flags = static_cast<int>(SA_RESETHAND | SA_RESTART);
+    action.sa_flags = SA_RESTART;
     for (const int each : {SIGINT, SIGTERM, SIGHUP}) {
         ::sigaction(each, &action, nullptr);
     }

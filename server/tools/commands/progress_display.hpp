@@ -6,7 +6,7 @@
 namespace conclave {
 
 /// Catches the signals by which a user stops the command: the first one ends it in good order
-/// (`maintenance::progress`), the second one at once.
+/// (`maintenance::progress`), a later one at once.
 void catch_stop_signals();
 
 /// Rewrites one line on standard error while it lives, and removes the line at its end. Without a

@@ -48,7 +48,9 @@ int run_doctor(int count, char** values) {
     txnlog::posix_file_system files;
     const auto report = [&] {
         const progress_display display;
-        return maintenance::examine(files, *where, scratch->string());
+        // Most examinations need no temporary files, and must work without room for them.
+        const auto own = maintenance::temporary_directory::make();
+        return maintenance::examine(files, *where, (own ? own->path() : *scratch).string());
     }();
     if (!report) {
         return usage_error(fmt::format(

@@ -1,12 +1,16 @@
 #include "server/tools/maintenance/child_process.hpp"
 
+#include "server/tools/maintenance/progress.hpp"
+
 #include <fmt/format.h>
 
 #include <array>
 #include <cerrno>
+#include <csignal>
 #include <cstdlib>
 #include <cstring>
 #include <exception>
+#include <poll.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -25,6 +29,18 @@ void write_all(int to, bytes_view octets) {
         }
         octets.remove_prefix(count > 0 ? static_cast<std::size_t>(count) : 0);
     }
+}
+
+/// Waits until the child answers or ends. It is killed if the user interrupts the program.
+void await_answer(pid_t child, int from) {
+    constexpr int interval_ms = 100; // the signal may reach another thread
+    pollfd answer{from, POLLIN, 0};
+    while (!progress::current().is_interrupted()) {
+        if (::poll(&answer, 1, interval_ms) > 0) {
+            return;
+        }
+    }
+    ::kill(child, SIGKILL);
 }
 
 bytes read_all(int from) {
@@ -64,14 +80,17 @@ result<bytes, std::string> run_in_child(const std::function<bytes()>& work) {
     }
     const int failed = errno;
     ::close(ends[1]);
-    bytes answer = child < 0 ? bytes{} : read_all(ends[0]);
-    ::close(ends[0]);
     if (child < 0) {
+        ::close(ends[0]);
         return unexpected{fmt::format("cannot create a process: {}", std::strerror(failed))};
     }
+    await_answer(child, ends[0]);
+    bytes answer = read_all(ends[0]);
+    ::close(ends[0]);
     int status = 0;
     while (::waitpid(child, &status, 0) < 0 && errno == EINTR) {
     }
+    progress::current().stop_if_interrupted();
     if (WIFSIGNALED(status)) {
         return unexpected{
             fmt::format("the process that read it was killed by signal {}", WTERMSIG(status))};

@@ -56,7 +56,7 @@ result<void, verification_failure> load_snapshot(const fs::path& file, const fs:
 
 result<snapshot_facts, verification_failure> prove_checkpoint(const fs::path& directory) {
     progress::current().begin("verifying every node and the digest");
-    const auto examined = examine_checkpoint(directory, directory.parent_path());
+    const auto examined = examine_checkpoint(directory, directory);
     if (!examined) {
         return unexpected{verification_failure{examined.error(), false}};
     }

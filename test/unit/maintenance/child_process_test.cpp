@@ -1,9 +1,11 @@
 #include "server/tools/maintenance/child_process.hpp"
+#include "server/tools/maintenance/progress.hpp"
 
 #include <catch2/catch.hpp>
 
 #include <csignal>
 #include <stdexcept>
+#include <unistd.h>
 
 using namespace conclave;
 using namespace conclave::maintenance;
@@ -26,4 +28,14 @@ TEST_CASE("child process: the error names the exception or the signal", "[child]
     });
     REQUIRE_FALSE(killed);
     CHECK_THAT(killed.error(), Contains("signal 9"));
+}
+
+TEST_CASE("child process: an interruption ends one that would never answer", "[maintenance]") {
+    // An interruption lasts, so it gets a process of its own.
+    const auto outcome = run_in_child([] {
+        progress::current().interrupt();
+        return run_in_child([] { return std::to_string(::pause()); }).error();
+    });
+    REQUIRE_FALSE(outcome);
+    CHECK(outcome.error() == interruption{}.what());
 }
