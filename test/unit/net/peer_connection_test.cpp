@@ -163,6 +163,22 @@ TEST_CASE("peer connection: a stream that does not start is a failure", "[net][p
     CHECK(server.script.is_closed);
 }
 
+TEST_CASE("peer connection: it reads more of a backlog after a long batch", "[net][peer]") {
+    constexpr std::size_t part_size = net::transfer_pace::size_min;
+    scripted_connection server;
+    server.open();
+    const bytes payload(5 * part_size, 'x');
+    const bytes frame = on_the_wire(payload);
+    server.receive(frame.substr(0, part_size));
+    CHECK(server.script.into.size() == part_size);
+
+    net::timer{server.loop.context, std::chrono::milliseconds{4}}.wait(); // the long batch
+    server.receive(frame.substr(part_size, part_size));
+    server.receive(frame.substr(2 * part_size));
+
+    CHECK(server.owner.frames == std::vector{payload});
+}
+
 TEST_CASE("peer connection: an error says how the link was lost", "[net][peer]") {
     const auto [error, loss] = GENERATE(
         std::pair{net::error_code{boost::asio::error::eof}, net::link_loss::closed},

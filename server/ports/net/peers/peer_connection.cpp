@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <utility>
 
 namespace conclave::net {
@@ -14,7 +15,6 @@ namespace conclave::net {
 namespace {
 
 constexpr std::size_t handshake_input_size = 4096;
-constexpr std::size_t link_input_size = std::size_t{64} << 10U;
 
 link_loss loss_of(const error_code& failed) {
     if (failed == asio::error::eof) {
@@ -50,7 +50,6 @@ peer_connection::peer_connection(
     , owner_(&owner)
     , deadline_(context)
     , handshake_(side, own, dialed)
-    , input_(handshake_input_size)
     , reader_(handshake_size_max) {}
 
 void peer_connection::start() {
@@ -99,8 +98,11 @@ server_id peer_connection::peer() const {
 // ---- input ----
 
 void peer_connection::read() {
+    const std::size_t size_max =
+        phase_ == phase::open ? pace_.begin(transfer_pace::clock::now()) : handshake_input_size;
+    input_.resize(std::max(input_.size(), size_max));
     stream_->read_some(
-        asio::buffer(input_),
+        asio::buffer(input_, size_max),
         [self = shared_from_this()](error_code failed, std::size_t size) {
             self->on_read(failed, size);
         }
@@ -114,6 +116,7 @@ void peer_connection::on_read(error_code failed, std::size_t size) {
     if (failed) {
         return fail(failed);
     }
+    pace_.end(size, transfer_pace::clock::now());
     traffic_.octets_in += size;
     if (phase_ != phase::refusing) {
         reader_.append({input_.data(), size});
@@ -230,7 +233,6 @@ void peer_connection::become_open() {
     phase_ = phase::open;
     deadline_.cancel();
     reader_.raise_limit(limits_.frame_size_max);
-    input_.resize(link_input_size);
     owner_->on_open(shared_from_this());
 }
 

@@ -6,6 +6,7 @@
 #include "server/ports/net/peers/peer_output.hpp"
 #include "server/ports/net/sockets/asio.hpp"
 #include "server/ports/net/sockets/peer_stream.hpp"
+#include "server/ports/net/sockets/transfer_pace.hpp"
 
 #include <memory>
 #include <string>
@@ -169,6 +170,7 @@ private:
     phase phase_ = phase::starting;
     link_generation generation_;
 
+    transfer_pace pace_;
     std::vector<char> input_;
     peer_frame_reader reader_;
     peer_output output_;

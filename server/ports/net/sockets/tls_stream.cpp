@@ -2,6 +2,7 @@
 
 #include "server/ports/net/sockets/stream_socket.hpp"
 #include "server/ports/net/sockets/tls_progress.hpp"
+#include "server/ports/net/sockets/transfer_pace.hpp"
 #include "server/system/tls/handshake_turns.hpp"
 
 #include <boost/asio/error.hpp>
@@ -14,9 +15,6 @@
 namespace conclave::net {
 
 namespace {
-
-/// What is gathered for one write: a few records, so that small frames share one.
-constexpr std::size_t staging_size = std::size_t{64} << 10U;
 
 class tls_stream final : public peer_stream {
 public:
@@ -59,12 +57,16 @@ public:
     }
 
     void write_some(const std::vector<asio::const_buffer>& from, transferred done) override {
+        const std::size_t staging_size = pace_.begin(transfer_pace::clock::now());
         staged_.clear();
         for (const asio::const_buffer& each : from) {
             const std::size_t size = std::min(each.size(), staging_size - staged_.size());
             staged_.append(static_cast<const char*>(each.data()), size);
         }
-        write_staged(std::move(done));
+        write_staged([this, done = std::move(done)](error_code failed, std::size_t size) {
+            pace_.end(size, transfer_pace::clock::now());
+            done(failed, size);
+        });
     }
 
     void end_output() override {
@@ -230,7 +232,8 @@ private:
     std::unique_ptr<tls::session> session_; ///< until it is open
     std::string failure_;
     std::optional<stream_socket> open_;
-    bytes staged_;
+    transfer_pace pace_; ///< of writes
+    bytes staged_;       ///< gathered for one write, so that small frames share a record
 };
 
 } // namespace
