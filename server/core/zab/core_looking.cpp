@@ -27,9 +27,9 @@ void core::look(std::string_view reason) {
 void core::forget_leader(std::string_view reason) {
     if (is_leading(role_)) {
         ++counters_.step_downs;
-        log(log_level::debug, "stepped down epoch={} reason={}", epoch_.value, reason);
+        log(log_level::info, "stepped down epoch={} reason={}", epoch_.value, reason);
     } else if (is_following(role_)) {
-        log(log_level::debug,
+        log(log_level::info,
             "stopped following leader={} epoch={} reason={}",
             leader_.value,
             epoch_.value,
