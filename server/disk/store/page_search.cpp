@@ -207,6 +207,15 @@ leaves_after(const mapped_pages& in, std::uint64_t root, bytes_view key) {
     return leaves;
 }
 
+std::optional<std::uint64_t>
+leaf_for(const mapped_pages& in, std::uint64_t root, unsigned depth, bytes_view key) {
+    page_search search{key, root};
+    search_pages(in, {&search, 1}, [&](std::uint64_t /*offset*/, std::size_t /*size*/) {
+        return search.depth < depth;
+    });
+    return search.is == stage::not_in_memory ? std::optional{search.page} : std::nullopt;
+}
+
 mapped_pages pages_of(const environment& in) {
     return {in.map_begin(), in.page_size(), in.used_size() / in.page_size()};
 }

@@ -54,6 +54,11 @@ void search_pages(
 [[nodiscard]] std::vector<std::uint64_t>
 leaves_after(const mapped_pages& in, std::uint64_t root, bytes_view key);
 
+/// Returns the leaf that has `key`, or would take it, without reading that page.
+/// `depth`: the levels of the table, with that of its leaves.
+[[nodiscard]] std::optional<std::uint64_t>
+leaf_for(const mapped_pages& in, std::uint64_t root, unsigned depth, bytes_view key);
+
 /// Returns the root page of a table, as LMDB's main database has it.
 [[nodiscard]] std::optional<std::uint64_t> root_of(MDB_txn* txn, rows::table table);
 

@@ -1,6 +1,7 @@
 #include "server/disk/store/run_merge.hpp"
 
 #include "server/disk/store/run_writer.hpp"
+#include "server/disk/store/write_readahead.hpp"
 
 #include <queue>
 #include <utility>
@@ -77,6 +78,18 @@ private:
     std::vector<std::uint64_t> ended_blocks_;
 };
 
+/// Takes all entries of the next row. @return the newest one
+run_front take_next_row(run_queue& queue, run_list& list) {
+    run_front newest = queue.pop();
+    for (--list.entry_count; !queue.empty() && queue.front().at == newest.at; --list.entry_count) {
+        newest = queue.pop();
+    }
+    list.merged.lap = newest.at.lap;
+    list.merged.table = newest.at.table;
+    list.merged.key = newest.at.key;
+    return newest;
+}
+
 } // namespace
 
 merge_outcome merge_runs(
@@ -85,20 +98,24 @@ merge_outcome merge_runs(
     merge_outcome made{from.list, {}};
     run_list& list = made.list;
     run_queue queue{in, rows.txn(), list.runs};
-    while (!queue.empty() && !rows.has_failed() &&
-           rows.page_count() + queue.ended_blocks().size() < page_count_max) {
-        run_front newest = queue.pop();
-        for (--list.entry_count; !queue.empty() && queue.front().at == newest.at;
-             --list.entry_count) {
-            newest = queue.pop();
+    write_readahead readahead{in, rows.txn()};
+    std::vector<run_front> taken; // each may change a page
+    const auto may_take = [&] {
+        return !queue.empty() && !rows.has_failed() &&
+               rows.page_count() + taken.size() + queue.ended_blocks().size() < page_count_max;
+    };
+    while (may_take()) {
+        while (taken.size() < write_readahead::distance && may_take()) {
+            if (const run_front next = take_next_row(queue, list); next.value) {
+                readahead.expect(next.block.table(), next.at.key);
+                taken.push_back(next);
+            }
         }
-        if (newest.value) {
-            rows.write(newest.block.table(), newest.at.key, newest.value);
-            made.hashes.push_back(from.hash_of(newest.block.table(), newest.at.key));
+        for (const run_front& each : taken) {
+            rows.write(each.block.table(), each.at.key, each.value);
+            made.hashes.push_back(from.hash_of(each.block.table(), each.at.key));
         }
-        list.merged.lap = newest.at.lap;
-        list.merged.table = newest.at.table;
-        list.merged.key = newest.at.key;
+        taken.clear();
     }
     for (const std::uint64_t block : queue.ended_blocks()) {
         rows.write(rows::table::meta, key_of_block(block), std::nullopt);

@@ -47,6 +47,16 @@ public:
         );
     }
 
+    [[nodiscard]] std::optional<std::uint64_t> leaf_for(bytes_view key) const {
+        return store::leaf_for(
+            {content.data(), page_size_, content.size() / page_size_}, root_, 3, key
+        );
+    }
+
+    void destroy_page(std::uint64_t number) {
+        std::fill_n(&content.at(number * page_size_), page_size_, 'x');
+    }
+
     [[nodiscard]] std::uint64_t leaf_of(const page_search& found) const {
         return static_cast<std::uint64_t>(found.stored_key.data() - content.data()) / page_size_;
     }
@@ -149,6 +159,16 @@ TEST_CASE("page search: it names the leaves that a scan reaches next", "[store][
     CHECK(announced.empty());
     CHECK(unannounced_count < 10); // one for each branch page
     CHECK(file.leaves_after("a missing key").empty());
+}
+
+TEST_CASE("page search: it names the leaf of a write without reading it", "[store][prefetch]") {
+    file_with_rows file;
+    const std::vector<page_search> ended = file.search_all(always);
+    for (const page_search& each : std::span{ended}.subspan(1)) {
+        file.destroy_page(file.leaf_of(each));
+        REQUIRE(file.leaf_for(each.key) == file.leaf_of(each));
+        REQUIRE(file.leaf_for(bytes{each.key} + '\0') == file.leaf_of(each));
+    }
 }
 
 TEST_CASE("memory limit: the lowest one of the control groups counts", "[store]") {
