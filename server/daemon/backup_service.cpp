@@ -166,7 +166,11 @@ public:
         if (server_.newest_checkpoint().at < at_least_) {
             server_.request_checkpoint(now);
         } else if (!std::exchange(is_opening_, true)) {
-            disk_.between_checkpoints([self = shared_from_this()] { self->open(); });
+            disk_.between_checkpoints([wanted = weak_from_this()] {
+                if (const auto self = wanted.lock()) {
+                    self->open();
+                }
+            });
         }
         return std::exchange(opened_, std::nullopt);
     }

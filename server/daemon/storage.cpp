@@ -339,6 +339,7 @@ replica::disk_space storage::review_space() {
 }
 
 void storage::write(std::shared_ptr<const rows::change_set> changes) {
+    open_waiting_readers();
     const auto started = std::chrono::steady_clock::now();
     checkpoints_->submit(
         std::move(changes),
@@ -377,6 +378,9 @@ void storage::between_checkpoints(std::function<void()> open) {
 }
 
 void storage::open_waiting_readers() {
+    if (is_writing_checkpoint()) {
+        return;
+    }
     for (const std::function<void()>& open : std::exchange(waiting_readers_, {})) {
         open();
     }

@@ -138,7 +138,8 @@ public:
     /// moment: under load, the next checkpoint begins as soon as the replica learns of it.
     void between_checkpoints(std::function<void()> open);
 
-    /// Makes those calls. Must precede the report to the replica that a checkpoint has ended.
+    /// Makes those calls, unless the next checkpoint has begun. To be called after the replica has
+    /// learned that one has ended: LMDB's heap is freed then, but not while a reader is open.
     void open_waiting_readers();
 
     [[nodiscard]] std::uint64_t log_size() const { return log_ == nullptr ? 0 : log_->size(); }

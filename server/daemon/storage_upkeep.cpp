@@ -43,9 +43,9 @@ void storage_upkeep::on_checkpoint(bool succeeded) {
     if (storage_.is_shrinking()) {
         boost::asio::post(loop_.context(), [this] { replica_.etcd().note_unfinished_shrinking(); });
     }
-    boost::asio::post(loop_.context(), [this] { storage_.open_waiting_readers(); });
     post_space_review();
     loop_.on_checkpoint(succeeded);
+    boost::asio::post(loop_.context(), [this] { storage_.open_waiting_readers(); });
 }
 
 void storage_upkeep::on_damaged(const std::string& problem) {
