@@ -61,7 +61,7 @@ core::settings make_settings(
 ) {
     core::settings made = make_replica_settings(configured, wall_clock_ms());
     made.forces_members = made.forces_members && is_first_start; // others may have joined since
-    made.flow.dirty_backlog_max = backlog_max_within(store::memory_limit());
+    made.flow.fit_into(store::memory_limit());
     const txnlog::unique_id& storage = disk.identity().storage;
     bytes_view octets{reinterpret_cast<const char*>(storage.data()), storage.size()};
     jute::reader{octets}(made.storage);

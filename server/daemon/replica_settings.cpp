@@ -106,9 +106,4 @@ make_replica_settings(const configuration::settings& configured, std::int64_t wa
     return made;
 }
 
-std::size_t backlog_max_within(std::uint64_t memory_size) {
-    constexpr std::size_t usual = replica::flow_limits{}.dirty_backlog_max;
-    return std::clamp<std::uint64_t>(memory_size / 8, usual / 4, usual);
-}
-
 } // namespace conclave

@@ -14,8 +14,4 @@ namespace conclave {
 [[nodiscard]] core::settings
 make_replica_settings(const configuration::settings& configured, std::int64_t wall_ms);
 
-/// Returns the limit of unsaved bytes for a process with that much memory. The heap holds them up
-/// to four times: as new rows, as those of the running checkpoint, and in the pages that it writes.
-[[nodiscard]] std::size_t backlog_max_within(std::uint64_t memory_size);
-
 } // namespace conclave

@@ -42,7 +42,7 @@ core::settings settings_of(const server_settings& chosen, const secret& password
     made.checkpoint.dirty_size_max = std::numeric_limits<std::size_t>::max();
     made.checkpoint.transaction_count_max = std::numeric_limits<std::uint64_t>::max();
     made.checkpoint.interval = never;
-    made.flow.dirty_backlog_max = std::numeric_limits<std::size_t>::max();
+    made.flow.dirty_backlog_max = std::numeric_limits<std::size_t>::max() / 2;
     made.flow.scattered_count_max = std::numeric_limits<std::size_t>::max();
     made.flow.swept_page_size_max = std::numeric_limits<std::size_t>::max();
     return made;

@@ -43,7 +43,12 @@ void memory_tables::scan_from(
     }
 }
 
-rows::key_marks memory_tables::prefetch(rows::table in, std::span<const bytes_view> keys) const {
+rows::key_marks memory_tables::prefetch(
+    rows::table in, std::span<const bytes_view> keys, rows::value_part wanted
+) const {
+    if (in == rows::table::kv_event && wanted == rows::value_part::whole) {
+        has_fetched_whole_change = true;
+    }
     rows::key_marks on_disk;
     for (std::size_t index = 0; index < keys.size(); ++index) {
         on_disk[index] = !keys[index].empty() && is_on_disk(in, keys[index]);

@@ -35,10 +35,13 @@ public:
         return is_on_disk != nullptr;
     }
 
-    rows::key_marks prefetch(rows::table in, std::span<const bytes_view> keys) const override;
+    rows::key_marks prefetch(
+        rows::table in, std::span<const bytes_view> keys, rows::value_part wanted
+    ) const override;
 
     /// Makes the tables count as large, and names the rows that a prefetch does not find in memory.
     std::function<bool(rows::table in, bytes_view key)> is_on_disk;
+    mutable bool has_fetched_whole_change = false;
 
     void refresh() override;
 

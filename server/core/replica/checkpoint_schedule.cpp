@@ -15,14 +15,14 @@ constexpr std::chrono::milliseconds first_retry_delay{100};
 
 void checkpoint_schedule::start(instant now) {
     newest_.wall_ms = now.wall_ms;
+    retry_delay_ = {}; // the replay also declines checkpoints that the disk could take
     due_ = now.monotonic + settings_.interval;
 }
 
 bool checkpoint_schedule::is_due(std::size_t unsaved_size, time_point now) const {
     const bool has_enough = unsaved_size >= settings_.dirty_size_max ||
                             transaction_count_ >= settings_.transaction_count_max;
-    const bool has_failed = retry_delay_.count() != 0;
-    return !is_running_ && (is_requested_ || now >= due_ || (has_enough && !has_failed));
+    return !is_running_ && (is_requested_ || now >= due_ || (has_enough && !has_failed()));
 }
 
 bool checkpoint_schedule::begin(zxid at, std::size_t unsaved_size, time_point now) {

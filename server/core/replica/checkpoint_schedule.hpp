@@ -59,6 +59,9 @@ public:
 
     [[nodiscard]] bool is_running() const { return is_running_; }
 
+    /// True if the last one was abandoned. The next one then begins by `next_deadline`.
+    [[nodiscard]] bool has_failed() const { return retry_delay_.count() != 0; }
+
     /// The newest durable one.
     [[nodiscard]] const checkpoint_point& newest() const { return newest_; }
 

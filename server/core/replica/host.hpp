@@ -117,6 +117,9 @@ public:
     /// them. Such work must pause while this is false.
     [[nodiscard]] virtual bool has_room_for_long_work() const = 0;
 
+    /// The same for an entry that takes only a few turns. New writes stop before this is false.
+    [[nodiscard]] virtual bool has_room_for_short_work() const = 0;
+
     /// This follower cannot log further entries, and would serve old data without end.
     [[nodiscard]] virtual bool is_stuck_on_full_log() const = 0;
 

@@ -239,7 +239,9 @@ std::shared_ptr<const rows::change_set> replica::freeze_state() {
 
 void replica::request_checkpoint(instant now) {
     now_ = now;
-    checkpoints_.request();
+    if (!checkpoints_.has_failed() || has_resigned_) { // waiting readers ask again and again
+        checkpoints_.request();
+    }
     start_checkpoint_if_due();
 }
 
@@ -278,7 +280,8 @@ void replica::end_batch(outputs& into, instant now) {
         (disk_.needs_checkpoint(limits_.unsaved_rows()) || limits_.has_many_scattered_rows())) {
         checkpoints_.request();
     }
-    if (!catch_up_.has_unopened()) { // a snapshot can be opened only between two checkpoints
+    // A snapshot can be opened only between two checkpoints. A server that stops will send none.
+    if (!catch_up_.has_unopened() || has_resigned_) {
         start_checkpoint_if_due();
     }
     const std::optional<stall_cause> stall = cause_of_stall();

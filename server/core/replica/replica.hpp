@@ -95,7 +95,7 @@ public:
     // ---- orderly stop, and commands of operators ----
 
     /// Asks for a checkpoint of everything applied, if there is anything (it appears in the
-    /// outputs). A restart then has nothing to replay.
+    /// outputs). It keeps the pause after a failed one, unless the server stops.
     void request_checkpoint(instant now);
 
     /// The same, even if nothing has changed: the store has work of its own.

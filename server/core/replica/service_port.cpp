@@ -128,6 +128,10 @@ bool service_port::has_room_for_long_work() const {
     return replica_.limits_.has_room_for_long_work();
 }
 
+bool service_port::has_room_for_short_work() const {
+    return replica_.limits_.has_room_for_short_work();
+}
+
 bool service_port::is_stuck_on_full_log() const {
     return replica_.is_following() && replica_.disk_.is_full() &&
            !replica_.input_stall_.describe(replica_.now_.monotonic).empty();

@@ -38,6 +38,7 @@ public:
     [[nodiscard]] bool has_room_for(std::size_t write_size) const override;
     [[nodiscard]] bool refuses_growth() const override;
     [[nodiscard]] bool has_room_for_long_work() const override;
+    [[nodiscard]] bool has_room_for_short_work() const override;
     [[nodiscard]] bool is_stuck_on_full_log() const override;
     [[nodiscard]] bool is_checkpoint_running() const override;
     void request_checkpoint() override;

@@ -8,6 +8,7 @@
 #include <conclave/identity.hpp>
 #include <conclave/types.hpp>
 
+#include <algorithm>
 #include <chrono>
 
 namespace conclave::replica {
@@ -32,6 +33,15 @@ struct flow_limits {
     /// Unsaved bytes from which on long deletions and compactions wait for a checkpoint. They never
     /// reach the limit at which the server stops reading from its clients.
     [[nodiscard]] std::size_t long_work_backlog_max() const { return dirty_backlog_max / 2; }
+
+    /// Lowers the limits for a process with that much memory. Writes in flight add to a full
+    /// backlog, and the heap holds it up to four times: as new rows, as those of the running
+    /// checkpoint, and in the pages that this writes.
+    void fit_into(std::uint64_t memory_size) {
+        dirty_backlog_max =
+            std::clamp<std::uint64_t>(memory_size / 16, dirty_backlog_max / 8, dirty_backlog_max);
+        swept_page_size_max = std::min(swept_page_size_max, dirty_backlog_max);
+    }
 };
 
 /// How the core thread is shared, in steps (decision 15).

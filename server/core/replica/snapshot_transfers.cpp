@@ -43,6 +43,9 @@ snapshot_transfers::begin(zxid newest, time_point now, is_receiving receives) {
 std::vector<server_id> snapshot_transfers::end_abandoned(
     time_point now, is_receiving receives, function_ref<bool(server_id follower)> is_caught_up
 ) {
+    std::erase_if(requests_, [&](const zab::snapshot_request& each) {
+        return !receives(each.peer, each.number);
+    });
     std::vector<server_id> ended;
     for (auto& [follower, each] : transfers_) {
         const bool is_received = receives(follower, each.number);

@@ -39,6 +39,7 @@ public:
     [[nodiscard]] answers begin(zxid newest, time_point now, is_receiving receives);
 
     /// Followers that receive a snapshot no longer: an open one keeps old pages of the checkpoint.
+    /// Their waiting requests are dropped too.
     /// `is_caught_up`: the follower has everything that is committed.
     [[nodiscard]] std::vector<server_id> end_abandoned(
         time_point now, is_receiving receives, function_ref<bool(server_id follower)> is_caught_up

@@ -35,9 +35,17 @@ std::size_t write_limits::backlog_size() const {
     return rows_.active_size() + disk_.repeated_size();
 }
 
+bool write_limits::has_room_up_to(std::size_t backlog_max) const {
+    return disk_.cannot_save() ||
+           (backlog_size() <= backlog_max && !disk_.fills_checkpoint(unsaved_rows()));
+}
+
 bool write_limits::has_room_for_long_work() const {
-    return disk_.cannot_save() || (backlog_size() <= flow_.long_work_backlog_max() &&
-                                   !disk_.fills_checkpoint(unsaved_rows()));
+    return has_room_up_to(flow_.long_work_backlog_max());
+}
+
+bool write_limits::has_room_for_short_work() const {
+    return has_room_up_to(flow_.dirty_backlog_max + flow_.long_work_backlog_max());
 }
 
 double write_limits::pressure() const {

@@ -32,6 +32,7 @@ public:
     [[nodiscard]] bool lacks_log_room() const;
     [[nodiscard]] bool has_room_for(std::size_t write_size) const;
     [[nodiscard]] bool has_room_for_long_work() const;
+    [[nodiscard]] bool has_room_for_short_work() const;
 
     /// The largest share of a limit for memory that is in use.
     [[nodiscard]] double pressure() const;
@@ -50,6 +51,7 @@ public:
     is_congested(std::size_t unapplied_size, bool is_catching_up, bool is_saving) const;
 
 private:
+    [[nodiscard]] bool has_room_up_to(std::size_t backlog_max) const;
     [[nodiscard]] disk_load writes_in_flight() const;
     [[nodiscard]] std::size_t backlog_size() const;
 

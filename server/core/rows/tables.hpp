@@ -83,6 +83,9 @@ inline constexpr std::size_t table_key_size_max = 511;
 /// So many keys can be prefetched at once.
 inline constexpr std::size_t prefetch_count_max = 16;
 
+/// The part of a value that a prefetch brings into memory. Its size comes with either.
+enum class value_part : std::uint8_t { whole, first_page };
+
 /// One bit for each key of a prefetch.
 using key_marks = std::bitset<prefetch_count_max>;
 
@@ -122,7 +125,8 @@ public:
     /// result. Empty keys are ignored.
     /// @return the keys whose rows are being read from disk: `get` would block. The owner of the
     /// reader reports when it is time to ask again.
-    virtual key_marks prefetch(table /*in*/, std::span<const bytes_view> /*keys*/) const {
+    virtual key_marks
+    prefetch(table /*in*/, std::span<const bytes_view> /*keys*/, value_part /*wanted*/) const {
         return {};
     }
 

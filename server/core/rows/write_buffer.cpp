@@ -84,7 +84,7 @@ void write_buffer::expect_insert(table in, bytes_view key) const {
     active_->changes_of(in).rows.prefetch(key);
 }
 
-key_marks write_buffer::prefetch(table in, std::span<bytes_view> keys) const {
+key_marks write_buffer::prefetch(table in, std::span<bytes_view> keys, value_part wanted) const {
     CONCLAVE_ASSERT(keys.size() <= prefetch_count_max);
     for (const bytes_view key : keys) {
         active_->changes_of(in).rows.prefetch(key);
@@ -97,7 +97,7 @@ key_marks write_buffer::prefetch(table in, std::span<bytes_view> keys) const {
             key = {};
         }
     }
-    return base_.prefetch(in, keys);
+    return base_.prefetch(in, keys, wanted);
 }
 
 void write_buffer::erase(table in, bytes_view key) {

@@ -58,7 +58,8 @@ public:
     }
 
     /// See `table_reader`. Empties the keys of the rows that this buffer has.
-    key_marks prefetch(table in, std::span<bytes_view> keys) const;
+    key_marks
+    prefetch(table in, std::span<bytes_view> keys, value_part wanted = value_part::whole) const;
 
     /// The row may be missing already.
     void erase(table in, bytes_view key);

@@ -126,15 +126,16 @@ std::optional<bytes_view> checkpoint_reader::get(rows::table in, bytes_view key)
     return found->value;
 }
 
-rows::key_marks
-checkpoint_reader::prefetch(rows::table in, std::span<const bytes_view> keys) const {
+rows::key_marks checkpoint_reader::prefetch(
+    rows::table in, std::span<const bytes_view> keys, rows::value_part wanted
+) const {
     std::array<bytes_view, rows::prefetch_count_max> unknown;
     for (std::size_t index = 0; index < keys.size(); ++index) {
         // While pages are missing, that of a row that was read long ago may be one of them.
         const bool is_known = !prefetcher_.is_cautious() && recent_.may_have(in, keys[index]);
         unknown.at(index) = is_known ? bytes_view{} : keys[index];
     }
-    return prefetcher_.prefetch(in, {unknown.data(), keys.size()}, recent_);
+    return prefetcher_.prefetch(in, {unknown.data(), keys.size()}, wanted, recent_);
 }
 
 void checkpoint_reader::scan(

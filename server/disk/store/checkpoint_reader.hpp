@@ -50,7 +50,9 @@ public:
         return prefetcher_.is_worthwhile(in, key_count);
     }
 
-    rows::key_marks prefetch(rows::table in, std::span<const bytes_view> keys) const override;
+    rows::key_marks prefetch(
+        rows::table in, std::span<const bytes_view> keys, rows::value_part wanted
+    ) const override;
 
     /// See `row_prefetcher::use`.
     void use(page_fetcher* fetcher) { prefetcher_.use(fetcher); }

@@ -155,8 +155,15 @@ result<void, store_error> checkpoint_upkeep::shrink(const rows::change_set& chan
         return unexpected{store_error{store_errc::disk_full, "its disk has no room for a copy"}};
     }
     // New rows may be added after those that are copied, and the copy must overtake them.
-    const result<bool, store_error> is_replaced =
-        store_.shrink(copied_size_per_commit + changes.size());
+    result<bool, store_error> is_replaced = false;
+    for (std::size_t left = copied_size_per_commit + changes.size();
+         left != 0 && is_replaced && !*is_replaced;) {
+        // A part is on the heap, but a small rest is not worth a commit of its own.
+        const std::size_t part =
+            left < copied_size_per_commit * 5 / 4 ? left : copied_size_per_commit;
+        is_replaced = store_.shrink(part);
+        left -= part;
+    }
     if (!is_replaced) {
         return unexpected{is_replaced.error()};
     }

@@ -101,8 +101,9 @@ void row_prefetcher::review_caution() {
     }
 }
 
-rows::key_marks
-row_prefetcher::prefetch(rows::table in, std::span<const bytes_view> keys, recent_rows& found) {
+rows::key_marks row_prefetcher::prefetch(
+    rows::table in, std::span<const bytes_view> keys, rows::value_part wanted, recent_rows& found
+) {
     if (!is_large(in)) {
         return {};
     }
@@ -131,8 +132,9 @@ row_prefetcher::prefetch(rows::table in, std::span<const bytes_view> keys, recen
     search_pages(
         pages_,
         {searches.data(), keys.size()},
-        [this](std::uint64_t offset, std::size_t size) {
-            return !is_cautious() || is_resident(offset, size);
+        [this, wanted](std::uint64_t offset, std::size_t size) {
+            return !is_cautious() ||
+                   is_resident(offset, wanted == rows::value_part::whole ? size : pages_.page_size);
         }
     );
     rows::key_marks on_disk;

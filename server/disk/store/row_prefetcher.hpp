@@ -42,8 +42,12 @@ public:
     [[nodiscard]] bool is_worthwhile(rows::table in, std::size_t key_count);
 
     /// Adds the rows that it finds to `found`, so that `get` need not search again.
-    [[nodiscard]] rows::key_marks
-    prefetch(rows::table in, std::span<const bytes_view> keys, recent_rows& found);
+    [[nodiscard]] rows::key_marks prefetch(
+        rows::table in,
+        std::span<const bytes_view> keys,
+        rows::value_part wanted,
+        recent_rows& found
+    );
 
 private:
     using clock = std::chrono::steady_clock;

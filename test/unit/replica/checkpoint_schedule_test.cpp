@@ -80,6 +80,14 @@ TEST_CASE("checkpoint schedule: none is written before the first entry", "[repli
     CHECK_FALSE(schedule.begin(zxid{}, little, 6s));
 }
 
+TEST_CASE("checkpoint schedule: one that the replay declines is no failure", "[replica]") {
+    checkpoint_schedule schedule{{1000, 3, 10s}, zxid{7}};
+    REQUIRE(schedule.begin(zxid{8}, 1000, 0s));
+    schedule.end(false, {});
+    schedule.start({5s, 0});
+    CHECK(schedule.is_due(1000, 5s));
+}
+
 TEST_CASE("checkpoint schedule: each failure doubles the pause", "[replica][checkpoint]") {
     checkpoint_schedule schedule = started_schedule();
     time_point now = 6s;

@@ -120,6 +120,37 @@ TEST_CASE("congestion: writes behind an unfinished deletion count as unapplied",
     CHECK(key_count_at(slow) == 6);
 }
 
+TEST_CASE("congestion: Txns of a few turns do not make reads wait for a checkpoint", "[replica]") {
+    test::etcd_ensemble all{3, small_backlog()};
+    test::replica_driver& slow = all[all.leader()];
+    slow.hold_checkpoints = true;
+    std::vector<bytes> keys(40);
+    kv::txn_request txn;
+    for (bytes& key : keys) {
+        key = std::to_string(txn.success.size());
+        txn.success.emplace_back().request = kv::put_request{key, "value"};
+    }
+    all.at = all.follower();
+    for (int count = 0; all.call(kv::method::txn, txn).end; ++count) {
+        REQUIRE(count < 1000);
+    }
+    REQUIRE(slow.server().current_ensemble_status().unsaved_size > backlog_max);
+
+    all.at = all.leader();
+    CHECK(all.call(kv::method::range, kv::range_request{"0"}).end == kv::error::none);
+}
+
+TEST_CASE("congestion: the limits shrink with the memory", "[replica]") {
+    const auto [memory_mib, backlog_mib, swept_mib] =
+        GENERATE(table<std::size_t, std::size_t, std::size_t>(
+            {{64, 32, 32}, {512, 32, 32}, {1024, 64, 48}, {4096, 256, 48}, {65'536, 256, 48}}
+        ));
+    flow_limits flow;
+    flow.fit_into(memory_mib << 20U);
+    CHECK(flow.dirty_backlog_max == backlog_mib << 20U);
+    CHECK(flow.swept_page_size_max == swept_mib << 20U);
+}
+
 TEST_CASE("congestion: it does not delay a new leader", "[replica]") {
     test::etcd_ensemble all{3, small_backlog()};
     const std::uint32_t leader = all.leader();

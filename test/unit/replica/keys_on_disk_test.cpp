@@ -93,6 +93,57 @@ TEST_CASE("keys on disk: a compaction that removes megabytes is saved at once", 
     CHECK(server.member().tables().row_count(rows::table::kv_event) == (is_large ? 1 : 10));
 }
 
+TEST_CASE("keys on disk: a compaction waits aside for many rows at once", "[replica]") {
+    test::etcd_ensemble server;
+    constexpr std::int64_t key_count = 50;
+    for (std::int64_t number = 0; number < key_count; ++number) {
+        server.must(method::put, kv::put_request{"cold/" + std::to_string(number), "1"});
+    }
+    server.must(method::delete_range, kv::delete_range_request{"cold/", "cold0"});
+    server.must(method::put, kv::put_request{"hot", "1"});
+    server.checkpoint(server.at);
+    const rows::table cold_table = GENERATE(rows::table::kv_key, rows::table::kv_event);
+    std::set<bytes> asked;
+    bool is_fetched = false;
+    server.member().tables().is_on_disk = [&](rows::table in, bytes_view key) {
+        if (is_fetched || in != cold_table || key == "hot") {
+            return false;
+        }
+        asked.emplace(key);
+        return true;
+    };
+
+    const auto call = server.begin(method::compact, kv::compaction_request{key_count + 3, true});
+    server.must(method::put, kv::put_request{"hot", "2"});
+    server.checkpoint(server.at);
+    server.member().server().etcd().on_rows_fetched(server.member().now()); // those of others
+    CHECK_FALSE(server.await(call).end.has_value());
+    CHECK(asked.size() == (cold_table == rows::table::kv_key ? key_count : 2 * key_count));
+    CHECK_FALSE(server.member().tables().has_fetched_whole_change);
+
+    is_fetched = true;
+    server.member().server().etcd().on_rows_fetched(server.member().now());
+    CHECK(server.await(call).end == kv::error::none);
+    server.checkpoint(server.at);
+    CHECK(server.member().tables().row_count(rows::table::kv_key) == 1);
+}
+
+TEST_CASE("keys on disk: a Txn asks ahead for all keys that it writes", "[replica]") {
+    test::etcd_ensemble server;
+    std::set<bytes> asked;
+    server.member().tables().is_on_disk = [&](rows::table /*in*/, bytes_view key) {
+        return asked.emplace(key).second;
+    };
+    kv::txn_request txn;
+    txn.success.emplace_back().request = kv::put_request{"a", "1"};
+    txn.success.emplace_back().request = kv::put_request{"b", "1"};
+    txn.success.emplace_back().request = kv::delete_range_request{"c"};
+
+    server.must(method::txn, txn);
+
+    CHECK(asked == std::set<bytes>{"a", "b", "c"});
+}
+
 TEST_CASE("nodes on disk: a follower and a replay ask for them ahead", "[replica]") {
     test::replica_ensemble servers{3};
     for (const std::uint32_t id : {1U, 2U, 3U}) {

@@ -21,15 +21,20 @@ struct filled_server {
         grant.ttl = 1000;
         grant.id = lease;
         server.ask<kv::lease_grant_response>(kv::method::lease_grant, grant);
-        for (int number = 0; number < 2000; ++number) {
-            const bytes key = fmt::format("key-{}", number % 1000);
+        write_all_keys();
+        write_all_keys();
+        server.server().request_checkpoint(server.now());
+        server.settle();
+    }
+
+    void write_all_keys() {
+        for (int number = 0; number < 1000; ++number) {
+            const bytes key = fmt::format("key-{}", number);
             kv::put_request put;
             put.key = key;
             put.lease = lease;
             server.ask<kv::put_response>(kv::method::put, put);
         }
-        server.server().request_checkpoint(server.now());
-        server.settle();
     }
 
     static core::settings small_limits() {
@@ -147,6 +152,54 @@ TEST_CASE(
     filled.server.hold_checkpoints = false;
     filled.server.settle();
     CHECK(filled.server.log_of(call).end == kv::error::none);
+}
+
+TEST_CASE("long work: Compact and Defragment do not wait for later compactions", "[replica]") {
+    core::settings configured;
+    configured.flow.swept_page_size_max = 25'000;
+    filled_server filled{configured};
+    const kv::state& keys = filled.server.server().etcd().keys();
+    filled.server.hold_checkpoints = true;
+    const std::int64_t revision = keys.revision();
+    kv::call_id call = filled.begin_long_work(kv::method::compact);
+    filled.server.settle();
+    if (GENERATE(false, true)) {
+        call = filled.server.begin(kv::method::defragment, kv::empty_request{});
+    }
+    filled.server.complete_checkpoint(true);
+    filled.write_all_keys();
+    const kv::call_id later = filled.begin_long_work(kv::method::compact);
+    filled.server.settle();
+    REQUIRE(keys.has_to_sweep_for(revision));
+
+    while (!filled.server.log_of(call).end) {
+        filled.server.complete_checkpoint(true);
+        filled.server.settle();
+    }
+
+    CHECK(filled.server.log_of(call).end == kv::error::none);
+    CHECK_FALSE(keys.has_to_sweep_for(revision));
+    CHECK_FALSE(filled.server.log_of(later).end);
+}
+
+TEST_CASE(
+    "checkpoints: after a failure a reader waits and a stop does not", "[replica][checkpoint]"
+) {
+    filled_server filled{core::settings{}};
+    test::replica_driver& driver = filled.server;
+    const auto begins_on_request = [&] {
+        driver.server().request_checkpoint(driver.now());
+        driver.settle();
+        return driver.has_checkpoint();
+    };
+    driver.hold_checkpoints = true;
+    filled.write_all_keys();
+    REQUIRE(begins_on_request());
+    driver.complete_checkpoint(false);
+
+    CHECK_FALSE(begins_on_request());
+    driver.server().begin_stop(driver.now());
+    CHECK(begins_on_request());
 }
 
 TEST_CASE("long work: it continues after a checkpoint has failed", "[replica][checkpoint]") {

@@ -46,6 +46,14 @@ TEST_CASE("snapshot transfers: a checkpoint that is too old is refused", "[repli
     CHECK_FALSE(leader.transfers.has_requests());
 }
 
+TEST_CASE("snapshot transfers: a request ends with its follower", "[replica][snapshot]") {
+    one_follower leader;
+    leader.ask_for(zxid{10});
+    leader.receives = GENERATE(true, false);
+    CHECK(leader.end_abandoned(0s).empty());
+    CHECK(leader.transfers.has_requests() == leader.receives);
+}
+
 TEST_CASE("snapshot transfers: a follower that has gone gets no answer", "[replica][snapshot]") {
     one_follower leader;
     leader.ask_for(zxid{10});

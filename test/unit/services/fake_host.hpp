@@ -167,6 +167,8 @@ private:
 
     [[nodiscard]] bool has_room_for_long_work() const override { return true; }
 
+    [[nodiscard]] bool has_room_for_short_work() const override { return true; }
+
     [[nodiscard]] bool is_stuck_on_full_log() const override { return false; }
 
     [[nodiscard]] bool is_checkpoint_running() const override { return false; }

@@ -89,7 +89,9 @@ public:
     [[nodiscard]] bool is_right() const {
         const auto is_found = [this](const auto& row) {
             const bytes_view key = row.first.second;
-            return store->reader().prefetch(row.first.first, {&key, 1}).none() &&
+            return store->reader()
+                       .prefetch(row.first.first, {&key, 1}, rows::value_part::whole)
+                       .none() &&
                    store->reader().get(row.first.first, key) == row.second;
         };
         return contents(store->reader()) == model && std::ranges::all_of(model, is_found);

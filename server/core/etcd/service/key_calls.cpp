@@ -158,10 +158,10 @@ void key_calls::forget(kv::call_id gone) {
     ranges_.forget(gone);
     awaiting_leader_.erase(gone);
     std::erase(snapshot_calls_, gone);
-    std::erase(awaiting_checkpoint_, gone);
-    std::erase(in_checkpoint_, gone);
+    std::erase_if(awaiting_checkpoint_, [gone](const auto& each) { return each.id == gone; });
+    std::erase_if(in_checkpoint_, [gone](const auto& each) { return each.id == gone; });
     questions_.forget(gone);
-    std::erase_if(awaiting_sweep_, [gone](const kv::call_output& each) { return each.to == gone; });
+    std::erase_if(awaiting_sweep_, [gone](const auto& each) { return each.answer.to == gone; });
 }
 
 void key_calls::close_stream(kv::call_id which) {
@@ -271,7 +271,8 @@ void key_calls::answer_order(finished_order& what) {
     } else if (what.is_physical && keys_.has_to_sweep()) {
         output_.push_back({what.from, {}, nullptr, std::nullopt, kv::delay_news::begins});
         awaiting_sweep_.push_back(
-            {what.from, with_header(what.result.answer), nullptr, kv::error::none}
+            {keys_.compacted(),
+             {what.from, with_header(what.result.answer), nullptr, kv::error::none}}
         );
     } else if (bytes& content = what.result.answer; content.size() > copied_size_max) {
         kv::append_field(content, kv::header_field, header()); // fields may come in any order
@@ -365,8 +366,10 @@ void key_calls::work(time_point now) {
 }
 
 void key_calls::on_swept() {
-    std::move(awaiting_sweep_.begin(), awaiting_sweep_.end(), std::back_inserter(output_));
-    awaiting_sweep_.clear();
+    while (!awaiting_sweep_.empty() && !keys_.has_to_sweep_for(awaiting_sweep_.front().revision)) {
+        output_.push_back(std::move(awaiting_sweep_.front().answer));
+        awaiting_sweep_.pop_front();
+    }
 }
 
 // ---- time ----

@@ -160,14 +160,12 @@ public:
     [[nodiscard]] bool has_work() const;
     void work(time_point now);
 
-    /// There is nothing to remove any more.
+    /// Answers the physical compactions whose rows are all removed.
     void on_swept();
 
-    /// A Defragment call waits for a checkpoint that has not begun.
-    [[nodiscard]] bool wants_checkpoint() const { return !awaiting_checkpoint_.empty(); }
-
-    /// The checkpoint that begins now is the one that those calls wait for.
-    void assign_checkpoint();
+    /// Assigns the next checkpoint to the Defragment calls that wait for nothing else.
+    /// @return false if there are none
+    [[nodiscard]] bool try_assign_checkpoint();
 
     void on_checkpoint(bool succeeded);
 
@@ -205,6 +203,17 @@ public:
     [[nodiscard]] const lease_registry& leases() const { return leases_; }
 
 private:
+    struct physical_compaction {
+        std::int64_t revision{};
+        kv::call_output answer;
+    };
+
+    struct defragmentation {
+        kv::call_id id;
+        zxid after;                            ///< the last entry that was applied at its arrival
+        std::optional<std::int64_t> compacted; ///< once the orders up to there are finished
+    };
+
     /// A Watch, a LeaseKeepAlive or an Observe.
     struct stream_call {
         kv::method what{};
@@ -303,11 +312,11 @@ private:
     password_queue passwords_;
     bool is_auth_enabled_; ///< as of the last finished order
     lock_service locks_;
-    std::vector<kv::call_output> awaiting_sweep_;      ///< answers to compactions
+    std::deque<physical_compaction> awaiting_sweep_;
     std::map<kv::call_id, server_id> awaiting_leader_; ///< MoveLeader, with its target
     bool is_shrinking_unfinished_ = false;
-    std::vector<kv::call_id> awaiting_checkpoint_; ///< Defragment
-    std::vector<kv::call_id> in_checkpoint_;       ///< Defragment
+    std::deque<defragmentation> awaiting_checkpoint_;
+    std::vector<defragmentation> in_checkpoint_;
     std::vector<kv::call_id> snapshot_calls_;
     std::vector<kv::call_output> output_;
     range_streams ranges_{keys_, turns_, output_};

@@ -74,7 +74,7 @@ void key_calls::begin_maintenance_call(const kv::call& what) {
     case method::defragment:
         // Copying a large file takes longer than the port waits for a usual call.
         output_.push_back({what.id, {}, nullptr, std::nullopt, kv::delay_news::under_way});
-        return awaiting_checkpoint_.push_back(what.id);
+        return awaiting_checkpoint_.push_back({what.id, host_.history().last_applied().at, {}});
     case method::downgrade:
         return end(what.id, downgrade_error(what.request));
     default:
@@ -82,22 +82,35 @@ void key_calls::begin_maintenance_call(const kv::call& what) {
     }
 }
 
-void key_calls::assign_checkpoint() {
-    std::ranges::copy(std::exchange(awaiting_checkpoint_, {}), std::back_inserter(in_checkpoint_));
+/// A call does not wait until all orders and compactions are done, because a busy server always has
+/// more.
+bool key_calls::try_assign_checkpoint() {
+    const std::size_t count_before = in_checkpoint_.size();
+    while (!awaiting_checkpoint_.empty() &&
+           awaiting_checkpoint_.front().after <= owner_.orders_finished_up_to()) {
+        defragmentation& next = awaiting_checkpoint_.front();
+        next.compacted = next.compacted.value_or(keys_.compacted());
+        if (keys_.has_to_sweep_for(*next.compacted)) {
+            break;
+        }
+        in_checkpoint_.push_back(next);
+        awaiting_checkpoint_.pop_front();
+    }
+    return in_checkpoint_.size() > count_before;
 }
 
 /// Defragment ends when the checkpoint has returned the space of all compacted changes.
 void key_calls::on_checkpoint(bool succeeded) {
     if (std::exchange(is_shrinking_unfinished_, false) && succeeded) {
         std::ranges::copy(
-            std::exchange(in_checkpoint_, {}), std::back_inserter(awaiting_checkpoint_)
+            std::exchange(in_checkpoint_, {}), std::front_inserter(awaiting_checkpoint_)
         );
     }
     if (succeeded && !in_checkpoint_.empty()) {
         log(log_level::info, "defragmentation finished");
     }
-    for (const kv::call_id each : std::exchange(in_checkpoint_, {})) {
-        succeeded ? answer(each, {}) : end(each, kv::error::no_space);
+    for (const defragmentation& each : std::exchange(in_checkpoint_, {})) {
+        succeeded ? answer(each.id, {}) : end(each.id, kv::error::no_space);
     }
 }
 

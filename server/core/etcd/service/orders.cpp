@@ -384,6 +384,18 @@ void service::on_members_changed(replica::own_write& own) {
     calls_.on_members_changed(call_of(own), method_of(own.request), own.request.body);
 }
 
+/// A Txn with a hundred Puts takes several turns too. Its pause would save no memory, and would
+/// hold up all later writes and linearizable reads for a whole checkpoint.
+bool service::may_continue_order() const {
+    constexpr std::size_t short_turn_count = 8;
+    if (unfinished_orders_.empty()) {
+        return false;
+    }
+    const bool is_short =
+        unfinished_orders_.front().step_count / short_turn_count < settings_.steps_at_once;
+    return is_short ? host_.has_room_for_short_work() : host_.has_room_for_long_work();
+}
+
 /// Takes more steps if orders arrive faster than they are finished. Only a follower can have more
 /// than half of the limit without clients of its own.
 void service::continue_orders() {
@@ -392,7 +404,7 @@ void service::continue_orders() {
     const std::size_t excess = size - std::min(size, settings_.unfinished_size_max / 2);
     std::size_t steps = settings_.steps_at_once + excess / size_per_step +
                         std::min(size / size_per_step, 2 * settings_.steps_at_once);
-    while (!unfinished_orders_.empty() && steps > 0) {
+    while (steps > 0 && may_continue_order()) {
         const std::size_t granted = steps;
         auto finished = keys_.work(steps);
         unfinished_order& first = unfinished_orders_.front();

@@ -61,6 +61,7 @@ void service::on_call_sent(kv::call_id of, std::size_t size, replica::instant no
 
 void service::on_rows_fetched(replica::instant now) {
     host_.begin_input(now);
+    sweep_awaits_disk_ = false;
     calls_.on_rows_fetched();
     host_.end_input();
 }
@@ -118,8 +119,12 @@ bool service::has_swept_enough() const {
     return keys_.swept_page_size() > host_.configured().flow.swept_page_size_max;
 }
 
+/// While writes continue, sweeping may use as much of the backlog as they do.
 bool service::is_sweep_due() const {
-    return sweep_due_ <= now_.monotonic && keys_.has_to_sweep() && !has_swept_enough();
+    return sweep_due_ <= now_.monotonic && !sweep_awaits_disk_ && keys_.has_to_sweep() &&
+           !has_swept_enough() &&
+           (host_.has_room_for_long_work() ||
+            (sweep_debt_ != 0 && !host_.is_overloaded() && host_.has_room_for_short_work()));
 }
 
 /// A server with many writes pauses only for checkpoints, or its history would grow faster than it
@@ -131,34 +136,29 @@ void service::sweep() {
     std::size_t steps = share;
     const std::int64_t size_before = keys_.stored_size();
     const bool has_more = keys_.sweep(steps);
+    sweep_awaits_disk_ = keys_.sweep_awaits_disk();
     swept_size_ += std::max<std::int64_t>(size_before - keys_.stored_size(), 0);
-    if (!has_more) {
-        calls_.on_swept();
-    }
+    calls_.on_swept();
     // The file grows until a checkpoint has freed the pages of these rows.
     constexpr std::int64_t unsaved_size_max = std::int64_t{8} << 20U;
     if (has_swept_enough() || (!has_more && swept_size_ >= unsaved_size_max)) {
         swept_size_ = 0;
         host_.request_checkpoint();
     }
-    rows::spend(sweep_debt_, share);
+    rows::spend(sweep_debt_, share - steps);
     if (sweep_debt_ == 0 && now_.monotonic < last_call_ + idle_after) {
         sweep_due_ = now_.monotonic + settings_.sweep_pause;
     }
 }
 
 bool service::has_work() const {
-    const bool has_long_work = !unfinished_orders_.empty() || is_sweep_due();
-    return (has_long_work && host_.has_room_for_long_work()) || calls_.has_work();
+    return may_continue_order() || is_sweep_due() || calls_.has_work();
 }
 
 void service::work() {
-    const bool has_room = host_.has_room_for_long_work();
-    if (has_room) {
-        continue_orders();
-    }
+    continue_orders();
     calls_.work(now_.monotonic);
-    if (has_room && is_sweep_due()) {
+    if (is_sweep_due()) {
         sweep();
     }
 }
@@ -217,7 +217,6 @@ void service::on_barrier_confirmed(std::uint64_t token, std::uint64_t subject) {
     }
 }
 
-/// A checkpoint that is requested while none runs begins in the same batch.
 void service::end_batch() {
     if (calls_.request_barriers(now_.monotonic)) {
         host_.end_input(); // a server that is a quorum by itself confirms them at once
@@ -226,11 +225,7 @@ void service::end_batch() {
     if (quota_.review_exemption(host_.place().is_leading)) {
         host_.request_checkpoint();
     }
-    if (!calls_.wants_checkpoint() || !unfinished_orders_.empty() || keys_.has_to_sweep()) {
-        return;
-    }
-    if (!host_.is_checkpoint_running()) {
-        calls_.assign_checkpoint();
+    if (!host_.is_checkpoint_running() && calls_.try_assign_checkpoint()) {
         const bool is_empty = host_.history().last_applied().at == zxid{};
         is_empty ? calls_.on_checkpoint(true) : host_.request_shrinking();
     }

@@ -182,6 +182,7 @@ private:
     void apply(const zab::entry& committed, replica::own_write* own) override;
     void apply_order(const zab::entry& committed, const kv::order& what, kv::call_id from);
     void on_members_changed(replica::own_write& own) override;
+    [[nodiscard]] bool may_continue_order() const;
     void continue_orders();
     std::size_t finish_order(const unfinished_order& which, kv::outcome result);
 
@@ -209,6 +210,7 @@ private:
     // See `key_settings::sweep_pause`.
     time_point last_call_{}; ///< or the last order
     time_point sweep_due_{};
+    bool sweep_awaits_disk_ = false;
     std::size_t sweep_debt_ = 0;  ///< steps that follow without a pause, for the latest writes
     std::int64_t swept_size_ = 0; ///< bytes since sweeping last asked for a checkpoint
 

@@ -45,20 +45,20 @@ bool compaction::has_work(std::int64_t compacted) const {
 }
 
 void compaction::work(std::int64_t compacted, std::size_t& steps) {
-    while (steps != 0 && has_work(compacted)) {
+    awaits_disk_ = false;
+    while (steps != 0 && !awaits_disk_ && has_work(compacted)) {
         if (position_.completed == position_.target) {
             position_.target = limit(compacted);
             position_.next = {position_.completed, 0};
             collected_to_ = position_;
         }
         if (is_erasing_) {
-            erase(needless_.top());
-            needless_.pop();
-            --steps;
+            fetch_next();
+            erase_fetched(steps);
         } else {
             collect(steps);
         }
-        if (needless_.empty()) {
+        if (needless_.empty() && next_.empty()) {
             position_ = collected_to_;
             is_erasing_ = false;
         }
@@ -93,6 +93,40 @@ void compaction::collect(std::size_t& steps) {
         collected_to_.completed = position_.target;
     }
     is_erasing_ = is_at_target || needless_.size() >= collected_max_;
+}
+
+void compaction::fetch_next() {
+    constexpr std::size_t count_max = 256;
+    for (; next_.size() < count_max && !needless_.empty(); needless_.pop()) {
+        next_.push_back(needless_.top());
+    }
+    for (needless_change& each : next_) {
+        each.is_in_memory = each.is_in_memory || !begin_fetch(each);
+    }
+}
+
+/// @return true if erasing the change would wait for the disk
+bool compaction::begin_fetch(const needless_change& change) const {
+    return events_.begin_fetch(change.at) ||
+           (change.is_deletion && keys_.may_be_on_disk() && events_.contains(change.at) &&
+            keys_.begin_fetch(events_.read_head(change.at).key));
+}
+
+void compaction::erase_fetched(std::size_t& steps) {
+    for (; steps != 0 && !next_.empty(); --steps, next_.pop_front()) {
+        if (!next_.front().is_in_memory) {
+            awaits_disk_ = true;
+            return;
+        }
+        erase(next_.front());
+    }
+}
+
+void compaction::on_save() {
+    unsaved_page_size_ = 0;
+    for (needless_change& each : next_) {
+        each.is_in_memory = false; // the work may have paused for seconds
+    }
 }
 
 void compaction::erase(const needless_change& change) {

@@ -64,16 +64,20 @@ public:
     /// Precondition: the usage is counted.
     void work(std::int64_t compacted, std::size_t& steps);
 
+    /// True if the last `work` has ended early, because its next rows are being read from disk.
+    [[nodiscard]] bool awaits_disk() const { return awaits_disk_; }
+
     /// Estimates the bytes of the pages from which rows were erased since `on_save`. A checkpoint
     /// has all of them on the heap.
     [[nodiscard]] std::size_t unsaved_page_size() const { return unsaved_page_size_; }
 
-    void on_save() { unsaved_page_size_ = 0; }
+    void on_save();
 
 private:
     struct needless_change {
         change_place at;
         bool is_deletion = false;
+        bool is_in_memory = false;
 
         friend auto operator<=>(const needless_change&, const needless_change&) = default;
     };
@@ -81,6 +85,9 @@ private:
     /// The newest revision of which the history may be given up.
     [[nodiscard]] std::int64_t limit(std::int64_t compacted) const;
     void collect(std::size_t& steps);
+    void fetch_next();
+    [[nodiscard]] bool begin_fetch(const needless_change& change) const;
+    void erase_fetched(std::size_t& steps);
     void erase(const needless_change& change);
 
     key_table keys_;
@@ -90,7 +97,9 @@ private:
     position position_;
     position collected_to_; ///< becomes `position_` when `needless_` is erased
     std::priority_queue<needless_change, std::deque<needless_change>, std::greater<>> needless_;
+    std::deque<needless_change> next_; ///< taken from `needless_`; their rows are being fetched
     bool is_erasing_ = false;
+    bool awaits_disk_ = false;
     change_place last_erased_;
     std::size_t unsaved_page_size_ = 0;
     std::vector<std::weak_ptr<const std::int64_t>> kept_;

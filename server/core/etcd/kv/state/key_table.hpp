@@ -39,6 +39,15 @@ public:
     /// See `rows::table_reader`.
     [[nodiscard]] rows::key_marks prefetch(std::span<const bytes_view> keys) const;
 
+    /// True while reads of the checkpoint often wait for the disk.
+    [[nodiscard]] bool may_be_on_disk() const {
+        return rows_.wants_prefetch(rows::table::kv_key, 1);
+    }
+
+    /// Has the row of the key read from disk, unless it is in memory.
+    /// @return true if `find` would wait for that
+    bool begin_fetch(bytes_view key) const { return may_be_on_disk() && prefetch({&key, 1}).any(); }
+
     /// Writes a key that `find` has not found.
     void insert(bytes_view key, const key_record& record);
 

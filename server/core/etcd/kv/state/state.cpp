@@ -187,6 +187,15 @@ bool state::has_to_sweep() const {
     return !content_->used().is_counted() || content_->history_removal().has_work(compacted());
 }
 
+bool state::has_to_sweep_for(std::int64_t revision) const {
+    return !content_->used().is_counted() ||
+           (has_to_sweep() && content_->history_removal().reached().completed < revision);
+}
+
+bool state::sweep_awaits_disk() const {
+    return content_->history_removal().awaits_disk();
+}
+
 std::size_t state::swept_page_size() const {
     return content_->history_removal().unsaved_page_size();
 }

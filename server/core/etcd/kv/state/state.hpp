@@ -166,6 +166,12 @@ public:
 
     [[nodiscard]] bool has_to_sweep() const;
 
+    /// The same, until the end of the pass over the history that covers that revision.
+    [[nodiscard]] bool has_to_sweep_for(std::int64_t revision) const;
+
+    /// True if the last `sweep` has ended early: call it again when rows have been fetched.
+    [[nodiscard]] bool sweep_awaits_disk() const;
+
     /// Estimates the bytes of the pages that sweeping has changed since the last `save`.
     [[nodiscard]] std::size_t swept_page_size() const;
 

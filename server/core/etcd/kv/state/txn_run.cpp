@@ -25,6 +25,14 @@ response_header header_with(std::int64_t revision) {
     return header;
 }
 
+void fetch_written_key(const key_table& from, const request_op& operation) {
+    if (const auto* put = std::get_if<put_request>(&operation.request)) {
+        from.begin_fetch(put->key);
+    } else if (const auto* deletion = std::get_if<delete_range_request>(&operation.request)) {
+        from.begin_fetch(deletion->key);
+    }
+}
+
 } // namespace
 
 txn_run::txn_run(const txn_request& txn, changes& to, position from)
@@ -73,12 +81,17 @@ bool txn_run::work_on_phase(const versions& from, bytes* answer, std::size_t& bu
         }
         phase_ = has_passed_checks_ ? phase::run : phase::check_changes;
         return true;
-    case phase::check_changes:
-        if (!check_all([this](const request_op& each) { return check_change(each); }, budget)) {
+    case phase::check_changes: {
+        const auto check = [&](const request_op& each) {
+            fetch_written_key(from.keys(), each); // so that the disk reads all of them at once
+            return check_change(each);
+        };
+        if (!check_all(check, budget)) {
             return false;
         }
         phase_ = phase::check_ranges;
         return true;
+    }
     case phase::check_ranges:
         if (!check_all([this](const request_op& each) { return check_range(each); }, budget)) {
             return false;
