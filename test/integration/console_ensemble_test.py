@@ -43,6 +43,8 @@ class WithConsoles(TestCase):
     def open(self, node, view="overview"):
         self.page.open(self.url(node) + "#/" + view)
         await_that(lambda: self.page.text("#health") == "healthy", f"all is well; it shows {self.page.text('#health')}", 60)
+        await_that(lambda: self.page.run("return document.querySelectorAll('#members a').length") == 2,
+                   "the others have reported the addresses of their consoles")
 
     def await_health(self, text):
         self.page.await_text(text, "#health")
