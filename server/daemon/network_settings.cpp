@@ -2,6 +2,7 @@
 
 #include "server/daemon/descriptor_plan.hpp"
 #include "server/daemon/tls_settings.hpp"
+#include "server/disk/store/memory_limit.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -23,8 +24,10 @@ net::network_settings make_network_settings(const configuration::settings& confi
     constexpr std::size_t large_request_count = 64;
     const std::size_t request_size =
         std::max(made.limits.frame_size_max, configured.core.keys.request_size_max);
+    // Closing the largest connections does less harm than the kernel's killing of the server.
+    const std::size_t affordable = store::memory_limit() / 4;
     std::size_t& budget = made.common.requests.size_max;
-    budget = std::max(budget, large_request_count * request_size);
+    budget = std::max(std::min(budget, affordable), large_request_count * request_size);
     return made;
 }
 
