@@ -144,6 +144,49 @@ TEST_CASE("keys on disk: a Txn asks ahead for all keys that it writes", "[replic
     CHECK(asked == std::set<bytes>{"a", "b", "c"});
 }
 
+TEST_CASE("keys on disk: a list or hash waits for few values in one batch", "[replica]") {
+    test::etcd_ensemble server;
+    for (int number = 0; number < 200; ++number) {
+        server.must(method::put, kv::put_request{std::to_string(number), bytes(200, 'v')});
+    }
+    server.checkpoint(server.at);
+    int wait_count = 0;
+    server.member().tables().is_on_disk = [&](rows::table in, bytes_view /*key*/) {
+        wait_count += in == rows::table::kv_event ? 1 : 0;
+        return in == rows::table::kv_event;
+    };
+
+    const auto call = GENERATE(false, true)
+                          ? server.begin(method::hash_kv, kv::empty_request{})
+                          : server.begin(method::range, kv::range_request{"!", "z"});
+    for (int batch = 0; batch < 10; ++batch) {
+        server.member().deliver();
+        server.member().server().on_idle(server.member().now());
+    }
+
+    CHECK(wait_count < 150);
+    CHECK(server.await(call).end == kv::error::none);
+    CHECK(wait_count == 200);
+}
+
+TEST_CASE("a new disk: serializable reads wait until the member has data", "[replica]") {
+    test::etcd_ensemble all{3};
+    all.must(method::put, kv::put_request{"key", "value"});
+    all.crash(1);
+    all.crash(2);
+    all.lose_everything(all.at = 3);
+    kv::range_request read{"key"};
+    read.serializable = true;
+
+    const kv::call_id call = all.begin(method::range, read);
+    CHECK_FALSE(all.await(call).end.has_value());
+    all.start(1);
+    all.start(2);
+    REQUIRE(all.elect() != 0);
+
+    CHECK(all.await(call).take<kv::range_response>()->count == 1);
+}
+
 TEST_CASE("nodes on disk: a follower and a replay ask for them ahead", "[replica]") {
     test::replica_ensemble servers{3};
     for (const std::uint32_t id : {1U, 2U, 3U}) {

@@ -107,7 +107,7 @@ void compaction::fetch_next() {
 
 /// @return true if erasing the change would wait for the disk
 bool compaction::begin_fetch(const needless_change& change) const {
-    return events_.begin_fetch(change.at) ||
+    return events_.begin_fetch(change.at, rows::value_part::first_page) ||
            (change.is_deletion && keys_.may_be_on_disk() && events_.contains(change.at) &&
             keys_.begin_fetch(events_.read_head(change.at).key));
 }

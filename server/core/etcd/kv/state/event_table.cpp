@@ -167,11 +167,11 @@ rows::key_marks event_table::prefetch(std::span<const change_place> places) cons
     return rows_.prefetch(table::kv_event, {keys.data(), places.size()});
 }
 
-bool event_table::begin_fetch(const change_place& at) const {
+bool event_table::begin_fetch(const change_place& at, rows::value_part wanted) const {
     const place_key made{at};
     bytes_view key = made.view();
     return rows_.wants_prefetch(table::kv_event, 1) &&
-           rows_.prefetch(table::kv_event, {&key, 1}, rows::value_part::first_page).any();
+           rows_.prefetch(table::kv_event, {&key, 1}, wanted).any();
 }
 
 bool event_table::contains(const change_place& at) const {

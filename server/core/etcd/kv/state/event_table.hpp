@@ -46,9 +46,9 @@ public:
     /// See `rows::table_reader`. Places that do not exist are ignored.
     [[nodiscard]] rows::key_marks prefetch(std::span<const change_place> places) const;
 
-    /// Has the row of the change read from disk, unless it is in memory; not all of a large value.
-    /// @return true if erasing it would wait for that
-    [[nodiscard]] bool begin_fetch(const change_place& at) const;
+    /// Has the row of the change read from disk, unless it is in memory.
+    /// @return true if reading it would wait for that
+    [[nodiscard]] bool begin_fetch(const change_place& at, rows::value_part wanted) const;
 
     [[nodiscard]] bool contains(const change_place& at) const;
 

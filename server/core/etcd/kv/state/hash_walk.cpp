@@ -12,7 +12,7 @@ hash_walk::hash_walk(std::int64_t revision, std::int64_t compacted) : compacted_
 bool hash_walk::work(const versions& from, bytes& answer, std::size_t& steps) {
     const auto add = [&](bytes_view key, const key_row& row) {
         if (std::optional<key_version> then = from.at_revision(key, row, sum_.revision, steps)) {
-            from.read_value(*then);
+            from.read_value(*then, steps);
             spend(steps, then->found.value.size() / bytes_per_step);
             key_record record;
             record.create_revision = then->found.create_revision;

@@ -116,7 +116,7 @@ bool range_walk::visit(
         return true;
     }
     if (is_collecting_) {
-        collect(from, *found);
+        collect(from, *found, steps);
     } else if (is_full(written_count_)) {
         has_more_ = true;
     } else {
@@ -128,7 +128,7 @@ bool range_walk::visit(
     return true;
 }
 
-void range_walk::collect(const versions& from, key_version& found) {
+void range_walk::collect(const versions& from, key_version& found, std::size_t& steps) {
     // etcd 3.4 sorts only the first keys, and one more, if a limit comes with a target and neither
     // with an order nor with a filter.
     const bool is_limited_first = request_.sort_order == sort_order::none && !is_filtered();
@@ -152,7 +152,7 @@ void range_walk::collect(const versions& from, key_version& found) {
         key.number = found.found.mod_revision;
         break;
     case sort_target::value:
-        from.read_value(found);
+        from.read_value(found, steps);
         key.text = found.found.value;
         break;
     }
@@ -171,7 +171,7 @@ void range_walk::write(
     if (request_.keys_only) {
         found.found.value = {};
     } else {
-        from.read_value(found);
+        from.read_value(found, steps);
         spend(steps, found.found.value.size() / bytes_per_step);
         // The few bytes after a large value must not make the answer double.
         constexpr std::size_t other_fields_size = 128;
@@ -196,6 +196,9 @@ bool range_walk::write_collected(const versions& from, bytes& answer, std::size_
         );
         const change_place at = collected_->back().at;
         collected_->pop_back();
+        from.pay_for_disk(
+            at, request_.keys_only ? rows::value_part::first_page : rows::value_part::whole, steps
+        );
         const event_record change =
             request_.keys_only ? from.events().read_head(at) : from.events().read(at);
         key_version found;

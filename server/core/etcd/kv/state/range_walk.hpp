@@ -59,7 +59,7 @@ private:
     [[nodiscard]] bool visit(
         const versions& from, bytes_view key, const key_row& row, bytes& answer, std::size_t& steps
     );
-    void collect(const versions& from, key_version& found);
+    void collect(const versions& from, key_version& found, std::size_t& steps);
     void write(const versions& from, key_version& found, bytes& answer, std::size_t& steps);
     [[nodiscard]] bool write_collected(const versions& from, bytes& answer, std::size_t& steps);
 

@@ -81,7 +81,7 @@ bool txn_plan::decide(
                 if (found) {
                     has_found_key_ = true;
                     if (next.target == compare_target::value) {
-                        from.read_value(*found);
+                        from.read_value(*found, budget);
                         spend(budget, found->found.value.size() / bytes_per_step);
                     }
                     holds_ = holds(next, found->found);

@@ -37,15 +37,19 @@ std::optional<key_version> versions::at_revision(
     if (row.mod_revision() <= revision) {
         return row.is_deleted() ? std::nullopt : std::optional{newest_version(key, row.record())};
     }
+    const auto read_head = [&](const change_place& at) {
+        pay_for_disk(at, rows::value_part::first_page, steps);
+        return events_.read_head(at);
+    };
     // Go back to the first change after `revision`. All changes after it exist, because it is not
     // compacted; only the change before them may be gone.
-    event_record later = events_.read_head(row.record().changes.newest);
+    event_record later = read_head(row.record().changes.newest);
     for (;;) {
         spend(steps, 1);
         if (later.distant.revision > revision) {
-            later = events_.read_head(later.distant);
+            later = read_head(later.distant);
         } else if (later.previous.revision > revision) {
-            later = events_.read_head(later.previous);
+            later = read_head(later.previous);
         } else {
             break;
         }
@@ -53,7 +57,7 @@ std::optional<key_version> versions::at_revision(
     if (later.type == event_type::put && later.version == 1) {
         return std::nullopt; // it created the key
     }
-    const event_record sought = events_.read_head(later.previous);
+    const event_record sought = read_head(later.previous);
     if (sought.type != event_type::put || sought.key != key) {
         throw rows::corrupt_state{
             rows::table::kv_event, key, "the changes of the key do not fit together"};
@@ -61,8 +65,15 @@ std::optional<key_version> versions::at_revision(
     return make_version(key, later.previous, sought);
 }
 
-void versions::read_value(key_version& of) const {
+void versions::pay_for_disk(const change_place& at, rows::value_part wanted, std::size_t& steps)
+    const {
+    constexpr std::size_t steps_per_wait = 50;
+    spend(steps, events_.begin_fetch(at, wanted) ? steps_per_wait : 0);
+}
+
+void versions::read_value(key_version& of, std::size_t& steps) const {
     if (!of.has_value) {
+        pay_for_disk(of.at, rows::value_part::whole, steps);
         of.found.value = events_.read(of.at).value;
         of.has_value = true;
     }

@@ -34,7 +34,11 @@ public:
         bytes_view key, const key_row& row, std::int64_t revision, std::size_t& steps
     ) const;
 
-    void read_value(key_version& of) const;
+    void read_value(key_version& of, std::size_t& steps) const;
+
+    /// Precedes the read of a change. If that will wait for the disk, it takes further steps, so
+    /// that a turn has few such waits.
+    void pay_for_disk(const change_place& at, rows::value_part wanted, std::size_t& steps) const;
 
     /// See `state::prefetch`.
     [[nodiscard]] rows::key_marks
