@@ -178,13 +178,16 @@ TEST_CASE("a new disk: serializable reads wait until the member has data", "[rep
     kv::range_request read{"key"};
     read.serializable = true;
 
-    const kv::call_id call = all.begin(method::range, read);
-    CHECK_FALSE(all.await(call).end.has_value());
+    CHECK_FALSE(all.call(method::range, read).end.has_value());
     all.start(1);
     all.start(2);
     REQUIRE(all.elect() != 0);
 
-    CHECK(all.await(call).take<kv::range_response>()->count == 1);
+    // The snapshot has closed all connections. The client's next attempt needs no leader.
+    REQUIRE(all.installed_count(3) == 1);
+    all.crash(1);
+    all.crash(2);
+    CHECK(all.must<kv::range_response>(method::range, read)->count == 1);
 }
 
 TEST_CASE("nodes on disk: a follower and a replay ask for them ahead", "[replica]") {
