@@ -140,6 +140,26 @@ TEST_CASE("congestion: Txns of a few turns do not make reads wait for a checkpoi
     CHECK(all.call(kv::method::range, kv::range_request{"0"}).end == kv::error::none);
 }
 
+TEST_CASE("congestion: a Txn that reads from disk does not wait for a checkpoint", "[replica]") {
+    test::etcd_ensemble server{1, small_backlog()};
+    server.must(kv::method::put, kv::put_request{"cold", bytes(200, 'v')});
+    server.checkpoint(server.at);
+    server.member().hold_checkpoints = true;
+    server.must(kv::method::put, kv::put_request{"frozen", "value"});
+    server.checkpoint(server.at);
+    server.must(kv::method::put, kv::put_request{"unsaved", bytes(backlog_max * 2 / 3, 'v')});
+    server.member().tables().is_on_disk = [](rows::table in, bytes_view /*key*/) {
+        return in == rows::table::kv_event;
+    };
+    kv::txn_request txn;
+    for (int count = 0; count < 40; ++count) {
+        txn.success.emplace_back().request = kv::range_request{"cold"};
+    }
+    txn.success.emplace_back().request = kv::put_request{"key", "value"};
+
+    CHECK(server.call(kv::method::txn, txn).end == kv::error::none);
+}
+
 TEST_CASE("congestion: the limits shrink with the memory", "[replica]") {
     const auto [memory_mib, backlog_mib, swept_mib] =
         GENERATE(table<std::size_t, std::size_t, std::size_t>(

@@ -384,15 +384,15 @@ void service::on_members_changed(replica::own_write& own) {
     calls_.on_members_changed(call_of(own), method_of(own.request), own.request.body);
 }
 
-/// A Txn with a hundred Puts takes several turns too. Its pause would save no memory, and would
-/// hold up all later writes and linearizable reads for a whole checkpoint.
+/// A Txn with a hundred Puts, or with values on disk, takes several turns too. Its pause would save
+/// no memory, and would hold up all later writes and linearizable reads for a whole checkpoint.
 bool service::may_continue_order() const {
     constexpr std::size_t short_turn_count = 8;
     if (unfinished_orders_.empty()) {
         return false;
     }
     const bool is_short =
-        unfinished_orders_.front().step_count / short_turn_count < settings_.steps_at_once;
+        unfinished_orders_.front().row_count / short_turn_count < settings_.steps_at_once;
     return is_short ? host_.has_room_for_short_work() : host_.has_room_for_long_work();
 }
 
@@ -406,9 +406,11 @@ void service::continue_orders() {
                         std::min(size / size_per_step, 2 * settings_.steps_at_once);
     while (steps > 0 && may_continue_order()) {
         const std::size_t granted = steps;
+        const std::size_t rows_before = rows_.active_row_count();
         auto finished = keys_.work(steps);
         unfinished_order& first = unfinished_orders_.front();
         first.step_count += granted - steps;
+        first.row_count += std::max(rows_.active_row_count(), rows_before) - rows_before;
         calls_.turns().charge(first.from, first.origin, steps_per_key * (granted - steps), [&] {
             return kv::call_summary{first.key, true};
         });

@@ -27,6 +27,7 @@ service::service(
     : settings_(std::move(configured))
     , host_(host)
     , are_members_open_(std::move(are_members_open))
+    , rows_(rows)
     , keys_(rows)
     , calls_(with_finished_orders(keys_), settings_, host, *this) {}
 

@@ -134,6 +134,7 @@ private:
         bytes key{};                ///< its first bytes, for the profile
         kv::lease_id revoked{};     ///< 0: none
         std::size_t step_count = 0; ///< so far
+        std::size_t row_count = 0;  ///< that its later turns have added to the next checkpoint
     };
 
     // service.cpp
@@ -199,6 +200,7 @@ private:
     replica::host& host_;
     const replica::instant& now_ = host_.time_of_input();
     std::function<bool()> are_members_open_;
+    const rows::write_buffer& rows_;
     kv::state keys_;
     key_calls calls_;
     key_quota quota_{keys_, keys_.used(), calls_.leases(), settings_.quota};
