@@ -7,6 +7,22 @@
 
 namespace conclave::replica {
 
+// ---- the first data of a new server ----
+
+void catch_up::on_start() {
+    if (host_.history().last_applied().at != zxid{}) {
+        new_until_ = zxid{};
+    }
+}
+
+void catch_up::on_serving() {
+    new_until_ = new_until_.value_or(core_->committed());
+}
+
+bool catch_up::is_new() const {
+    return !new_until_ || host_.history().last_applied().at < *new_until_;
+}
+
 // ---- leading ----
 
 /// The newest checkpoint is the snapshot; one that is older than what the follower knows to be

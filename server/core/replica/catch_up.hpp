@@ -6,6 +6,7 @@
 #include "server/core/replica/snapshot_transfers.hpp"
 
 #include <memory>
+#include <optional>
 #include <vector>
 
 namespace conclave::replica {
@@ -42,6 +43,13 @@ public:
 
     // ---- for the replica ----
 
+    void on_start();
+    void on_serving();
+
+    /// True if this server has started without data, and has not yet applied all that its first
+    /// leader had committed. Its state would show existing data as missing.
+    [[nodiscard]] bool is_new() const;
+
     /// Begins the snapshots that the core has asked for. `newest`: the newest durable checkpoint.
     /// @return false if they need a newer one
     [[nodiscard]] bool
@@ -62,6 +70,7 @@ private:
     host& host_;
     const std::unique_ptr<zab::core>& core_;
     snapshot_transfers snapshots_;
+    std::optional<zxid> new_until_; ///< nothing: no leader has said it yet
 };
 
 } // namespace conclave::replica

@@ -100,6 +100,10 @@ bool replica::is_serving() const {
     return is_leading() || is_following();
 }
 
+bool replica::is_new() const {
+    return catch_up_.is_new();
+}
+
 bool replica::needs_restart() const {
     return core_->needs_restart() || !quarantine().empty();
 }
@@ -134,12 +138,12 @@ void replica::follow_role() {
         }
         return;
     }
-    const bool is_new = leaderless_since_ || served_epoch_ != core_->current_epoch();
+    const bool has_new_leader = leaderless_since_ || served_epoch_ != core_->current_epoch();
     if (leaderless_since_) {
         note_election();
     }
     leaderless_since_.reset();
-    if (is_new) {
+    if (has_new_leader) {
         begin_serving();
     }
     send_waiting_writes();
@@ -177,6 +181,7 @@ void replica::begin_serving() {
         served_epoch_.value,
         last_applied().value,
         fields);
+    catch_up_.on_serving();
     member_changes_.on_serving();
     if (is_new_epoch) {
         // Origins ask again from the first request that is not in the history.

@@ -25,6 +25,7 @@ struct ensemble_place {
     bool is_leading = false;
     bool is_following = false;
     bool is_alone = false; ///< standalone
+    bool is_new = false;   ///< see `catch_up::is_new`
     server_id leader;
     epoch current;
     zxid newest; ///< the last entry of its log

@@ -93,6 +93,7 @@ void replica::start(instant now) {
     now_ = now;
     started_ = now;
     checkpoints_.start(now);
+    catch_up_.on_start();
     leaderless_since_ = now.monotonic;
     for (service* each : services_) {
         each->on_start();

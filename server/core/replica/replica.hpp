@@ -111,6 +111,7 @@ public:
 
     [[nodiscard]] bool is_leading() const;
     [[nodiscard]] bool is_following() const;
+    [[nodiscard]] bool is_new() const; ///< see `catch_up::is_new`
 
     /// It leads or follows, and has everything that this takes: clients are answered.
     [[nodiscard]] bool is_serving() const;

@@ -36,6 +36,7 @@ ensemble_place service_port::place() const {
     const zab::core* const core = replica_.core_.get();
     ensemble_place told;
     told.is_alone = replica_.is_alone();
+    told.is_new = replica_.is_new();
     told.leaderless_since = replica_.leaderless_since_;
     if (core != nullptr) {
         told.has_started = true;

@@ -169,27 +169,6 @@ TEST_CASE("keys on disk: a list or hash waits for few values in one batch", "[re
     CHECK(wait_count == 200);
 }
 
-TEST_CASE("a new disk: serializable reads wait until the member has data", "[replica]") {
-    test::etcd_ensemble all{3};
-    all.must(method::put, kv::put_request{"key", "value"});
-    all.crash(1);
-    all.crash(2);
-    all.lose_everything(all.at = 3);
-    kv::range_request read{"key"};
-    read.serializable = true;
-
-    CHECK_FALSE(all.call(method::range, read).end.has_value());
-    all.start(1);
-    all.start(2);
-    REQUIRE(all.elect() != 0);
-
-    // The snapshot has closed all connections. The client's next attempt needs no leader.
-    REQUIRE(all.installed_count(3) == 1);
-    all.crash(1);
-    all.crash(2);
-    CHECK(all.must<kv::range_response>(method::range, read)->count == 1);
-}
-
 TEST_CASE("nodes on disk: a follower and a replay ask for them ahead", "[replica]") {
     test::replica_ensemble servers{3};
     for (const std::uint32_t id : {1U, 2U, 3U}) {

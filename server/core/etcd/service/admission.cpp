@@ -21,7 +21,7 @@ void key_calls::admit(const kv::call& what, bool is_current, time_point now) {
     const bool is_linearizable = kv::reads_access(what.what) || what.what == method::observe ||
                                  (what.what == method::range_stream &&
                                   !kv::examine(method::range, what.request).is_serializable);
-    if (!is_current && (is_linearizable ||
+    if (!is_current && (is_linearizable || awaits_first_data(what) ||
                         ((is_doubtful || prefers_barrier(what)) && host_.place().is_serving()))) {
         return held_.add(what);
     }
@@ -32,6 +32,15 @@ void key_calls::admit(const kv::call& what, bool is_current, time_point now) {
     if (turns_.budgets().empty() || !try_delay(identified, now)) {
         dispatch(identified, now);
     }
+}
+
+/// A new member would say that no key exists, start a watch in the past, or send an empty snapshot.
+/// Status and its health checks must still answer.
+bool key_calls::awaits_first_data(const kv::call& what) const {
+    const bool shows_state = what.what == method::range || what.what == method::range_stream ||
+                             what.what == method::txn || what.what == method::watch ||
+                             prefers_barrier(what);
+    return shows_state && host_.place().is_new && what.user != kv::server_caller;
 }
 
 void key_calls::admit_held(time_point now) {

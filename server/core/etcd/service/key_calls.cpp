@@ -95,10 +95,6 @@ void key_calls::begin_key_call(const kv::call& what) {
                    ? owner_.submit_order(what.id, what.what, what.user, with_lease_id(what.request))
                    : owner_.submit_order(what.id, what.what, what.user, what.request);
     }
-    // A member with a new disk would say that no key exists. Its health checks must not wait.
-    if (host_.history().last_applied().at == zxid{} && what.user != kv::server_caller) {
-        return reads_.await_barrier(what);
-    }
     // A standalone server has applied every write that it has acknowledged.
     const replica::ensemble_place place = host_.place();
     if (found.is_serializable || (place.is_alone && place.is_leading)) {

@@ -222,6 +222,7 @@ private:
 
     // admission.cpp
     void admit(const kv::call& what, bool is_current, time_point now);
+    [[nodiscard]] bool awaits_first_data(const kv::call& what) const;
     void admit_held(time_point now);
     [[nodiscard]] bytes_view caller_of(const kv::call& what);
     [[nodiscard]] kv::error objection_to(const kv::call& what) const;

@@ -44,6 +44,7 @@ struct backup_desk {
 struct permission_facts {
     bool is_allowed = false;
     bool may_have_keys = false;
+    bool is_new = false; ///< the server waits for its first data
     zxid applied;
     bool has_keys = false; ///< an etcd client has written
     bytes cluster;         ///< the id of the ensemble, hexadecimal
@@ -77,6 +78,7 @@ public:
                 return permission_facts{
                     root && may_back_up(by, root->acl, access),
                     may_see_keys(view, by),
+                    view.server().is_new(),
                     view.server().last_applied(),
                     view.server().etcd().keys().is_active(),
                     text_of(view.server().cluster()),
@@ -85,6 +87,13 @@ public:
             [self = shared_from_this(), format, then](const permission_facts& facts) {
                 if (format == backup_format::conclave && !facts.may_have_keys) {
                     return self->asked_.exchange->respond(refusal_of_keys());
+                }
+                if (facts.is_allowed && facts.is_new) {
+                    return self->asked_.exchange->respond(problem(
+                        503,
+                        "this server has not received the data of its ensemble yet, so a backup "
+                        "would be incomplete: use another server, or wait until this one is ready"
+                    ));
                 }
                 self->cluster_ = facts.cluster;
                 self->has_keys_ = facts.has_keys;

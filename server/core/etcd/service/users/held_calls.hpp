@@ -1,4 +1,4 @@
-/// Calls that wait until this server knows the newest users and roles.
+/// Calls that wait until this server has the newest state, such as users and roles.
 #pragma once
 
 #include "server/core/etcd/service/users/kept_call.hpp"
