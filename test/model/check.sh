@@ -32,7 +32,8 @@ run_count=0
 
 # Exhaustive, but for states that collide in their place in the table and in a hash of 32 bits; a
 # state takes some 30 octets. Partial order reduction would find nothing: all steps share data.
-flags=(-O1 -DSAFETY -DNOREDUCE -DHC4 -DMEMLIM=6000)
+flags=(-O2 -DSAFETY -DNOREDUCE -DHC4 -DMEMLIM=6000)
+export GLIBC_TUNABLES=glibc.malloc.hugetlb=1 # each state is at a random place of a large table
 
 # check EXPECTED NAME SEARCH DEFINITION...
 # SEARCH: large, or small where compiling would cost more than searching.

@@ -292,6 +292,7 @@ key_book::result key_book::grant(zxid at, const kv::lease_grant_request& what) {
         return {error::lease_exists, {}};
     }
     leases_[what.id] = {what.ttl, at, {}};
+    ttls_[what.id] = what.ttl;
     kv::lease_grant_response told;
     told.id = what.id;
     told.ttl = what.ttl;
@@ -307,6 +308,7 @@ key_book::result key_book::revoke(zxid at, std::int64_t lease) {
         remove(key);
     }
     known->second.ended = at;
+    ttls_.erase(lease);
     return {};
 }
 

@@ -80,7 +80,8 @@ public:
     /// Null if it was never granted.
     [[nodiscard]] const lease_life* lease(std::int64_t id) const;
 
-    [[nodiscard]] const std::map<std::int64_t, lease_life>& leases() const { return leases_; }
+    /// The leases that exist, with their TTLs in seconds.
+    [[nodiscard]] const std::map<std::int64_t, std::int64_t>& ttls() const { return ttls_; }
 
 private:
     /// The outcome of an order.
@@ -117,7 +118,8 @@ private:
     [[nodiscard]] std::int64_t present() const { return revision_ + (has_changed_ ? 1 : 0); }
 
     key_versions keys_;
-    std::map<std::int64_t, lease_life> leases_;
+    std::map<std::int64_t, lease_life> leases_; ///< ended ones too
+    std::map<std::int64_t, std::int64_t> ttls_;
     std::vector<decided_order> orders_;
     std::unordered_map<std::uint64_t, std::size_t> tagged_; ///< indexes of orders
     std::unordered_map<std::int64_t, std::size_t> grants_;  ///< the same by lease

@@ -115,7 +115,7 @@ void key_client::judge_lease_list(const asked_call& asked, bytes_view message) {
         listed.insert(each.id);
         judge_existence(each.id, true, asked.floor);
     }
-    for (const auto& [id, life] : scene_.book.leases()) {
+    for (const auto& [id, ttl] : scene_.book.ttls()) {
         if (!listed.contains(id)) {
             judge_existence(id, false, asked.floor);
         }

@@ -228,8 +228,8 @@ void key_world::stop_asking() {
 
 bool key_world::is_settled() {
     constexpr std::int64_t short_ttl = 60; // seconds
-    const bool all_expired = std::ranges::none_of(book_.leases(), [](const auto& each) {
-        return each.second.exists() && each.second.ttl < short_ttl;
+    const bool all_expired = std::ranges::none_of(book_.ttls(), [](const auto& each) {
+        return each.second < short_ttl;
     });
     const auto is_idle = [](const auto& each) {
         const core::server* const one = each.second->running.get();
@@ -320,12 +320,7 @@ void key_world::check_leases(const server& of) const {
     of.running->etcd().keys().for_each_lease([&](const kv::granted_lease& each) {
         found.emplace(each.id.value, each.ttl);
     });
-    std::map<std::int64_t, std::int64_t> expected;
-    for (const auto& [id, life] : book_.leases()) {
-        if (life.exists()) {
-            expected.emplace(id, life.ttl);
-        }
-    }
+    const auto& expected = book_.ttls();
     if (found != expected) {
         violated(
             "K7: server {} has {} leases instead of {}", of.id.value, found.size(), expected.size()
@@ -356,8 +351,8 @@ std::string key_world::describe() const {
     for (const auto& each : clients_) {
         all += "\n  " + each->describe();
     }
-    for (const auto& [id, life] : book_.leases()) {
-        all += life.exists() ? fmt::format("\n  lease {} ttl={}", id, life.ttl) : "";
+    for (const auto& [id, ttl] : book_.ttls()) {
+        all += fmt::format("\n  lease {} ttl={}", id, ttl);
     }
     return all;
 }
