@@ -23,6 +23,7 @@ build() {
     git -C "$root" archive "${commits[$version]}" | tar --extract --directory "$folder/source"
     cd "$folder/source" # presets are looked up in the working directory
     cmake --preset test -DCMAKE_CXX_FLAGS_DEBUG='-Og -w --param=ggc-min-heapsize=1048576' \
+        -DCMAKE_PROJECT_INCLUDE="$root/cmake/ConclaveCommonHeaders.cmake" -DCMAKE_CXX_COMPILER_LAUNCHER= \
         -DCONCLAVE_TESTS=OFF -DCONCLAVE_BENCH=OFF >/dev/null
     # shellcheck disable=SC2086 # several names
     GLIBC_TUNABLES=glibc.malloc.hugetlb=1 cmake --build --preset test --target ${programs[$version]}
