@@ -21,3 +21,5 @@ endif()
 
 add_subdirectory(client)
 add_subdirectory(logins)
+
+conclave_await_remaining_build()

@@ -8,6 +8,6 @@ if(CONCLAVE_PYTHON3 AND NOT CMAKE_CXX_FLAGS_DEBUG MATCHES "-fsanitize")
         ${CMAKE_COMMAND} ${PROJECT_BINARY_DIR} ${CMAKE_CXX_COMPILER} ${CMAKE_CURRENT_BINARY_DIR}/scratch)
     add_test(NAME install-fetch COMMAND ${CONCLAVE_PYTHON3} -B ${CMAKE_CURRENT_SOURCE_DIR}/fetch_test.py
         ${CMAKE_COMMAND} ${CMAKE_CXX_COMPILER} $<TARGET_FILE:conclaved> ${CMAKE_CURRENT_BINARY_DIR}/fetch-scratch)
-    set_tests_properties(install install-fetch PROPERTIES LABELS integration RUN_SERIAL ON TIMEOUT 900)
-    set_tests_properties(install-fetch PROPERTIES LABELS "integration;full" SKIP_RETURN_CODE 77)
+    set_tests_properties(install install-fetch PROPERTIES LABELS integration TIMEOUT 900)
+    set_tests_properties(install-fetch PROPERTIES LABELS "integration;full" RUN_SERIAL ON SKIP_RETURN_CODE 77)
 endif()

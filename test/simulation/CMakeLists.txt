@@ -13,3 +13,5 @@ add_subdirectory(mutants)
 add_subdirectory(core)
 add_subdirectory(ensemble)
 add_subdirectory(fairness)
+
+conclave_await_remaining_build()
