@@ -15,6 +15,7 @@
 #include "server/daemon/history_service.hpp"
 #include "server/daemon/membership_file.hpp"
 #include "server/daemon/network_settings.hpp"
+#include "server/daemon/new_member_mark.hpp"
 #include "server/daemon/old_data.hpp"
 #include "server/daemon/operator_token.hpp"
 #include "server/daemon/port_list.hpp"
@@ -65,6 +66,7 @@ core::settings make_settings(
     const txnlog::unique_id& storage = disk.identity().storage;
     bytes_view octets{reinterpret_cast<const char*>(storage.data()), storage.size()};
     jute::reader{octets}(made.storage);
+    made.was_new = new_member_mark{configured.data_directory}.is_set();
     // What was set aside may have belonged to an ensemble.
     made.may_found = made.may_found && !disk.has_lost_history();
     made.may_begin_empty = made.may_begin_empty && !find_old_data(configured);
@@ -270,6 +272,9 @@ private:
     }
 
     void join_ensemble(const configuration::settings& configured) {
+        if (!replica_.has_history()) {
+            new_mark_.set();
+        }
         links_ = std::make_unique<net::ensemble_links>(
             loop_.context(),
             make_peer_settings(configured, storage_.identity().storage, settings_.boot),
@@ -494,6 +499,9 @@ private:
                 if (replica_.last_applied() > zxid{}) {
                     storage_.end_initialization();
                 }
+                if (!replica_.is_new()) {
+                    new_mark_.clear();
+                }
                 look_after_storage();
             }
         });
@@ -525,6 +533,7 @@ private:
     std::unique_ptr<history_service> history_;
     std::optional<sasl::login_service> logins_;
     membership_file membership_file_;
+    new_member_mark new_mark_{configured_.data_directory};
     std::unique_ptr<snapshot_service> snapshots_;
     boost::asio::signal_set signals_;
     boost::asio::steady_timer storage_timer_;

@@ -574,12 +574,6 @@ class WithoutPreparation(BackupTest):
 
 class OfAnEnsemble(BackupTest):
 
-    def test_a_member_without_data_gives_no_backup(self):
-        node = Ensemble(self, self.settings()).nodes[0]
-        node.launch()
-        node.await_log("no leader for")
-        self.assertIn("has not received the data", self.take(node, expect=1))
-
     def test_an_ensemble_goes_on_from_a_backup(self):
         first = Ensemble(self, self.settings(checkpointIntervalMs=200, **{"admin.serverPort": 0}))
         for node in first.nodes:

@@ -9,8 +9,13 @@ namespace conclave::replica {
 
 // ---- the first data of a new server ----
 
+/// A leader admits the disk of a voter only after that voter has caught up.
 void catch_up::on_start() {
-    if (host_.history().last_applied().at != zxid{}) {
+    const settings& own = host_.configured();
+    const zab::member* const listed = host_.history().members().find(own.self);
+    const bool is_admitted =
+        listed != nullptr && listed->is_voter && listed->storage == own.storage;
+    if (host_.history().last_applied().at != zxid{} && (!own.was_new || is_admitted)) {
         new_until_ = zxid{};
     }
 }

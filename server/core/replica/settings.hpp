@@ -72,6 +72,7 @@ struct settings {
     bool may_found = true;
     bool may_begin_empty = true; ///< see `zab::core_settings`
     bool has_all_data = true;    ///< the same
+    bool was_new = false;        ///< when its last process ended; see `catch_up::is_new`
     /// Every quorum has the data that the ensemble begins with, so its first election need not wait
     /// for the other voters.
     bool bootstraps_at_once = false;

@@ -27,7 +27,14 @@ struct unused_files {
 /// Any other file may hold data: a state that was set aside, for example.
 bool has_only_files_of_a_first_start(const fs::path& folder) {
     const std::set<fs::path> usual{
-        "checkpoint", "identity", "lock", "log", "log-begun", "log-place", txnlog::reserve_name};
+        "checkpoint",
+        "identity",
+        "incomplete",
+        "lock",
+        "log",
+        "log-begun",
+        "log-place",
+        txnlog::reserve_name};
     for (const fs::directory_entry& each : fs::directory_iterator{folder}) {
         if (!usual.contains(each.path().filename())) {
             return false;

@@ -70,4 +70,20 @@ TEST_CASE("a new member: a waiting read is answered after the first election", "
     CHECK_FALSE(all[1].server().is_new());
 }
 
+TEST_CASE("a restarted member: its ids need no leader", "[replica]") {
+    test::etcd_ensemble all{3};
+    const kv::response_header before =
+        all.must(method::put, kv::put_request{"key", "value"})->header.value();
+    all.checkpoint(all.at);
+    for (const std::uint32_t id : {1U, 2U, 3U}) {
+        all.crash(id);
+    }
+
+    all.start(all.at);
+
+    const kv::response_header after = all.must(method::status, kv::empty_request{})->header.value();
+    CHECK(after.cluster_id == before.cluster_id);
+    CHECK(after.member_id == before.member_id);
+}
+
 } // namespace conclave::new_member_test

@@ -305,8 +305,12 @@ void key_calls::on_applied(time_point now) {
     take_late_answers();
 }
 
-void key_calls::begin_epoch(epoch begun, const cluster_id& cluster, time_point now) {
+void key_calls::set_cluster(const cluster_id& cluster) {
     settle_numbers(cluster_number(cluster));
+}
+
+void key_calls::begin_epoch(epoch begun, const cluster_id& cluster, time_point now) {
+    set_cluster(cluster);
     leases_.restart(begun, now);
     questions_.send_again();
     late_answers_.clear();

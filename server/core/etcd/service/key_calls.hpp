@@ -122,6 +122,9 @@ public:
     /// More of the history is applied, or more orders are finished.
     void on_applied(time_point now);
 
+    /// The ids that etcd clients see follow from it.
+    void set_cluster(const cluster_id& cluster);
+
     /// This server serves in a new epoch.
     void begin_epoch(epoch begun, const cluster_id& cluster, time_point now);
 

@@ -184,6 +184,13 @@ bool service::on_message(server_id from, bytes_view frame) {
     return true;
 }
 
+/// Clients must see the same ids also before there is a leader.
+void service::on_start() {
+    if (const std::optional<secret> key = host_.history().password_key()) {
+        calls_.set_cluster(cluster_id_of(*key));
+    }
+}
+
 void service::before_resending(replica::new_contact why) {
     const bool is_new_epoch = why == replica::new_contact::epoch;
     if (is_new_epoch) {

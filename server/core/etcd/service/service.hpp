@@ -139,6 +139,7 @@ private:
 
     // service.cpp
     [[nodiscard]] rows::digest digest() const override;
+    void on_start() override;
     void save() override;
     [[nodiscard]] bool has_swept_enough() const;
     [[nodiscard]] bool is_sweep_due() const;

@@ -20,8 +20,8 @@ constexpr std::chrono::milliseconds entry_delay_min{2000};
 /// show, and a quarantined one must not show its state.
 void service::enter_read_only_if_due() {
     const replica::ensemble_place place = host_.place();
-    const bool is_possible =
-        settings_.read_only_enabled && history_.password_key().has_value() && !place.is_stopped;
+    const bool is_possible = settings_.read_only_enabled && history_.password_key().has_value() &&
+                             !place.is_stopped && !place.is_new;
     if (!is_possible) {
         return leave_read_only();
     }

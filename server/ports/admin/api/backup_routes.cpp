@@ -89,11 +89,7 @@ public:
                     return self->asked_.exchange->respond(refusal_of_keys());
                 }
                 if (facts.is_allowed && facts.is_new) {
-                    return self->asked_.exchange->respond(problem(
-                        503,
-                        "this server has not received the data of its ensemble yet, so a backup "
-                        "would be incomplete: use another server, or wait until this one is ready"
-                    ));
+                    return self->asked_.exchange->respond(refusal_of_new_member());
                 }
                 self->cluster_ = facts.cluster;
                 self->has_keys_ = facts.has_keys;

@@ -73,6 +73,14 @@ void respond_json(const routed_request& to, const nlohmann::ordered_json& body, 
     to.exchange->respond({status, "application/json", compact(body) + "\n", {}});
 }
 
+http_response refusal_of_new_member() {
+    return problem(
+        503,
+        "this server has not received the data of its ensemble yet: use another server, or wait "
+        "until this one is ready"
+    );
+}
+
 void respond_error(const routed_request& to, errc failed, bytes_view path) {
     for (const error_answer& each : error_answers) {
         if (each.code == failed) {

@@ -60,6 +60,9 @@ void respond_json(
     const routed_request& to, const nlohmann::ordered_json& body, unsigned status = 200
 );
 
+/// See `replica::catch_up::is_new`.
+[[nodiscard]] http_response refusal_of_new_member();
+
 /// Answers a request about a node that did not succeed.
 void respond_error(const routed_request& to, errc failed, bytes_view path);
 
