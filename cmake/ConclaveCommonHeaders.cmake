@@ -1,5 +1,6 @@
 # Precompiles the system headers that nearly every file includes, which saves a second for each compilation. Debug builds with
-# g++ name this file in CMAKE_PROJECT_INCLUDE, those of earlier releases too. For a target with other flags, g++ reads the text.
+# g++ name this file in CMAKE_PROJECT_INCLUDE, those of earlier releases too. For a target with other macros, g++ reads the text.
+# A target with another -O must set DISABLE_PRECOMPILE_HEADERS: g++ 12 accepts the header there, and then crashes.
 #
 # With target_precompile_headers, checkouts could not share ccache's results: no two precompiled headers are equal. Here ccache
 # reads the file .sum in their place (CCACHE_PCH_EXTSUM).
@@ -25,7 +26,8 @@ function(conclave_precompile_common_headers)
         execute_process(COMMAND ${CMAKE_CXX_COMPILER} ${flags} ${header} -o ${header}.gch COMMAND_ERROR_IS_FATAL ANY)
         file(WRITE ${header}.gch.sum ${sum})
     endif()
-    add_compile_options("SHELL:-include \"${header}\"" -fpch-preprocess)
+    set(is_wanted $<NOT:$<BOOL:$<TARGET_PROPERTY:DISABLE_PRECOMPILE_HEADERS>>>)
+    add_compile_options("$<${is_wanted}:SHELL:-include \"${header}\" -fpch-preprocess>")
 endfunction()
 
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")

@@ -80,10 +80,3 @@ function(conclave_background_test name label)
     add_test(NAME ${name} COMMAND nice -n 19 ${ARGN})
     set_tests_properties(${name} PROPERTIES LABELS "${label};full" COST 1000 RESOURCE_LOCK idle-time TIMEOUT 3600)
 endfunction()
-
-# conclave_await_remaining_build()
-# The tests that the current folder has declared so far need programs that scripts/test.sh builds while other tests run.
-function(conclave_await_remaining_build)
-    get_directory_property(tests TESTS)
-    set_property(TEST ${tests} APPEND PROPERTY FIXTURES_REQUIRED remaining-build)
-endfunction()

@@ -46,14 +46,8 @@ asan | tsan) options+=(--label-regex '^(unit|simulation|integration)$') ;;
     exit 2
     ;;
 esac
-first_targets=()
 if ! $runs_all && ! $has_selection; then
     options+=(--label-exclude '^full$')
-    if [ "$preset" = test ]; then
-        # The test remaining-build makes the other programs. It takes only idle time, so it gets a job of its own.
-        first_targets=(--target {server,client,test/integration,test/tools}/all)
-        options+=(--parallel 4)
-    fi
 fi
 
 report=(/usr/bin/python3 -B "$root/scripts/test_report.py")
@@ -81,7 +75,7 @@ if $runs_all && ! command -v go >/dev/null && command -v micromamba >/dev/null; 
     phase go micromamba create --yes --quiet --prefix "$own_go" --channel conda-forge 'go-nocgo>=1.26'
 fi
 phase configuration cmake --preset "$preset"
-phase build cmake --build --preset "$preset" "${first_targets[@]}"
+phase build cmake --build --preset "$preset"
 
 results=$root/build/$preset/results
 rm -f "$results.xml"

@@ -18,11 +18,3 @@ if(CONCLAVE_BENCH)
     add_subdirectory(bench)
 endif()
 add_subdirectory(fuzz)
-
-# The tests with servers mostly wait. So scripts/test.sh starts them before it has built the unit tests and simulators, and the
-# test `remaining-build` does that in the idle time.
-if(CONCLAVE_TESTS AND CONCLAVE_BUILD_DURING_TESTS)
-    conclave_background_test(remaining-build build
-        ${CMAKE_COMMAND} -E chdir ${PROJECT_SOURCE_DIR} ${CMAKE_COMMAND} --build --preset test)
-    set_tests_properties(remaining-build PROPERTIES LABELS build FIXTURES_SETUP remaining-build COST 1003)
-endif()

@@ -21,5 +21,3 @@ endif()
 
 add_subdirectory(client)
 add_subdirectory(logins)
-
-conclave_await_remaining_build()

@@ -9,9 +9,8 @@ set(fresh ${CMAKE_CURRENT_SOURCE_DIR}/fresh.sh)
 add_test(NAME simulation-fresh COMMAND ${fresh} $<TARGET_FILE:simulate> 100)
 set_tests_properties(simulation-fresh PROPERTIES LABELS simulation TIMEOUT 600)
 
+set(CMAKE_DISABLE_PRECOMPILE_HEADERS ON) # these have their own optimization
 add_subdirectory(mutants)
 add_subdirectory(core)
 add_subdirectory(ensemble)
 add_subdirectory(fairness)
-
-conclave_await_remaining_build()

@@ -41,5 +41,3 @@ target_sources(unit-client PRIVATE client/machine_driver.cpp)
 conclave_unit_test(recipes USES conclave-client-recipes conclave-testing)
 target_sources(unit-recipes PRIVATE recipes/fixture.cpp ${PROJECT_SOURCE_DIR}/test/support/coroutines.cpp)
 conclave_compile_coroutines_together(unit-recipes)
-
-conclave_await_remaining_build()

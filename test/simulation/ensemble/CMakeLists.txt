@@ -34,5 +34,3 @@ target_link_libraries(simulate-ensemble-gate PRIVATE conclave-fairness-world con
 conclave_use_jemalloc(simulate-ensemble-gate)
 add_test(NAME simulation-ensemble-gate COMMAND simulate-ensemble-gate --quick --budget 300)
 set_tests_properties(simulation-ensemble-gate PROPERTIES LABELS simulation TIMEOUT 900)
-
-conclave_await_remaining_build()
