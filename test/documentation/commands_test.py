@@ -214,7 +214,9 @@ class ThreeServersTest(WithHosts):
         self.assertIn("leader", self.first.run(block("secure", "[default]")))
         self.assertIn("https://s3.example.org:2379", self.first.run(block("secure", "ETCDCTL_")))
         self.first.run("conclave create /app first")
-        self.assertIn("[app, zookeeper]", self.first.run(block("secure", "zkCli.sh")))
+        # Another thread of zkCli reports the connection, at times in the middle of the list.
+        listed = re.sub(r"\n(WATCHER::|WatchedEvent .*)\n", "", self.first.run(block("secure", "zkCli.sh")))
+        self.assertIn("[app, zookeeper]", listed)
         self.assertNotIn(":2181", self.first.run("ss --listening --tcp --numeric"))
         for port in (2281, 2379):
             self.assertIn("certificate required", self.first.try_run(
