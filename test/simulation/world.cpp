@@ -303,9 +303,11 @@ void world::disk_step() {
         return;
     }
     const std::uint64_t fate = below(random_, 400);
-    if (fate == 0) {
+    const bool dies = fate < 5; // only a few of these tear a record
+    const bool fails_to_sync = fate == 5;
+    if (dies) {
         files_.crash_at(files_.operation_count() + below(random_, 4));
-    } else if (fate == 1) {
+    } else if (fails_to_sync) {
         files_.fail_every(test::file_operation::sync_data, std::errc::io_error);
     }
     const std::size_t segments_before = log_->segment_count();
@@ -318,10 +320,10 @@ void world::disk_step() {
             txnlog::remove_segments(files_, std::string{log_directory}, names, error);
         is_alive = !error;
     }
-    if (fate == 1) {
+    if (fails_to_sync) {
         ++coverage_.failed_syncs;
     }
-    if (!is_alive || fate == 0) {
+    if (!is_alive || dies) {
         ++coverage_.crashes_inside_disk_operations;
         note("the disk fails or the process dies inside a disk operation");
         return crash();
