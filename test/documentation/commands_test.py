@@ -18,7 +18,7 @@ from hosts import Host
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.append(str(ROOT / "test/interop"))
 
-from servers import await_that  # noqa: E402
+from servers import await_that, without_connection_event  # noqa: E402
 
 TASKS = "install deploy secure monitor members backup upgrade troubleshoot repair migration from-etcd".split()
 PAGES = {"README": (ROOT / "README.md").read_text(), **{name: (ROOT / f"docs/{name}.md").read_text() for name in TASKS}}
@@ -214,8 +214,7 @@ class ThreeServersTest(WithHosts):
         self.assertIn("leader", self.first.run(block("secure", "[default]")))
         self.assertIn("https://s3.example.org:2379", self.first.run(block("secure", "ETCDCTL_")))
         self.first.run("conclave create /app first")
-        # Another thread of zkCli reports the connection, at times in the middle of the list.
-        listed = re.sub(r"\n(WATCHER::|WatchedEvent .*)\n", "", self.first.run(block("secure", "zkCli.sh")))
+        listed = without_connection_event(self.first.run(block("secure", "zkCli.sh")))
         self.assertIn("[app, zookeeper]", listed)
         self.assertNotIn(":2181", self.first.run("ss --listening --tcp --numeric"))
         for port in (2281, 2379):

@@ -98,6 +98,11 @@ def is_zookeeper_installed():
     return os.path.exists(os.path.join(ZK_SCRIPTS, "zkEnv.sh")) and shutil.which("java") is not None
 
 
+def without_connection_event(printed):
+    """Another thread of Java's zkCli reports the connection: before an answer, after it, or in the middle of it."""
+    return re.sub(r"\n(WATCHER::|WatchedEvent state:SyncConnected type:None path:null)\n", "", printed)
+
+
 def _die_with_parent():
     ctypes.CDLL(None, use_errno=True).prctl(1, signal.SIGKILL)
 

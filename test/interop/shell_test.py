@@ -12,7 +12,7 @@ import subprocess
 import sys
 import unittest
 
-from servers import is_zookeeper_installed, make_server
+from servers import is_zookeeper_installed, make_server, without_connection_event
 from zkcli_test import EVENTS, JVM, ONE_SHOT, SESSION, TIMEOUT_S, ZKCLI, Shell, normalised, run_one_shot, run_session
 
 CONCLAVE, SERVER, SCRATCH = None, None, None
@@ -146,7 +146,8 @@ class ExactMode(unittest.TestCase):
                 done = subprocess.run([*shell, "-later", "-server", server.connect_string, "ls", "/"],
                                       stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True, timeout=TIMEOUT_S,
                                       env=dict(os.environ, **JVM))
-                self.assertEqual((done.returncode, done.stdout.splitlines()[-1]), (0, "[zookeeper]"))
+                printed = without_connection_event(done.stdout)
+                self.assertEqual((done.returncode, printed.splitlines()[-1]), (0, "[zookeeper]"))
 
     def test_single_commands_and_their_exit_codes(self):
         with make_server(SERVER, SCRATCH) as server:

@@ -12,7 +12,7 @@ import subprocess
 import sys
 import unittest
 
-from servers import ZK_SCRIPTS, ZooKeeper, make_server
+from servers import ZK_SCRIPTS, ZooKeeper, make_server, without_connection_event
 
 PROGRAM, SCRATCH = None, None
 ZKCLI = (os.path.join(ZK_SCRIPTS, "zkCli.sh"),)
@@ -279,7 +279,7 @@ def run_one_shot(server, arguments, shell=ZKCLI):
     )
     lines = [
         normalised(line)
-        for line in result.stdout.splitlines()
+        for line in without_connection_event(result.stdout).splitlines()
         if line.strip() and not line.startswith(NOISE) and not line.startswith("WatchedEvent")
     ]
     return result.returncode, lines
