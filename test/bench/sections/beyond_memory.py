@@ -17,6 +17,7 @@ from fairness.systems import epoch_of
 
 NODE_COUNT = 10_000_000
 MEMORY_SIZE = 512 << 20
+MEMORY_SIZE_MAX = 4 << 30
 HOT = ("--operation", "get", "--nodes", 1000, "--connections", 1, "--pipeline", 1)
 
 
@@ -26,7 +27,7 @@ class Trial:
     def __init__(self, lab: Lab, stack: contextlib.ExitStack) -> None:
         self.lab = lab
         self.count = lab.scaled(NODE_COUNT)
-        self.memory_size = max(MEMORY_SIZE, lab.scaled(MEMORY_SIZE))
+        self.memory_size = min(max(MEMORY_SIZE, lab.scaled(MEMORY_SIZE)), MEMORY_SIZE_MAX)
         self.tool_limit, *self.limits = (stack.enter_context(memory_limit(each, self.memory_size)) for each in ("tool", "1", "2"))
         self.servers = stack.enter_context(lab.running(ZNODES))
         self.first = self.servers.members[0]
