@@ -155,9 +155,15 @@ class SnapshotTest(harness.TestCase):
         self.assert_all_hold(count)
 
     def test_a_leader_whose_checkpoint_is_damaged_is_rebuilt_instead_of_failing_its_follower_for_ever(self):
-        away, leader = self.ensemble.followers()[0], self.ensemble.leader()
+        away = self.ensemble.followers()[0]
         away.kill()
-        count = self.write_until_log_is_cut(leader)
+        others = [node for node in self.ensemble.nodes if node is not away]
+        count = self.write_until_log_is_cut(others[1], self.write_until_log_is_cut(others[0]))
+        for node in others:
+            node.terminate()
+        for node in others:
+            node.settings["checkpointIntervalMs"] = 600_000  # or a checkpoint may meet the damage first
+            node.launch()
         leader = self.ensemble.leader()
         process = leader.process
         path = os.path.join(leader.own_directory, "checkpoint", "data.mdb")
@@ -165,7 +171,7 @@ class SnapshotTest(harness.TestCase):
             file.seek(16 * 4096)
             file.write(bytes(os.path.getsize(path) - 16 * 4096))
         away.launch()
-        leader.await_log("quarantine: the checkpoint is damaged, which was found while it was ")
+        leader.await_log("quarantine: the checkpoint is damaged, which was found while it was sent to another server")
         for node in (leader, away):
             await_that(lambda node=node: self.ensemble.mode(node), "it serves again")
         self.assertIs(leader.process, process)
