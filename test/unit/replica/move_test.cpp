@@ -90,6 +90,12 @@ TEST_CASE("move: requests that are sent again take effect once", "[forward]") {
     CHECK(leader.has("/b"));
 }
 
+TEST_CASE("move: a leader can tell the connections of two starts apart", "[sessions]") {
+    replica_disk disk;
+    const zookeeper::connection_id before = replica_driver{disk}.connect();
+    CHECK(replica_driver{disk}.connect() != before);
+}
+
 TEST_CASE("move: a session that is being closed is over once that is decided", "[sessions]") {
     leader_with_guest leader;
     replica::instant later = leader.now();

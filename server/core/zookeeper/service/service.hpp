@@ -412,7 +412,7 @@ private:
     zxid changed_at_;                     ///< of the newest entry of this service, finished or not
 
     // Clients and their sessions.
-    client_table clients_;
+    client_table clients_{server_.boot};
     handshake_queue handshakes_;
     connection_throttle throttle_;
     session::session_table sessions_;

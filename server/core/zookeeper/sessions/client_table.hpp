@@ -29,6 +29,10 @@ struct client_output {
 /// Owner: the service; core thread only. References stay valid until the connection is removed.
 class client_table {
 public:
+    /// The ids depend on `boot`, because a leader may still hold writes of an earlier start of this
+    /// server, and tells connections apart by their ids.
+    explicit client_table(std::uint64_t boot = 0) : next_{(boot << 33U >> 1U) + 1} {}
+
     connection& add(peer_address peer, instant now);
 
     /// A session that is bound to it is bound to none then.
@@ -81,7 +85,7 @@ private:
     std::unordered_map<connection_id, std::unique_ptr<connection>> connections_;
     std::unordered_map<session_id, connection_id> bound_;
     std::vector<connection_id> with_output_;
-    connection_id next_{1};
+    connection_id next_;
 };
 
 } // namespace conclave::zookeeper
