@@ -77,6 +77,10 @@ void core::send_status(server_id to, bool wants_answer) {
 }
 
 void core::on(server_id from, const status_message& what) {
+    if (is_following(role_) && from == leader_ && what.in == role::looking &&
+        what.promised >= epoch_) {
+        look("leader_stepped_down");
+    }
     if (what.wants_answer) {
         send_status(from, false);
     }

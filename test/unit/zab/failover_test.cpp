@@ -118,6 +118,17 @@ TEST_CASE(
     CHECK(servers.disagreement() == "");
 }
 
+TEST_CASE("2.4.3: followers do not wait for a leader that has stepped down", "[zab][failover]") {
+    ensemble servers{voters(3)};
+    servers.begin();
+    servers.hold(2, 1);
+    servers.hold(3, 1);
+    REQUIRE(servers.run_until([&] { return servers[1].current_role() == role::looking; }, patience)
+    );
+
+    CHECK(servers.run_until([&] { return servers.leader() > 1; }, milliseconds{500}));
+}
+
 TEST_CASE("C2, C3: a crash around a promise loses at most that vote", "[zab][failover]") {
     uneven_ensemble servers;
     servers.lose_leader();
