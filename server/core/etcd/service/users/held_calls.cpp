@@ -1,12 +1,14 @@
 #include "server/core/etcd/service/users/held_calls.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace conclave::etcd {
 
 void held_calls::add(const kv::call& what) {
-    size_ += calls_.emplace(what.id, held_call{kept_call{what}}).first->second.call.size();
-    unasked_.push_back(what.id);
+    size_ += calls_.emplace(what.id, held_call{kept_call{what}, {}, ++last_number_})
+                 .first->second.call.size();
+    arrivals_.emplace(last_number_, what.id);
 }
 
 bool held_calls::add_message(kv::call_id to, bytes_view message) {
@@ -21,22 +23,24 @@ bool held_calls::add_message(kv::call_id to, bytes_view message) {
 
 void held_calls::assign_barrier(std::uint64_t token) {
     if (wants_barrier()) {
-        asked_.emplace(token, std::exchange(unasked_, {}));
+        asked_up_to_ = last_number_;
+        asked_.emplace(token, last_number_);
     }
 }
 
 void held_calls::on_barrier(std::uint64_t token) {
     if (const auto confirmed = asked_.extract(token)) {
-        ready_.insert(ready_.end(), confirmed.mapped().begin(), confirmed.mapped().end());
+        ready_up_to_ = std::max(ready_up_to_, confirmed.mapped());
     }
 }
 
 std::vector<held_calls::held_call> held_calls::take_ready() {
+    constexpr std::size_t count_max = 64;
+    constexpr std::size_t size_max = std::size_t{256} << 10U;
+    const std::size_t size_before = size_;
     std::vector<held_call> taken;
-    for (const kv::call_id each : std::exchange(ready_, {})) {
-        if (const auto found = calls_.find(each); found != calls_.end()) {
-            taken.push_back(remove(found));
-        }
+    while (has_ready() && taken.size() < count_max && size_before - size_ < size_max) {
+        taken.push_back(remove(calls_.find(arrivals_.begin()->second)));
     }
     return taken;
 }
@@ -49,6 +53,7 @@ void held_calls::forget(kv::call_id gone) {
 
 held_calls::held_call held_calls::remove(call_map::iterator which) {
     held_call removed = std::move(calls_.extract(which).mapped());
+    arrivals_.erase(removed.number);
     size_ -= removed.call.size();
     for (const bytes& each : removed.messages) {
         size_ -= sizeof(bytes) + each.size();

@@ -15,6 +15,7 @@ public:
     struct held_call {
         kept_call call;
         std::vector<bytes> messages{}; ///< of a stream, which have arrived meanwhile
+        std::uint64_t number = 0;      ///< in the order of arrival
     };
 
     void add(const kv::call& what);
@@ -22,15 +23,19 @@ public:
     /// @return false if that call is not held
     [[nodiscard]] bool add_message(kv::call_id to, bytes_view message);
 
-    [[nodiscard]] bool wants_barrier() const { return !unasked_.empty(); }
+    [[nodiscard]] bool wants_barrier() const {
+        return !arrivals_.empty() && arrivals_.rbegin()->first > asked_up_to_;
+    }
 
     void assign_barrier(std::uint64_t token);
 
     void on_barrier(std::uint64_t token);
 
-    [[nodiscard]] bool has_ready() const { return !ready_.empty(); }
+    [[nodiscard]] bool has_ready() const {
+        return !arrivals_.empty() && arrivals_.begin()->first <= ready_up_to_;
+    }
 
-    /// Removes the calls whose barrier is reached.
+    /// Removes the oldest calls whose barrier is reached, as many as fit into one turn.
     [[nodiscard]] std::vector<held_call> take_ready();
 
     void forget(kv::call_id gone);
@@ -45,10 +50,12 @@ private:
 
     call_map calls_;
     std::size_t size_ = 0;
-    // These may name calls that are forgotten.
-    std::vector<kv::call_id> unasked_;
-    std::map<std::uint64_t, std::vector<kv::call_id>> asked_; ///< by the token of their barrier
-    std::vector<kv::call_id> ready_;
+    std::map<std::uint64_t, kv::call_id> arrivals_; ///< all of `calls_`, by their numbers
+    std::map<std::uint64_t, std::uint64_t>
+        asked_; ///< the last number before each barrier, by token
+    std::uint64_t last_number_ = 0;
+    std::uint64_t asked_up_to_ = 0;
+    std::uint64_t ready_up_to_ = 0;
 };
 
 } // namespace conclave::etcd
