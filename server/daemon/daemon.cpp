@@ -185,6 +185,7 @@ public:
         upkeep_.post_space_review();
         loop_.run();
         endpoint_.reset();
+        new_mark_.keep_if(replica_.is_new() || needs_restart());
     }
 
     /// Clients of both protocols get the same time for the answers to their writes.
@@ -499,9 +500,7 @@ private:
                 if (replica_.last_applied() > zxid{}) {
                     storage_.end_initialization();
                 }
-                if (!replica_.is_new()) {
-                    new_mark_.clear();
-                }
+                new_mark_.keep_if(replica_.is_new());
                 look_after_storage();
             }
         });

@@ -26,8 +26,8 @@ void new_member_mark::set() {
     }
 }
 
-void new_member_mark::clear() {
-    if (is_set_) {
+void new_member_mark::keep_if(bool is_new) {
+    if (is_set_ && !is_new) {
         std::error_code failed;
         std::filesystem::remove(file_, failed);
         is_set_ = static_cast<bool>(failed);

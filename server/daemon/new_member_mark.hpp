@@ -15,8 +15,8 @@ public:
     /// Logs a warning if the file cannot be made durable.
     void set();
 
-    /// After a failure, the mark stays set.
-    void clear();
+    /// Removes the mark otherwise. After a failure, it stays set.
+    void keep_if(bool is_new);
 
 private:
     std::filesystem::path file_;

@@ -60,6 +60,17 @@ TEST_CASE("read only: it never begins unless it is enabled", "[read-only]") {
     CHECK(server.driver.log_of(server.connect(true)).closed);
 }
 
+TEST_CASE("read only: a new member does not show a part of its first data", "[read-only]") {
+    replica_disk disk = founded(members(3, true));
+    core::settings configured = settings_of(members(3, true));
+    configured.read_only_enabled = true;
+    configured.storage = {9, 9}; // no leader has admitted it
+    configured.was_new = GENERATE(false, true);
+    replica_driver server{disk, configured};
+    server.advance(entry_delay * 10);
+    CHECK(server.server().zookeeper().is_read_only() != configured.was_new);
+}
+
 TEST_CASE("read only: a server without history has nothing to show", "[read-only]") {
     replica_disk empty;
     core::settings configured = settings_of(members(3, true));
