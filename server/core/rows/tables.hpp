@@ -89,6 +89,13 @@ enum class value_part : std::uint8_t { whole, first_page };
 /// One bit for each key of a prefetch.
 using key_marks = std::bitset<prefetch_count_max>;
 
+/// The rows that a scan reads next.
+struct scan_part {
+    bytes_view from;
+    bytes_view end; ///< it stops at the first row that is not before this key; empty: at none
+    value_part wanted = value_part::whole;
+};
+
 /// A consistent, read-only view of the tables at one zxid. Port: implemented by the checkpoint
 /// store and by tests. Core thread only. Returned views stay valid until `refresh`.
 class table_reader {
@@ -128,6 +135,14 @@ public:
     virtual key_marks
     prefetch(table /*in*/, std::span<const bytes_view> /*keys*/, value_part /*wanted*/) const {
         return {};
+    }
+
+    /// Announces `scan_from`, and has its next pages read from disk. It changes no result.
+    /// @return the key of a row up to which the scan would not block, empty if there is none yet;
+    /// nothing if it would not block at all
+    [[nodiscard]] virtual std::optional<bytes_view>
+    prefetch_scan(table /*in*/, const scan_part& /*next*/) const {
+        return std::nullopt;
     }
 
     /// Moves the view to the newest durable checkpoint.

@@ -61,6 +61,11 @@ public:
     key_marks
     prefetch(table in, std::span<bytes_view> keys, value_part wanted = value_part::whole) const;
 
+    /// See `table_reader`.
+    [[nodiscard]] std::optional<bytes_view> prefetch_scan(table in, const scan_part& next) const {
+        return base_.prefetch_scan(in, next);
+    }
+
     /// The row may be missing already.
     void erase(table in, bytes_view key);
 

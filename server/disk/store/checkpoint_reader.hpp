@@ -54,6 +54,11 @@ public:
         rows::table in, std::span<const bytes_view> keys, rows::value_part wanted
     ) const override;
 
+    [[nodiscard]] std::optional<bytes_view>
+    prefetch_scan(rows::table in, const rows::scan_part& next) const override {
+        return prefetcher_.prefetch_scan(in, next, recent_);
+    }
+
     /// See `row_prefetcher::use`.
     void use(page_fetcher* fetcher) { prefetcher_.use(fetcher); }
 

@@ -45,6 +45,8 @@ public:
     /// Also true if the read has failed: the reader then meets that failure itself.
     [[nodiscard]] bool has_ended(std::uint64_t number) const { return number <= ended_count_; }
 
+    [[nodiscard]] bool is_idle() const { return has_ended(request_count_); }
+
 private:
     struct part {
         shared_file from;

@@ -1,6 +1,7 @@
 #include "server/disk/store/row_prefetcher.hpp"
 
 #include "server/disk/store/page_use.hpp"
+#include "server/disk/store/scan_preview.hpp"
 
 #include <algorithm>
 #include <sys/mman.h>
@@ -93,7 +94,8 @@ void row_prefetcher::review_caution() {
     if (now_ <= period_end_) {
         return;
     }
-    if (std::exchange(miss_count_, 0) >= misses_for_caution) {
+    // Misses are also rare while the disk stalls.
+    if (std::exchange(miss_count_, 0) >= misses_for_caution || !fetcher_->is_idle()) {
         period_end_ = now_ + period_of_misses;
     } else {
         use(fetcher_);
@@ -160,6 +162,26 @@ rows::key_marks row_prefetcher::prefetch(
         }
     }
     return on_disk;
+}
+
+std::optional<bytes_view>
+row_prefetcher::prefetch_scan(rows::table in, const rows::scan_part& next, recent_rows& found) {
+    if (is_cautious()) {
+        review_caution();
+    }
+    if (!is_cautious() || !is_large(in)) {
+        return std::nullopt;
+    }
+    const auto is_in_memory = [this](std::uint64_t offset, std::size_t size) {
+        return !is_cautious() || is_resident(offset, size);
+    };
+    const auto has_run_on_disk = [&](bytes_view key) {
+        return runs_ != nullptr && may_be_in_runs(in) &&
+               runs_->find_place(runs_->hash_of(in, key)) &&
+               prefetch(in, {&key, 1}, rows::value_part::whole, found).any();
+    };
+    const std::uint64_t root = tables_.at(static_cast<std::size_t>(in)).root;
+    return last_resident_row(pages_, root, next, is_in_memory, has_run_on_disk);
 }
 
 bool row_prefetcher::is_resident(std::uint64_t offset, std::size_t size) {

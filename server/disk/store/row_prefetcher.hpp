@@ -49,6 +49,9 @@ public:
         recent_rows& found
     );
 
+    [[nodiscard]] std::optional<bytes_view>
+    prefetch_scan(rows::table in, const rows::scan_part& next, recent_rows& found);
+
 private:
     using clock = std::chrono::steady_clock;
 

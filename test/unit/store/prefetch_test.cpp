@@ -2,11 +2,13 @@
 #include "server/disk/store/memory_limit.hpp"
 #include "server/disk/store/page_fetcher.hpp"
 #include "server/disk/store/page_search.hpp"
+#include "server/disk/store/scan_preview.hpp"
 #include "test/unit/store/store_fixture.hpp"
 
 #include <fcntl.h>
 #include <future>
 #include <random>
+#include <set>
 #include <unistd.h>
 
 namespace conclave::store::testing::prefetch_test {
@@ -52,6 +54,20 @@ public:
             {content.data(), page_size_, content.size() / page_size_}, root_, 3, key
         );
     }
+
+    [[nodiscard]] std::optional<bytes_view> preview(
+        const rows::scan_part& of, residence_check is_resident, bytes_view in_cold_run = {}
+    ) const {
+        return last_resident_row(
+            {content.data(), page_size_, content.size() / page_size_},
+            root_,
+            of,
+            is_resident,
+            [&](bytes_view key) { return key == in_cold_run; }
+        );
+    }
+
+    [[nodiscard]] std::uint64_t page_at(std::uint64_t offset) const { return offset / page_size_; }
 
     void destroy_page(std::uint64_t number) {
         std::fill_n(&content.at(number * page_size_), page_size_, 'x');
@@ -111,6 +127,9 @@ TEST_CASE("page search: it ends within the file, whatever that contains", "[stor
                 file.search_all(is_inside), stage::not_in_memory, &page_search::is
             ) == 0
         );
+        for (auto row = file.rows.begin(); row != file.rows.end(); std::advance(row, 100)) {
+            REQUIRE(file.preview({row->first.second, {}}, is_inside) != bytes_view{});
+        }
     }
 }
 
@@ -169,6 +188,47 @@ TEST_CASE("page search: it names the leaf of a write without reading it", "[stor
         REQUIRE(file.leaf_for(each.key) == file.leaf_of(each));
         REQUIRE(file.leaf_for(bytes{each.key} + '\0') == file.leaf_of(each));
     }
+}
+
+TEST_CASE("scan preview: it ends before the first row that needs the disk", "[store][prefetch]") {
+    const file_with_rows file;
+    const std::vector<page_search> found = file.search_all(always);
+    for (std::size_t index = 100; index < found.size(); ++index) {
+        const std::uint64_t missing = file.leaf_of(found[index]);
+        if (missing == file.leaf_of(found[index - 1])) {
+            continue;
+        }
+        const auto is_resident = [&](std::uint64_t offset, std::size_t /*size*/) {
+            return file.page_at(offset) != missing;
+        };
+        const bytes_view from = found[index - 50].key;
+        const bytes_view last = found[index - 1].key;
+        REQUIRE(file.preview({from, {}}, is_resident) == last);
+        REQUIRE(file.preview({from, {}}, always, found[index].key) == last);
+        REQUIRE(file.preview({bytes{last} + '\0', {}}, is_resident) == "");
+        REQUIRE_FALSE(file.preview({from, last}, is_resident).has_value());
+    }
+}
+
+TEST_CASE("scan preview: it looks at a limited part of the table", "[store][prefetch]") {
+    const file_with_rows file;
+    const std::vector<page_search> found = file.search_all(always);
+    CHECK(file.preview({}, always) == found.at(128).key);
+    CHECK_FALSE(file.preview({found.back().key, {}}, always).has_value());
+
+    std::set<std::uint64_t> leaves;
+    for (const page_search& each : std::span{found}.subspan(1)) {
+        leaves.insert(file.leaf_of(each));
+    }
+    std::size_t asked_count = 0;
+    const auto is_no_leaf = [&](std::uint64_t offset, std::size_t /*size*/) {
+        asked_count += leaves.count(file.page_at(offset));
+        return !leaves.contains(file.page_at(offset));
+    };
+    CHECK(file.preview({}, is_no_leaf) == "");
+    CHECK(std::exchange(asked_count, 0) == 16);
+    CHECK(file.preview({found[500].key, found[501].key}, is_no_leaf) == "");
+    CHECK(asked_count == 1);
 }
 
 TEST_CASE("memory limit: the lowest one of the control groups counts", "[store]") {
