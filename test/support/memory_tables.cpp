@@ -18,6 +18,9 @@ std::size_t index_of(rows::table which) {
 std::optional<bytes_view> memory_tables::get(rows::table in, bytes_view key) const {
     const row_map& rows = visible_[index_of(in)];
     const auto found = rows.find(key);
+    if (on_read && found != rows.end()) {
+        on_read(in, key);
+    }
     return found == rows.end() ? std::nullopt : std::optional<bytes_view>{found->second};
 }
 
@@ -37,6 +40,9 @@ void memory_tables::scan_from(
     for (auto next = rows.lower_bound(std::max(prefix, from));
          next != rows.end() && bytes_view{next->first}.starts_with(prefix);
          ++next) {
+        if (on_read) {
+            on_read(in, next->first);
+        }
         if (!visit(next->first, next->second)) {
             return;
         }
@@ -54,6 +60,23 @@ rows::key_marks memory_tables::prefetch(
         on_disk[index] = !keys[index].empty() && is_on_disk(in, keys[index]);
     }
     return on_disk;
+}
+
+std::optional<bytes_view>
+memory_tables::prefetch_scan(rows::table in, const rows::scan_part& next) const {
+    const row_map& all = visible_[index_of(in)];
+    bytes_view last;
+    int count = 0;
+    for (auto row = all.lower_bound(next.from); has_cold_scans && row != all.end(); ++row) {
+        if (++count > 3 || is_on_disk(in, row->first)) {
+            return last;
+        }
+        last = row->first;
+        if (!next.end.empty() && last >= next.end) {
+            break;
+        }
+    }
+    return std::nullopt;
 }
 
 void memory_tables::refresh() {

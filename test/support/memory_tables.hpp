@@ -39,8 +39,14 @@ public:
         rows::table in, std::span<const bytes_view> keys, rows::value_part wanted
     ) const override;
 
+    /// Looks at three rows.
+    [[nodiscard]] std::optional<bytes_view>
+    prefetch_scan(rows::table in, const rows::scan_part& next) const override;
+
     /// Makes the tables count as large, and names the rows that a prefetch does not find in memory.
     std::function<bool(rows::table in, bytes_view key)> is_on_disk;
+    bool has_cold_scans = true;                                  ///< `prefetch_scan` asks that too
+    std::function<void(rows::table in, bytes_view key)> on_read; ///< of each row that exists
     mutable bool has_fetched_whole_change = false;
 
     void refresh() override;

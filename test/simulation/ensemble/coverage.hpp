@@ -57,6 +57,7 @@ struct coverage {
     std::uint64_t ephemerals_removed_by_close{};
     std::uint64_t input_held_back{};
     std::uint64_t batches_within_entries{};
+    std::uint64_t orders_awaiting_disk{};
     std::uint64_t linearizations_searched{};
     std::uint64_t disks_wiped{};
     std::uint64_t storages_admitted{};
@@ -152,6 +153,7 @@ struct coverage {
         visit("ephemerals removed by a close", of.ephemerals_removed_by_close);
         visit("input held back", of.input_held_back);
         visit("batches that ended within an entry", of.batches_within_entries);
+        visit("waits of orders for the disk", of.orders_awaiting_disk);
         visit("linearisations searched", of.linearizations_searched);
         visit("disks wiped", of.disks_wiped);
         visit("storages admitted", of.storages_admitted);

@@ -50,6 +50,7 @@ struct server {
     bool is_writing = false;
     std::shared_ptr<const rows::change_set> checkpoint; ///< being written
     bool is_flush_due = false;
+    bool is_fetching = false;
     bool is_stopping = false;                ///< an operator has begun an orderly stop
     std::deque<std::function<void()>> inbox; ///< came while it was paused
     std::map<server_id, outgoing_snapshot> snapshots_out;

@@ -66,6 +66,13 @@ void world::start(server& of) {
     of.boot = next_boot_++;
     install_snapshot(of);
     of.tables.reopen();
+    of.is_fetching = false;
+    of.tables.is_on_disk = nullptr;
+    if (of.boot % 3 == 0) {
+        of.tables.is_on_disk = [this, &of](rows::table in, bytes_view /*key*/) {
+            return rows::facts_of(in).owner == rows::table_owner::etcd && try_begin_fetch(of);
+        };
+    }
     of.running = std::make_unique<core::server>(settings_of(of), of.tables);
     of.running->limit_log_room(plan_.drawn.log_room, plan_.drawn.log_reserve);
     of.is_stopping = false;
@@ -87,6 +94,27 @@ void world::start(server& of) {
     of.not_serving_since = now.monotonic;
     input(of, [now](core::server& here) { here.start(now); });
     dial_everybody(of.id);
+}
+
+/// @return false if the row is in memory
+bool world::try_begin_fetch(server& of) {
+    if (!disk_random_.chance(0.3)) {
+        return false;
+    }
+    if (!std::exchange(of.is_fetching, true)) {
+        const nanoseconds takes = disk_random_.between(microseconds{10}, microseconds{300});
+        events_.after(takes, [this, &of, boot = of.boot] {
+            if (of.boot == boot) {
+                of.is_fetching = false;
+                reached_.orders_awaiting_disk +=
+                    of.running->etcd().keys().order_awaits_disk() ? 1 : 0;
+                input(of, [this, &of](core::server& here) {
+                    here.etcd().on_rows_fetched(clock_of(of));
+                });
+            }
+        });
+    }
+    return true;
 }
 
 void world::recover(server& of) {

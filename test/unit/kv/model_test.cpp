@@ -129,6 +129,13 @@ class trial {
 public:
     explicit trial(unsigned seed) : draw_(seed) {}
 
+    /// Any row may be on disk whenever it is asked for.
+    void make_cold() {
+        store_.tables().is_on_disk = [this](rows::table /*in*/, bytes_view /*key*/) {
+            return draw_.one_in(3);
+        };
+    }
+
     void run(int length) {
         checkpoint(); // of the first order, which the log has not
         for (int index = 0; index < length; ++index) {
@@ -200,6 +207,7 @@ private:
     void apply(const logged_order& next, bool wants_answer) {
         std::size_t steps = draw_steps();
         bytes request = next.request;
+        store_->wait_of_orders().set_patience(2);
         const auto result =
             store_->apply(next.at, {1, next.what, {}, request}, wants_answer, steps);
         request.assign(request.size(), 'x');
@@ -265,6 +273,7 @@ private:
         bytes request = encode(what);
         reading read{*store_, method::range, request, {}};
         read.own_request();
+        read.allow_pauses();
         request.assign(request.size(), 'x');
         for (bool is_finished = false; !is_finished;) {
             std::size_t steps = 1 + draw_.below(5);
@@ -321,6 +330,15 @@ TEST_CASE("kv model: random use gives what the model gives", "[kv][model]") {
     for (unsigned seed = 1; seed <= 60; ++seed) {
         INFO("seed " << seed);
         trial{seed}.run(500);
+    }
+}
+
+TEST_CASE("kv model: pauses for the disk change no result", "[kv][model]") {
+    for (unsigned seed = 1; seed <= 40; ++seed) {
+        INFO("seed " << seed);
+        trial cold{seed};
+        cold.make_cold();
+        cold.run(500);
     }
 }
 

@@ -157,7 +157,11 @@ TEST_CASE("congestion: a Txn that reads from disk does not wait for a checkpoint
     }
     txn.success.emplace_back().request = kv::put_request{"key", "value"};
 
-    CHECK(server.call(kv::method::txn, txn).end == kv::error::none);
+    const kv::call_id call = server.begin(kv::method::txn, txn);
+    for (int count = 0; count < 100 && !server.await(call).end; ++count) {
+        server.member().server().etcd().on_rows_fetched(server.member().now());
+    }
+    CHECK(server.await(call).end == kv::error::none);
 }
 
 TEST_CASE("congestion: the limits shrink with the memory", "[replica]") {

@@ -105,6 +105,7 @@ TEST_CASE("keys on disk: a compaction waits aside for many rows at once", "[repl
     const rows::table cold_table = GENERATE(rows::table::kv_key, rows::table::kv_event);
     std::set<bytes> asked;
     bool is_fetched = false;
+    server.member().tables().has_cold_scans = false;
     server.member().tables().is_on_disk = [&](rows::table in, bytes_view key) {
         if (is_fetched || in != cold_table || key == "hot") {
             return false;
@@ -126,47 +127,6 @@ TEST_CASE("keys on disk: a compaction waits aside for many rows at once", "[repl
     CHECK(server.await(call).end == kv::error::none);
     server.checkpoint(server.at);
     CHECK(server.member().tables().row_count(rows::table::kv_key) == 1);
-}
-
-TEST_CASE("keys on disk: a Txn asks ahead for all keys that it writes", "[replica]") {
-    test::etcd_ensemble server;
-    std::set<bytes> asked;
-    server.member().tables().is_on_disk = [&](rows::table /*in*/, bytes_view key) {
-        return asked.emplace(key).second;
-    };
-    kv::txn_request txn;
-    txn.success.emplace_back().request = kv::put_request{"a", "1"};
-    txn.success.emplace_back().request = kv::put_request{"b", "1"};
-    txn.success.emplace_back().request = kv::delete_range_request{"c"};
-
-    server.must(method::txn, txn);
-
-    CHECK(asked == std::set<bytes>{"a", "b", "c"});
-}
-
-TEST_CASE("keys on disk: a list or hash waits for few values in one batch", "[replica]") {
-    test::etcd_ensemble server;
-    for (int number = 0; number < 200; ++number) {
-        server.must(method::put, kv::put_request{std::to_string(number), bytes(200, 'v')});
-    }
-    server.checkpoint(server.at);
-    int wait_count = 0;
-    server.member().tables().is_on_disk = [&](rows::table in, bytes_view /*key*/) {
-        wait_count += in == rows::table::kv_event ? 1 : 0;
-        return in == rows::table::kv_event;
-    };
-
-    const auto call = GENERATE(false, true)
-                          ? server.begin(method::hash_kv, kv::empty_request{})
-                          : server.begin(method::range, kv::range_request{"!", "z"});
-    for (int batch = 0; batch < 10; ++batch) {
-        server.member().deliver();
-        server.member().server().on_idle(server.member().now());
-    }
-
-    CHECK(wait_count < 150);
-    CHECK(server.await(call).end == kv::error::none);
-    CHECK(wait_count == 200);
 }
 
 TEST_CASE("nodes on disk: a follower and a replay ask for them ahead", "[replica]") {

@@ -70,7 +70,10 @@ public:
         }
     }
 
-    void on_rows_fetched() { reads_.on_rows_fetched(header()); }
+    void on_rows_fetched() {
+        reads_.on_rows_fetched(header());
+        ranges_.on_rows_fetched();
+    }
 
     void forget(kv::call_id gone);
 

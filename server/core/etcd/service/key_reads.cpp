@@ -76,6 +76,11 @@ void key_reads::begin_gathered(const kv::response_header& as) {
 
 /// A group that still waits makes the disk report again, so the later ones can wait for that.
 void key_reads::on_rows_fetched(const kv::response_header& as) {
+    for (const std::uint32_t connection : turn_order_) {
+        for (running_read& each : lanes_.at(connection).running) {
+            each.what.on_rows_fetched();
+        }
+    }
     for (std::size_t left = awaiting_rows_.size(); left != 0;) {
         const std::size_t count = std::min(left, rows::prefetch_count_max);
         const auto end = awaiting_rows_.begin() + static_cast<std::ptrdiff_t>(count);
@@ -111,6 +116,7 @@ void key_reads::try_read(
     const std::size_t size_max =
         what.what == kv::method::range ? limits_.range_size_max : limits_.usual_size_max;
     kv::reading begun{keys_, what.what, what.request, as, size_max};
+    begun.allow_pauses();
     if (what.what == kv::method::lease_leases || what.what == kv::method::lease_time_to_live) {
         begun.set_lease_context(what.user, known_fields);
     }
@@ -146,6 +152,21 @@ void key_reads::add_waiting(read_queue lane::*to, const kv::call& what, bytes_vi
 }
 
 // ---- turns ----
+
+bool key_reads::has_work() const {
+    return has_gathered() || std::ranges::any_of(turn_order_, [this](std::uint32_t connection) {
+               return needs_turn(lanes_.at(connection));
+           });
+}
+
+/// False if its reads wait for the disk, or for other reads. An empty lane is removed in its turn.
+bool key_reads::needs_turn(const lane& of) const {
+    const bool may_begin = !of.untried.empty() || (!of.long_ones.empty() && may_run_more(of));
+    return (may_begin && has_room(of)) || (of.running.empty() && of.long_ones.empty()) ||
+           std::ranges::any_of(of.running, [&](const running_read& each) {
+               return may_continue(of, each);
+           });
+}
 
 /// Connections that get no turn keep their places before the others.
 void key_reads::work(const kv::response_header& as) {
@@ -191,10 +212,8 @@ void key_reads::take_turn(std::uint32_t connection, lane& of, const kv::response
 
 /// @return false if no running read of the lane may continue
 bool key_reads::continue_one(lane& of) {
-    const bool may_add_large =
-        large_count_ < large_count_max && std::ranges::none_of(of.running, &running_read::is_large);
     const auto next = std::ranges::find_if(of.running, [&](const running_read& each) {
-        return may_continue(each, may_add_large);
+        return may_continue(of, each);
     });
     if (next == of.running.end()) {
         return false;
@@ -225,9 +244,12 @@ bool key_reads::continue_one(lane& of) {
     return true;
 }
 
-bool key_reads::may_continue(const running_read& which, bool may_add_large) const {
+bool key_reads::may_continue(const lane& of, const running_read& which) const {
+    const bool may_add_large =
+        large_count_ < large_count_max && std::ranges::none_of(of.running, &running_read::is_large);
     const std::size_t size = which.what.size();
-    return (which.is_large || size < small_size_max || may_add_large) &&
+    return !which.what.awaits_disk() &&
+           (which.is_large || size < small_size_max || may_add_large) &&
            (which.is_huge || size <= limits_.usual_size_max || !has_huge_);
 }
 
@@ -256,6 +278,7 @@ bool key_reads::advance(kv::call_id of, kv::reading& read, call_turns::describer
         answers_.push_back({of, {}, nullptr, kv::error::internal});
         return true;
     }
+    steps = read.awaits_disk() ? 0 : steps; // it has looked ahead
     turns_.spend(of.connection, std::max<std::size_t>(steps_at_once_ - steps, 1), describe);
     if (!is_finished) {
         return false;

@@ -77,7 +77,7 @@ public:
     /// Gives the connections their turns.
     void work(const kv::response_header& as);
 
-    [[nodiscard]] bool has_work() const { return !turn_order_.empty() || has_gathered(); }
+    [[nodiscard]] bool has_work() const;
 
     /// The answer to that call counts no longer against its connection.
     void on_sent(kv::call_id of);
@@ -146,7 +146,8 @@ private:
     void add_waiting(read_queue lane::*to, const kv::call& what, bytes_view known_fields);
     void take_turn(std::uint32_t connection, lane& of, const kv::response_header& as);
     [[nodiscard]] bool continue_one(lane& of);
-    [[nodiscard]] bool may_continue(const running_read& which, bool may_add_large) const;
+    [[nodiscard]] bool may_continue(const lane& of, const running_read& which) const;
+    [[nodiscard]] bool needs_turn(const lane& of) const;
     void refuse(kv::call_id of, bytes_view key, kv::error why, bytes_view reason);
     void end_running(lane& of, std::list<running_read>::iterator which);
     [[nodiscard]] bool advance(kv::call_id of, kv::reading& read, call_turns::describer describe);

@@ -25,6 +25,9 @@ namespace {
 /// `kv::state` counts a key as one step, also if it writes it, which takes longer.
 constexpr std::size_t steps_per_key = 3;
 
+/// See `kv::disk_wait`. It is low, because all writes wait for one order.
+constexpr unsigned patience_of_orders = 16;
+
 /// The order is a compaction whose client waits for the space.
 bool is_physical(const kv::order& what) {
     if (what.what != method::compact) {
@@ -292,7 +295,7 @@ bool service::takes(const zab::entry& committed) const {
     return is_decision(committed.body);
 }
 
-/// An order cannot wait aside for its key, but the disk reads those of the next ones meanwhile.
+/// While an order waits for its key, the disk reads those of the next ones.
 void service::expect(const std::deque<zab::shared_entry>& committed, std::size_t count) const {
     constexpr std::size_t examined_size_max = std::size_t{16} << 10U;
     if (!keys_.wants_prefetch(count)) {
@@ -350,6 +353,7 @@ void service::apply_order(const zab::entry& committed, const kv::order& what, kv
     const bool is_recovering = !has_started || (place.is_alone && !place.is_serving());
     const std::size_t granted = is_recovering ? rows::unlimited_steps : settings_.steps_at_once;
     std::size_t steps = granted;
+    keys_.wait_of_orders().set_patience(is_recovering ? 0 : patience_of_orders);
     const bool wants_answer = from != kv::call_id{};
     unfinished_order order{committed.at, from, what.what, is_physical(what), committed.from.server};
     if (has_started && what.rules >= kv::rules_of_access && !keys_.access().has_begun()) {
@@ -388,7 +392,7 @@ void service::on_members_changed(replica::own_write& own) {
 /// no memory, and would hold up all later writes and linearizable reads for a whole checkpoint.
 bool service::may_continue_order() const {
     constexpr std::size_t short_turn_count = 8;
-    if (unfinished_orders_.empty()) {
+    if (unfinished_orders_.empty() || keys_.order_awaits_disk()) {
         return false;
     }
     const bool is_short =

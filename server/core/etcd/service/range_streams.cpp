@@ -10,7 +10,7 @@ namespace conclave::etcd {
 
 bool range_streams::try_make_room(kv::call_id newcomer, replica::time_point now) {
     const auto unread = std::ranges::find_if(streams_, [&](const stream& each) {
-        return !can_continue(each) && now - each.taken_at >= silence_max;
+        return awaits_client(each) && now - each.taken_at >= silence_max;
     });
     const auto yielding = unread != streams_.end() ? unread->id : shares_.yielding_to(newcomer, 1);
     if (yielding) {
@@ -36,6 +36,7 @@ void range_streams::begin(
             now,
             bytes{kv::summarize(what.what, what.request).key}};
         begun.read.own_request();
+        begun.read.allow_pauses();
         end = advance(begun, 1); // the first step fixes the revision
         if (!end) {
             shares_.set(what.id, 1);
@@ -57,8 +58,18 @@ void range_streams::forget(kv::call_id gone) {
     shares_.set(gone, 0);
 }
 
+void range_streams::on_rows_fetched() {
+    for (stream& each : streams_) {
+        each.read.on_rows_fetched();
+    }
+}
+
+bool range_streams::awaits_client(const stream& which) const {
+    return which.unsent_size >= unsent_size_max && which.revision >= keys_.compacted();
+}
+
 bool range_streams::can_continue(const stream& which) const {
-    return which.unsent_size < unsent_size_max || which.revision < keys_.compacted();
+    return !awaits_client(which) && !which.read.awaits_disk();
 }
 
 bool range_streams::has_work() const {

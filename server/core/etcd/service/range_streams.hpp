@@ -35,6 +35,7 @@ public:
 
     void on_sent(kv::call_id of, std::size_t size, replica::time_point now);
     void forget(kv::call_id gone);
+    void on_rows_fetched();
 
     [[nodiscard]] bool has_work() const;
 
@@ -53,6 +54,7 @@ private:
     };
 
     [[nodiscard]] bool try_make_room(kv::call_id newcomer, replica::time_point now);
+    [[nodiscard]] bool awaits_client(const stream& which) const;
     [[nodiscard]] bool can_continue(const stream& which) const;
 
     /// @return the end of the call, if it is over

@@ -63,6 +63,7 @@ void service::on_call_sent(kv::call_id of, std::size_t size, replica::instant no
 void service::on_rows_fetched(replica::instant now) {
     host_.begin_input(now);
     sweep_awaits_disk_ = false;
+    keys_.wait_of_orders().end();
     calls_.on_rows_fetched();
     host_.end_input();
 }

@@ -18,6 +18,9 @@ public:
 
     [[nodiscard]] bool is_one_key() const { return end_.empty(); }
 
+    /// Empty if there is no end. Precondition: it is not one key.
+    [[nodiscard]] bytes_view end() const { return end_ == zero_byte ? bytes_view{} : end_; }
+
     /// Precondition: the key is not before `first`.
     [[nodiscard]] bool contains(bytes_view key) const {
         return is_one_key() ? key == first_ : end_ == zero_byte || key < end_;

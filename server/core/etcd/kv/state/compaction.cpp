@@ -70,6 +70,12 @@ void compaction::collect(std::size_t& steps) {
     const std::size_t count_max = changes_per_step * std::min(steps, batch_size);
     std::size_t count = 0;
     const change_place from = collected_to_.next;
+    const std::optional<change_place> last = events_.prefetch_heads(from);
+    if (last && !last->exists()) {
+        awaits_disk_ = true;
+        return;
+    }
+    bool is_at_target = true;
     events_.for_each_head(from, [&](const change_place& at, const event_record& what) {
         if (at.revision > position_.target) {
             return false;
@@ -85,10 +91,10 @@ void compaction::collect(std::size_t& steps) {
             needless_.push({at, true});
         }
         collected_to_.next = {at.revision, at.sub + 1};
-        return ++count < count_max;
+        is_at_target = ++count < count_max && at != last;
+        return is_at_target;
     });
     spend(steps, std::max<std::size_t>(count / changes_per_step, 1));
-    const bool is_at_target = count < count_max;
     if (is_at_target) {
         collected_to_.completed = position_.target;
     }

@@ -174,6 +174,18 @@ bool event_table::begin_fetch(const change_place& at, rows::value_part wanted) c
            rows_.prefetch(table::kv_event, {&key, 1}, wanted).any();
 }
 
+std::optional<change_place> event_table::prefetch_heads(const change_place& from) const {
+    const place_key first{from};
+    const std::optional<bytes_view> last =
+        rows_.wants_prefetch(table::kv_event, 1)
+            ? rows_.prefetch_scan(table::kv_event, {first.view(), {}, rows::value_part::first_page})
+            : std::nullopt;
+    if (!last) {
+        return std::nullopt;
+    }
+    return last->empty() ? change_place{} : decode_place(*last);
+}
+
 bool event_table::contains(const change_place& at) const {
     return rows_.get(table::kv_event, place_key{at}.view()).has_value();
 }

@@ -50,6 +50,15 @@ public:
     /// @return true if reading it would wait for that
     [[nodiscard]] bool begin_fetch(const change_place& at, rows::value_part wanted) const;
 
+    /// True while reads of the checkpoint often wait for the disk.
+    [[nodiscard]] bool may_be_on_disk() const {
+        return rows_.wants_prefetch(rows::table::kv_event, 0);
+    }
+
+    /// Announces `for_each_head`. @return the place up to which that would not wait for the disk,
+    /// which does not exist if it would at once; nothing if it would not at all
+    [[nodiscard]] std::optional<change_place> prefetch_heads(const change_place& from) const;
+
     [[nodiscard]] bool contains(const change_place& at) const;
 
     using visitor = function_ref<bool(const change_place& at, const event_record& what)>;

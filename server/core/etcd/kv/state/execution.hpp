@@ -26,6 +26,7 @@ public:
         const order& what,
         std::size_t answer_size_max,
         rows::write_buffer& rows,
+        disk_wait& wait,
         changes& to,
         std::optional<txn_run::position> from = {}
     );

@@ -25,7 +25,9 @@ bool hash_walk::work(const versions& from, bytes& answer, std::size_t& steps) {
         return true;
     };
     constexpr bytes_view unbounded{"\0", 1};
-    if (!from.walk({unbounded, unbounded}, next_key_, steps, add)) {
+    if (!from.walk(
+            {unbounded, unbounded}, {sum_.revision, key_needs::all}, next_key_, steps, add
+        )) {
         return false;
     }
     const auto hash = static_cast<std::uint32_t>(sum_.digest().low);

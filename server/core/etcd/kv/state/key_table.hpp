@@ -39,6 +39,11 @@ public:
     /// See `rows::table_reader`.
     [[nodiscard]] rows::key_marks prefetch(std::span<const bytes_view> keys) const;
 
+    /// See `rows::table_reader`. For a long key, the result is only its first bytes.
+    [[nodiscard]] std::optional<bytes_view> prefetch_scan(bytes_view from, bytes_view end) const {
+        return rows_.prefetch_scan(rows::table::kv_key, {from.substr(0, long_key_size), end});
+    }
+
     /// True while reads of the checkpoint often wait for the disk.
     [[nodiscard]] bool may_be_on_disk() const {
         return rows_.wants_prefetch(rows::table::kv_key, 1);

@@ -20,6 +20,9 @@ bool lease_revocation::work(
         });
         steps += batch_steps;
         for (const bytes& each : batch) {
+            from.keys().begin_fetch(each); // so that the disk reads all of them at once
+        }
+        for (const bytes& each : batch) {
             const std::optional<key_row> row = from.keys().find(each);
             if (!row || row->is_deleted()) {
                 throw rows::corrupt_state{

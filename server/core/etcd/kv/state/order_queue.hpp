@@ -37,6 +37,10 @@ public:
 
     [[nodiscard]] const unfinished_order& back() const { return orders_.back(); }
 
+    [[nodiscard]] auto begin() const { return orders_.begin(); }
+
+    [[nodiscard]] auto end() const { return orders_.end(); }
+
     /// Copies the order. It saves the earlier ones if `save` would take too long otherwise.
     void push(zxid at, const order& what, bool wants_answer);
     void pop();

@@ -13,21 +13,28 @@ constexpr std::uint32_t prev_kvs_field = 3;
 
 bool range_deletion::work(const versions& from, changes& to, bytes* answer, std::size_t& steps) {
     const key_range range{request_.key, request_.range_end};
+    const key_needs needs{
+        key_needs::newest, answer != nullptr && request_.prev_kv ? key_needs::all : 0};
     bool is_complete = false;
     while (!is_complete) {
-        if (steps == 0) {
+        if (steps == 0 || from.is_paused()) {
             return false;
         }
         std::vector<doomed_key> batch;
         std::size_t batch_steps = std::min(steps, batch_size);
         steps -= batch_steps;
-        is_complete =
-            from.walk(range, next_key_, batch_steps, [&](bytes_view key, const key_row& row) {
+        is_complete = from.walk(
+            range,
+            needs,
+            next_key_,
+            batch_steps,
+            [&](bytes_view key, const key_row& row) {
                 if (!row.is_deleted()) {
                     batch.push_back({bytes{key}, row.record()});
                 }
                 return true;
-            });
+            }
+        );
         steps += batch_steps;
         const std::size_t size_before = answer != nullptr ? answer->size() : 0;
         std::size_t row_steps = 0;

@@ -74,12 +74,24 @@ bool range_walk::is_full(std::int64_t count) const {
     return request_.limit > 0 && count >= request_.limit;
 }
 
+key_needs range_walk::needs() const {
+    if (is_collecting_) {
+        return {revision_, request_.sort_target == sort_target::value ? key_needs::all : 0};
+    }
+    // A filter may pass few keys, and the values of the others must not be read.
+    if (request_.count_only || request_.keys_only || is_filtered()) {
+        return {revision_, 0};
+    }
+    return {revision_, request_.limit > 0 ? request_.limit - written_count_ : key_needs::all};
+}
+
 bool range_walk::work(const versions& from, bytes& answer, std::size_t& steps) {
     if (!is_walked_) {
         const key_range range{request_.key, request_.range_end};
-        is_walked_ = from.walk(range, next_key_, steps, [&](bytes_view key, const key_row& row) {
-            return visit(from, key, row, answer, steps);
-        });
+        is_walked_ =
+            from.walk(range, needs(), next_key_, steps, [&](bytes_view key, const key_row& row) {
+                return visit(from, key, row, answer, steps);
+            });
         if (!is_walked_) {
             return false;
         }
@@ -183,9 +195,24 @@ void range_walk::write(
     ++written_count_;
 }
 
+/// The keys near the top of the heap are among the next ones.
+void range_walk::fetch_collected(const event_table& from) const {
+    constexpr std::size_t count_max = 63;
+    const bool wants_more = !is_full(written_count_ + 1);
+    for (std::size_t index = 1; wants_more && index < std::min(collected_->size(), count_max);
+         ++index) {
+        static_cast<void>(from.begin_fetch((*collected_)[index].at, rows::value_part::first_page));
+    }
+}
+
 bool range_walk::write_collected(const versions& from, bytes& answer, std::size_t& steps) {
+    const auto wanted = request_.keys_only ? rows::value_part::first_page : rows::value_part::whole;
     while (!collected_->empty() && !is_full(written_count_)) {
         if (steps == 0) {
+            return false;
+        }
+        if (from.pause_for(collected_->front().at, wanted)) {
+            fetch_collected(from.events());
             return false;
         }
         --steps;
@@ -196,9 +223,7 @@ bool range_walk::write_collected(const versions& from, bytes& answer, std::size_
         );
         const change_place at = collected_->back().at;
         collected_->pop_back();
-        from.pay_for_disk(
-            at, request_.keys_only ? rows::value_part::first_page : rows::value_part::whole, steps
-        );
+        from.pay_for_disk(at, wanted, steps);
         const event_record change =
             request_.keys_only ? from.events().read_head(at) : from.events().read(at);
         key_version found;

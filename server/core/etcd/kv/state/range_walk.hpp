@@ -55,12 +55,14 @@ private:
     [[nodiscard]] bool is_filtered() const;
     [[nodiscard]] bool passes(const key_value& found) const;
     [[nodiscard]] bool is_full(std::int64_t count) const;
+    [[nodiscard]] key_needs needs() const;
     /// @return false if no further key matters
     [[nodiscard]] bool visit(
         const versions& from, bytes_view key, const key_row& row, bytes& answer, std::size_t& steps
     );
     void collect(const versions& from, key_version& found, std::size_t& steps);
     void write(const versions& from, key_version& found, bytes& answer, std::size_t& steps);
+    void fetch_collected(const event_table& from) const;
     [[nodiscard]] bool write_collected(const versions& from, bytes& answer, std::size_t& steps);
 
     const range_request& request_;

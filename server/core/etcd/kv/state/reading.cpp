@@ -47,7 +47,10 @@ public:
         encoded_request_ = own_request_;
     }
 
+    [[nodiscard]] disk_wait& wait() { return wait_; }
+
     bool work(std::size_t& steps) {
+        wait_.end();
         if (!has_begun_) {
             has_begun_ = true;
             begin();
@@ -145,6 +148,9 @@ private:
         if (request->revision > 0) {
             failed_ = check_revision(request->revision, seen.revision, seen.compacted);
         }
+        if (what_ == method::range && request->range_end.empty() && request->revision <= 0) {
+            wait_.set_patience(0);
+        }
         part_.emplace<range_walk>(request_.emplace<range_request>(*request), seen, &from_.pages());
     }
 
@@ -170,10 +176,10 @@ private:
 
     bool work_on_part(std::size_t& steps) {
         if (auto* range = std::get_if<range_walk>(&part_)) {
-            return range->work(from_.keys(), answer_, steps);
+            return range->work(keys_, answer_, steps);
         }
         if (auto* hash = std::get_if<hash_walk>(&part_)) {
-            return hash->work(from_.keys(), answer_, steps);
+            return hash->work(keys_, answer_, steps);
         }
         if (auto* keys = std::get_if<lease_keys_walk>(&part_)) {
             const std::int64_t newest =
@@ -183,7 +189,7 @@ private:
                 return check_rights(from_.access(), from_.leases(), method::range, user_, asked) ==
                        error::none;
             };
-            return keys->work(from_.keys(), from_.leases(), newest, may_read, answer_, steps);
+            return keys->work(keys_, from_.leases(), newest, may_read, answer_, steps);
         }
         if (auto* leases = std::get_if<lease_list_walk>(&part_)) {
             const bool is_finished = leases->work(from_.access(), from_.leases(), answer_, steps);
@@ -191,12 +197,14 @@ private:
             return is_finished;
         }
         auto& txn = std::get<txn_run>(part_);
-        const bool is_finished = txn.work(from_.keys(), &answer_, steps);
+        const bool is_finished = txn.work(keys_, &answer_, steps);
         failed_ = txn.refused();
         return is_finished;
     }
 
     state::content& from_;
+    disk_wait wait_;
+    versions keys_{from_.tables(), &wait_};
     method what_;
     bytes_view encoded_request_;
     response_header header_;
@@ -238,6 +246,19 @@ void reading::own_request() {
 
 bool reading::work(std::size_t& steps) {
     return content_->work(steps);
+}
+
+void reading::allow_pauses() {
+    constexpr unsigned patience = 256; // twice the reports for a full queue of the disk
+    content_->wait().set_patience(patience);
+}
+
+bool reading::awaits_disk() const {
+    return content_->wait().is_waiting();
+}
+
+void reading::on_rows_fetched() {
+    content_->wait().end();
 }
 
 error reading::failed() const {

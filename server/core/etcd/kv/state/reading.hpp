@@ -42,6 +42,15 @@ public:
     /// @return true once it is finished
     [[nodiscard]] bool work(std::size_t& steps);
 
+    /// Lets `work` return instead of waiting for the disk, except for a Range of the newest version
+    /// of one key: the caller prefetches those in groups, which is cheaper.
+    void allow_pauses();
+
+    /// True from such a return until `on_rows_fetched`.
+    [[nodiscard]] bool awaits_disk() const;
+
+    void on_rows_fetched();
+
     /// Precondition: it is finished.
     [[nodiscard]] error failed() const;
 

@@ -37,6 +37,14 @@ bool state::has_unfinished() const {
     return !content_->unfinished().empty();
 }
 
+disk_wait& state::wait_of_orders() {
+    return content_->wait_of_orders();
+}
+
+bool state::order_awaits_disk() const {
+    return content_->wait_of_orders().is_waiting();
+}
+
 std::size_t state::unfinished_size() const {
     return content_->unfinished().size();
 }

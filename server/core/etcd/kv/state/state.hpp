@@ -6,6 +6,7 @@
 #include "server/core/etcd/kv/messages/method.hpp"
 #include "server/core/etcd/kv/state/access_table.hpp"
 #include "server/core/etcd/kv/state/change.hpp"
+#include "server/core/etcd/kv/state/disk_wait.hpp"
 #include "server/core/etcd/kv/state/lease_table.hpp"
 #include "server/core/etcd/kv/state/outcome.hpp"
 #include "server/core/etcd/kv/state/row_check.hpp"
@@ -67,6 +68,11 @@ public:
     void finish_orders();
 
     [[nodiscard]] bool has_unfinished() const;
+
+    /// If it allows that, `apply` and `work` leave an order unfinished while its rows are on disk.
+    [[nodiscard]] disk_wait& wait_of_orders();
+
+    [[nodiscard]] bool order_awaits_disk() const;
 
     /// Bytes of the orders that are unfinished.
     [[nodiscard]] std::size_t unfinished_size() const;

@@ -2,6 +2,7 @@
 
 #include "server/core/etcd/kv/messages/lease_messages.hpp"
 #include "server/core/etcd/kv/state/access_changes.hpp"
+#include "server/core/etcd/kv/state/call_summary.hpp"
 #include "server/core/etcd/kv/state/rights.hpp"
 #include "server/core/rows/checked_row.hpp"
 
@@ -66,7 +67,7 @@ state::content::content(
         has_saved_progress_ = true;
         changes_.resume(progress->changed);
         const order_queue::unfinished_order& first = unfinished_.front();
-        running_.emplace(first.what, 0, rows_, changes_, progress->reached);
+        running_.emplace(first.what, 0, rows_, wait_, changes_, progress->reached);
     }
     if (saved) {
         usage_.load(stamp_of_history());
@@ -103,7 +104,7 @@ state::content::apply(zxid at, const order& what, bool wants_answer, std::size_t
     if (is_active_ && what.rules >= rules_of_access) {
         access_.begin(); // now, because a checkpoint may contain the order before its turn
     }
-    if (!unfinished_.empty() || steps == 0) {
+    if (!unfinished_.empty() || steps == 0 || pause_for_put(what, wants_answer)) {
         unfinished_.push(at, what, wants_answer);
         return std::nullopt;
     }
@@ -111,7 +112,7 @@ state::content::apply(zxid at, const order& what, bool wants_answer, std::size_t
         --steps;
         return result;
     }
-    running_.emplace(what, wants_answer ? answer_size_max_ : 0, rows_, changes_);
+    running_.emplace(what, wants_answer ? answer_size_max_ : 0, rows_, wait_, changes_);
     if (running_->work(steps)) {
         return finish_running();
     }
@@ -125,20 +126,52 @@ std::optional<state::finished_order> state::content::work(std::size_t& steps) {
         return std::nullopt;
     }
     const order_queue::unfinished_order& first = unfinished_.front();
+    wait_.end();
     if (!running_) {
+        if (pause_for_put(first.what, first.wants_answer)) {
+            fetch_for_queued();
+            return std::nullopt;
+        }
         if (std::optional<outcome> result = carry_out(first.what, first.wants_answer)) {
             --steps;
             return pop(*std::move(result));
         }
-        running_.emplace(first.what, first.wants_answer ? answer_size_max_ : 0, rows_, changes_);
+        running_.emplace(
+            first.what, first.wants_answer ? answer_size_max_ : 0, rows_, wait_, changes_
+        );
     }
     if (!running_->work(steps)) {
+        if (wait_.is_waiting()) {
+            fetch_for_queued();
+        }
         return std::nullopt;
     }
     if (std::exchange(has_saved_progress_, false)) {
         rows_.erase(table::kv_meta, progress_name);
     }
     return pop(finish_running());
+}
+
+bool state::content::pause_for_put(const order& what, bool wants_answer) {
+    const versions keys{rows_, &wait_};
+    if (what.what != method::put || !keys.may_pause()) {
+        return false;
+    }
+    const auto asked = decode<put_request>(what.request);
+    return asked && keys.pause_for(asked->key, needs_of(*asked, wants_answer));
+}
+
+/// Otherwise the orders would wait for the disk one after the other.
+void state::content::fetch_for_queued() const {
+    key_fetch ahead = versions_.look_ahead();
+    std::size_t size_left = std::size_t{256} << 10U; // decoding takes time
+    for (const order_queue::unfinished_order& each : unfinished_) {
+        if (ahead.is_full() || each.request.size() > size_left) {
+            return;
+        }
+        size_left -= each.request.size();
+        ahead.add(summarize(each.what.what, each.request).key);
+    }
 }
 
 state::finished_order state::content::pop(outcome result) {

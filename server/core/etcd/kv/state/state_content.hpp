@@ -77,6 +77,8 @@ public:
 
     [[nodiscard]] usage& used() { return usage_; }
 
+    [[nodiscard]] disk_wait& wait_of_orders() { return wait_; }
+
 private:
     content(
         rows::write_buffer& rows,
@@ -85,6 +87,8 @@ private:
     );
 
     [[nodiscard]] bytes stamp_of_history() const;
+    [[nodiscard]] bool pause_for_put(const order& what, bool wants_answer);
+    void fetch_for_queued() const;
 
     /// Carries out an order that takes one step; nothing if it may take more.
     [[nodiscard]] std::optional<outcome> carry_out(const order& what, bool wants_answer);
@@ -112,6 +116,7 @@ private:
     compaction compaction_;
     order_queue unfinished_;
     page_counts pages_;
+    disk_wait wait_;
     std::optional<execution> running_; ///< the first one of `unfinished_`
     bool has_saved_progress_ = false;
 };

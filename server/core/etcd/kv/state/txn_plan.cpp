@@ -38,6 +38,16 @@ bool holds(const compare& what, const key_value& found) {
     return true; // as in etcd
 }
 
+key_needs needs_of(const compare& what, std::int64_t revision) {
+    return {revision, what.target == compare_target::value ? key_needs::all : 0};
+}
+
+void fetch_compared(key_fetch ahead, std::span<const compare> next, std::int64_t revision) {
+    for (; !next.empty() && !ahead.is_full(); next = next.subspan(1)) {
+        ahead.add(next.front().key, needs_of(next.front(), revision));
+    }
+}
+
 } // namespace
 
 bool txn_plan::work(const versions& from, std::int64_t revision, std::size_t& budget) {
@@ -75,8 +85,12 @@ bool txn_plan::decide(
     for (; holds_ && next_compare_ < txn.compare.size(); ++next_compare_) {
         const compare& next = txn.compare[next_compare_];
         const key_range range{next.key, next.range_end};
-        const bool is_complete =
-            from.walk(range, next_key_, budget, [&](bytes_view key, const key_row& row) {
+        const bool is_complete = from.walk(
+            range,
+            needs_of(next, revision),
+            next_key_,
+            budget,
+            [&](bytes_view key, const key_row& row) {
                 std::optional<key_version> found = from.at_revision(key, row, revision, budget);
                 if (found) {
                     has_found_key_ = true;
@@ -87,8 +101,14 @@ bool txn_plan::decide(
                     holds_ = holds(next, found->found);
                 }
                 return holds_;
-            });
+            }
+        );
         if (!is_complete) {
+            if (from.is_paused() && range.is_one_key()) {
+                fetch_compared(
+                    from.look_ahead(), std::span{txn.compare}.subspan(next_compare_), revision
+                );
+            }
             return false;
         }
         // A range without keys counts as one key that does not exist. It has no value at all, not

@@ -25,11 +25,14 @@ response_header header_with(std::int64_t revision) {
     return header;
 }
 
-void fetch_written_key(const key_table& from, const request_op& operation) {
+void fetch_key_of(const request_op& operation, bool wants_answer, key_fetch& ahead) {
     if (const auto* put = std::get_if<put_request>(&operation.request)) {
-        from.begin_fetch(put->key);
+        ahead.add(put->key, needs_of(*put, wants_answer));
     } else if (const auto* deletion = std::get_if<delete_range_request>(&operation.request)) {
-        from.begin_fetch(deletion->key);
+        ahead.add(deletion->key, {key_needs::newest, wants_answer && deletion->prev_kv ? 1 : 0});
+    } else if (const auto* range = std::get_if<range_request>(&operation.request);
+               range != nullptr && wants_answer) {
+        ahead.add(range->key, {key_needs::newest, range->keys_only || range->count_only ? 0 : 1});
     }
 }
 
@@ -81,17 +84,12 @@ bool txn_run::work_on_phase(const versions& from, bytes* answer, std::size_t& bu
         }
         phase_ = has_passed_checks_ ? phase::run : phase::check_changes;
         return true;
-    case phase::check_changes: {
-        const auto check = [&](const request_op& each) {
-            fetch_written_key(from.keys(), each); // so that the disk reads all of them at once
-            return check_change(each);
-        };
-        if (!check_all(check, budget)) {
+    case phase::check_changes:
+        if (!check_all([this](const request_op& each) { return check_change(each); }, budget)) {
             return false;
         }
         phase_ = phase::check_ranges;
         return true;
-    }
     case phase::check_ranges:
         if (!check_all([this](const request_op& each) { return check_range(each); }, budget)) {
             return false;
@@ -100,7 +98,13 @@ bool txn_run::work_on_phase(const versions& from, bytes* answer, std::size_t& bu
         return true;
     case phase::run:
         for (; next_step_ < plan_.steps().size(); ++next_step_) {
+            if (next_step_ >= fetched_to_ && from.keys().may_be_on_disk()) {
+                fetch_next_keys(from, answer != nullptr);
+            }
             if (!run(plan_.steps()[next_step_], from, answer, budget)) {
+                if (from.is_paused()) {
+                    fetch_next_keys(from, answer != nullptr); // more of their pages are known now
+                }
                 return false;
             }
         }
@@ -162,6 +166,17 @@ error txn_run::check_range(const request_op& operation) const {
 }
 
 // ---- operations ----
+
+/// The disk then reads many keys at once.
+void txn_run::fetch_next_keys(const versions& from, bool wants_answer) {
+    key_fetch ahead = from.look_ahead();
+    const std::size_t end = std::min(plan_.steps().size(), next_step_ + batch_size);
+    for (fetched_to_ = next_step_; fetched_to_ < end && !ahead.is_full(); ++fetched_to_) {
+        if (const request_op* const operation = plan_.steps()[fetched_to_].operation) {
+            fetch_key_of(*operation, wants_answer, ahead);
+        }
+    }
+}
 
 bool txn_run::run(
     const txn_plan::step& step, const versions& from, bytes* answer, std::size_t& budget
@@ -235,6 +250,9 @@ bool txn_run::run_content(
     const request_op& what, const versions& from, bytes* answer, std::size_t& budget
 ) {
     if (const auto* put = std::get_if<put_request>(&what.request)) {
+        if (from.pause_for(put->key, needs_of(*put, answer != nullptr))) {
+            return false;
+        }
         spend(budget, 1 + steps_of_shared_row(put->key));
         changes_->put(*put, answer);
     } else if (const auto* range = std::get_if<range_request>(&what.request)) {

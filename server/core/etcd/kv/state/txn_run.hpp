@@ -66,6 +66,7 @@ private:
     template <class Check>
     [[nodiscard]] bool check_all(Check check, std::size_t& budget);
 
+    void fetch_next_keys(const versions& from, bool wants_answer);
     [[nodiscard]] bool
     run(const txn_plan::step& step, const versions& from, bytes* answer, std::size_t& budget);
     void begin_txn(bool succeeded, bytes& answer);
@@ -82,7 +83,8 @@ private:
     txn_plan plan_;
     phase phase_ = phase::decide;
     std::size_t next_step_ = 0;
-    bytes next_key_; ///< of the deletion that a restart has interrupted
+    std::size_t fetched_to_ = 0; ///< the disk was asked for the keys of the steps before
+    bytes next_key_;             ///< of the deletion that a restart has interrupted
     bool has_passed_checks_ = false;
     error refused_ = error::none;
     std::optional<range_walk> range_;

@@ -97,17 +97,28 @@ rows::key_marks versions::prefetch(std::span<const bytes_view> keys, bool with_v
     return on_disk | events_.prefetch({places.data(), keys.size()});
 }
 
-bool versions::walk(const key_range& range, bytes& next, std::size_t& steps, visitor visit) const {
+bool versions::walk(
+    const key_range& range, key_needs needs, bytes& next, std::size_t& steps, visitor visit
+) const {
     if (steps == 0) {
         return false;
     }
     if (range.is_one_key()) {
+        if (pause_for(range.first(), needs)) {
+            return false;
+        }
         --steps;
         if (const std::optional<key_row> row = keys_.find(range.first())) {
             static_cast<void>(visit(range.first(), *row));
         }
         return true;
     }
+    return may_pause() ? walk_with_pauses(range, needs, next, steps, visit)
+                       : walk_at_once(range, next, steps, visit);
+}
+
+bool versions::walk_at_once(const key_range& range, bytes& next, std::size_t& steps, visitor visit)
+    const {
     bool is_complete = true;
     const auto pass = [&](bytes_view key) {
         if (!range.contains(key)) {
@@ -126,6 +137,47 @@ bool versions::walk(const key_range& range, bytes& next, std::size_t& steps, vis
         [&](bytes_view key, const key_row& row) { return pass(key) && visit(key, row); },
         pass
     );
+    return is_complete;
+}
+
+bool versions::walk_with_pauses(
+    const key_range& range, key_needs needs, bytes& next, std::size_t& steps, visitor visit
+) const {
+    const bytes_view from = next.empty() ? range.first() : next;
+    const std::optional<bytes_view> last = keys_.prefetch_scan(from, range.end());
+    if (last && (last->empty() || *last < from)) {
+        return !wait_->begin_if(true) && walk_at_once(range, next, steps, visit);
+    }
+    bool is_complete = true;
+    const auto stop_at = [&](bytes key) {
+        next = std::move(key);
+        is_complete = false;
+        return false;
+    };
+    const auto take = [&](bytes_view key, const key_row* row) {
+        if (!range.contains(key)) {
+            return false;
+        }
+        const key_needs needed = needs;
+        if (steps == 0 ||
+            wait_->begin_if(row != nullptr && look_ahead().add_changes(*row, needs))) {
+            needs = needed;
+            return stop_at(bytes{key});
+        }
+        --steps;
+        if (row != nullptr && !visit(key, *row)) {
+            return false;
+        }
+        return !last || key < *last || stop_at(bytes{key} + '\0');
+    };
+    keys_.for_each(
+        from,
+        [&](bytes_view key, const key_row& row) { return take(key, &row); },
+        [&](bytes_view key) { return take(key, nullptr); }
+    );
+    if (is_paused()) {
+        look_ahead().add_range(range, next, needs);
+    }
     return is_complete;
 }
 

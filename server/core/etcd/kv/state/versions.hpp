@@ -2,7 +2,9 @@
 #pragma once
 
 #include "server/core/etcd/kv/messages/key_range.hpp"
+#include "server/core/etcd/kv/state/disk_wait.hpp"
 #include "server/core/etcd/kv/state/event_table.hpp"
+#include "server/core/etcd/kv/state/key_fetch.hpp"
 #include "server/core/etcd/kv/state/key_table.hpp"
 
 #include <conclave/function_ref.hpp>
@@ -23,7 +25,9 @@ struct key_version {
 /// Steps are counted down for each key and change that is looked at.
 class versions {
 public:
-    explicit versions(rows::write_buffer& rows) : keys_(rows), events_(rows) {}
+    /// With `wait`, which must outlive this, a walk pauses before rows that are on disk.
+    explicit versions(rows::write_buffer& rows, disk_wait* wait = nullptr)
+        : keys_(rows), events_(rows), wait_(wait) {}
 
     [[nodiscard]] const key_table& keys() const { return keys_; }
 
@@ -44,19 +48,45 @@ public:
     [[nodiscard]] rows::key_marks
     prefetch(std::span<const bytes_view> keys, bool with_values) const;
 
+    /// True if the work may pause, and rows are often on disk at present.
+    [[nodiscard]] bool may_pause() const {
+        return wait_ != nullptr && wait_->is_allowed() &&
+               (keys_.may_be_on_disk() || events_.may_be_on_disk());
+    }
+
+    [[nodiscard]] bool is_paused() const { return wait_ != nullptr && wait_->is_waiting(); }
+
+    /// Both return true if the work must pause, because the disk is reading these rows.
+    [[nodiscard]] bool pause_for(bytes_view key, key_needs needs = {}) const {
+        return may_pause() && wait_->begin_if(look_ahead().add(key, needs));
+    }
+
+    [[nodiscard]] bool pause_for(const change_place& at, rows::value_part wanted) const {
+        return may_pause() && wait_->begin_if(events_.begin_fetch(at, wanted));
+    }
+
+    [[nodiscard]] key_fetch look_ahead() const { return {keys_, events_}; }
+
     using visitor = function_ref<bool(bytes_view key, const key_row& row)>;
 
     /// Visits the keys of a range in ascending order, deleted ones included, until the visitor
-    /// returns false or no steps are left.
-    /// @param next  the key to begin with, empty: the first one. Set to the next key if the steps
-    ///   did not suffice.
-    /// @return false if the steps did not suffice
-    [[nodiscard]] bool
-    walk(const key_range& range, bytes& next, std::size_t& steps, visitor visit) const;
+    /// returns false, no steps are left, or the next rows may be on disk.
+    /// @param next  where it begins, empty: at the first key. Set to where it continues.
+    /// @return false if it must be continued
+    [[nodiscard]] bool walk(
+        const key_range& range, key_needs needs, bytes& next, std::size_t& steps, visitor visit
+    ) const;
 
 private:
+    [[nodiscard]] bool
+    walk_at_once(const key_range& range, bytes& next, std::size_t& steps, visitor visit) const;
+    [[nodiscard]] bool walk_with_pauses(
+        const key_range& range, key_needs needs, bytes& next, std::size_t& steps, visitor visit
+    ) const;
+
     key_table keys_;
     event_table events_;
+    disk_wait* wait_;
 };
 
 } // namespace conclave::kv

@@ -1,0 +1,234 @@
+/// Calls of etcd clients pause for rows on disk, so the core thread does not wait for them.
+#include "test/unit/replica/etcd_ensemble.hpp"
+
+#include <catch2/catch.hpp>
+
+#include <set>
+
+namespace conclave::disk_pause_test {
+
+using kv::method;
+
+namespace {
+
+constexpr int key_count = 40;
+
+bytes key_of(int number) {
+    return "key/" + std::to_string(100 + number);
+}
+
+/// Each key has three versions, and all are in the checkpoint.
+class server_with_keys : public test::etcd_ensemble {
+public:
+    explicit server_with_keys(std::size_t value_size = 200) {
+        for (const char letter : {'a', 'b', 'c'}) {
+            for (int number = 0; number < key_count; ++number) {
+                must(method::put, kv::put_request{key_of(number), bytes(value_size, letter)});
+            }
+        }
+        checkpoint(at);
+    }
+
+    void evict_all() {
+        member().tables().is_on_disk = [this](rows::table in, bytes_view key) {
+            if (is_cold(in, key)) {
+                asked.emplace(in, key);
+            }
+            return is_cold(in, key);
+        };
+        member().tables().on_read = [this](rows::table in, bytes_view key) {
+            blocking_count += is_cold(in, key) ? 1 : 0;
+        };
+    }
+
+    /// @return the number of reports from the disk until the call has ended
+    int serve(kv::call_id call, bool keeps_rows = true) {
+        int count = 0;
+        for (; !await(call).end; ++count) {
+            REQUIRE_FALSE(asked.empty());
+            REQUIRE(count < 10'000);
+            if (keeps_rows) {
+                fetched_.merge(asked);
+            }
+            asked.clear();
+            member().server().etcd().on_rows_fetched(member().now());
+        }
+        return count;
+    }
+
+    std::set<std::pair<rows::table, bytes>> asked;
+    int blocking_count = 0;
+
+private:
+    [[nodiscard]] bool is_cold(rows::table in, bytes_view key) const {
+        return (in == rows::table::kv_key || in == rows::table::kv_event) &&
+               !fetched_.contains({in, bytes{key}});
+    }
+
+    std::set<std::pair<rows::table, bytes>> fetched_;
+};
+
+/// @return the number of pauses
+template <class Request>
+int check_that_it_pauses(method what, const Request& request) {
+    server_with_keys warm;
+    server_with_keys cold;
+    cold.evict_all();
+
+    const kv::call_id call = cold.begin(what, request);
+    const int pause_count = cold.serve(call);
+
+    CHECK(pause_count != 0);
+    CHECK(cold.blocking_count == 0);
+    CHECK(cold.await(call).end == kv::error::none);
+    CHECK(cold.await(call).messages == warm.call(what, request).messages);
+    return pause_count;
+}
+
+} // namespace
+
+TEST_CASE("disk pause: lists and hashes read no row that is on disk", "[replica]") {
+    kv::range_request list{"key/", "key0"};
+    SECTION("of the newest revision") {
+        check_that_it_pauses(method::range, list);
+        check_that_it_pauses(method::range_stream, list);
+        check_that_it_pauses(method::hash_kv, kv::empty_request{});
+    }
+    SECTION("of an earlier one") {
+        list.revision = key_count / 2;
+        list.count_only = GENERATE(false, true);
+        check_that_it_pauses(method::range, list);
+    }
+    SECTION("sorted") {
+        list.sort_order = kv::sort_order::descend;
+        list.sort_target = GENERATE(kv::sort_target::key, kv::sort_target::value);
+        check_that_it_pauses(method::range, list);
+    }
+}
+
+TEST_CASE("disk pause: writes and compactions read no row that is on disk", "[replica]") {
+    const bool wants_previous = GENERATE(false, true);
+    check_that_it_pauses(method::put, kv::put_request{key_of(1), "new", 0, wants_previous});
+    check_that_it_pauses(
+        method::delete_range, kv::delete_range_request{"key/", "key0", wants_previous}
+    );
+    check_that_it_pauses(method::compact, kv::compaction_request{key_count + key_count, true});
+}
+
+TEST_CASE("disk pause: a Txn asks for all its keys at once", "[replica]") {
+    const bool writes = GENERATE(false, true);
+    std::deque<bytes> keys;
+    const auto next_key = [&]() -> bytes_view {
+        return keys.emplace_back(key_of(static_cast<int>(keys.size())));
+    };
+    kv::txn_request txn;
+    for (int count = 0; count < key_count / 4; ++count) {
+        txn.compare.push_back({kv::compare_result::not_equal, kv::compare_target::value, next_key()}
+        );
+        txn.success.emplace_back().request = kv::range_request{next_key()};
+        if (writes) {
+            txn.success.emplace_back().request = kv::put_request{next_key(), "new", 0, true};
+            txn.success.emplace_back().request = kv::delete_range_request{next_key()};
+        }
+    }
+    // Keys and values, of the comparisons and of the operations.
+    CHECK(check_that_it_pauses(method::txn, txn) == 4);
+}
+
+TEST_CASE("disk pause: a page fetches only its own values", "[replica]") {
+    server_with_keys server;
+    std::set<bytes> values;
+    server.member().tables().is_on_disk = [&](rows::table in, bytes_view key) {
+        if (in == rows::table::kv_event) {
+            values.emplace(key);
+        }
+        return false;
+    };
+    CHECK(
+        server.must<kv::range_response>(method::range, kv::range_request{"key/", "key0", 2})
+            ->count == key_count
+    );
+    CHECK(values.size() == 2);
+}
+
+TEST_CASE("disk pause: a list looks ahead by a megabyte", "[replica]") {
+    server_with_keys server{std::size_t{64} << 10U};
+    std::set<bytes> values;
+    server.member().tables().has_cold_scans = false;
+    server.member().tables().is_on_disk = [&](rows::table in, bytes_view key) {
+        return in == rows::table::kv_event && values.emplace(key).first != values.end();
+    };
+    CHECK_FALSE(server.call(method::range, kv::range_request{"key/", "key0"}).end.has_value());
+    CHECK(values.size() == 16);
+}
+
+TEST_CASE(
+    "disk pause: while the disk stalls, the server rests and answers from memory", "[replica]"
+) {
+    server_with_keys server;
+    server.must(method::put, kv::put_request{"hot", "1"});
+    server.evict_all();
+    std::vector<kv::call_id> waiting(10);
+    for (kv::call_id& each : waiting) {
+        each = server.begin(method::hash_kv, kv::empty_request{});
+    }
+    server.must(method::put, kv::put_request{"hot", "2"});
+    waiting.push_back(server.begin(method::put, kv::put_request{key_of(1), "new"}));
+    server.settle();
+
+    CHECK_FALSE(server.member().server().has_work());
+    const kv::range_request hot{.key = "hot", .serializable = true};
+    CHECK(server.must<kv::range_response>(method::range, hot)->kvs.at(0).value == "2");
+    for (const kv::call_id each : waiting) {
+        server.serve(each);
+        CHECK(server.await(each).end == kv::error::none);
+    }
+    CHECK(server.blocking_count == 0);
+}
+
+TEST_CASE("disk pause: calls end even if memory keeps none of their rows", "[replica]") {
+    server_with_keys server;
+    server.evict_all();
+
+    CHECK(server.serve(server.begin(method::put, kv::put_request{key_of(1), "new"}), false) == 16);
+    CHECK(server.serve(server.begin(method::hash_kv, kv::empty_request{}), false) == 256);
+}
+
+TEST_CASE("disk pause: without patience, a hash waits for few values in one batch", "[replica]") {
+    server_with_keys server;
+    server.evict_all();
+    const kv::call_id call = server.begin(method::hash_kv, kv::empty_request{});
+    for (int count = 0; count < 256; ++count) {
+        server.settle();
+        server.member().server().etcd().on_rows_fetched(server.member().now());
+    }
+    int value_count = 0;
+    server.member().tables().on_read = [&](rows::table in, bytes_view /*key*/) {
+        value_count += in == rows::table::kv_event ? 1 : 0;
+    };
+
+    server.member().server().on_idle(server.member().now());
+
+    CHECK((value_count > 0 && value_count <= 10));
+    CHECK(server.await(call).end == kv::error::none);
+    CHECK(value_count == key_count);
+}
+
+TEST_CASE("disk pause: a write that waits in a checkpoint survives a crash", "[replica]") {
+    server_with_keys server;
+    server.evict_all();
+    REQUIRE_FALSE(server.call(method::put, kv::put_request{key_of(1), "new"}).end.has_value());
+    server.checkpoint(server.at);
+
+    server.crash(server.at);
+    server.start(server.at);
+    server.elect();
+
+    CHECK(
+        server.must<kv::range_response>(method::range, kv::range_request{key_of(1)})
+            ->kvs.at(0)
+            .value == "new"
+    );
+}
+
+} // namespace conclave::disk_pause_test
