@@ -77,8 +77,10 @@ void core::send_status(server_id to, bool wants_answer) {
 }
 
 void core::on(server_id from, const status_message& what) {
+    // With a higher promise it has voted for its successor, whose election must not be disturbed.
     if (is_following(role_) && from == leader_ && what.in == role::looking &&
-        what.promised >= epoch_) {
+        what.promised == epoch_) {
+        distrusted_[from] = now_ + settings_.times.lease; // other followers may still name it
         look("leader_stepped_down");
     }
     if (what.wants_answer) {

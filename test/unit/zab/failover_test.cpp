@@ -126,7 +126,7 @@ TEST_CASE("2.4.3: followers do not wait for a leader that has stepped down", "[z
     REQUIRE(servers.run_until([&] { return servers[1].current_role() == role::looking; }, patience)
     );
 
-    CHECK(servers.run_until([&] { return servers.leader() > 1; }, milliseconds{500}));
+    CHECK(servers.run_until([&] { return servers.leader() > 1; }, milliseconds{250}));
 }
 
 TEST_CASE("C2, C3: a crash around a promise loses at most that vote", "[zab][failover]") {
