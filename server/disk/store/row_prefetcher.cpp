@@ -186,19 +186,20 @@ row_prefetcher::prefetch_scan(rows::table in, const rows::scan_part& next, recen
 
 bool row_prefetcher::is_resident(std::uint64_t offset, std::size_t size) {
     known_page& known = known_[offset / pages_.page_size % known_.size()];
-    if (known.offset == offset && known.request != 0) {
+    const bool is_known = known.offset == offset && known.size >= size;
+    if (is_known && known.request != 0) {
         if (!fetcher_->has_ended(known.request)) {
             return false;
         }
         // Without asking again: a page that cannot be read or kept must not delay a request
         // forever.
-        known = {offset, 0, now_ + trust_in_page};
+        known = {offset, known.size, 0, now_ + trust_in_page};
     }
-    if (known.offset == offset && now_ < known.trusted) {
+    if (is_known && now_ < known.trusted) {
         return true;
     }
     if (is_in_page_cache(offset, size)) {
-        known = {offset, 0, now_ + trust_in_page};
+        known = {offset, size, 0, now_ + trust_in_page};
         return true;
     }
     ++miss_count_;
@@ -206,7 +207,7 @@ bool row_prefetcher::is_resident(std::uint64_t offset, std::size_t size) {
     const std::uint64_t end =
         std::max(offset + size, reads_ahead_ ? begin + fetched_window_size : 0);
     // If the fetcher is full, the end of its other requests makes the caller ask again.
-    known = {offset, fetcher_->request(file_, begin, end - begin).value_or(0), {}};
+    known = {offset, size, fetcher_->request(file_, begin, end - begin).value_or(0), {}};
     return false;
 }
 

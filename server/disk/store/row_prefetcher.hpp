@@ -58,6 +58,7 @@ private:
     /// The last answer of the kernel or the fetcher about a page.
     struct known_page {
         std::uint64_t offset = 0;
+        std::size_t size = 0;        ///< of a large value, only the first page may have been wanted
         std::uint64_t request = 0;   ///< of the fetcher, until it has ended; otherwise 0
         clock::time_point trusted{}; ///< until then it counts as being in memory
     };
