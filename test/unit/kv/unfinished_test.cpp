@@ -140,7 +140,7 @@ TEST_CASE("kv order: the next ones wait for it", "[kv][unfinished]") {
     REQUIRE_FALSE(store->apply(first_at, {1, first.what, {}, first.request}, true, steps));
     steps = test::any_steps;
     REQUIRE_FALSE(store->apply(second_at, {1, method::put, {}, put}, true, steps));
-    CHECK(store->unfinished_size() == first.request.size() + put.size());
+    CHECK(store->unfinished_size() == first.request.size() + put.size() + 512); // with bookkeeping
 
     const auto finished = store->work(steps);
     REQUIRE(finished);

@@ -158,7 +158,7 @@ TEST_CASE("congestion: a Txn that reads from disk does not wait for a checkpoint
     txn.success.emplace_back().request = kv::put_request{"key", "value"};
 
     const kv::call_id call = server.begin(kv::method::txn, txn);
-    for (int count = 0; count < 100 && !server.await(call).end; ++count) {
+    for (int count = 0; count < 300 && !server.await(call).end; ++count) {
         server.member().server().etcd().on_rows_fetched(server.member().now());
     }
     CHECK(server.await(call).end == kv::error::none);

@@ -70,9 +70,9 @@ private:
 
 /// @return the number of pauses
 template <class Request>
-int check_that_it_pauses(method what, const Request& request) {
-    server_with_keys warm;
-    server_with_keys cold;
+int check_that_it_pauses(method what, const Request& request, std::size_t value_size = 200) {
+    server_with_keys warm{value_size};
+    server_with_keys cold{value_size};
     cold.evict_all();
 
     const kv::call_id call = cold.begin(what, request);
@@ -107,10 +107,13 @@ TEST_CASE("disk pause: lists and hashes read no row that is on disk", "[replica]
 }
 
 TEST_CASE("disk pause: writes and compactions read no row that is on disk", "[replica]") {
+    const std::size_t value_size = GENERATE(10U, 200U);
     const bool wants_previous = GENERATE(false, true);
-    check_that_it_pauses(method::put, kv::put_request{key_of(1), "new", 0, wants_previous});
     check_that_it_pauses(
-        method::delete_range, kv::delete_range_request{"key/", "key0", wants_previous}
+        method::put, kv::put_request{key_of(1), "new", 0, wants_previous}, value_size
+    );
+    check_that_it_pauses(
+        method::delete_range, kv::delete_range_request{"key/", "key0", wants_previous}, value_size
     );
     check_that_it_pauses(method::compact, kv::compaction_request{key_count + key_count, true});
 }
@@ -133,6 +136,32 @@ TEST_CASE("disk pause: a Txn asks for all its keys at once", "[replica]") {
     }
     // Keys and values, of the comparisons and of the operations.
     CHECK(check_that_it_pauses(method::txn, txn) == 4);
+}
+
+TEST_CASE("disk pause: the checks of a Txn read no row that is on disk", "[replica]") {
+    const bytes key = key_of(1);
+    kv::txn_request txn;
+    txn.success.emplace_back().request = kv::put_request{.key = key, .ignore_lease = true};
+    check_that_it_pauses(method::txn, txn);
+}
+
+TEST_CASE("disk pause: a read sees nothing of a paused Txn, and pauses too", "[replica]") {
+    server_with_keys server;
+    const bytes first = key_of(1);
+    const bytes second = key_of(2);
+    server.evict_all();
+    server.serve(server.begin(method::txn, kv::txn_request{{{.key = first}}}));
+    kv::txn_request txn;
+    txn.success.emplace_back().request = kv::put_request{first, "new"};
+    txn.success.emplace_back().request = kv::put_request{second, "new"};
+    REQUIRE_FALSE(server.call(method::txn, txn).end.has_value());
+
+    const kv::call_id read =
+        server.begin(method::range, kv::range_request{.key = first, .serializable = true});
+
+    CHECK(server.serve(read) == 1);
+    CHECK(server.blocking_count == 0);
+    CHECK(server.await(read).take<kv::range_response>()->kvs.at(0).value == bytes(200, 'c'));
 }
 
 TEST_CASE("disk pause: a page fetches only its own values", "[replica]") {
@@ -190,7 +219,7 @@ TEST_CASE("disk pause: calls end even if memory keeps none of their rows", "[rep
     server_with_keys server;
     server.evict_all();
 
-    CHECK(server.serve(server.begin(method::put, kv::put_request{key_of(1), "new"}), false) == 16);
+    CHECK(server.serve(server.begin(method::put, kv::put_request{key_of(1), "new"}), false) == 256);
     CHECK(server.serve(server.begin(method::hash_kv, kv::empty_request{}), false) == 256);
 }
 

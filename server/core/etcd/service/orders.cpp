@@ -25,9 +25,6 @@ namespace {
 /// `kv::state` counts a key as one step, also if it writes it, which takes longer.
 constexpr std::size_t steps_per_key = 3;
 
-/// See `kv::disk_wait`. It is low, because all writes wait for one order.
-constexpr unsigned patience_of_orders = 16;
-
 /// The order is a compaction whose client waits for the space.
 bool is_physical(const kv::order& what) {
     if (what.what != method::compact) {
@@ -353,7 +350,7 @@ void service::apply_order(const zab::entry& committed, const kv::order& what, kv
     const bool is_recovering = !has_started || (place.is_alone && !place.is_serving());
     const std::size_t granted = is_recovering ? rows::unlimited_steps : settings_.steps_at_once;
     std::size_t steps = granted;
-    keys_.wait_of_orders().set_patience(is_recovering ? 0 : patience_of_orders);
+    keys_.wait_of_orders().set_patience(is_recovering ? 0 : kv::disk_wait::usual_patience);
     const bool wants_answer = from != kv::call_id{};
     unfinished_order order{committed.at, from, what.what, is_physical(what), committed.from.server};
     if (has_started && what.rules >= kv::rules_of_access && !keys_.access().has_begun()) {

@@ -3,11 +3,14 @@
 
 namespace conclave::kv {
 
-/// Rows may be evicted before they are used, or queue behind those of a flood. So the work sits
-/// through a limited number of reports from the disk without progress, and then reads as many rows
-/// itself. A disk that stalls makes no reports.
+/// Rows may be evicted before they are used, or find no place in the queue of the disk. So the work
+/// waits for a limited number of reports from the disk without progress, and then makes as many
+/// accesses without a pause. A disk that stalls makes no reports.
 class disk_wait {
 public:
+    /// Twice the reports for a full queue of the disk.
+    static constexpr unsigned usual_patience = 256;
+
     /// With 0, as at first, the work never pauses.
     void set_patience(unsigned report_count) { patience_ = report_count; }
 

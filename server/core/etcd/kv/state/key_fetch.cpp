@@ -56,7 +56,8 @@ bool key_fetch::add_changes(const key_row& of, key_needs& needs) {
     }
     --needs.value_count;
     size_ += record.value_size;
-    return !(is_newest && record.value) && events_.begin_fetch(at, rows::value_part::whole);
+    return !(is_newest && record.value && needs.takes_copy) &&
+           events_.begin_fetch(at, rows::value_part::whole);
 }
 
 } // namespace conclave::kv

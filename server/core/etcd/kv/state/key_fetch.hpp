@@ -16,10 +16,15 @@ struct key_needs {
 
     std::int64_t revision = newest; ///< it must not be compacted
     std::int64_t value_count = 0;   ///< of the first keys that exist
+    bool takes_copy = true; ///< of a small value in the row of its key; writes read the history
 };
 
+[[nodiscard]] inline key_needs needs_of(const delete_range_request& what, bool wants_answer) {
+    return {key_needs::newest, what.prev_kv && wants_answer ? key_needs::all : 0, false};
+}
+
 [[nodiscard]] inline key_needs needs_of(const put_request& what, bool wants_answer) {
-    return {key_needs::newest, what.ignore_value || (what.prev_kv && wants_answer) ? 1 : 0};
+    return {key_needs::newest, what.ignore_value || (what.prev_kv && wants_answer) ? 1 : 0, false};
 }
 
 /// One look ahead, which never waits for the disk. Without its limits, the first rows could be

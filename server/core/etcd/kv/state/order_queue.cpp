@@ -10,6 +10,9 @@ using rows::table;
 
 constexpr bytes_view order_name = "order";
 
+/// Memory for each order, here and in the service. A small Put has a tenth of that.
+constexpr std::size_t bookkeeping_size = 256;
+
 struct order_row {
     std::uint8_t rules{};
     std::uint8_t what{};
@@ -53,8 +56,8 @@ void order_queue::push(zxid at, const order& what, bool wants_answer) {
     added.request = what.request;
     added.what = {what.rules, what.what, added.user, added.request};
     added.wants_answer = wants_answer;
-    size_ += added.user.size() + added.request.size();
-    unsaved_size_ += added.request.size();
+    size_ += bookkeeping_size + added.user.size() + added.request.size();
+    unsaved_size_ += bookkeeping_size + added.request.size();
 }
 
 void order_queue::pop() {
@@ -62,9 +65,9 @@ void order_queue::pop() {
     if (finished.is_saved) {
         rows_.erase(table::kv_meta, key_of(finished.at));
     } else {
-        unsaved_size_ -= finished.request.size();
+        unsaved_size_ -= bookkeeping_size + finished.request.size();
     }
-    size_ -= finished.user.size() + finished.request.size();
+    size_ -= bookkeeping_size + finished.user.size() + finished.request.size();
     orders_.pop_front();
 }
 

@@ -45,7 +45,7 @@ public:
     void push(zxid at, const order& what, bool wants_answer);
     void pop();
 
-    /// Bytes of the orders.
+    /// Bytes of memory that the orders take.
     [[nodiscard]] std::size_t size() const { return size_; }
 
     void save();

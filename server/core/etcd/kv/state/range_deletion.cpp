@@ -13,8 +13,7 @@ constexpr std::uint32_t prev_kvs_field = 3;
 
 bool range_deletion::work(const versions& from, changes& to, bytes* answer, std::size_t& steps) {
     const key_range range{request_.key, request_.range_end};
-    const key_needs needs{
-        key_needs::newest, answer != nullptr && request_.prev_kv ? key_needs::all : 0};
+    const key_needs needs = needs_of(request_, answer != nullptr);
     bool is_complete = false;
     while (!is_complete) {
         if (steps == 0 || from.is_paused()) {

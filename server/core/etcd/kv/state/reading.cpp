@@ -148,7 +148,8 @@ private:
         if (request->revision > 0) {
             failed_ = check_revision(request->revision, seen.revision, seen.compacted);
         }
-        if (what_ == method::range && request->range_end.empty() && request->revision <= 0) {
+        if (what_ == method::range && request->range_end.empty() && request->revision <= 0 &&
+            from_.unfinished().empty()) {
             wait_.set_patience(0);
         }
         part_.emplace<range_walk>(request_.emplace<range_request>(*request), seen, &from_.pages());
@@ -249,8 +250,7 @@ bool reading::work(std::size_t& steps) {
 }
 
 void reading::allow_pauses() {
-    constexpr unsigned patience = 256; // twice the reports for a full queue of the disk
-    content_->wait().set_patience(patience);
+    content_->wait().set_patience(disk_wait::usual_patience);
 }
 
 bool reading::awaits_disk() const {

@@ -170,7 +170,12 @@ void state::content::fetch_for_queued() const {
             return;
         }
         size_left -= each.request.size();
-        ahead.add(summarize(each.what.what, each.request).key);
+        if (const auto put =
+                each.what.what == method::put ? decode<put_request>(each.request) : std::nullopt) {
+            ahead.add(put->key, needs_of(*put, each.wants_answer));
+        } else {
+            ahead.add(summarize(each.what.what, each.request).key);
+        }
     }
 }
 

@@ -25,11 +25,16 @@ response_header header_with(std::int64_t revision) {
     return header;
 }
 
+/// True if `changes::check_key` reads the row of the key.
+bool has_checked_row(const put_request& put) {
+    return put.ignore_value || put.ignore_lease || put.key.size() >= long_key_size;
+}
+
 void fetch_key_of(const request_op& operation, bool wants_answer, key_fetch& ahead) {
     if (const auto* put = std::get_if<put_request>(&operation.request)) {
         ahead.add(put->key, needs_of(*put, wants_answer));
     } else if (const auto* deletion = std::get_if<delete_range_request>(&operation.request)) {
-        ahead.add(deletion->key, {key_needs::newest, wants_answer && deletion->prev_kv ? 1 : 0});
+        ahead.add(deletion->key, needs_of(*deletion, wants_answer));
     } else if (const auto* range = std::get_if<range_request>(&operation.request);
                range != nullptr && wants_answer) {
         ahead.add(range->key, {key_needs::newest, range->keys_only || range->count_only ? 0 : 1});
@@ -85,13 +90,17 @@ bool txn_run::work_on_phase(const versions& from, bytes* answer, std::size_t& bu
         phase_ = has_passed_checks_ ? phase::run : phase::check_changes;
         return true;
     case phase::check_changes:
-        if (!check_all([this](const request_op& each) { return check_change(each); }, budget)) {
+        if (!check_all(
+                from, [this](const request_op& each) { return check_change(each); }, budget
+            )) {
             return false;
         }
         phase_ = phase::check_ranges;
         return true;
     case phase::check_ranges:
-        if (!check_all([this](const request_op& each) { return check_range(each); }, budget)) {
+        if (!check_all(
+                from, [this](const request_op& each) { return check_range(each); }, budget
+            )) {
             return false;
         }
         phase_ = phase::run;
@@ -119,7 +128,7 @@ bool txn_run::work_on_phase(const versions& from, bytes* answer, std::size_t& bu
 // ---- checks ----
 
 template <class Check>
-bool txn_run::check_all(Check check, std::size_t& budget) {
+bool txn_run::check_all(const versions& from, Check check, std::size_t& budget) {
     for (; next_step_ < plan_.steps().size(); ++next_step_) {
         const txn_plan::step& step = plan_.steps()[next_step_];
         if (step.kind != txn_plan::step_kind::operation) {
@@ -129,13 +138,18 @@ bool txn_run::check_all(Check check, std::size_t& budget) {
             return false;
         }
         const auto* const put = std::get_if<put_request>(&step.operation->request);
+        if (phase_ == phase::check_changes && put != nullptr && has_checked_row(*put) &&
+            from.pause_for(put->key)) {
+            fetch_next_keys(from, false);
+            return false;
+        }
         spend(budget, 1 + (put != nullptr ? steps_of_shared_row(put->key) : 0));
         refused_ = check(*step.operation);
         if (refused_ != error::none) {
             return true;
         }
     }
-    next_step_ = 0;
+    next_step_ = fetched_to_ = 0;
     return true;
 }
 

@@ -64,7 +64,7 @@ private:
     [[nodiscard]] error check_change(const request_op& operation) const;
     [[nodiscard]] error check_range(const request_op& operation) const;
     template <class Check>
-    [[nodiscard]] bool check_all(Check check, std::size_t& budget);
+    [[nodiscard]] bool check_all(const versions& from, Check check, std::size_t& budget);
 
     void fetch_next_keys(const versions& from, bool wants_answer);
     [[nodiscard]] bool
