@@ -70,7 +70,7 @@ TEST_CASE("a new member: a waiting read is answered after the first election", "
     CHECK_FALSE(all[1].server().is_new());
 }
 
-TEST_CASE("a restarted member: its ids need no leader", "[replica]") {
+TEST_CASE("a restarted member: its ids and its term need no leader", "[replica]") {
     test::etcd_ensemble all{3};
     const kv::response_header before =
         all.must(method::put, kv::put_request{"key", "value"})->header.value();
@@ -84,6 +84,7 @@ TEST_CASE("a restarted member: its ids need no leader", "[replica]") {
     const kv::response_header after = all.must(method::status, kv::empty_request{})->header.value();
     CHECK(after.cluster_id == before.cluster_id);
     CHECK(after.member_id == before.member_id);
+    CHECK(after.raft_term == before.raft_term);
 }
 
 } // namespace conclave::new_member_test

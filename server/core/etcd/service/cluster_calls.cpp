@@ -157,7 +157,7 @@ void key_calls::answer_status(kv::call_id for_whom) {
     told.leader = place.is_serving() ? number_of(place.leader) : 0;
     told.raft_index = static_cast<std::uint64_t>(owner_.orders_finished_up_to().value);
     told.raft_applied_index = told.raft_index;
-    told.raft_term = place.current.value;
+    told.raft_term = header().raft_term;
     const zab::member* const own = host_.history().members().stable.find(server_.self);
     // Unlike the list, this includes a member that awaits its vote: /readyz/non_learner must
     // not pass before an added member votes.

@@ -174,7 +174,10 @@ void key_calls::close_stream(kv::call_id which) {
 // ---- answers ----
 
 kv::response_header key_calls::header() const {
-    return {cluster_, number_of(server_.self), keys_.revision(), host_.place().current.value};
+    // Without a leader there is no current epoch, but etcd keeps its term.
+    const epoch term =
+        std::max(host_.place().current, host_.history().last_applied().at.in_epoch());
+    return {cluster_, number_of(server_.self), keys_.revision(), term.value};
 }
 
 void key_calls::end(kv::call_id which, kv::error why) {
