@@ -21,6 +21,8 @@ bytes_view explanation_of(stall_cause cause) {
     case stall_cause::log_write:
         return "the transaction log is not being written; the disk of dataLogDir is full or does "
                "not respond";
+    case stall_cause::rows_on_disk:
+        return "a write needs data that the disk does not deliver; check the disk of dataDir";
     case stall_cause::unsaved_changes:
         break;
     }
@@ -32,7 +34,8 @@ bytes_view explanation_of(stall_cause cause) {
 
 void input_stall::note(std::optional<stall_cause> cause, zxid reached, time_point now) {
     // Applied entries make room for further writes, but they add to the unsaved changes.
-    const bool has_progress = cause != stall_cause::unsaved_changes && reached != reached_;
+    const bool has_progress = cause != stall_cause::unsaved_changes &&
+                              cause != stall_cause::rows_on_disk && reached != reached_;
     if (!cause || !cause_ || has_progress) {
         if (std::exchange(is_logged_, false)) {
             log(log_level::info,

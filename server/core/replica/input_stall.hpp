@@ -16,6 +16,7 @@ enum class stall_cause {
     log_room,
     log_write, ///< no limit is reached, but entries wait for the own log
     unsaved_changes,
+    rows_on_disk,
 };
 
 /// A limit normally stops input for milliseconds. This class reports one that stays reached without
@@ -31,6 +32,13 @@ public:
 
     /// A sentence for the operator; empty unless the stall has lasted longer than `tolerated`.
     [[nodiscard]] bytes describe(time_point now) const;
+
+    /// True if another server should lead. A checkpoint may also be slow because of a flood, and
+    /// then it is on all servers, so that cause counts late.
+    [[nodiscard]] bool is_fault_of_own_disk(time_point now) const {
+        return cause_ == stall_cause::rows_on_disk ||
+               (cause_ == stall_cause::unsaved_changes && now - since_ >= 3 * tolerated);
+    }
 
 private:
     std::optional<stall_cause> cause_;

@@ -179,6 +179,7 @@ void replica::on_tick(instant now) {
     now_ = now;
     expiry_.on_tick(due, now.monotonic);
     core_->advance(now.monotonic, now.wall_ms);
+    follow_disks();
     pump();
     expiry_.on_input(limits_.is_overloaded(), now.monotonic);
     member_changes_.on_tick();

@@ -206,7 +206,7 @@ private:
 
     // room.cpp
     void note_disk_of(server_id member, std::optional<bool> is_full);
-    void follow_full_disks();
+    void follow_disks();
     [[nodiscard]] std::optional<stall_cause> cause_of_stall() const;
 
     // proposals.cpp

@@ -13,7 +13,7 @@ namespace conclave::replica {
 
 void replica::refuse_writes(bool refused) {
     disk_.set_full(refused);
-    follow_full_disks();
+    follow_disks();
 }
 
 void replica::on_disk_space(const disk_space& measured, instant now) {
@@ -24,8 +24,8 @@ void replica::on_disk_space(const disk_space& measured, instant now) {
         checkpoints_.request();
     }
     if (core_ != nullptr) {
-        follow_full_disks(); // the members may have changed
-        pump();              // writes of other servers may have waited for room
+        follow_disks(); // the members may have changed
+        pump();         // writes of other servers may have waited for room
     }
 }
 
@@ -35,10 +35,10 @@ void replica::limit_log_room(std::uint64_t size, std::uint64_t reserve) {
 
 void replica::note_disk_of(server_id member, std::optional<bool> is_full) {
     disk_.set_member(member, is_full);
-    follow_full_disks();
+    follow_disks();
 }
 
-void replica::follow_full_disks() {
+void replica::follow_disks() {
     const bool is_quorum_full =
         core_ != nullptr && disk_.is_quorum_full(core_->members(), settings_.self);
     if (is_quorum_full && !limits_.refuses_growth() && !disk_.is_full()) {
@@ -48,9 +48,15 @@ void replica::follow_full_disks() {
     }
     limits_.refuse_growth(disk_.is_full() || is_quorum_full);
     // Another leader helps only if the members with room are a quorum.
-    const bool should_yield = core_ != nullptr && disk_.is_full() && !is_quorum_full &&
-                              core_->members().voter_count() > 1;
+    const bool has_trouble = disk_.is_full() || input_stall_.is_fault_of_own_disk(now_.monotonic);
+    const bool should_yield =
+        core_ != nullptr && has_trouble && !is_quorum_full && core_->members().voter_count() > 1;
     if (std::exchange(yields_leadership_, should_yield) != should_yield) {
+        if (should_yield && !disk_.is_full()) {
+            log(log_level::warning,
+                "the disk of dataDir stalls: this server leaves leading to the others until it "
+                "recovers");
+        }
         core_->set_impaired(should_yield || has_resigned_);
         static_cast<void>(should_yield && core_->transfer_leadership({})); // the core tries again
     }
@@ -60,6 +66,9 @@ void replica::follow_full_disks() {
 
 /// Writes in flight also wait while there is no leader, which the health checks report as such.
 std::optional<stall_cause> replica::cause_of_stall() const {
+    if (std::ranges::any_of(services_, &service::is_stalled_by_disk)) {
+        return stall_cause::rows_on_disk;
+    }
     // A deletion that waits for a slow checkpoint is normal while other requests are taken.
     const auto is_stuck = [this](const service* each) {
         return each->oldest_unfinished() && (disk_.has_checkpoint_failed() || each->is_full());

@@ -114,6 +114,9 @@ public:
     /// Bytes of those entries.
     [[nodiscard]] virtual std::size_t unfinished_size() const { return 0; }
 
+    /// True if they have waited for seconds for a disk that reads next to nothing.
+    [[nodiscard]] virtual bool is_stalled_by_disk() const { return false; }
+
     /// True while it takes no further requests from any client.
     [[nodiscard]] virtual bool is_full() const { return false; }
 

@@ -1,7 +1,7 @@
 /// The report of a server that has taken no requests for a long time.
 #include "server/core/replica/input_stall.hpp"
 #include "test/support/log_capture.hpp"
-#include "test/support/replica_ensemble.hpp"
+#include "test/unit/replica/etcd_ensemble.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -83,6 +83,53 @@ TEST_CASE("input stall: a follower whose log is full lets its clients go", "[rep
         follower.server().current_status(follower.now()).input_stall,
         Catch::Contains("log is not being written")
     );
+}
+
+TEST_CASE(
+    "input stall: a leader hands over if its disk reads next to nothing", "[replica][stall]"
+) {
+    test::etcd_ensemble servers{3};
+    servers.member().tables().is_on_disk = [](rows::table /*in*/, bytes_view /*key*/) {
+        return true;
+    };
+    servers.call(kv::method::put, kv::put_request{"cold", "1"});
+    const std::chrono::milliseconds time_of_read = GENERATE(100ms, 1000ms, 60'000ms);
+    const bool stalls = time_of_read > 100ms;
+
+    for (auto passed = 100ms; passed <= 14s; passed += 100ms) {
+        servers.run_for(100ms);
+        if (passed % time_of_read == 0ms) {
+            servers.member().server().etcd().on_rows_fetched(servers.member().now());
+        }
+        if (passed == 2500ms || passed == 4s) {
+            CHECK((servers.leader() != servers.at) == (stalls && passed == 4s));
+        }
+    }
+
+    CHECK(
+        servers.member().server().current_status(servers.member().now()).input_stall.empty() !=
+        stalls
+    );
+    servers.at = servers.at % 3 + 1;
+    servers.must(kv::method::put, kv::put_request{"cold", "2"});
+}
+
+TEST_CASE("input stall: a leader hands over if its checkpoint hangs", "[replica][stall]") {
+    core::settings configured;
+    configured.flow.dirty_backlog_max = 5000;
+    test::etcd_ensemble servers{3, configured};
+    const std::uint32_t stalled = servers.at;
+    servers.member().hold_checkpoints = true;
+    for (const bytes_view key : {"a", "b"}) {
+        servers.call(kv::method::put, kv::put_request{key, bytes(7000, 'x')});
+    }
+
+    servers.run_for(25s);
+    CHECK(servers.leader() == stalled);
+    servers.run_for(10s);
+    servers.at = servers.leader();
+    CHECK(servers.at != stalled);
+    servers.must(kv::method::put, kv::put_request{"c", "1"});
 }
 
 } // namespace conclave::replica

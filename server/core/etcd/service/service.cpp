@@ -64,6 +64,7 @@ void service::on_rows_fetched(replica::instant now) {
     host_.begin_input(now);
     sweep_awaits_disk_ = false;
     keys_.wait_of_orders().end();
+    stall_of_orders_.note(false, now.monotonic);
     calls_.on_rows_fetched();
     host_.end_input();
 }
@@ -91,6 +92,10 @@ bool service::wants_calls() const {
 
 bool service::is_full() const {
     return !wants_calls();
+}
+
+bool service::is_stalled_by_disk() const {
+    return stall_of_orders_.has_lasted(3 * host_.configured().election_timeout, now_.monotonic);
 }
 
 // ---- the state ----
@@ -231,6 +236,7 @@ void service::end_batch() {
         host_.end_input(); // a server that is a quorum by itself confirms them at once
     }
     calls_.begin_gathered_reads();
+    stall_of_orders_.note(keys_.order_awaits_disk(), now_.monotonic);
     if (quota_.review_exemption(host_.place().is_leading)) {
         host_.request_checkpoint();
     }

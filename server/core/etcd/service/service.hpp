@@ -5,6 +5,7 @@
 #include "server/core/etcd/service/key_quota.hpp"
 #include "server/core/etcd/service/leases/expired_leases.hpp"
 #include "server/core/etcd/service/order_encoding.hpp"
+#include "server/core/etcd/service/read_stall.hpp"
 
 #include <conclave/rate_limited_log.hpp>
 
@@ -194,6 +195,7 @@ private:
 
     [[nodiscard]] std::optional<zxid> oldest_unfinished() const override;
     [[nodiscard]] std::size_t unfinished_size() const override;
+    [[nodiscard]] bool is_stalled_by_disk() const override;
     [[nodiscard]] zxid orders_finished_up_to() const;
     void note_lease_expiry(bytes_view revocation);
 
@@ -214,6 +216,7 @@ private:
     time_point last_call_{}; ///< or the last order
     time_point sweep_due_{};
     bool sweep_awaits_disk_ = false;
+    read_stall stall_of_orders_;
     std::size_t sweep_debt_ = 0;  ///< steps that follow without a pause, for the latest writes
     std::int64_t swept_size_ = 0; ///< bytes since sweeping last asked for a checkpoint
 

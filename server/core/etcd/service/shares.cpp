@@ -17,7 +17,7 @@ bool key_calls::may_begin(const kv::call& what) const {
     if (schedule_.allowance(by.calls) == 0 || waiting_size() >= server_.flow.uncommitted_size_max) {
         return false;
     }
-    return kv::only_reads(what.what) ||
+    return kv::only_reads(what.what) || what.what == kv::method::move_leader ||
            (keys_.unfinished_size() < settings_.unfinished_size_max &&
             host_.takes_write(by.calls, what.request.size(), by.write_size));
 }
