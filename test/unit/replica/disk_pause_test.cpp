@@ -145,7 +145,7 @@ TEST_CASE("disk pause: the checks of a Txn read no row that is on disk", "[repli
     check_that_it_pauses(method::txn, txn);
 }
 
-TEST_CASE("disk pause: a read sees nothing of a paused Txn, and pauses too", "[replica]") {
+TEST_CASE("disk pause: a read sees no part of a paused Txn, and pauses too", "[replica]") {
     server_with_keys server;
     const bytes first = key_of(1);
     const bytes second = key_of(2);

@@ -9,7 +9,7 @@
 
 namespace conclave::kv {
 
-/// What will be read of the next keys, besides their rows.
+/// The versions and values that will be read for the next keys.
 struct key_needs {
     static constexpr std::int64_t newest = std::numeric_limits<std::int64_t>::max();
     static constexpr std::int64_t all = std::numeric_limits<std::int64_t>::max();
