@@ -803,6 +803,16 @@ class Hostile(WithEndpoint):
                 return received
             received += part
 
+    def test_the_end_of_an_empty_chunked_body_may_arrive_in_pieces(self):
+        peer = self.open()
+        peer.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        head = b"GET /livez HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nTransfer-Encoding: chunked\r\n\r\n"
+        for piece in (head, b"0\r\n", b"\r"):
+            peer.sendall(piece)
+            self.assertEqual(self.ask("/livez").status, 200)  # the same thread reads the piece meanwhile
+        peer.sendall(b"\n")
+        self.assertRegex(self.until_close(peer), rb"^HTTP/1.1 200 ")
+
     def test_clients_do_not_notice_what_the_endpoint_endures(self):
         session = self.session(self.server)
         attacks = [b"\0" * 5000, b"GET / HTTP/1.1\r\n" + b"X: y\r\n" * 10000, os.urandom(3000), b"GET /" + b"a" * 100000,

@@ -42,6 +42,7 @@ public:
     int version = 0;
     std::size_t host_count = 0;
     bool has_unknown_coding = false;
+    bool may_be_in_last_chunk = false;
 
 private:
     void on_request_impl(
@@ -103,6 +104,11 @@ http1_parser::~http1_parser() = default;
 std::optional<http1_refusal> http1_parser::parse(bytes_view& data) {
     const bool had_head = has_head();
     content_->body.clear();
+    // Beast 1.74 fails an assertion if it sees the last chunk again with fewer bytes than that.
+    constexpr bytes_view shortest_end = "0\r\n\r\n";
+    if (content_->may_be_in_last_chunk && data.size() < shortest_end.size()) {
+        return std::nullopt;
+    }
     error_code failed;
     const std::size_t size = content_->put(boost::asio::buffer(data.data(), data.size()), failed);
     if (failed == http::error::header_limit) {
@@ -112,6 +118,7 @@ std::optional<http1_refusal> http1_parser::parse(bytes_view& data) {
         return http1_refusal{400, "400 Bad Request"};
     }
     data.remove_prefix(size);
+    content_->may_be_in_last_chunk = failed && has_head() && data.starts_with('0');
     if (had_head || !has_head()) {
         return std::nullopt;
     }

@@ -5,6 +5,7 @@
 
 #include <boost/asio/post.hpp>
 #include <boost/asio/write.hpp>
+#include <boost/beast/core/read_size.hpp>
 #include <boost/beast/http/read.hpp>
 #include <fmt/chrono.h>
 #include <fmt/format.h>
@@ -207,28 +208,56 @@ std::optional<http_response> http_connection::take_head() {
     return admin::take_head(parser_->get().base(), parser_->chunked(), request_);
 }
 
+/// Replaces `http::async_read`: Beast 1.74 fails an assertion if it sees the last chunk again with
+/// fewer than five bytes.
+void http_connection::parse_body() {
+    constexpr bytes_view shortest_end = "0\r\n\r\n";
+    const bytes_view data{static_cast<const char*>(buffer_.data().data()), buffer_.size()};
+    const bool may_be_in_last_chunk = parser_->chunked() && data.starts_with('0');
+    beast::error_code failed;
+    if (data.size() >= (may_be_in_last_chunk ? shortest_end.size() : 1)) {
+        buffer_.consume(parser_->put(buffer_.data(), failed));
+    }
+    if (failed && failed != http::error::need_more) {
+        return refuse_malformed(failed);
+    }
+    if (!parser_->is_done()) {
+        return receive_body();
+    }
+    request_.body = std::move(parser_->get().body());
+    phase_ = phase::serving;
+    serve();
+}
+
+void http_connection::receive_body() {
+    constexpr std::size_t size_max = std::size_t{64} << 10U;
+    const std::size_t room = beast::read_size(buffer_, size_max);
+    if (room == 0) {
+        return refuse_malformed(http::error::buffer_overflow);
+    }
+    stream_.async_read_some(
+        buffer_.prepare(room),
+        [self = shared_from_this()](const beast::error_code& failed, std::size_t size) {
+            if (self->phase_ == phase::closed) {
+                return;
+            }
+            if (failed == boost::asio::error::eof) {
+                return self->refuse_malformed(http::error::partial_message);
+            }
+            self->buffer_.commit(size);
+            failed ? self->refuse_malformed(failed) : self->parse_body();
+        }
+    );
+}
+
 void http_connection::read_body(std::size_t size_max) {
     phase_ = phase::reading;
     has_begun_ = true;
     parser_->body_limit(size_max);
+    parser_->eager(true);
     limit(shared_.limits.idle_timeout);
     const auto read = [self = shared_from_this()] {
-        http::async_read(
-            self->stream_,
-            self->buffer_,
-            *self->parser_,
-            [self](const beast::error_code& failed, std::size_t) {
-                if (self->phase_ == phase::closed) {
-                    return;
-                }
-                if (failed) {
-                    return self->refuse_malformed(failed);
-                }
-                self->request_.body = std::move(self->parser_->get().body());
-                self->phase_ = phase::serving;
-                self->serve();
-            }
-        );
+        self->parse_body();
     };
     constexpr unsigned first_with_interim_answers = 11;
     const bool waits_for_answer = parser_->get().version() >= first_with_interim_answers &&

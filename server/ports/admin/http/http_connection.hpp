@@ -96,6 +96,8 @@ private:
     void read_head();
     void on_head(const beast::error_code& failed);
     void read_body(std::size_t size_max);
+    void parse_body();
+    void receive_body();
     void serve();
     void refuse_malformed(const beast::error_code& failed);
     [[nodiscard]] std::optional<http_response> take_head();
