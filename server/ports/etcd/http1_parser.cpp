@@ -41,6 +41,7 @@ public:
     std::vector<bytes_view> body;
     int version = 0;
     std::size_t host_count = 0;
+    std::size_t consumed_size = 0;
     bool has_unknown_coding = false;
     bool may_be_in_last_chunk = false;
 
@@ -64,6 +65,9 @@ private:
     void on_field_impl(
         http::field known, string_view name, string_view value, error_code& /*failed*/
     ) override {
+        if (is_header_done()) {
+            return; // a trailer is no header field (RFC 9110, 6.5.1)
+        }
         host_count += known == http::field::host ? 1 : 0;
         has_unknown_coding = has_unknown_coding || (known == http::field::transfer_encoding &&
                                                     text::lower_case(view_of(value)) != "chunked");
@@ -104,14 +108,16 @@ http1_parser::~http1_parser() = default;
 std::optional<http1_refusal> http1_parser::parse(bytes_view& data) {
     const bool had_head = has_head();
     content_->body.clear();
-    // Beast 1.74 fails an assertion if it sees the last chunk again with fewer bytes than that.
+    // Beast 1.81 fails an assertion if it sees the last chunk again with fewer bytes than that.
     constexpr bytes_view shortest_end = "0\r\n\r\n";
     if (content_->may_be_in_last_chunk && data.size() < shortest_end.size()) {
         return std::nullopt;
     }
     error_code failed;
     const std::size_t size = content_->put(boost::asio::buffer(data.data(), data.size()), failed);
-    if (failed == http::error::header_limit) {
+    content_->consumed_size += size; // Beast's limit does not count the fields of earlier calls
+    if (failed == http::error::header_limit ||
+        (!has_head() && content_->consumed_size > http1_head_size_max)) {
         return http1_refusal{431, "431 Request Header Fields Too Large"};
     }
     if (failed && failed != http::error::need_more) {

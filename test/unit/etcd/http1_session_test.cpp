@@ -306,6 +306,26 @@ TEST_CASE("http1_session: a malformed request ends the connection", "[etcd][http
     );
 }
 
+TEST_CASE(
+    "http1_session: the limit of a head holds for one that arrives in pieces", "[etcd][http1]"
+) {
+    web_connection client;
+    client.send("GET /version HTTP/1.1\r\nHost: x\r\na");
+    const bytes piece = ": " + bytes(1019, 'x') + "\r\na";
+    for (std::size_t size = 0; size < http1_head_size_max; size += piece.size()) {
+        REQUIRE(client.output().empty());
+        client.send(piece);
+    }
+    CHECK(client.output().starts_with("HTTP/1.1 431 "));
+}
+
+TEST_CASE("http1_session: a trailer is no header field", "[etcd][http1]") {
+    web_connection client;
+    client.send("GET /version HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n"
+                "0\r\nHost: a second one\r\n\r\n");
+    CHECK(client.output().starts_with("HTTP/1.1 200 "));
+}
+
 TEST_CASE("http1_session: a call ends when its time is over", "[etcd][http1]") {
     web_connection client;
     client.send(post_request("/v3/kv/range", "{}"));

@@ -6,7 +6,6 @@
 #include <boost/asio/post.hpp>
 #include <boost/asio/write.hpp>
 #include <boost/beast/core/read_size.hpp>
-#include <boost/beast/http/read.hpp>
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 
@@ -23,6 +22,9 @@ namespace {
 /// and not a reset.
 constexpr std::size_t drained_size_max = std::size_t{1} << 20U;
 constexpr std::chrono::seconds drain_time{2};
+
+/// Beast gives trailers no limit but the buffer, and throws for a field of 64 KiB.
+constexpr std::size_t buffer_size_max = std::size_t{60} << 10U;
 
 /// For a read that was cancelled to end.
 constexpr std::chrono::seconds grace_time{1};
@@ -45,7 +47,7 @@ http_connection::http_connection(socket accepted, door_facts door, surroundings&
     , stream_(std::move(accepted))
     , deadline_(stream_.get_executor())
     , door_(std::move(door))
-    , buffer_(shared.limits.head_size_max + (std::size_t{64} << 10U))
+    , buffer_(buffer_size_max)
     , queue_(shared.backlog) {
     ++shared_.connection_count;
 }
@@ -150,24 +152,29 @@ void http_connection::read_head() {
     parser_->header_limit(static_cast<std::uint32_t>(shared_.limits.head_size_max));
     parser_->body_limit(boost::none); // what is announced is looked at when the head is there
     limit(shared_.limits.idle_timeout);
-    http::async_read_header(
-        stream_,
-        buffer_,
-        *parser_,
-        [self = shared_from_this()](const beast::error_code& failed, std::size_t size) {
-            self->has_begun_ = self->has_begun_ || size != 0;
-            self->on_head(failed);
-        }
-    );
+    head_size_ = 0;
+    parse_head();
 }
 
-void http_connection::on_head(const beast::error_code& failed) {
-    if (phase_ == phase::closed) {
-        return;
+/// Replaces `http::async_read_header`: Beast's limit does not count the fields of earlier reads.
+void http_connection::parse_head() {
+    beast::error_code failed;
+    if (buffer_.size() != 0) {
+        const std::size_t size = parser_->put(buffer_.data(), failed);
+        buffer_.consume(size);
+        head_size_ += size;
     }
-    if (failed) {
+    if (failed && failed != http::error::need_more) {
         return refuse_malformed(failed);
     }
+    if (parser_->is_header_done()) {
+        return on_head();
+    }
+    head_size_ > shared_.limits.head_size_max ? refuse_malformed(http::error::header_limit)
+                                              : receive();
+}
+
+void http_connection::on_head() {
     phase_ = phase::serving;
     http_service::admission admitted;
     const bool has_run = contain("admitting an admin request", [&] {
@@ -208,7 +215,7 @@ std::optional<http_response> http_connection::take_head() {
     return admin::take_head(parser_->get().base(), parser_->chunked(), request_);
 }
 
-/// Replaces `http::async_read`: Beast 1.74 fails an assertion if it sees the last chunk again with
+/// Replaces `http::async_read`: Beast 1.81 fails an assertion if it sees the last chunk again with
 /// fewer than five bytes.
 void http_connection::parse_body() {
     constexpr bytes_view shortest_end = "0\r\n\r\n";
@@ -222,16 +229,15 @@ void http_connection::parse_body() {
         return refuse_malformed(failed);
     }
     if (!parser_->is_done()) {
-        return receive_body();
+        return receive();
     }
     request_.body = std::move(parser_->get().body());
     phase_ = phase::serving;
     serve();
 }
 
-void http_connection::receive_body() {
-    constexpr std::size_t size_max = std::size_t{64} << 10U;
-    const std::size_t room = beast::read_size(buffer_, size_max);
+void http_connection::receive() {
+    const std::size_t room = beast::read_size(buffer_, buffer_size_max);
     if (room == 0) {
         return refuse_malformed(http::error::buffer_overflow);
     }
@@ -244,8 +250,11 @@ void http_connection::receive_body() {
             if (failed == boost::asio::error::eof) {
                 return self->refuse_malformed(http::error::partial_message);
             }
+            if (failed) {
+                return self->refuse_malformed(failed);
+            }
             self->buffer_.commit(size);
-            failed ? self->refuse_malformed(failed) : self->parse_body();
+            self->parser_->is_header_done() ? self->parse_body() : self->parse_head();
         }
     );
 }

@@ -94,10 +94,11 @@ private:
     void secure();
     void refuse_plain();
     void read_head();
-    void on_head(const beast::error_code& failed);
+    void parse_head();
+    void on_head();
     void read_body(std::size_t size_max);
     void parse_body();
-    void receive_body();
+    void receive();
     void serve();
     void refuse_malformed(const beast::error_code& failed);
     [[nodiscard]] std::optional<http_response> take_head();
@@ -123,6 +124,7 @@ private:
     door_facts door_;
     beast::flat_buffer buffer_;
     std::optional<parser> parser_;
+    std::size_t head_size_ = 0; ///< of what `parser_` has consumed
     phase phase_ = phase::reading;
     http_request request_;
     bytes output_; ///< being written, if it is no part of a stream
