@@ -244,7 +244,8 @@ class Leaders(WithEnsemble):
         self.assertEqual(status, 409)
         self.assertIn(f"server {self.id_of(leader)}", told["detail"])
         self.assertEqual(ask(leader.admin_port, "/v1/leadership", "POST", {"server_id": 77}, OPERATOR)[0], 409)
-        self.assertEqual(ask(leader.admin_port, "/v1/leadership", "POST", {"server_id": "x"}, OPERATOR)[0], 400)
+        for no_id in ("x", 2**63 + self.id_of(follower)):
+            self.assertEqual(ask(leader.admin_port, "/v1/leadership", "POST", {"server_id": no_id}, OPERATOR)[0], 400)
         session = self.session(follower)
         self.assertEqual(ask(leader.admin_port, "/v1/leadership", "POST", body, OPERATOR)[0], 202)
 

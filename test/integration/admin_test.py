@@ -344,7 +344,7 @@ class Changes(WithEndpoint):
 
     def test_a_version_that_is_none_is_refused(self):
         self.assertEqual(self.change("/v1/znodes/v", "POST").status, 201)
-        for version in (4294967296, -4294967296, -2, 2147483648, 0.5, "0", True):
+        for version in (4294967296, -4294967296, -2, 2147483648, 2**64 - 1, 0.5, "0", True):
             operations = [{"op": "set", "path": "/v", "data": {"value": "y"}, "version": version}]
             answer = self.change("/v1/multi", "POST", json.dumps({"operations": operations}))
             self.assertEqual(answer.status, 400, version)
@@ -812,6 +812,21 @@ class Hostile(WithEndpoint):
             self.assertEqual(self.ask("/livez").status, 200)  # the same thread reads the piece meanwhile
         peer.sendall(b"\n")
         self.assertRegex(self.until_close(peer), rb"^HTTP/1.1 200 ")
+
+    def test_the_limit_of_a_head_also_holds_for_one_that_arrives_in_pieces(self):
+        peer = self.open()
+        peer.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        for piece in [b"GET /livez HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\na"] + [b": %400d\r\na" % 1] * 41:
+            peer.sendall(piece)
+            self.assertEqual(self.ask("/livez").status, 200)  # the same thread reads the piece meanwhile
+        peer.sendall(b": last\r\n\r\n")
+        self.assertRegex(self.until_close(peer), rb"^HTTP/1.1 431 ")
+
+    def test_a_trailer_of_64_kib_is_refused_with_an_answer(self):
+        peer = self.open()
+        head = b"GET /livez HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\n"
+        peer.sendall(head + b"0\r\nX: " + b"a" * 65536 + b"\r\n\r\n")
+        self.assertRegex(self.until_close(peer), rb"^HTTP/1.1 431 ")
 
     def test_clients_do_not_notice_what_the_endpoint_endures(self):
         session = self.session(self.server)

@@ -84,7 +84,8 @@ void end_session(const route_context& context, const routed_request& asked) {
 void hand_over(const route_context& context, const routed_request& asked) {
     const body_json body = parse_body(asked.asked().body).value_or(nullptr);
     const bool is_whole = body.is_object() && body.contains("server_id") &&
-                          body["server_id"].is_number_unsigned() && body["server_id"] <= 255;
+                          body["server_id"].is_number_unsigned() &&
+                          body["server_id"].get<std::uint64_t>() <= 255;
     if (!is_whole) {
         return asked.exchange->respond(problem(
             400,

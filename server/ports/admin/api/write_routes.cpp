@@ -235,8 +235,10 @@ std::optional<std::int32_t> node_version_in(const body_json& operation) {
         return -1;
     }
     const body_json& version = operation["version"];
-    const bool fits = version.is_number_integer() && version >= -1 &&
-                      version <= std::numeric_limits<std::int32_t>::max();
+    // The library compares a large unsigned number with a signed one as if it were negative.
+    const bool fits = version.is_number_unsigned()
+                          ? std::in_range<std::int32_t>(version.get<std::uint64_t>())
+                          : version.is_number_integer() && version >= -1;
     return fits ? std::optional{version.get<std::int32_t>()} : std::nullopt;
 }
 
