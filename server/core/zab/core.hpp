@@ -216,7 +216,7 @@ public:
     void snapshot_refused(attachment number);
 
     /// An impaired server (full disk, or shutting down) leaves leading to others if they can.
-    void set_impaired(bool impaired) { is_impaired_ = impaired; }
+    void set_impaired(bool impaired);
 
     /// A congested follower acknowledges hardly any entries, so its leader's window fills up.
     void set_congested(bool congested);

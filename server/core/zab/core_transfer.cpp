@@ -1,9 +1,31 @@
 /// A leader hands leadership over before it stops (zab 2.10).
 #include "server/core/zab/core.hpp"
 
+#include <algorithm>
+
 #include "conclave/log_line.hpp"
 
 namespace conclave::zab {
+
+namespace {
+
+/// A follower that is impaired ignores a transfer, and the leader learns only that it has failed.
+bool is_better_target(const progress& one, const progress& other) {
+    return one.missed_transfer_count != other.missed_transfer_count
+               ? one.missed_transfer_count < other.missed_transfer_count
+               : one.matched > other.matched;
+}
+
+} // namespace
+
+void core::set_impaired(bool impaired) {
+    is_impaired_ = impaired;
+    if (!impaired) {
+        for (auto& [id, peer] : leading_.followers) {
+            peer.missed_transfer_count = 0;
+        }
+    }
+}
 
 bool core::transfer_leadership(server_id to) {
     if (role_ != role::leading || leading_.transfer) {
@@ -12,8 +34,8 @@ bool core::transfer_leadership(server_id to) {
     const progress* best = nullptr;
     for (const auto& [id, peer] : leading_.followers) {
         const bool is_asked_for = to == server_id{} || to == id;
-        const bool is_newer = best == nullptr || peer.matched > best->matched;
-        if (is_asked_for && is_newer && members().is_electable(id) && peer.matched > zxid{}) {
+        const bool is_better = best == nullptr || is_better_target(peer, *best);
+        if (is_asked_for && is_better && members().is_electable(id) && peer.matched > zxid{}) {
             best = &peer;
         }
     }
@@ -29,10 +51,12 @@ bool core::transfer_leadership(server_id to) {
 }
 
 /// An impaired server leads if only it had the newest log, or if no other server could take over
-/// earlier. It tries again every four leases only, because a transfer delays the writes.
+/// earlier. A transfer delays the writes, so it tries again every four leases only, and every
+/// twelve once all followers have missed two.
 void core::hand_over_if_impaired() {
     if (is_impaired_ && now_ >= next_hand_over_ && transfer_leadership({})) {
-        next_hand_over_ = now_ + 4 * settings_.times.lease;
+        const int missed_count = leading_.followers.at(leading_.transfer->to).missed_transfer_count;
+        next_hand_over_ = now_ + 4 * (1 + std::min(missed_count, 2)) * settings_.times.lease;
     }
 }
 
@@ -56,6 +80,7 @@ void core::advance_transfer() {
         return abandon_transfer("target_lost");
     }
     if (now_ >= transfer.deadline) {
+        target->second.missed_transfer_count += is_impaired_ ? 1 : 0;
         return abandon_transfer("timeout");
     }
     if (!transfer.is_told && target->second.matched == history_.last().at) {

@@ -30,6 +30,8 @@ struct progress {
     round beat;         ///< newest round that it answered
     time_point moved{}; ///< when it last got on
 
+    int missed_transfer_count = 0; ///< since the leader became impaired
+
     struct batch {
         zxid last;
         std::size_t size;

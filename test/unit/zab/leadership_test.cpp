@@ -184,6 +184,28 @@ TEST_CASE("2.10: a hand-over that nobody takes ends", "[zab][election]") {
     CHECK(servers[1].statistics().transfers_abandoned == 1);
 }
 
+TEST_CASE(
+    "2.10: an impaired leader passes over a follower that is impaired too", "[zab][election]"
+) {
+    ensemble servers{voters(5)};
+    servers.begin();
+    servers.impair(2);
+    servers.impair(1);
+    servers.run_for(milliseconds{5000});
+    CHECK(servers.leader() == 3);
+}
+
+TEST_CASE("2.10: a leader tries less often while all servers are impaired", "[zab][election]") {
+    ensemble servers{voters(3)};
+    servers.begin();
+    servers.impair(3);
+    servers.impair(2);
+    servers.impair(1);
+    servers.run_for(milliseconds{55'000});
+    CHECK(servers.leader() == 1);
+    CHECK(servers[1].statistics().transfers_begun == 7); // at 0, 4, 8, 16, 24, 36 and 48 s
+}
+
 TEST_CASE("zab: a late answer is timed from the oldest heartbeat that it covers", "[zab]") {
     using std::chrono::milliseconds;
     ensemble servers{voters(3)};
