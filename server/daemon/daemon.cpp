@@ -8,12 +8,11 @@
 #include "server/daemon/damaged_state.hpp"
 #include "server/daemon/descriptor_plan.hpp"
 #include "server/daemon/endpoint_settings.hpp"
+#include "server/daemon/ensemble_services.hpp"
 #include "server/daemon/etcd_calls.hpp"
 #include "server/daemon/etcd_metrics.hpp"
 #include "server/daemon/etcd_settings.hpp"
 #include "server/daemon/event_history.hpp"
-#include "server/daemon/history_service.hpp"
-#include "server/daemon/membership_file.hpp"
 #include "server/daemon/network_settings.hpp"
 #include "server/daemon/new_member_mark.hpp"
 #include "server/daemon/old_data.hpp"
@@ -21,12 +20,9 @@
 #include "server/daemon/port_list.hpp"
 #include "server/daemon/process_memory.hpp"
 #include "server/daemon/replica_settings.hpp"
-#include "server/daemon/snapshot_service.hpp"
 #include "server/daemon/storage.hpp"
 #include "server/daemon/storage_upkeep.hpp"
-#include "server/daemon/takeover_guard.hpp"
 #include "server/daemon/takeover_guard/takeover_record.hpp"
-#include "server/daemon/tls_settings.hpp"
 #include "server/daemon/wall_clock.hpp"
 #include "server/daemon/word_queue.hpp"
 #include "server/disk/store/memory_limit.hpp"
@@ -35,7 +31,6 @@
 #include "server/ports/admin/endpoint.hpp"
 #include "server/ports/etcd/password_workers.hpp"
 #include "server/ports/net/core_loop.hpp"
-#include "server/ports/net/peers/ensemble_links.hpp"
 #include "server/ports/sasl/login_service.hpp"
 #include "server/version.hpp"
 
@@ -130,13 +125,17 @@ public:
           )
         , loop_(make_network_settings(configured), replica_, storage_, storage_, make_word_port())
         , disk_stopper_(storage_)
-        , membership_file_(configured)
         , signals_(loop_.context(), SIGTERM, SIGINT)
         , storage_timer_(loop_.context()) {
         storage_.recover_into(replica_, upkeep_.reports());
         report_old_data(configured);
         if (configuration::is_ensemble(configured)) {
-            join_ensemble(configured);
+            if (!replica_.has_history()) {
+                new_mark_.set();
+            }
+            ensemble_ = std::make_unique<ensemble_services>(
+                configured, settings_.boot, storage_, upkeep_, replica_, loop_
+            );
         }
         if (mechanism_) {
             logins_.emplace(
@@ -215,10 +214,9 @@ public:
     /// Why the state must not be used any more; empty if it may.
     [[nodiscard]] const std::string& quarantine() const { return replica_.quarantine(); }
 
-    /// A proved copy that differs from its leader's history is right, so it is not set aside.
-    void keep_proved_copy(const fence::takeover_folder& folder) const {
-        if (!quarantine().empty() && has_proved_copy()) {
-            throw std::runtime_error{foreign_leader_text(folder, replica_.last_applied())};
+    void keep_proved_copy() const {
+        if (ensemble_) {
+            ensemble_->keep_proved_copy();
         }
     }
 
@@ -233,9 +231,9 @@ private:
                 replica_.members_in_force(),
                 replica_.etcd().is_published(),
                 replica_.is_serving(),
-                links_->network().is_dropped(),
+                ensemble_->network().is_dropped(),
                 settings_.storage};
-            for (const net::peer_status& each : links_->network().status()) {
+            for (const net::peer_status& each : ensemble_->network().status()) {
                 if (each.link) {
                     now.linked.push_back(each.id);
                 }
@@ -253,81 +251,6 @@ private:
         if (found) {
             log_line(log_level::warning, found->text);
         }
-    }
-
-    /// Ends the loop instead of replacing a proved copy of ZooKeeper's data with other data.
-    bool may_replace_state(const fence::takeover_folder& folder, const zab::base_state& with) {
-        const zxid copy = replica_.last_applied();
-        if (!has_proved_copy() || may_continue_copy(with, copy)) {
-            return true;
-        }
-        boost::asio::post(loop_.context(), [text = foreign_leader_text(folder, copy)] {
-            throw std::runtime_error{text};
-        });
-        return false;
-    }
-
-    /// Returns true from a takeover with a proof until the server joins its first leader.
-    [[nodiscard]] bool has_proved_copy() const {
-        return is_takeover_proved_ && replica_.last_applied() > zxid{} && !replica_.cluster();
-    }
-
-    void join_ensemble(const configuration::settings& configured) {
-        if (!replica_.has_history()) {
-            new_mark_.set();
-        }
-        links_ = std::make_unique<net::ensemble_links>(
-            loop_.context(),
-            make_peer_settings(configured, storage_.identity().storage, settings_.boot),
-            make_peer_addresses(configured),
-            replica_,
-            [this] { return loop_.begin_input(); },
-            make_peer_streams(
-                configured, [this]() -> auto& { return loop_.tls_context(); }, loop_.context()
-            )
-        );
-        history_ = std::make_unique<history_service>(
-            storage_.files(),
-            storage_.log_path(),
-            [this] { return storage_.durable_sequence(); },
-            [this](
-                const zab::history_request& request,
-                std::optional<std::vector<zab::shared_entry>> read
-            ) { loop_.on_history(request, std::move(read)); }
-        );
-        snapshots_ = std::make_unique<snapshot_service>(
-            storage_.checkpoint(), storage_.incoming_path(), make_snapshot_reports(configured)
-        );
-        const auto minority = fence::takeover_folder{configured.data_directory}.minority_file();
-        loop_.join_ensemble(*links_, *history_, *snapshots_, [this, minority](const bytes& text) {
-            std::error_code ignored; // the file has no effect once there is an ensemble
-            std::filesystem::remove(minority, ignored); // a quorum has elected the newest copy
-            membership_file_.keep(text);
-        });
-    }
-
-    snapshot_reports make_snapshot_reports(const configuration::settings& configured) {
-        const fence::takeover_folder folder{configured.data_directory};
-        const auto record = folder.read_record();
-        is_takeover_proved_ = record && record->ending == fence::takeover_ending::proved;
-        return {
-            [this](const zab::snapshot_request& request, zab::base_state of) {
-                loop_.on_snapshot_opened(request, std::move(of));
-            },
-            [this](const zab::snapshot_read_request& request, bytes content, bool is_last) {
-                loop_.on_snapshot_read(request, std::move(content), is_last);
-            },
-            [this](server_id peer, zab::attachment number) {
-                loop_.on_snapshot_failed(peer, number);
-            },
-            [this](zab::attachment number, std::uint64_t offset) {
-                loop_.on_snapshot_stored(number, offset);
-            },
-            [this](zab::attachment number) { loop_.on_snapshot_refused(number); },
-            [this](const std::string& problem) { upkeep_.on_damaged(problem); },
-            [this, folder](const zab::base_state& with) {
-                return may_replace_state(folder, with);
-            }};
     }
 
     /// A port that is taken does not keep clients from being served, as with ZooKeeper.
@@ -459,8 +382,8 @@ private:
                 counted.handshakes_refused};
         };
         made.links = [this] {
-            return links_ == nullptr ? std::vector<admin::link_facts>{}
-                                     : make_link_facts(links_->network().status());
+            return ensemble_ == nullptr ? std::vector<admin::link_facts>{}
+                                        : make_link_facts(ensemble_->network().status());
         };
         made.log_queue_size = [this] {
             return storage_.log_queue_size();
@@ -528,19 +451,15 @@ private:
     storage_upkeep upkeep_{storage_, replica_, view_, loop_};
     disk_stopper disk_stopper_; ///< what comes behind uses the threads, and goes before them
     word_queue listed_words_{words_, view_, loop_};
-    std::unique_ptr<net::ensemble_links> links_;
-    std::unique_ptr<history_service> history_;
+    std::unique_ptr<ensemble_services> ensemble_; ///< null for a standalone server
     std::optional<sasl::login_service> logins_;
-    membership_file membership_file_;
     new_member_mark new_mark_{configured_.data_directory};
-    std::unique_ptr<snapshot_service> snapshots_;
     boost::asio::signal_set signals_;
     boost::asio::steady_timer storage_timer_;
     boost::asio::steady_timer observer_timer_{loop_.context()};
     bool has_started_ = false;
     bool is_stopping_ = false;
     bool has_etcd_clients_ = false; ///< during a stop: not all of their connections are closed
-    bool is_takeover_proved_ = false;
     std::unique_ptr<audit_log> audit_;
     etcd_snapshots etcd_snapshots_{storage_, replica_, loop_.context(), [this] {
                                        return loop_.begin_input();
@@ -600,7 +519,7 @@ void daemon::run(const member_observer& observer) {
             if (!parts_->needs_restart()) {
                 return;
             }
-            parts_->keep_proved_copy({configured_.data_directory});
+            parts_->keep_proved_copy();
             reason = parts_->quarantine();
         } catch (const damaged_state& problem) {
             reason = problem.what();

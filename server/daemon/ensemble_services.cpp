@@ -1,0 +1,95 @@
+#include "server/daemon/ensemble_services.hpp"
+
+#include "server/daemon/network_settings.hpp"
+#include "server/daemon/takeover_guard.hpp"
+#include "server/daemon/tls_settings.hpp"
+
+#include <boost/asio/post.hpp>
+
+#include <functional>
+#include <stdexcept>
+
+namespace conclave {
+
+namespace {
+
+bool has_ended_with_proof(const fence::takeover_folder& takeover) {
+    const auto record = takeover.read_record();
+    return record && record->ending == fence::takeover_ending::proved;
+}
+
+} // namespace
+
+ensemble_services::ensemble_services(
+    const configuration::settings& configured,
+    std::uint64_t boot,
+    storage& disk,
+    storage_upkeep& upkeep,
+    core::server& replica,
+    net::core_loop& loop
+)
+    : replica_(replica)
+    , loop_(loop)
+    , takeover_{configured.data_directory}
+    , is_takeover_proved_(has_ended_with_proof(takeover_))
+    , membership_file_(configured)
+    , links_(
+          loop.context(),
+          make_peer_settings(configured, disk.identity().storage, boot),
+          make_peer_addresses(configured),
+          replica,
+          [&loop] { return loop.begin_input(); },
+          make_peer_streams(
+              configured, [&loop]() -> auto& { return loop.tls_context(); }, loop.context()
+          )
+      )
+    , history_(
+          disk.files(),
+          disk.log_path(),
+          [&disk] { return disk.durable_sequence(); },
+          std::bind_front(&net::core_loop::on_history, &loop)
+      )
+    , snapshots_(disk.checkpoint(), disk.incoming_path(), make_snapshot_reports(upkeep)) {
+    loop.join_ensemble(links_, history_, snapshots_, [this](const bytes& text) {
+        // A quorum has elected the newest copy.
+        std::error_code ignored; // the file has no effect once there is an ensemble
+        std::filesystem::remove(takeover_.minority_file(), ignored);
+        membership_file_.keep(text);
+    });
+}
+
+snapshot_reports ensemble_services::make_snapshot_reports(storage_upkeep& upkeep) {
+    return {
+        std::bind_front(&net::core_loop::on_snapshot_opened, &loop_),
+        std::bind_front(&net::core_loop::on_snapshot_read, &loop_),
+        std::bind_front(&net::core_loop::on_snapshot_failed, &loop_),
+        std::bind_front(&net::core_loop::on_snapshot_stored, &loop_),
+        std::bind_front(&net::core_loop::on_snapshot_refused, &loop_),
+        std::bind_front(&storage_upkeep::on_damaged, &upkeep),
+        std::bind_front(&ensemble_services::may_replace_state, this)};
+}
+
+void ensemble_services::keep_proved_copy() const {
+    if (!replica_.quarantine().empty() && has_proved_copy()) {
+        throw std::runtime_error{foreign_leader_text(takeover_, replica_.last_applied())};
+    }
+}
+
+/// Ends the loop instead of replacing a proved copy with other data.
+bool ensemble_services::may_replace_state(const zab::base_state& with) {
+    const zxid copy = replica_.last_applied();
+    if (!has_proved_copy() || may_continue_copy(with, copy)) {
+        return true;
+    }
+    boost::asio::post(loop_.context(), [text = foreign_leader_text(takeover_, copy)] {
+        throw std::runtime_error{text};
+    });
+    return false;
+}
+
+/// Returns true from a takeover with a proof until the server joins its first leader.
+bool ensemble_services::has_proved_copy() const {
+    return is_takeover_proved_ && replica_.last_applied() > zxid{} && !replica_.cluster();
+}
+
+} // namespace conclave

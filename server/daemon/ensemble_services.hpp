@@ -1,0 +1,53 @@
+/// The parts of the daemon that a standalone server does not have.
+#pragma once
+
+#include "server/core/server.hpp"
+#include "server/daemon/history_service.hpp"
+#include "server/daemon/membership_file.hpp"
+#include "server/daemon/snapshot_service.hpp"
+#include "server/daemon/storage.hpp"
+#include "server/daemon/storage_upkeep.hpp"
+#include "server/daemon/takeover_guard/takeover_record.hpp"
+#include "server/ports/net/core_loop.hpp"
+#include "server/ports/net/peers/ensemble_links.hpp"
+
+namespace conclave {
+
+/// Joins the loop to the other servers, and to the threads that read the log and the checkpoint for
+/// them. It also keeps a leader with other data from replacing a proved copy of ZooKeeper's.
+///
+/// Owner: the daemon; core thread only.
+class ensemble_services {
+public:
+    /// All arguments must outlive this, and `loop` must not run afterwards.
+    ensemble_services(
+        const configuration::settings& configured,
+        std::uint64_t boot,
+        storage& disk,
+        storage_upkeep& upkeep,
+        core::server& replica,
+        net::core_loop& loop
+    );
+
+    /// A proved copy that differs from its leader's history is right, and must not be set aside.
+    /// @throws std::runtime_error if the replica has such a copy in quarantine
+    void keep_proved_copy() const;
+
+    [[nodiscard]] const net::peer_network& network() const { return links_.network(); }
+
+private:
+    [[nodiscard]] snapshot_reports make_snapshot_reports(storage_upkeep& upkeep);
+    [[nodiscard]] bool may_replace_state(const zab::base_state& with);
+    [[nodiscard]] bool has_proved_copy() const;
+
+    const core::server& replica_;
+    net::core_loop& loop_;
+    fence::takeover_folder takeover_;
+    bool is_takeover_proved_;
+    membership_file membership_file_;
+    net::ensemble_links links_;
+    history_service history_;
+    snapshot_service snapshots_;
+};
+
+} // namespace conclave
