@@ -1,7 +1,7 @@
 #include "server/disk/store/run_merge.hpp"
 
+#include "server/disk/store/leaf_readahead.hpp"
 #include "server/disk/store/run_writer.hpp"
-#include "server/disk/store/write_readahead.hpp"
 
 #include <queue>
 #include <utility>
@@ -98,14 +98,14 @@ merge_outcome merge_runs(
     merge_outcome made{from.list, {}};
     run_list& list = made.list;
     run_queue queue{in, rows.txn(), list.runs};
-    write_readahead readahead{in, rows.txn()};
+    leaf_readahead readahead{in, rows.txn()};
     std::vector<run_front> taken; // each may change a page
     const auto may_take = [&] {
         return !queue.empty() && !rows.has_failed() &&
                rows.page_count() + taken.size() + queue.ended_blocks().size() < page_count_max;
     };
     while (may_take()) {
-        while (taken.size() < write_readahead::distance && may_take()) {
+        while (taken.size() < leaf_readahead::distance && may_take()) {
             if (const run_front next = take_next_row(queue, list); next.value) {
                 readahead.expect(next.block.table(), next.at.key);
                 taken.push_back(next);

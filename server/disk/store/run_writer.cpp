@@ -1,9 +1,9 @@
 #include "server/disk/store/run_writer.hpp"
 
 #include "server/core/rows/checked_row.hpp"
+#include "server/disk/store/leaf_readahead.hpp"
 #include "server/disk/store/page_use.hpp"
 #include "server/disk/store/prefetch_lines.hpp"
-#include "server/disk/store/write_readahead.hpp"
 
 #include <conclave/jute.hpp>
 
@@ -68,11 +68,11 @@ void run_writer::write(const rows::change_set& changes, rows::table in, const ru
     const bool has_runs = before_ != nullptr && may_be_in_runs(in);
     const bool defers =
         limits != nullptr && may_be_in_runs(in) && is_run_cheaper(ordered, in, *limits);
-    write_readahead readahead{environment_, rows_.txn()};
+    leaf_readahead readahead{environment_, rows_.txn()};
     std::size_t announced = 0;
     // A transaction that has failed refuses reads too, which would look like damage.
     for (std::size_t index = 0; index < ordered.size() && !rows_.has_failed(); ++index) {
-        for (; announced < std::min(index + write_readahead::distance, ordered.size());
+        for (; announced < std::min(index + leaf_readahead::distance, ordered.size());
              ++announced) {
             if (!defers || !fits_run(ordered[announced])) {
                 readahead.expect(in, ordered[announced].key);

@@ -10,12 +10,12 @@ namespace conclave::store {
 
 /// LMDB reads each page that it changes, and would wait for one after the other in a file that is
 /// large for the memory. This class asks for them earlier. A wrong guess only costs time.
-class write_readahead {
+class leaf_readahead {
 public:
     /// So many rows should be announced before the first of them is written.
     static constexpr std::size_t distance = 256;
 
-    write_readahead(const environment& in, MDB_txn* txn) : environment_(in), txn_(txn) {}
+    leaf_readahead(const environment& in, MDB_txn* txn) : environment_(in), txn_(txn) {}
 
     /// The transaction will write or erase that row soon.
     void expect(rows::table in, bytes_view key) {

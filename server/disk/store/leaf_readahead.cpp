@@ -1,11 +1,11 @@
-#include "server/disk/store/write_readahead.hpp"
+#include "server/disk/store/leaf_readahead.hpp"
 
 #include <fcntl.h>
 #include <utility>
 
 namespace conclave::store {
 
-void write_readahead::open(rows::table in) {
+void leaf_readahead::open(rows::table in) {
     table_ = in;
     pages_ = pages_of(environment_);
     mdb_env_get_fd(environment_.handle(), &descriptor_);
@@ -16,7 +16,7 @@ void write_readahead::open(rows::table in) {
     depth_ = statistics.ms_depth;
 }
 
-void write_readahead::request_leaf(rows::table in, bytes_view key) {
+void leaf_readahead::request_leaf(rows::table in, bytes_view key) {
     if (table_ != in) {
         open(in);
     }
