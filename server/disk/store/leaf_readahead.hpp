@@ -1,4 +1,4 @@
-/// Reads ahead of a commit while the kernel does not. Private to server/disk/store.
+/// Reads the leaves of known keys ahead while the kernel does not. Private to server/disk/store.
 #pragma once
 
 #include "server/disk/store/page_search.hpp"
@@ -8,16 +8,16 @@
 
 namespace conclave::store {
 
-/// LMDB reads each page that it changes, and would wait for one after the other in a file that is
-/// large for the memory. This class asks for them earlier. A wrong guess only costs time.
+/// LMDB would wait for one page after the other in a file that is large for the memory, also for
+/// those that it changes. This class asks for them earlier. A wrong guess only costs time.
 class leaf_readahead {
 public:
-    /// So many rows should be announced before the first of them is written.
+    /// So many rows should be announced before the first of them is used.
     static constexpr std::size_t distance = 256;
 
     leaf_readahead(const environment& in, MDB_txn* txn) : environment_(in), txn_(txn) {}
 
-    /// The transaction will write or erase that row soon.
+    /// The transaction will read, write or erase that row soon.
     void expect(rows::table in, bytes_view key) {
         if (!environment_.reads_ahead() && environment_.map_begin() != nullptr) {
             request_leaf(in, key);

@@ -1,6 +1,7 @@
 #include "server/disk/store/run_set.hpp"
 
 #include "server/core/rows/checked_row.hpp"
+#include "server/disk/store/leaf_readahead.hpp"
 
 #include <xxhash.h>
 
@@ -21,11 +22,21 @@ std::optional<bytes_view> find_row_of_runs(const environment& in, MDB_txn* txn, 
     return code == MDB_SUCCESS ? std::optional{view_of(found)} : std::nullopt;
 }
 
+/// After a reboot, thousands of these pages are on disk.
+void request_hashes(const environment& in, MDB_txn* txn, const run& of) {
+    constexpr std::uint64_t stride = 8; // a page usually has the hashes of more blocks than that
+    leaf_readahead readahead{in, txn};
+    for (std::uint64_t block = of.first_block; block < of.end_block; block += stride) {
+        readahead.expect(rows::table::meta, key_of_hashes(block));
+    }
+}
+
 /// Repeats what the checkpoints did to the index, without the entries that are merged since.
 run_index read_index(const environment& in, MDB_txn* txn, const run_list& list) {
     run_index index{{}, list.entry_count};
     std::uint64_t entry_count = 0;
     for (const run& each : list.runs) {
+        request_hashes(in, txn, each);
         for (std::uint64_t block = each.first_block; block < each.end_block; ++block) {
             const bytes key = key_of_hashes(block);
             const auto hashes = rows::decode_checked<std::vector<std::uint32_t>>(
