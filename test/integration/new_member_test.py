@@ -44,7 +44,7 @@ class NewMember(harness.TestCase):
         return subprocess.run(command, capture_output=True, text=True, timeout=120, check=False)
 
     def assert_hides_its_state(self, node):
-        for path in ("/v1/znodes/", "/v1/children/", "/v1/locks"):
+        for path in ("/v1/znodes/", "/v1/children/", "/v1/locks", "/v1/sessions"):
             self.assertEqual(self.status(node, path), 503, path)
         self.assertEqual(self.status(node, "/v1/status"), 200)
         refused = self.back_up(node)

@@ -29,13 +29,14 @@ void add_access_route(route_table& to, const access_policy& access) {
     to.add({"GET", "/v1/access", operation::see_console, tell});
 }
 
-/// Adds routes that show nodes or keys. A new member refuses them, instead of showing existing data
-/// as missing.
+/// Adds routes that show nodes, keys or sessions. A new member refuses them, instead of showing
+/// existing data as missing.
 void add_data_routes(route_table& to, const route_context& context) {
     route_table unguarded;
     add_node_routes(unguarded, context);
     add_lock_routes(unguarded, context);
     add_key_routes(unguarded, context);
+    add_session_routes(unguarded, context);
     const auto has_data = std::make_shared<bool>(false); // once true, the core is not asked again
     for (route each : unguarded.all()) {
         each.serve = [&context, has_data, serve = each.serve](const routed_request& asked) {
@@ -98,7 +99,6 @@ void add_all_routes(route_table& to, const route_parts& parts) {
     add_metrics_route(to, parts.context);
     add_server_routes(to, parts.context);
     add_data_routes(to, parts.context);
-    add_session_routes(to, parts.context);
     add_why_routes(to, parts.context);
     add_history_route(to, parts.context);
     add_write_routes(to, parts.clients);
