@@ -79,8 +79,10 @@ TEST_CASE("leadership: servers with a full disk or without data are reported", "
     connect(facts, 1).status->in = zab::role::stopped;
     const auto reasons = reasons_for_no_leader(facts);
     REQUIRE(reasons.size() == 3);
-    CHECK_THAT(reasons[0], Catch::Contains("its disk is full or stalls"));
-    CHECK_THAT(reasons[1], Catch::Contains("only if no other server can"));
+    CHECK_THAT(reasons[0], Catch::Contains("its disk is full"));
+    CHECK_THAT(
+        reasons[1], Catch::Contains("only if no other server can: its disk is full or stalls")
+    );
     CHECK_THAT(reasons[2], Catch::Contains("cannot vote: it has no data or is quarantined"));
 }
 
