@@ -822,6 +822,12 @@ class Hostile(WithEndpoint):
         peer.sendall(b": last\r\n\r\n")
         self.assertRegex(self.until_close(peer), rb"^HTTP/1.1 431 ")
 
+    def test_an_empty_line_between_two_requests_is_ignored(self):
+        peer = self.open()
+        head = b"GET /livez HTTP/1.1\r\nHost: localhost\r\n"
+        peer.sendall(head + b"\r\n\r\n" + head + b"Connection: close\r\n\r\n")
+        self.assertEqual(self.until_close(peer).count(b"HTTP/1.1 200 "), 2)
+
     def test_a_trailer_of_64_kib_is_refused_with_an_answer(self):
         peer = self.open()
         head = b"GET /livez HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\n"

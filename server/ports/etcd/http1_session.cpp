@@ -112,8 +112,12 @@ bool http1_session::can_read_on() const {
 /// @return false if the parser can do nothing with the input that there is.
 bool http1_session::read_some(session_requests& into) {
     if (parser_ == nullptr || parser_->is_done()) {
+        input_.erase(
+            0, input_.find_first_not_of("\r\n")
+        ); // some clients end a body so (RFC 9112, 2.2)
         parser_ = input_.empty() ? nullptr : std::make_unique<http1_parser>();
         head_size_ = 0;
+        is_head_written_ = false;
     }
     if (input_.empty()) {
         lacks_input_ = true;
@@ -141,13 +145,16 @@ bool http1_session::read_some(session_requests& into) {
         input_.shrink_to_fit();
     }
     lacks_input_ = size == 0;
+    // The parser takes the line of a chunk, or all trailers, only whole, and no more input is read.
+    if (lacks_input_ && input_.size() >= input_size_max) {
+        refuse({431, "431 Request Header Fields Too Large"}, into);
+    }
     return size > 0;
 }
 
 void http1_session::begin_exchange_of(const web_request& head, session_requests& into) {
     keeps_alive_ = parser_->keeps_alive() && !is_stopping_ && stream_ != last_stream;
     has_body_ = head.method != "HEAD";
-    is_head_written_ = false;
     exchange_ = begin_exchange(stream_, head, settings_, into);
     if (parser_->expects_continue()) {
         if (exchange_->response() == nullptr) {
@@ -194,7 +201,7 @@ void http1_session::refuse(const http1_refusal& why, session_requests& into) {
     if (exchange_ != nullptr) {
         exchange_->abandon(into);
     }
-    if (exchange_ == nullptr || !is_head_written_) {
+    if (!is_head_written_) {
         fmt::format_to(
             std::back_inserter(output_),
             "HTTP/1.1 {} {}\r\nContent-Type: text/plain; charset=utf-8\r\nContent-Length: {}\r\n"

@@ -319,6 +319,33 @@ TEST_CASE(
     CHECK(client.output().starts_with("HTTP/1.1 431 "));
 }
 
+TEST_CASE("http1_session: an endless chunk line or trailer ends the connection", "[etcd][http1]") {
+    const bytes beginning = GENERATE("1;", "0\r\nX: ");
+    web_connection client;
+    client.send("POST /v3/kv/put HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n");
+    client.send(beginning + bytes(70'000, 'a'));
+    CHECK(client.output().starts_with("HTTP/1.1 431 "));
+    CHECK(client.session.is_over());
+}
+
+TEST_CASE("http1_session: a bad chunk after the answer gets no second one", "[etcd][http1]") {
+    web_connection client;
+    client.send("GET /version HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n");
+    REQUIRE(client.output().starts_with("HTTP/1.1 200 "));
+    client.send("x\r\n");
+    CHECK(client.output().empty());
+    CHECK(client.session.is_over());
+}
+
+TEST_CASE("http1_session: an empty line between two requests is ignored", "[etcd][http1]") {
+    web_connection client;
+    client.send(get_version + "\r\n");
+    const bytes first = client.output();
+    CHECK_FALSE(client.session.awaits_rest_of_request());
+    client.send(get_version);
+    CHECK(client.output() == first);
+}
+
 TEST_CASE("http1_session: a trailer is no header field", "[etcd][http1]") {
     web_connection client;
     client.send("GET /version HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n"

@@ -29,6 +29,12 @@ constexpr std::size_t buffer_size_max = std::size_t{60} << 10U;
 /// For a read that was cancelled to end.
 constexpr std::chrono::seconds grace_time{1};
 
+/// Some clients send one after a body (RFC 9112, 2.2).
+void skip_empty_lines(beast::flat_buffer& in) {
+    const bytes_view data{static_cast<const char*>(in.data().data()), in.size()};
+    in.consume(std::min(data.find_first_not_of("\r\n"), data.size()));
+}
+
 bytes date_now() {
     return fmt::format("{:%a, %d %b %Y %H:%M:%S} GMT", fmt::gmtime(std::time(nullptr)));
 }
@@ -144,6 +150,7 @@ void http_connection::read_head() {
         return close();
     }
     phase_ = phase::reading;
+    skip_empty_lines(buffer_);
     has_begun_ = buffer_.size() != 0;
     if (!has_begun_) {
         buffer_.shrink_to_fit(); // an idle connection holds no memory
@@ -158,6 +165,9 @@ void http_connection::read_head() {
 
 /// Replaces `http::async_read_header`: Beast's limit does not count the fields of earlier reads.
 void http_connection::parse_head() {
+    if (!parser_->got_some()) {
+        skip_empty_lines(buffer_);
+    }
     beast::error_code failed;
     if (buffer_.size() != 0) {
         const std::size_t size = parser_->put(buffer_.data(), failed);
