@@ -338,7 +338,6 @@ class AnswersTest(FleetTest):
         """Of a follower, as the super user."""
         names = {f"s{number}": fleet.spec(number) for number in (1, 2, 3, 4, 7, 8)}
         names["o4"] = fleet.spec(4, "observer")
-        fleet.found([1, 2, 3])
         session = fleet.session(fleet.followers()[0])
         answers = {}
         for name, fields in REQUESTS:
@@ -361,7 +360,11 @@ class AnswersTest(FleetTest):
             del made.settings["clientPort"], made.settings["clientPortAddress"]
             self.addCleanup(made.kill)
             return made
-        self.assertEqual(self.answers(self.fleet()), self.answers(Fleet(self, real_node)))
+        ours = self.answers(self.fleet().found([1, 2, 3]))
+        real = Fleet(self, real_node).found([1, 2, 3])
+        for number in real.nodes:
+            real.client(number)  # for its pings: 3.8.0 can leave a request waiting until the next one (ZOOKEEPER-4537)
+        self.assertEqual(ours, self.answers(real))
 
     def test_it_can_be_switched_off(self):
         fleet = self.fleet({"reconfigEnabled": "false"}).found([1, 2, 3])
