@@ -112,9 +112,8 @@ bool http1_session::can_read_on() const {
 /// @return false if the parser can do nothing with the input that there is.
 bool http1_session::read_some(session_requests& into) {
     if (parser_ == nullptr || parser_->is_done()) {
-        input_.erase(
-            0, input_.find_first_not_of("\r\n")
-        ); // some clients end a body so (RFC 9112, 2.2)
+        // Some clients send an empty line after a body (RFC 9112, 2.2).
+        input_.erase(0, input_.find_first_not_of("\r\n"));
         parser_ = input_.empty() ? nullptr : std::make_unique<http1_parser>();
         head_size_ = 0;
         is_head_written_ = false;
