@@ -81,7 +81,9 @@ TEST_CASE("leadership: servers with a full disk or without data are reported", "
     REQUIRE(reasons.size() == 3);
     CHECK_THAT(reasons[0], Catch::Contains("its disk is full"));
     CHECK_THAT(
-        reasons[1], Catch::Contains("only if no other server can: its disk is full or stalls")
+        reasons[1],
+        Catch::Contains("only if no other server can: its disk is full, or it is shutting down, or "
+                        "its disk stalls")
     );
     CHECK_THAT(reasons[2], Catch::Contains("cannot vote: it has no data or is quarantined"));
 }

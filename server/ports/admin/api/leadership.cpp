@@ -62,8 +62,8 @@ bytes objection_of(const replica::member_status& voter, const leadership_facts& 
     }
     if (peer->status->is_impaired) {
         return fmt::format(
-            "{} leads only if no other server can: its disk is full or stalls, or it is shutting "
-            "down",
+            "{} leads only if no other server can: its disk is full, or it is shutting down, or "
+            "its disk stalls",
             who
         );
     }
