@@ -11,7 +11,7 @@ import threading
 
 import etcd3
 import grpc
-from kazoo.client import KazooClient
+from kazoo.client import KazooClient, KazooState
 from kazoo.retry import KazooRetry
 
 import harness
@@ -62,6 +62,25 @@ class Visitor:
         await_end(self.thread)
 
 
+class ChildWatch:
+    """Lists the children again after each event and each new connection.
+
+    kazoo's ChildrenWatch stops for good if the connection breaks between a listing's answer and the wake-up of its thread.
+    """
+
+    def __init__(self, client, path):
+        self.client, self.path, self.seen = client, path, set()
+        client.add_listener(self.on_state)
+        self.list()
+
+    def on_state(self, state):
+        if state == KazooState.CONNECTED:
+            self.list()
+
+    def list(self, _event=None):
+        self.client.get_children_async(self.path, self.list).rawlink(lambda answer: self.seen.update(answer.value or ()))
+
+
 class Load(harness.TestCase):
 
     def setUp(self):
@@ -79,8 +98,7 @@ class Load(harness.TestCase):
         self.addCleanup(client.close)
         self.addCleanup(client.stop)
         client.create("/written")
-        self.seen = set()
-        client.ChildrenWatch("/written", self.seen.update)
+        self.watch = ChildWatch(client, "/written")
         self.znodes, self.keys = ZnodeWriter(client), KeyWriters(nodes)
         self.clients = self.znodes, self.keys, Visitor(watch_and_leave, nodes), Visitor(read_metrics, nodes)
         for each in self.clients:
@@ -107,7 +125,7 @@ class Load(harness.TestCase):
         for each in self.clients:
             each.stop()
         written = set(self.znodes.acknowledged)
-        await_that(lambda: self.seen == written, "the watch has seen each node")
+        await_that(lambda: self.watch.seen == written, "the watch has seen each node")
         for node in self.ensemble.nodes:
             self.assertEqual(names(self.session(node), "/written"), written)
             revisions = {key: record.mod for key, record in keys_of(self, node).read().items()}
