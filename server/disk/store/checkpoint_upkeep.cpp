@@ -1,16 +1,19 @@
 #include "server/disk/store/checkpoint_upkeep.hpp"
 
+#include "server/disk/store/code_lock.hpp"
 #include "server/disk/store/file_room.hpp"
 
 #include <conclave/log_line.hpp>
 
 #include <algorithm>
+#include <utility>
 
 namespace conclave::store {
 
 namespace {
 
 constexpr std::uint64_t mebibyte = std::uint64_t{1} << 20U;
+constexpr std::uint64_t page_size = 4096;
 
 constexpr std::chrono::seconds calm_for_shrinking{2};
 
@@ -33,13 +36,16 @@ constexpr std::uint64_t room_for_runs = 1024 * mebibyte;
 
 } // namespace
 
-checkpoint_upkeep::checkpoint_upkeep(checkpoint_store& store, checkpoint_reserve& reserve)
-    : store_(store), reserve_(reserve), measured_(store.measure()) {
+checkpoint_upkeep::checkpoint_upkeep(
+    checkpoint_store& store, checkpoint_reserve& reserve, std::uint64_t memory_size
+)
+    : store_(store), reserve_(reserve), memory_size_(memory_size), measured_(store.measure()) {
     publish();
 }
 
 result<void, store_error> checkpoint_upkeep::commit(const rows::change_set& changes) {
     store_.close_replaced_files(); // under load, `on_idle` is never called
+    lock_code_if_large();
     // Writes are also rare while they wait for a slow checkpoint, and then the next one is large.
     const bool is_large = changes.row_count() > pages_per_merge;
     const bool may_add_run =
@@ -50,6 +56,7 @@ result<void, store_error> checkpoint_upkeep::commit(const rows::change_set& chan
         publish();
         return written;
     }
+    row_count_ += changes.row_count();
     if (auto merged = merge(changes.row_count()); !merged) {
         if (merged.error().is_fatal()) {
             return merged;
@@ -89,7 +96,25 @@ result<void, store_error> checkpoint_upkeep::commit(const rows::change_set& chan
 void checkpoint_upkeep::on_idle() {
     store_.close_replaced_files();
     reserve_.replenish();
+    lock_code_if_large();
     publish();
+}
+
+/// A small server would triple its resident size, and its data evicts nothing.
+void checkpoint_upkeep::lock_code_if_large() {
+    if (measured_.size < memory_size_ / 4 || std::exchange(has_locked_code_, true)) {
+        return;
+    }
+    const locked_code locked = lock_code();
+    if (locked.refused_size == 0) {
+        log(log_level::info, "code locked in memory size_bytes={}", locked.size);
+    } else {
+        log(log_level::warning,
+            "{} bytes of code cannot be locked in memory, so the large checkpoint may evict them, "
+            "and a disk that stalls can then stop this server. Raise the limit of locked memory "
+            "(LimitMEMLOCK, ulimit -l) to 64 MiB",
+            locked.refused_size);
+    }
 }
 
 bool checkpoint_upkeep::wants_no_runs() const {
@@ -102,7 +127,7 @@ bool checkpoint_upkeep::wants_commit() const {
 
 result<void, store_error> checkpoint_upkeep::merge(std::size_t new_row_count) {
     // Merging frees space, but only for a later commit.
-    const std::size_t affordable_pages = reserve_.room() / 4096 / 4;
+    const std::size_t affordable_pages = reserve_.room() / page_size / 4;
     const bool is_short = affordable_pages < merges_per_commit * pages_per_merge;
     const std::size_t page_count = std::clamp<std::size_t>(affordable_pages, 16, pages_per_merge);
     // In a huge table each row has a page of its own. Merging must keep up, or runs are switched
@@ -134,6 +159,15 @@ bool checkpoint_upkeep::is_wasteful(const file_use& use, bool is_calm) const {
     return free > free_max && clock::now() >= next_shrinking_;
 }
 
+/// LMDB does not count the empty space inside of pages. Only a recent copy is known to have little:
+/// each row that has changed since adds about a page at most.
+bool checkpoint_upkeep::may_gain_from_copy(const file_use& use) const {
+    const std::uint64_t emptied_size_max =
+        rows_before_file_ ? (row_count_ - *rows_before_file_) * page_size : use.table_size;
+    const std::uint64_t size_min = use.table_size - std::min(use.table_size, emptied_size_max);
+    return use.size > size_min + size_min / 8 + mebibyte / 4;
+}
+
 /// The copy must not take the space that the log and the checkpoint need in the meantime.
 bool checkpoint_upkeep::has_room_for_copy(const file_use& use) const {
     const std::uint64_t missing =
@@ -145,7 +179,7 @@ bool checkpoint_upkeep::has_room_for_copy(const file_use& use) const {
 result<void, store_error> checkpoint_upkeep::shrink(const rows::change_set& changes) {
     const file_use use = store_.measure();
     const bool is_due = changes.wants_shrinking()
-                            ? use.size > use.table_size + use.table_size / 8 + mebibyte / 4
+                            ? may_gain_from_copy(use)
                             : is_wasteful(use, calm_.load() >= calm_for_shrinking);
     if (!is_due && !store_.copied_size()) {
         return {};
@@ -153,6 +187,9 @@ result<void, store_error> checkpoint_upkeep::shrink(const rows::change_set& chan
     if (!has_room_for_copy(use)) {
         store_.end_shrinking();
         return unexpected{store_error{store_errc::disk_full, "its disk has no room for a copy"}};
+    }
+    if (!store_.copied_size()) {
+        rows_before_copy_ = row_count_;
     }
     // New rows may be added after those that are copied, and the copy must overtake them.
     result<bool, store_error> is_replaced = false;
@@ -169,6 +206,7 @@ result<void, store_error> checkpoint_upkeep::shrink(const rows::change_set& chan
     }
     if (*is_replaced) {
         reserve_.on_file_replaced();
+        rows_before_file_ = rows_before_copy_;
         next_small_gain_ = clock::now() + delay_between_small_gains;
         log(log_level::info,
             "checkpoint shrunk size_bytes_before={} size_bytes={}",

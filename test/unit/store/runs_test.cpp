@@ -462,6 +462,37 @@ TEST_CASE("upkeep: free space is returned when writes are rare, or on request", 
     CHECK(test.is_right());
 }
 
+TEST_CASE("upkeep: a request also returns the space inside of pages", "[store][shrink]") {
+    constexpr int row_count = 20'000;
+    modelled_store test{row_count};
+    checkpoint_reserve reserve{*test.store, 0};
+    checkpoint_upkeep upkeep{*test.store, reserve};
+    const auto commit = [&](const row_changes& changes, bool shrinks) {
+        REQUIRE(upkeep.commit(*test.freeze(changes, shrinks)));
+        test.store->reader().refresh();
+    };
+    commit({}, GENERATE(false, true));
+    const auto full_size = fs::file_size(test.file());
+    for (int first = 0; first < row_count; first += 500) { // small commits free few pages
+        row_changes third;
+        for (int number = first; number < first + 500; number += 3) {
+            third[modelled_store::key_at(number)] = std::nullopt;
+        }
+        commit(third, false);
+    }
+    REQUIRE(test.store->measure().size < test.store->measure().table_size / 8 * 9 + 200'000);
+
+    commit({}, true);
+
+    CHECK(fs::file_size(test.file()) < full_size / 4 * 3);
+    CHECK(test.is_right());
+
+    const fs::path link = test.settings().directory.parent_path() / "link";
+    fs::create_hard_link(test.file(), link);
+    commit(test.scattered(5), true);
+    CHECK(fs::equivalent(test.file(), link)); // so few changes are not worth another copy
+}
+
 TEST_CASE("upkeep: the copy overtakes rows that are added after it", "[store][shrink]") {
     modelled_store test{100};
     checkpoint_reserve reserve{*test.store, 0};
