@@ -83,7 +83,8 @@ private:
 
     [[nodiscard]] bool needs_request() const { return response() == nullptr && !has_calls(); }
 
-    /// Begins the call as soon as its request is there. Whatever follows is ignored, as in etcd.
+    /// Begins the call as soon as its document is there, because a WebSocket has no end of the
+    /// body. Whatever follows is ignored.
     void try_begin(session_requests& into) {
         if (auto request = take_request()) {
             *request ? begin(**std::move(request), into) : fail(request->error());

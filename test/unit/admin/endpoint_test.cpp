@@ -369,6 +369,10 @@ TEST_CASE("endpoint: malformed requests are refused and nothing else happens", "
     );
     refused_as("431", "GET / HTTP/1.1\r\nHost: a\r\nX: " + bytes(20'000, 'x') + "\r\n\r\n");
     refused_as("431", "GET /" + bytes(70'000, 'x'));
+    CHECK_THAT(
+        answer_to(server.port(), "GET / HTTP/1.1\r\nX: a\r\n " + bytes(5000, 'x') + "\r\n\r\n"),
+        Catch::Contains("a folded header field is too large")
+    );
     CHECK(answer_to(server.port(), "").empty());
     CHECK(answer_to(server.port(), "GET / HTTP/1.1\r\nHost:").empty());
     CHECK_THAT(get(server.port(), "/livez"), is_ok);

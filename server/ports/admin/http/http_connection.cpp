@@ -305,6 +305,11 @@ void http_connection::serve() {
 void http_connection::refuse_malformed(const beast::error_code& failed) {
     phase_ = phase::serving;
     request_.method.clear(); // of the request before
+    // Beast gives a folded field a smaller limit, and the same error.
+    if (failed == http::error::header_limit &&
+        head_size_ + buffer_.size() < shared_.limits.head_size_max) {
+        return respond(problem(431, "a folded header field is too large; send it in one line"));
+    }
     if (failed == http::error::header_limit || failed == http::error::buffer_overflow) {
         return respond(problem(
             431,
