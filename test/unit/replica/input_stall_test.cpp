@@ -114,6 +114,31 @@ TEST_CASE(
     servers.must(kv::method::put, kv::put_request{"cold", "2"});
 }
 
+TEST_CASE("input stall: the lag of keys is the wait for earlier writes", "[replica][stall]") {
+    test::etcd_ensemble servers{3};
+    const std::uint32_t leader = std::exchange(servers.at, servers.at % 3 + 1);
+    auto& follower = servers.member();
+    servers.at = leader;
+    const auto leave_on_disk = [&](bytes_view cold) {
+        follower.tables().is_on_disk = [cold](rows::table /*in*/, bytes_view key) {
+            return key.find(cold) != bytes_view::npos;
+        };
+        follower.server().etcd().on_rows_fetched(follower.now());
+        servers.run_for(100ms);
+    };
+    leave_on_disk("first");
+    servers.must(kv::method::put, kv::put_request{"first", "1"});
+    servers.must(kv::method::put, kv::put_request{"second", "2"});
+    servers.run_for(6s);
+    CHECK(follower.server().etcd().order_lag() == 0s);
+
+    leave_on_disk("second");
+    CHECK(follower.server().etcd().order_lag() == 6s);
+
+    leave_on_disk("third");
+    CHECK(follower.server().etcd().order_lag() == 0s);
+}
+
 TEST_CASE("input stall: a leader hands over if its checkpoint hangs", "[replica][stall]") {
     core::settings configured;
     configured.flow.dirty_backlog_max = 5000;

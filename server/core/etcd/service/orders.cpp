@@ -368,6 +368,7 @@ void service::apply_order(const zab::entry& committed, const kv::order& what, kv
     if (result) {
         rows::spend(host_.turns().applying_steps(), finish_order(order, *std::move(result)));
     } else {
+        order.queued = now_.monotonic;
         order.key = describe().key.substr(0, replica::load_profile::prefix_size_max);
         if (what.what == method::lease_revoke) {
             order.revoked = *revocations_.insert(lease_revoked_by(what.request));
@@ -421,6 +422,9 @@ void service::continue_orders() {
         const unfinished_order order = std::move(unfinished_orders_.front());
         CONCLAVE_ASSERT(order.at == finished->at);
         unfinished_orders_.pop_front();
+        const time_point queued =
+            unfinished_orders_.empty() ? now_.monotonic : unfinished_orders_.front().queued;
+        order_lag_ = std::chrono::floor<std::chrono::seconds>(now_.monotonic - queued);
         if (order.what == method::lease_revoke) {
             revocations_.erase(revocations_.find(order.revoked));
         }

@@ -115,6 +115,9 @@ public:
 
     [[nodiscard]] const expired_leases& expired() const { return expired_; }
 
+    /// How long the order that is being applied had waited for earlier ones; zero without any.
+    [[nodiscard]] std::chrono::seconds order_lag() const { return order_lag_; }
+
     /// By `kv::method`, since the start or the last reset.
     [[nodiscard]] const std::array<std::int64_t, kv::method_numbers>& call_counts() const {
         return call_counts_;
@@ -132,6 +135,7 @@ private:
         kv::method what{};
         bool is_physical = false; ///< a compaction whose client waits for the space
         server_id origin{};
+        time_point queued{};
         bytes key{};                ///< its first bytes, for the profile
         kv::lease_id revoked{};     ///< 0: none
         std::size_t step_count = 0; ///< so far
@@ -223,6 +227,7 @@ private:
     // For operators.
     std::array<std::int64_t, kv::method_numbers> call_counts_{};
     expired_leases expired_;
+    std::chrono::seconds order_lag_{};
     rate_limited_log complaints_; ///< lines that clients can cause as often as they like
 };
 

@@ -19,11 +19,15 @@ using json = nlohmann::ordered_json;
 /// A core thread that is busy answers within a millisecond. One that is stuck never does.
 constexpr std::chrono::seconds core_patience{5};
 
+/// Calls of etcd clients time out after 7 s.
+constexpr std::chrono::seconds tolerated_order_lag{5};
+
 struct health_facts {
     core::status status;
     replica::ensemble_status ensemble;
     ensemble_health health;
     session_conditions conditions;
+    std::chrono::seconds order_lag{};
 };
 
 /// What the handlers share.
@@ -66,6 +70,14 @@ json reasons_against(const health_facts& facts) {
         add("quarantined", facts.ensemble.quarantine);
     } else if (!facts.status.serving) {
         add("not_serving", why_not_serving(facts.ensemble));
+    } else if (facts.order_lag >= tolerated_order_lag && facts.ensemble.leader != facts.ensemble.self) {
+        // Long writes delay all members alike, and must not leave the ensemble without a ready one.
+        add("keys_behind",
+            fmt::format(
+                "writes of keys are applied {} s late, and calls of etcd clients wait for them; "
+                "if this lasts, check the disk of dataDir and see /v1/why/slow",
+                facts.order_lag.count()
+            ));
     }
     return reasons;
 }
@@ -115,7 +127,8 @@ void answer_soon(
                 view.server().current_status(now),
                 std::move(seen.known),
                 std::move(seen.health),
-                conditions_now(view, state->configured, now)};
+                conditions_now(view, state->configured, now),
+                view.server().etcd().order_lag()};
         },
         [waiting, state, tell](const health_facts& facts) {
             if (const auto answered = std::exchange(*waiting, std::nullopt)) {
