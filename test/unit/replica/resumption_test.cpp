@@ -75,6 +75,47 @@ TEST_CASE("resumption: a standalone server writes nothing for it", "[replica][se
     CHECK(server.log_of(second).take().header.at == before);
 }
 
+TEST_CASE("resumption: a follower may ask before its new leader serves", "[replica][session]") {
+    elected_trio trio;
+    const auto first = trio[0].open();
+    trio.servers.settle();
+    REQUIRE(trio[0].server().hand_over(server_id{trio.id_of(1)}, trio[0].now()));
+    while (trio[1].server().current_ensemble_status().role != zab::role::leading_syncing) {
+        REQUIRE(trio.servers.deliver_once());
+    }
+    trio[1].hold_log = true;
+    trio.servers.run_for(std::chrono::milliseconds{200});
+    REQUIRE(trio[2].server().is_serving());
+    REQUIRE_FALSE(trio[1].server().is_serving());
+
+    const auto second = resume_and_ask(trio[2], *trio[0].log_of(first).handshake);
+    trio.servers.settle();
+    trio[1].hold_log = false;
+    trio.servers.settle();
+
+    REQUIRE(trio[2].log_of(second).frames.size() == 1);
+    CHECK(trio[2].log_of(second).take().header.error == errc::no_node);
+}
+
+TEST_CASE("resumption: a follower asks again when it rejoins its leader", "[replica][session]") {
+    elected_trio trio;
+    const auto first = trio[0].open();
+    trio.servers.settle();
+    const auto second = resume_and_ask(trio[1], *trio[0].log_of(first).handshake);
+    trio[1].settle();
+    REQUIRE_FALSE(trio[1].take_peer_frames().empty());
+
+    for (const std::uint32_t place : {0U, 1U}) {
+        const server_id other{trio.id_of(1 - place)};
+        trio[place].server().on_link_down(other, zab::link_loss::refused, trio[place].now());
+        trio[place].server().on_link_up(other, trio[place].now());
+    }
+    REQUIRE(trio.servers.elect() == trio.leader);
+
+    REQUIRE(trio[1].log_of(second).frames.size() == 1);
+    CHECK(trio[1].log_of(second).take().header.error == errc::no_node);
+}
+
 TEST_CASE("resumption: a read on any member sees the proposed write", "[replica][session]") {
     const std::uint32_t from = GENERATE(0U, 1U);
     const std::uint32_t to = GENERATE(0U, 1U, 2U);

@@ -40,8 +40,9 @@ void service::before_resending(replica::new_contact why) {
 }
 
 void service::after_resending(replica::new_contact why) {
-    if (why != replica::new_contact::same_leader) {
-        ask_again_about_sessions();
+    ask_again_about_sessions();
+    for (const auto& [asker, what] : directory_.take_for_serving()) {
+        on_revalidate(asker, what);
     }
     if (why == replica::new_contact::link) {
         return touch_all_sessions();

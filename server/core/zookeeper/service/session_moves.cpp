@@ -71,8 +71,12 @@ void service::on_touched(server_id from, const touch_message& what) {
 }
 
 void service::on_revalidate(server_id from, const revalidate_message& what) {
-    if (!host_.place().is_leading || what.in != host_.place().current) {
+    if (host_.place().leader != server_.self || what.in != host_.place().current) {
         return;
+    }
+    // A follower may serve before this server's own disk has the EpochStart.
+    if (!host_.place().is_leading) {
+        return directory_.await_serving({from, what});
     }
     const session::session_state* known = sessions_.find(what.session);
     if (known != nullptr && known->closing) {
@@ -199,8 +203,8 @@ void service::touch_all_sessions() {
     touches_.hurry(); // at once: their time may be nearly over
 }
 
-/// Asks the present leader about sessions again: it must know where they are, and answers of an
-/// earlier leader do not count.
+/// Asks the present leader about sessions again: it must know where they are, an answer may
+/// be lost, and those of an earlier leader do not count.
 void service::ask_again_about_sessions() {
     const auto waits = [](const connection& each) {
         return each.phase == connection_phase::revalidating;

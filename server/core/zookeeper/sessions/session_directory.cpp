@@ -75,6 +75,13 @@ std::vector<session_directory::question> session_directory::on_closed(session_id
     return decided;
 }
 
+void session_directory::await_serving(question asked) {
+    constexpr std::size_t count_max = 100'000;
+    if (awaiting_serving_.size() < count_max) {
+        awaiting_serving_.push_back(std::move(asked));
+    }
+}
+
 std::optional<session_directory::question> session_directory::take_for_barrier(std::uint64_t token
 ) {
     auto found = awaiting_barrier_.extract(token);

@@ -74,6 +74,13 @@ public:
 
     // ---- questions ----
 
+    /// Keeps the question until this server serves. Of too many, the handshakes time out.
+    void await_serving(question asked);
+
+    [[nodiscard]] std::vector<question> take_for_serving() {
+        return std::exchange(awaiting_serving_, {});
+    }
+
     /// Keeps the question until it is decided whether the session closes.
     void await_close(question asked) { awaiting_close_.push_back(std::move(asked)); }
 
@@ -94,6 +101,7 @@ private:
 
     std::unordered_map<session_id, ownership> owners_;
     std::unordered_set<session_id> opening_;
+    std::vector<question> awaiting_serving_;
     std::vector<question> awaiting_close_;
     std::map<std::uint64_t, question> awaiting_barrier_;
 };
