@@ -63,6 +63,7 @@ TEST_CASE(
 }
 
 TEST_CASE("defragment: it ends with the checkpoint that finishes the smaller file", "[replica]") {
+    const bool is_other_request_first = GENERATE(false, true);
     test::etcd_ensemble server;
     server.member().hold_checkpoints = true;
     const kv::call_id call = server.begin(method::defragment, kv::empty_request{});
@@ -74,6 +75,9 @@ TEST_CASE("defragment: it ends with the checkpoint that finishes the smaller fil
             server.member().server().etcd().note_unfinished_shrinking();
         }
         server.member().complete_checkpoint(true);
+        if (is_other_request_first) {
+            server.member().server().request_upkeep(server.member().now());
+        }
     }
     CHECK(server.await(call).end == kv::error::none);
 }

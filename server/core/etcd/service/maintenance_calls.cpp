@@ -5,7 +5,6 @@
 #include "server/core/etcd/service/service.hpp"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 #include "conclave/log_line.hpp"
@@ -101,10 +100,8 @@ bool key_calls::try_assign_checkpoint() {
 
 /// Defragment ends when the checkpoint has returned the space of all compacted changes.
 void key_calls::on_checkpoint(bool succeeded) {
-    if (std::exchange(is_shrinking_unfinished_, false) && succeeded) {
-        std::ranges::copy(
-            std::exchange(in_checkpoint_, {}), std::front_inserter(awaiting_checkpoint_)
-        );
+    if (std::exchange(is_shrinking_unfinished_, false) && succeeded && !in_checkpoint_.empty()) {
+        return host_.request_shrinking();
     }
     if (succeeded && !in_checkpoint_.empty()) {
         log(log_level::info, "defragmentation finished");
