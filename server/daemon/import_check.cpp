@@ -1,5 +1,7 @@
 #include "server/daemon/import_check.hpp"
 
+#include "server/disk/store/durable_directory.hpp"
+
 #include <conclave/text.hpp>
 
 #include <fmt/format.h>
@@ -9,15 +11,6 @@
 namespace conclave {
 
 namespace {
-
-/// `maintenance::founding` builds the checkpoint under another name, and renames it last.
-bool has_unfinished_import(const std::filesystem::path& folder) {
-    std::error_code ignored; // the start reports a folder that it cannot read
-    const auto has = [&](const char* name) {
-        return std::filesystem::exists(folder / name, ignored);
-    };
-    return !has("checkpoint") && (has("checkpoint.building") || has("checkpoint.building.staging"));
-}
 
 /// ZooKeeper begins a new log at each start, and names it after its first transaction.
 bool has_log_after(const std::filesystem::path& folder, std::uint64_t newest) {
@@ -77,7 +70,7 @@ std::string import_source_text(zxid newest, const std::vector<std::string>& fold
 
 std::optional<old_data_warning> find_bad_import(const configuration::settings& configured) {
     const auto folder = import_source_file(configured.data_directory).parent_path();
-    if (!has_unfinished_import(folder)) {
+    if (!store::has_unfinished_import(folder)) {
         return find_outdated_import(configured);
     }
     std::string text = fmt::format(

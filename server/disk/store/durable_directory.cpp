@@ -191,4 +191,12 @@ result<void, store_error> settle_replacement(const fs::path& directory) {
     return sync_directory(parent_of(directory));
 }
 
+bool has_unfinished_import(const std::filesystem::path& folder) {
+    std::error_code ignored; // the next step reports a folder that it cannot read
+    const auto has = [&](const char* name) {
+        return std::filesystem::exists(folder / name, ignored);
+    };
+    return !has("checkpoint") && (has("checkpoint.building") || has("checkpoint.building.staging"));
+}
+
 } // namespace conclave::store

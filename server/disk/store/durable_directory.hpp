@@ -45,4 +45,8 @@ install_staging(const std::filesystem::path& directory, replacing existing);
 /// the middle of a replacement gets its place back, and the replacement may be done again.
 [[nodiscard]] result<void, store_error> settle_replacement(const std::filesystem::path& directory);
 
+/// True if the server's `folder` has its checkpoint only under the name that an import, a restore
+/// or a mirror uses until it ends.
+[[nodiscard]] bool has_unfinished_import(const std::filesystem::path& folder);
+
 } // namespace conclave::store

@@ -4,6 +4,7 @@
 #include "server/disk/log/identity_file.hpp"
 #include "server/disk/log/log_relocation.hpp"
 #include "server/disk/log/quarantine.hpp"
+#include "server/disk/store/durable_directory.hpp"
 
 #include <fmt/format.h>
 
@@ -324,8 +325,12 @@ private:
             return report_.add(
                 severity::damage,
                 "the checkpoint and the transaction log are missing",
-                "restore them from a copy; or, if the first start of this server was interrupted, "
-                "move the directory away and start again"
+                store::has_unfinished_import(report_.path)
+                    ? "an import, restore or mirror is still running or was killed: let it finish, "
+                      "or remove the directory and repeat it"
+                    : "restore them from a copy; or, if the first start of this server was "
+                      "interrupted, "
+                      "move the directory away and start again"
             );
         }
         if (has_log && report_.log->wanted.highest_zxid < applied) {

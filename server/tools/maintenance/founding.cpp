@@ -29,6 +29,15 @@ txnlog::unique_id random_id() {
 
 /// Creates the directory. @return an error message if it already holds data; else an empty string
 std::string objection_to(const std::string& directory) {
+    if (const fs::path folder = fs::path{directory} / own_folder;
+        store::has_unfinished_import(folder)) {
+        return fmt::format(
+            "{} holds data of a server already, from an import, restore or mirror that is still "
+            "running or was killed. Let it finish; or remove {} and repeat it",
+            directory,
+            folder.string()
+        );
+    }
     std::error_code failed;
     for (const fs::directory_entry& each :
          fs::directory_iterator{fs::path{directory} / own_folder, failed}) {

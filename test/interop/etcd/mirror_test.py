@@ -123,9 +123,12 @@ class Mirror(ServerCase):
         self.assertEqual(os.listdir(self.copy.data_directory), [])
 
     def test_no_server_starts_on_the_directory_of_a_killed_mirror(self):
-        self.start_mirror(self.start_etcd().url)
+        url = self.start_etcd().url
+        self.start_mirror(url)
         self.mirror.kill()
         self.mirror.wait()
+        self.fails(self.run_mirror(url), "still running or was killed")
+        self.assertIn("still running or was killed", run(self.conclaved, "doctor", self.copy.data_directory).stdout)
         configuration = self.scratch / "copy.cfg"
         configuration.write_text(f"dataDir={self.copy.data_directory}\nclientPort={free_port()}\n")
         for arguments in ([], [], ["--check"]):
