@@ -82,6 +82,24 @@ TEST_CASE("defragment: it ends with the checkpoint that finishes the smaller fil
     CHECK(server.await(call).end == kv::error::none);
 }
 
+TEST_CASE("defragment: it continues when its client gives up", "[replica]") {
+    test::etcd_ensemble server;
+    test::replica_driver& member = server.member();
+    member.hold_checkpoints = true;
+    member.server().request_upkeep(member.now());
+    const kv::call_id call = server.begin(method::defragment, kv::empty_request{});
+    REQUIRE_FALSE(server.await(call).end.has_value());
+    member.server().etcd().on_call_gone(call, member.now());
+
+    member.complete_checkpoint(true);
+    server.settle();
+
+    REQUIRE(member.has_checkpoint());
+    member.complete_checkpoint(true);
+    CHECK_FALSE(server.await(call).end.has_value());
+    CHECK_FALSE(member.has_checkpoint());
+}
+
 TEST_CASE("keys on disk: a compaction that removes megabytes is saved at once", "[replica]") {
     test::etcd_ensemble server;
     const bool is_large = GENERATE(false, true);

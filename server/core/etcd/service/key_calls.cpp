@@ -158,8 +158,7 @@ void key_calls::forget(kv::call_id gone) {
     ranges_.forget(gone);
     awaiting_leader_.erase(gone);
     std::erase(snapshot_calls_, gone);
-    std::erase_if(awaiting_checkpoint_, [gone](const auto& each) { return each.id == gone; });
-    std::erase_if(in_checkpoint_, [gone](const auto& each) { return each.id == gone; });
+    leave_defragmentation(gone);
     questions_.forget(gone);
     std::erase_if(awaiting_sweep_, [gone](const auto& each) { return each.answer.to == gone; });
 }

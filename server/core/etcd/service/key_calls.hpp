@@ -215,7 +215,7 @@ private:
     };
 
     struct defragmentation {
-        kv::call_id id;
+        kv::call_id id;                        ///< all zero once its client has gone
         zxid after;                            ///< the last entry that was applied at its arrival
         std::optional<std::int64_t> compacted; ///< once the orders up to there are finished
     };
@@ -290,6 +290,7 @@ private:
     [[nodiscard]] static bool prefers_barrier(const kv::call& what);
     void begin_maintenance_call(const kv::call& what);
     [[nodiscard]] std::vector<kv::alarm_member> alarms() const;
+    void leave_defragmentation(kv::call_id gone);
     void begin_alarm_call(const kv::call& what);
     void move_leader(const kv::call& what);
     void answer_leader_moves();

@@ -98,6 +98,19 @@ bool key_calls::try_assign_checkpoint() {
     return in_checkpoint_.size() > count_before;
 }
 
+/// As in etcd, the work continues when the client gives up, which etcdctl does after 5 s. Each list
+/// keeps one such call.
+void key_calls::leave_defragmentation(kv::call_id gone) {
+    const auto leave = [gone](auto& list) {
+        if (gone != kv::call_id{} && std::ranges::count(list, gone, &defragmentation::id) != 0) {
+            std::erase_if(list, [](const auto& each) { return each.id == kv::call_id{}; });
+            std::ranges::find(list, gone, &defragmentation::id)->id = {};
+        }
+    };
+    leave(awaiting_checkpoint_);
+    leave(in_checkpoint_);
+}
+
 /// Defragment ends when the checkpoint has returned the space of all compacted changes.
 void key_calls::on_checkpoint(bool succeeded) {
     if (std::exchange(is_shrinking_unfinished_, false) && succeeded && !in_checkpoint_.empty()) {
@@ -107,7 +120,9 @@ void key_calls::on_checkpoint(bool succeeded) {
         log(log_level::info, "defragmentation finished");
     }
     for (const defragmentation& each : std::exchange(in_checkpoint_, {})) {
-        succeeded ? answer(each.id, {}) : end(each.id, kv::error::no_space);
+        if (each.id != kv::call_id{}) {
+            succeeded ? answer(each.id, {}) : end(each.id, kv::error::no_space);
+        }
     }
 }
 
