@@ -114,7 +114,7 @@ TEST_CASE(
     servers.must(kv::method::put, kv::put_request{"cold", "2"});
 }
 
-TEST_CASE("input stall: the lag of keys is the wait for earlier writes", "[replica][stall]") {
+TEST_CASE("input stall: the lag of keys spans the waiting writes", "[replica][stall]") {
     test::etcd_ensemble servers{3};
     const std::uint32_t leader = std::exchange(servers.at, servers.at % 3 + 1);
     auto& follower = servers.member();
@@ -128,12 +128,15 @@ TEST_CASE("input stall: the lag of keys is the wait for earlier writes", "[repli
     };
     leave_on_disk("first");
     servers.must(kv::method::put, kv::put_request{"first", "1"});
+    servers.run_for(3s);
     servers.must(kv::method::put, kv::put_request{"second", "2"});
-    servers.run_for(6s);
-    CHECK(follower.server().etcd().order_lag() == 0s);
+    servers.run_for(1s);
+    servers.must(kv::method::put, kv::put_request{"last", "3"});
+    servers.run_for(100ms);
+    CHECK(follower.server().etcd().order_lag() / 1s == 4);
 
     leave_on_disk("second");
-    CHECK(follower.server().etcd().order_lag() == 6s);
+    CHECK(follower.server().etcd().order_lag() / 1s == 1);
 
     leave_on_disk("third");
     CHECK(follower.server().etcd().order_lag() == 0s);

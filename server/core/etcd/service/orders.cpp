@@ -368,7 +368,7 @@ void service::apply_order(const zab::entry& committed, const kv::order& what, kv
     if (result) {
         rows::spend(host_.turns().applying_steps(), finish_order(order, *std::move(result)));
     } else {
-        order.queued = now_.monotonic;
+        order.time_ms = committed.time_ms;
         order.key = describe().key.substr(0, replica::load_profile::prefix_size_max);
         if (what.what == method::lease_revoke) {
             order.revoked = *revocations_.insert(lease_revoked_by(what.request));
@@ -386,16 +386,27 @@ void service::on_members_changed(replica::own_write& own) {
     calls_.on_members_changed(call_of(own), method_of(own.request), own.request.body);
 }
 
+bool service::is_short(const unfinished_order& which) const {
+    constexpr std::size_t short_turn_count = 8;
+    return which.row_count / short_turn_count < settings_.steps_at_once;
+}
+
+std::chrono::milliseconds service::order_lag() const {
+    if (unfinished_orders_.empty() || !is_short(unfinished_orders_.front())) {
+        return {};
+    }
+    return std::chrono::milliseconds{
+        unfinished_orders_.back().time_ms - unfinished_orders_.front().time_ms};
+}
+
 /// A Txn with a hundred Puts, or with values on disk, takes several turns too. Its pause would save
 /// no memory, and would hold up all later writes and linearizable reads for a whole checkpoint.
 bool service::may_continue_order() const {
-    constexpr std::size_t short_turn_count = 8;
     if (unfinished_orders_.empty() || keys_.order_awaits_disk()) {
         return false;
     }
-    const bool is_short =
-        unfinished_orders_.front().row_count / short_turn_count < settings_.steps_at_once;
-    return is_short ? host_.has_room_for_short_work() : host_.has_room_for_long_work();
+    return is_short(unfinished_orders_.front()) ? host_.has_room_for_short_work()
+                                                : host_.has_room_for_long_work();
 }
 
 /// Takes more steps if orders arrive faster than they are finished. Only a follower can have more
@@ -422,9 +433,6 @@ void service::continue_orders() {
         const unfinished_order order = std::move(unfinished_orders_.front());
         CONCLAVE_ASSERT(order.at == finished->at);
         unfinished_orders_.pop_front();
-        const time_point queued =
-            unfinished_orders_.empty() ? now_.monotonic : unfinished_orders_.front().queued;
-        order_lag_ = std::chrono::floor<std::chrono::seconds>(now_.monotonic - queued);
         if (order.what == method::lease_revoke) {
             revocations_.erase(revocations_.find(order.revoked));
         }

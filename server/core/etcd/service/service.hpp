@@ -115,8 +115,9 @@ public:
 
     [[nodiscard]] const expired_leases& expired() const { return expired_; }
 
-    /// How long the order that is being applied had waited for earlier ones; zero without any.
-    [[nodiscard]] std::chrono::seconds order_lag() const { return order_lag_; }
+    /// The time between the proposals of the oldest and the newest unfinished order. Zero while the
+    /// oldest is a long one, since that delays all members alike.
+    [[nodiscard]] std::chrono::milliseconds order_lag() const;
 
     /// By `kv::method`, since the start or the last reset.
     [[nodiscard]] const std::array<std::int64_t, kv::method_numbers>& call_counts() const {
@@ -135,7 +136,7 @@ private:
         kv::method what{};
         bool is_physical = false; ///< a compaction whose client waits for the space
         server_id origin{};
-        time_point queued{};
+        std::int64_t time_ms = 0;   ///< of its entry
         bytes key{};                ///< its first bytes, for the profile
         kv::lease_id revoked{};     ///< 0: none
         std::size_t step_count = 0; ///< so far
@@ -189,6 +190,7 @@ private:
     void apply(const zab::entry& committed, replica::own_write* own) override;
     void apply_order(const zab::entry& committed, const kv::order& what, kv::call_id from);
     void on_members_changed(replica::own_write& own) override;
+    [[nodiscard]] bool is_short(const unfinished_order& which) const;
     [[nodiscard]] bool may_continue_order() const;
     void continue_orders();
     std::size_t finish_order(const unfinished_order& which, kv::outcome result);
@@ -227,7 +229,6 @@ private:
     // For operators.
     std::array<std::int64_t, kv::method_numbers> call_counts_{};
     expired_leases expired_;
-    std::chrono::seconds order_lag_{};
     rate_limited_log complaints_; ///< lines that clients can cause as often as they like
 };
 

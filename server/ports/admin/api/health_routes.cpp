@@ -19,15 +19,15 @@ using json = nlohmann::ordered_json;
 /// A core thread that is busy answers within a millisecond. One that is stuck never does.
 constexpr std::chrono::seconds core_patience{5};
 
-/// Calls of etcd clients time out after 7 s.
-constexpr std::chrono::seconds tolerated_order_lag{5};
+/// Kubernetes gives its own checks of the store as long.
+constexpr std::chrono::seconds tolerated_order_lag{2};
 
 struct health_facts {
     core::status status;
     replica::ensemble_status ensemble;
     ensemble_health health;
     session_conditions conditions;
-    std::chrono::seconds order_lag{};
+    std::chrono::milliseconds order_lag{};
 };
 
 /// What the handlers share.
@@ -71,10 +71,10 @@ json reasons_against(const health_facts& facts) {
     } else if (!facts.status.serving) {
         add("not_serving", why_not_serving(facts.ensemble));
     } else if (facts.order_lag >= tolerated_order_lag && facts.ensemble.leader != facts.ensemble.self) {
-        // Long writes delay all members alike, and must not leave the ensemble without a ready one.
+        // Overload must not leave the ensemble without a ready member.
         add("keys_behind",
             fmt::format(
-                "writes of keys are applied {} s late, and calls of etcd clients wait for them; "
+                "writes of keys are applied {} ms late, and calls of etcd clients wait for them; "
                 "if this lasts, check the disk of dataDir and see /v1/why/slow",
                 facts.order_lag.count()
             ));
