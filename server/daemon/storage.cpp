@@ -7,6 +7,7 @@
 #include "server/disk/log/quarantine.hpp"
 #include "server/disk/log/read_only_files.hpp"
 #include "server/disk/log/segment_files.hpp"
+#include "server/disk/store/memory_limit.hpp"
 #include "server/system/ownership/inherited_owner.hpp"
 
 #include <fmt/format.h>
@@ -161,6 +162,7 @@ void storage::open_checkpoint() {
     // Mapped pages are page cache, which the kernel takes back when it needs them (decision 4).
     settings.resident_size_max = std::numeric_limits<std::size_t>::max();
     settings.heap_size_max = kept_heap_size_max;
+    settings.evicted_size_min = store::memory_limit() / 2;
     auto opened = store::checkpoint_store::open(settings);
     if (!opened && opened.error().code == store::store_errc::damaged) {
         throw damaged_state{opened.error().text};

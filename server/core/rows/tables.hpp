@@ -83,8 +83,8 @@ inline constexpr std::size_t table_key_size_max = 511;
 /// So many keys can be prefetched at once.
 inline constexpr std::size_t prefetch_count_max = 16;
 
-/// The part of a value that a prefetch brings into memory. Its size comes with either.
-enum class value_part : std::uint8_t { whole, first_page };
+/// The part of a value that a prefetch brings into memory. Its size comes with each.
+enum class value_part : std::uint8_t { whole, first_page, none };
 
 /// One bit for each key of a prefetch.
 using key_marks = std::bitset<prefetch_count_max>;

@@ -25,7 +25,7 @@ public:
         : environment_(std::move(in))
         , resident_size_max_(settings.resident_size_max)
         , heap_size_max_(settings.heap_size_max)
-        , prefetcher_(settings.prefetched_size_min) {}
+        , prefetcher_(settings) {}
 
     /// Begins to read the newest commit. To be called before anything else, and after `end`.
     [[nodiscard]] result<void, store_error> begin();

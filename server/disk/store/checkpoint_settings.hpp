@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
+#include <limits>
 
 namespace conclave::store {
 
@@ -36,6 +37,9 @@ struct checkpoint_settings {
 
     /// Bytes of a table from which on reads are prefetched. Smaller ones stay in the caches.
     std::uint64_t prefetched_size_min = std::uint64_t{16} << 20U;
+
+    /// Bytes of the file from which on any of its pages may be missing from memory.
+    std::uint64_t evicted_size_min = std::numeric_limits<std::uint64_t>::max();
 
     run_limits runs{};
 };

@@ -25,6 +25,9 @@ constexpr std::chrono::milliseconds period_of_waits{100};
 constexpr long misses_for_caution = 20;
 constexpr std::chrono::seconds period_of_misses{1};
 
+/// While memory is short, one wait begins it, and it ends only after so many questions in vain.
+constexpr long costly_question_count = 20'000;
+
 /// While the file fits into memory, its pages are fetched in pieces of this size.
 constexpr std::uint64_t fetched_window_size = std::uint64_t{64} << 10U;
 
@@ -37,8 +40,10 @@ long major_faults_of_thread() {
 
 void row_prefetcher::use(page_fetcher* fetcher) {
     fetcher_ = fetcher;
-    fault_count_ = major_faults_of_thread();
-    file_.reset();
+    end_caution();
+    if (is_memory_short_) {
+        begin_caution();
+    }
 }
 
 void row_prefetcher::observe(const environment& in, MDB_txn* txn, const run_set* runs) {
@@ -46,17 +51,23 @@ void row_prefetcher::observe(const environment& in, MDB_txn* txn, const run_set*
     mdb_env_get_fd(in.handle(), &descriptor_);
     reads_ahead_ = in.reads_ahead();
     runs_ = runs;
+    is_memory_short_ = in.used_size() >= evicted_size_min_;
+    if (is_memory_short_ && !is_cautious()) {
+        begin_caution();
+    }
+    const std::uint64_t size_min = is_memory_short_ ? 0 : table_size_min_;
     for (const rows::table each : all_tables) {
         const std::optional<std::uint64_t> root = root_of(txn, each);
         tables_.at(static_cast<std::size_t>(each)) = {
             root.value_or(pages_.page_count),
-            root && pages_.begin != nullptr && table_page_size(in, txn, each) >= table_size_min_};
+            root && pages_.begin != nullptr && table_page_size(in, txn, each) >= size_min};
     }
 }
 
 void row_prefetcher::forget_file() {
     file_.reset();
     tables_ = {};
+    is_memory_short_ = false;
 }
 
 bool row_prefetcher::is_worthwhile(rows::table in, std::size_t key_count) {
@@ -82,11 +93,23 @@ void row_prefetcher::look_for_waits() {
         period_end_ = now_ + period_of_waits;
         miss_count_ = 0;
     }
-    if ((miss_count_ += added) >= waits_for_caution) {
+    if ((miss_count_ += added) >= waits_for_caution || is_memory_short_) {
+        begin_caution();
+    }
+}
+
+void row_prefetcher::begin_caution() {
+    if (fetcher_ != nullptr) {
         file_ = page_fetcher::share(descriptor_);
-        period_end_ = now_ + period_of_misses;
+        period_end_ = clock::now() + period_of_misses;
         known_.assign(known_page_count, {});
     }
+}
+
+void row_prefetcher::end_caution() {
+    fault_count_ = major_faults_of_thread();
+    file_.reset();
+    known_ = std::vector<known_page>{};
 }
 
 void row_prefetcher::review_caution() {
@@ -94,12 +117,15 @@ void row_prefetcher::review_caution() {
     if (now_ <= period_end_) {
         return;
     }
+    const bool is_useful = is_memory_short_
+                               ? miss_count_ != 0 || question_count_ < costly_question_count
+                               : miss_count_ >= misses_for_caution;
+    miss_count_ = question_count_ = 0;
     // Misses are also rare while the disk stalls.
-    if (std::exchange(miss_count_, 0) >= misses_for_caution || !fetcher_->is_idle()) {
+    if (is_useful || !fetcher_->is_idle()) {
         period_end_ = now_ + period_of_misses;
     } else {
-        use(fetcher_);
-        known_ = std::vector<known_page>{};
+        end_caution();
     }
 }
 
@@ -187,17 +213,19 @@ row_prefetcher::prefetch_scan(rows::table in, const rows::scan_part& next, recen
 bool row_prefetcher::is_resident(std::uint64_t offset, std::size_t size) {
     known_page& known = known_[offset / pages_.page_size % known_.size()];
     const bool is_known = known.offset == offset && known.size >= size;
-    if (is_known && known.request != 0) {
-        if (!fetcher_->has_ended(known.request)) {
-            return false;
-        }
-        // Without asking again: a page that cannot be read or kept must not delay a request
-        // forever.
+    const bool was_requested = is_known && known.request != 0;
+    if (was_requested && !fetcher_->has_ended(known.request)) {
+        return false;
+    }
+    // The page of an old request may be gone again. But one that cannot be read or kept must not
+    // delay its reader forever.
+    if (was_requested && (now_ < known.trusted || known.is_repeated)) {
         known = {offset, known.size, 0, now_ + trust_in_page};
     }
     if (is_known && now_ < known.trusted) {
         return true;
     }
+    ++question_count_;
     if (is_in_page_cache(offset, size)) {
         known = {offset, size, 0, now_ + trust_in_page};
         return true;
@@ -207,7 +235,9 @@ bool row_prefetcher::is_resident(std::uint64_t offset, std::size_t size) {
     const std::uint64_t end =
         std::max(offset + size, reads_ahead_ ? begin + fetched_window_size : 0);
     // If the fetcher is full, the end of its other requests makes the caller ask again.
-    known = {offset, size, fetcher_->request(file_, begin, end - begin).value_or(0), {}};
+    const std::optional<std::uint64_t> request = fetcher_->request(file_, begin, end - begin);
+    known = request ? known_page{offset, size, *request, now_ + trust_in_page, was_requested}
+                    : known_page{};
     return false;
 }
 

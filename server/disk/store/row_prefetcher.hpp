@@ -2,6 +2,7 @@
 #pragma once
 
 #include "server/core/rows/tables.hpp"
+#include "server/disk/store/checkpoint_settings.hpp"
 #include "server/disk/store/environment.hpp"
 #include "server/disk/store/page_fetcher.hpp"
 #include "server/disk/store/page_search.hpp"
@@ -16,13 +17,15 @@ namespace conclave::store {
 
 /// Asking the kernel whether a page is in memory costs as much as a read. So it assumes that all
 /// pages are, until this thread has had to wait for several in a short time. Then it is cautious:
-/// it asks, and has missing pages fetched, until few are missing again.
+/// it asks, and has missing pages fetched, until few are missing again. With a file that is large
+/// for the memory it is cautious from the start, because a single wait may last for seconds.
 ///
 /// Owner: the reader; on its thread only.
 class row_prefetcher {
 public:
-    /// Tables below `table_size_min` bytes are left to the caches.
-    explicit row_prefetcher(std::uint64_t table_size_min) : table_size_min_(table_size_min) {}
+    explicit row_prefetcher(const checkpoint_settings& settings)
+        : table_size_min_(settings.prefetched_size_min)
+        , evicted_size_min_(settings.evicted_size_min) {}
 
     /// Without a fetcher, no row is ever reported as being on disk. It must outlive its use here.
     void use(page_fetcher* fetcher);
@@ -61,6 +64,7 @@ private:
         std::size_t size = 0;        ///< of a large value, only the first page may have been wanted
         std::uint64_t request = 0;   ///< of the fetcher, until it has ended; otherwise 0
         clock::time_point trusted{}; ///< until then it counts as being in memory
+        bool is_repeated = false;    ///< it was missing again after the request before
     };
 
     struct known_table {
@@ -69,15 +73,19 @@ private:
     };
 
     void look_for_waits();
+    void begin_caution();
+    void end_caution();
     void review_caution();
     [[nodiscard]] bool is_resident(std::uint64_t offset, std::size_t size);
     [[nodiscard]] bool is_in_page_cache(std::uint64_t offset, std::size_t size) const;
 
     std::uint64_t table_size_min_;
+    std::uint64_t evicted_size_min_;
     page_fetcher* fetcher_ = nullptr;
     mapped_pages pages_;
     int descriptor_ = -1;
     bool reads_ahead_ = false;
+    bool is_memory_short_ = false;
     const run_set* runs_ = nullptr;
     std::array<known_table, rows::table_count> tables_{};
 
@@ -86,6 +94,7 @@ private:
     clock::time_point now_;           ///< of the running `prefetch`
     clock::time_point period_end_;
     long miss_count_ = 0;            ///< in that period
+    long question_count_ = 0;        ///< to the kernel, in that period
     page_fetcher::shared_file file_; ///< null while it assumes that all pages are in memory
     std::vector<known_page> known_;  ///< by page number, modulo its size
 };

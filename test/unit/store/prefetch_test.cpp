@@ -157,6 +157,23 @@ TEST_CASE(
     );
 }
 
+TEST_CASE("prefetch: a file that exceeds the memory is never read unasked", "[store][prefetch]") {
+    const temporary_directory here;
+    checkpoint_settings settings = settings_in(here.path() / "checkpoint");
+    const row_changes all = many_rows(table::node, 1000, 200);
+    must_commit(*must_open(settings), all);
+    const bool exceeds_memory = GENERATE(false, true);
+    settings.evicted_size_min = exceeds_memory ? 100'000 : 1'000'000;
+    page_fetcher fetcher{[] {
+    }};
+    const auto store = must_open(settings);
+
+    store->use(&fetcher);
+
+    CHECK(store->reader().wants_prefetch(table::node, 1) == exceeds_memory);
+    CHECK(store->reader().prefetch_scan(table::node, {}).has_value() == exceeds_memory);
+}
+
 TEST_CASE("page search: it names the leaves that a scan reaches next", "[store][prefetch]") {
     const file_with_rows file;
     const std::vector<page_search> ended = file.search_all(always);
