@@ -38,6 +38,7 @@ void core_loop::on_rows_fetched() {
     asio::post(context(), [this] {
         open_batch();
         std::ranges::move(std::exchange(waiting_for_rows_, {}), std::back_inserter(cold_queue_));
+        replica_.zookeeper().on_rows_fetched();
         replica_.etcd().on_rows_fetched(now_);
     });
 }

@@ -69,8 +69,8 @@ void world::start(server& of) {
     of.is_fetching = false;
     of.tables.is_on_disk = nullptr;
     if (of.boot % 3 == 0) {
-        of.tables.is_on_disk = [this, &of](rows::table in, bytes_view /*key*/) {
-            return rows::facts_of(in).owner == rows::table_owner::etcd && try_begin_fetch(of);
+        of.tables.is_on_disk = [this, &of](rows::table /*in*/, bytes_view /*key*/) {
+            return try_begin_fetch(of);
         };
     }
     of.running = std::make_unique<core::server>(settings_of(of), of.tables);
@@ -109,6 +109,7 @@ bool world::try_begin_fetch(server& of) {
                 reached_.orders_awaiting_disk +=
                     of.running->etcd().keys().order_awaits_disk() ? 1 : 0;
                 input(of, [this, &of](core::server& here) {
+                    here.zookeeper().on_rows_fetched();
                     here.etcd().on_rows_fetched(clock_of(of));
                 });
             }

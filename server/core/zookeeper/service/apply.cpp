@@ -75,7 +75,7 @@ void service::expect(const std::deque<zab::shared_entry>& committed, std::size_t
 
 bool service::advance(const zab::entry& committed, replica::own_write* own) {
     if (!applying_) {
-        if (!awaiting_turn_.empty() && !finish_reads_before(own)) {
+        if ((!awaiting_turn_.empty() || !awaiting_rows_.empty()) && !finish_reads_before(own)) {
             return false;
         }
         begin_entry(committed, own);

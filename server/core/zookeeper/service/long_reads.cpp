@@ -7,6 +7,7 @@
 
 #include <conclave/path.hpp>
 
+#include <algorithm>
 #include <array>
 
 namespace conclave::zookeeper {
@@ -20,7 +21,7 @@ constexpr std::size_t names_per_step = 4;
 
 /// Continues with the names of the children after `after`. @return true if there are no more
 bool list_children(
-    const tree::tree& nodes,
+    reading& read,
     bytes_view path,
     bytes& after,
     std::size_t& steps,
@@ -28,12 +29,14 @@ bool list_children(
 ) {
     const std::size_t granted = steps * names_per_step;
     std::size_t row_count = granted;
-    const bool is_complete =
-        nodes.walk_children(path, after, row_count, [&](bytes_view name, bytes_view /*record*/) {
-            add(name);
-            rows::spend(row_count, name.size() * names_per_step / rows::bytes_per_step);
-            return true;
-        });
+    const auto visit = [&](bytes_view name, bytes_view /*record*/) {
+        add(name);
+        rows::spend(row_count, name.size() * names_per_step / rows::bytes_per_step);
+        return true;
+    };
+    const bool is_complete = read.context.nodes.walk_children(
+        path, after, row_count, &read.disk, rows::value_part::none, visit
+    );
     rows::spend(steps, (granted - row_count) / names_per_step);
     return is_complete;
 }
@@ -53,7 +56,7 @@ public:
             const auto add = [this](bytes_view name) {
                 names_.add(name);
             };
-            is_complete_ = list_children(read.context.nodes, path, after_, steps, add);
+            is_complete_ = list_children(read, path, after_, steps, add);
             names_.end_piece(after_);
         }
         return is_complete_;
@@ -110,7 +113,7 @@ public:
         if (!std::exchange(has_begun_, true) && !read.node_at(path_, permission::read)) {
             return true;
         }
-        return path_ == "/" || walk_.work(read.context.nodes, steps);
+        return path_ == "/" || walk_.work(read.context.nodes, steps, &read.disk);
     }
 
     errc finish(reading& read) override {
@@ -186,12 +189,14 @@ public:
             made_ = progress{read.context.changed_at, jute::reader{body_}};
         }
         reading own{read.context, read.from, made_->reply};
-        while (!made_->outcome && steps != 0 && made_->growth.make_room(made_->reply, steps)) {
+        own.disk = read.disk;
+        while (!made_->outcome && steps != 0 && !own.disk.has_ended_turn() &&
+               made_->growth.make_room(made_->reply, steps)) {
             const std::size_t size_before = made_->reply.size();
             const std::size_t granted = steps;
             if (made_->listing) {
                 continue_listing(own, steps);
-            } else {
+            } else if (!is_next_on_disk(read.context.nodes) || own.disk.try_wait()) {
                 begin_operation(own);
                 const std::size_t size = made_->reply.size() - size_before;
                 made_->step_count += own.acl_steps - std::min(own.acl_steps, steps);
@@ -205,6 +210,7 @@ public:
                 read.context.budgets.pay_answer(made_->path, size, read.context.now);
             }
         }
+        read.disk = own.disk;
         return made_->outcome.has_value();
     }
 
@@ -244,6 +250,27 @@ private:
         std::size_t step_count = 0;
         std::optional<errc> outcome{};
     };
+
+    /// If so, the disk reads the nodes of the following operations with it.
+    [[nodiscard]] bool is_next_on_disk(const tree::tree& nodes) const {
+        if (!nodes.wants_prefetch(1)) {
+            return false;
+        }
+        jute::reader ahead = made_->in;
+        const auto next_path = [&] {
+            multi_header header;
+            read_request request;
+            ahead(header, request);
+            return ahead.ok() && !header.done ? request.path : bytes_view{};
+        };
+        if (!nodes.begin_fetch(next_path())) {
+            return false;
+        }
+        std::array<bytes_view, rows::prefetch_count_max> paths;
+        std::ranges::generate(paths, next_path);
+        static_cast<void>(nodes.prefetch(paths));
+        return true;
+    }
 
     void begin_operation(reading& read) {
         multi_header header;
@@ -293,7 +320,7 @@ private:
             read.to(name);
             ++listing.count;
         };
-        if (list_children(read.context.nodes, listing.path, listing.after, steps, add)) {
+        if (list_children(read, listing.path, listing.after, steps, add)) {
             read.to.patch_int(listing.count_at, listing.count);
             made_->listing.reset();
         }
@@ -366,12 +393,18 @@ public:
             &request_->recursive};
         std::size_t count = 0;
         std::ranges::for_each(lists, [&](const auto* each) { count += each->size(); });
-        if (!read.context.is_held && count * steps_per_watch > steps) {
+        const tree::tree& nodes = read.context.nodes;
+        // Unless it holds the state, it must end in this turn.
+        if (!read.context.is_held &&
+            (count * steps_per_watch > steps || (count != 0 && nodes.wants_prefetch(1)))) {
             return false;
         }
         for (; list_ < lists.size(); ++list_, next_ = 0) {
             for (; next_ < lists.at(list_)->size(); ++next_) {
-                if (steps == 0) {
+                const bool is_on_disk =
+                    read.context.is_held && list_ < one_time_list_count &&
+                    is_first_on_disk(nodes, std::span{*lists.at(list_)}.subspan(next_));
+                if (steps == 0 || (is_on_disk && !read.disk.try_wait())) {
                     return false;
                 }
                 restore(read, (*lists.at(list_))[next_]);
@@ -389,6 +422,13 @@ public:
 
 private:
     static constexpr std::size_t steps_per_watch = 2;
+    static constexpr std::size_t one_time_list_count = 3; ///< the other watches need no node
+
+    /// If so, the disk reads the following nodes with it.
+    static bool is_first_on_disk(const tree::tree& nodes, std::span<const bytes_view> paths) {
+        return nodes.begin_fetch(paths.front()) &&
+               nodes.prefetch(paths.first(std::min(paths.size(), rows::prefetch_count_max)))[0];
+    }
 
     /// No budget refuses a watch that the client has already.
     void restore(reading& read, bytes_view path) const {

@@ -29,7 +29,8 @@ struct reading {
     const connection& from;
     bytes& out;
     jute::writer to{out};
-    std::size_t acl_steps = 0; ///< that its checks have taken
+    std::size_t acl_steps = 0;   ///< that its checks have taken
+    tree::disk_allowance disk{}; ///< for `long_read::work`
 
     [[nodiscard]] bool may(const tree::node_view& node, std::int32_t needed);
 

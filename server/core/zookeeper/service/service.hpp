@@ -80,6 +80,9 @@ public:
     /// nodes.
     [[nodiscard]] rows::key_marks prefetch(std::span<const bytes_view> frames) const;
 
+    /// The disk has read some of the rows that a prefetch has found missing.
+    void on_rows_fetched();
+
     /// Continues with requests that were held back because enough replies waited to be sent
     /// (`client_output::has_more`): those replies are on their way.
     void go_on(connection_id with, instant now);
@@ -285,6 +288,7 @@ private:
     [[nodiscard]] std::size_t allowance_of(const connection& which) const;
     void spend(connection& by, std::size_t steps, opcode type, bytes_view body);
     void await_turn(connection& of);
+    void await_rows(connection& of);
     void give_turns();
     void take_turn(connection& of);
     [[nodiscard]] bool work_on(connection& of, long_read& read, opcode type, bytes_view body);
@@ -433,6 +437,7 @@ private:
 
     // Work that waits for its turn.
     std::vector<connection_id> awaiting_turn_; ///< in the order of their turns
+    std::vector<connection_id> awaiting_rows_; ///< they join those with the next report of the disk
     std::map<connection_id, std::unique_ptr<long_read>> long_reads_;
     connection_id holder_; ///< the entries of this service wait for its long read; 0: none
     const connection* borrower_ = nullptr; ///< works with the steps of the entry that waits for it

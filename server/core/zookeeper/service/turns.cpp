@@ -9,6 +9,15 @@
 
 namespace conclave::zookeeper {
 
+namespace {
+
+constexpr std::size_t steps_per_miss = 100;
+
+/// Rows may be evicted before they are used, or find no place in the queue of the disk.
+constexpr unsigned fruitless_count_max = 256;
+
+} // namespace
+
 // ---- input ----
 
 bool service::wants_frame(connection_id from, bytes_view frame) const {
@@ -140,6 +149,18 @@ void service::await_turn(connection& of) {
     }
 }
 
+/// Precondition: a report of the disk will come. Until then `await_turn` has no effect.
+void service::await_rows(connection& of) {
+    if (!std::exchange(of.awaits_turn, true)) {
+        awaiting_rows_.push_back(of.id);
+    }
+}
+
+void service::on_rows_fetched() {
+    awaiting_turn_.insert(awaiting_turn_.end(), awaiting_rows_.begin(), awaiting_rows_.end());
+    awaiting_rows_.clear();
+}
+
 /// Those that get no turn keep their places before the others.
 void service::give_turns() {
     if (awaiting_turn_.empty()) {
@@ -175,6 +196,11 @@ bool service::work_on(connection& of, long_read& read, opcode type, bytes_view b
     const std::size_t granted =
         std::min(std::max(allowance_of(of), limits.light_steps), limits.connection_steps);
     std::size_t steps = granted;
+    // A read that writes wait for does not wait aside. It takes a few rows from disk in each turn.
+    const bool waits_aside = !read.needs_stable_state() && &of != borrower_ &&
+                             read.fruitless_count < fruitless_count_max;
+    const bool awaits_hold = read.needs_stable_state() && !context.is_held;
+    now.disk = tree::disk_allowance{waits_aside || awaits_hold ? 0 : 1 + granted / steps_per_miss};
     bool is_done = false;
     if (!contain("reading nodes", [&] { is_done = read.work(now, steps); })) {
         of.outbox.resize(size_before);
@@ -183,7 +209,12 @@ bool service::work_on(connection& of, long_read& read, opcode type, bytes_view b
     if (of.outbox.size() != size_before) {
         clients_.mark_output(of);
     }
-    spend(of, 1 + granted - steps, type, body);
+    spend(of, 1 + granted - steps + now.disk.miss_count() * steps_per_miss, type, body);
+    const bool pauses = waits_aside && now.disk.has_ended_turn();
+    read.fruitless_count = pauses && steps == granted ? read.fruitless_count + 1 : 0;
+    if (pauses) {
+        await_rows(of);
+    }
     return is_done;
 }
 
@@ -201,6 +232,9 @@ void service::continue_read(connection& of) {
     const bool may_work = read.needs_stable_state()
                               ? holder_ == of.id
                               : &of == borrower_ || !lacks_memory_for(of.id, read);
+    if (!may_work && !read.needs_stable_state() && !awaiting_rows_.empty()) {
+        return await_rows(of); // so may the listing that has the memory
+    }
     if (!may_work || !work_on(of, read, type, body) || !may_finish) {
         return await_turn(of);
     }
@@ -238,6 +272,9 @@ void service::end_long_read(connection_id of) {
 /// @return false if these did not suffice
 bool service::finish_reads_before(const replica::own_write* own) {
     const auto lend_to = [this](connection& reader) {
+        if (std::erase(awaiting_rows_, reader.id) != 0) {
+            awaiting_turn_.push_back(reader.id);
+        }
         borrower_ = &reader;
         take_turn(reader);
         borrower_ = nullptr;

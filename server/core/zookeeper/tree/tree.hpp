@@ -5,6 +5,7 @@
 #include "server/core/rows/write_buffer.hpp"
 #include "server/core/zookeeper/tree/change.hpp"
 #include "server/core/zookeeper/tree/digest.hpp"
+#include "server/core/zookeeper/tree/disk_allowance.hpp"
 #include "server/core/zookeeper/tree/expiring_index.hpp"
 #include "server/core/zookeeper/tree/node.hpp"
 #include "server/core/zookeeper/tree/node_key.hpp"
@@ -119,6 +120,11 @@ public:
         return rows_.wants_prefetch(rows::table::node, path_count);
     }
 
+    /// `prefetch` of one node, if that pays. @return true if `find` would wait for the disk
+    [[nodiscard]] bool begin_fetch(bytes_view path) const {
+        return wants_prefetch(1) && prefetch({&path, 1}).any();
+    }
+
     /// Names in ascending order (long names that begin alike: in some order), until the visitor
     /// returns false.
     void for_each_child(bytes_view path, function_ref<bool(bytes_view name)> visit) const;
@@ -135,11 +141,15 @@ public:
     /// Visits children in the order of their places, with their encoded records, until the visitor
     /// returns false. Each row, also an erased one, counts `row_count` down.
     /// @param after  the place of the last row that was looked at; empty at first
+    /// @param disk  may end the walk before a row on disk; null: it waits for all
+    /// @param wanted  the part of each record that the visitor reads
     /// @return true if there are no more children
     [[nodiscard]] bool walk_children(
         bytes_view path,
         bytes& after,
         std::size_t& row_count,
+        disk_allowance* disk,
+        rows::value_part wanted,
         function_ref<bool(bytes_view name, bytes_view record)> visit
     ) const;
 
@@ -182,6 +192,15 @@ public:
     [[nodiscard]] rows::digest compute_digest() const;
 
 private:
+    /// `walk_children` that ends with the first row at or after `last_key`, if that is given.
+    [[nodiscard]] bool walk_children_to(
+        std::optional<bytes_view> last_key,
+        bytes_view path,
+        bytes& after,
+        std::size_t& row_count,
+        function_ref<bool(bytes_view name, bytes_view record)> visit
+    ) const;
+
     /// A node with the row that it was read from.
     struct loaded {
         bytes_view record;

@@ -68,6 +68,37 @@ bool tree::walk_children(
     bytes_view path,
     bytes& after,
     std::size_t& row_count,
+    disk_allowance* disk,
+    rows::value_part wanted,
+    function_ref<bool(bytes_view name, bytes_view record)> visit
+) const {
+    if (disk == nullptr || !wants_prefetch(1)) {
+        return walk_children_to(std::nullopt, path, after, row_count, visit);
+    }
+    const bytes prefix{as_view(node_key::children_prefix(hash_seed_, path))};
+    const bytes end = prefix + '\xff'; // no name in UTF-8 has this byte
+    bool wants_more = true;
+    const auto visit_one = [&](bytes_view name, bytes_view record) {
+        return wants_more = visit(name, record);
+    };
+    while (wants_more && row_count != 0) {
+        const bytes from = prefix + after;
+        const auto last_key = rows_.prefetch_scan(rows::table::node, {from, end, wanted});
+        if (last_key && *last_key <= from && !disk->try_wait()) {
+            return false;
+        }
+        if (walk_children_to(last_key, path, after, row_count, visit_one)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool tree::walk_children_to(
+    std::optional<bytes_view> last_key,
+    bytes_view path,
+    bytes& after,
+    std::size_t& row_count,
     function_ref<bool(bytes_view name, bytes_view record)> visit
 ) const {
     const path_hash prefix = node_key::children_prefix(hash_seed_, path);
@@ -96,12 +127,18 @@ bool tree::walk_children(
         is_complete = visit(name, record);
         return is_complete;
     };
+    const auto may_leave = [&](bytes_view key) {
+        is_complete = !last_key || key < *last_key;
+        return is_complete;
+    };
     rows_.scan_from(
         rows::table::node,
         as_view(prefix),
         from,
-        [&](bytes_view key, bytes_view record) { return key == from || visit_row(key, record); },
-        [&](bytes_view key) { return key == from || pass(key); }
+        [&](bytes_view key, bytes_view record) {
+            return key == from || (visit_row(key, record) && may_leave(key));
+        },
+        [&](bytes_view key) { return key == from || (pass(key) && may_leave(key)); }
     );
     if (!last.empty()) {
         after = last.substr(prefix.size());
