@@ -99,12 +99,16 @@ bool key_calls::try_assign_checkpoint() {
 }
 
 /// As in etcd, the work continues when the client gives up, which etcdctl does after 5 s. Each list
-/// keeps one such call.
+/// keeps the newest such call.
 void key_calls::leave_defragmentation(kv::call_id gone) {
     const auto leave = [gone](auto& list) {
-        if (gone != kv::call_id{} && std::ranges::count(list, gone, &defragmentation::id) != 0) {
-            std::erase_if(list, [](const auto& each) { return each.id == kv::call_id{}; });
-            std::ranges::find(list, gone, &defragmentation::id)->id = {};
+        const auto left = std::ranges::find(list, gone, &defragmentation::id);
+        if (left == list.end()) {
+            return;
+        }
+        left->id = {};
+        if (std::ranges::count(list, kv::call_id{}, &defragmentation::id) > 1) {
+            list.erase(std::ranges::find(list, kv::call_id{}, &defragmentation::id));
         }
     };
     leave(awaiting_checkpoint_);
@@ -118,6 +122,9 @@ void key_calls::on_checkpoint(bool succeeded) {
     }
     if (succeeded && !in_checkpoint_.empty()) {
         log(log_level::info, "defragmentation finished");
+    } else if (!in_checkpoint_.empty()) {
+        log(log_level::warning,
+            "defragmentation failed with its checkpoint: mend that, and repeat it");
     }
     for (const defragmentation& each : std::exchange(in_checkpoint_, {})) {
         if (each.id != kv::call_id{}) {
