@@ -14,6 +14,7 @@ namespace conclave::store {
 namespace {
 
 constexpr std::size_t keys_per_check = 32;
+constexpr unsigned request_count_max = 8; ///< for one page in a row
 constexpr std::size_t known_page_count = std::size_t{1} << 16U;
 
 /// Under pressure, the kernel evicts a page that was read once within a fraction of a second.
@@ -40,6 +41,7 @@ long major_faults_of_thread() {
 
 void row_prefetcher::use(page_fetcher* fetcher) {
     fetcher_ = fetcher;
+    timed_request_ = 0;
     end_caution();
     if (is_memory_short_) {
         begin_caution();
@@ -210,6 +212,11 @@ row_prefetcher::prefetch_scan(rows::table in, const rows::scan_part& next, recen
     return last_resident_row(pages_, root, next, is_in_memory, has_run_on_disk);
 }
 
+/// Waiting requests then fill the heap, which evicts even hot pages, and an error costs seconds.
+bool row_prefetcher::is_disk_slow() const {
+    return now_ - timed_since_ > trust_in_page && !fetcher_->has_ended(timed_request_);
+}
+
 bool row_prefetcher::is_resident(std::uint64_t offset, std::size_t size) {
     known_page& known = known_[offset / pages_.page_size % known_.size()];
     const bool is_known = known.offset == offset && known.size >= size;
@@ -219,10 +226,11 @@ bool row_prefetcher::is_resident(std::uint64_t offset, std::size_t size) {
     }
     // The page of an old request may be gone again. But one that cannot be read or kept must not
     // delay its reader forever.
-    if (was_requested && (now_ < known.trusted || known.is_repeated)) {
+    if (was_requested && (now_ < known.trusted || known.request_count == request_count_max)) {
         known = {offset, known.size, 0, now_ + trust_in_page};
+        return true;
     }
-    if (is_known && now_ < known.trusted) {
+    if (is_known && now_ < known.trusted && !is_disk_slow()) {
         return true;
     }
     ++question_count_;
@@ -236,8 +244,13 @@ bool row_prefetcher::is_resident(std::uint64_t offset, std::size_t size) {
         std::max(offset + size, reads_ahead_ ? begin + fetched_window_size : 0);
     // If the fetcher is full, the end of its other requests makes the caller ask again.
     const std::optional<std::uint64_t> request = fetcher_->request(file_, begin, end - begin);
-    known = request ? known_page{offset, size, *request, now_ + trust_in_page, was_requested}
-                    : known_page{};
+    if (request && fetcher_->has_ended(timed_request_)) {
+        timed_request_ = *request;
+        timed_since_ = now_;
+    }
+    const unsigned count = was_requested ? known.request_count + 1 : 1;
+    known =
+        request ? known_page{offset, size, *request, now_ + trust_in_page, count} : known_page{};
     return false;
 }
 

@@ -64,7 +64,7 @@ private:
         std::size_t size = 0;        ///< of a large value, only the first page may have been wanted
         std::uint64_t request = 0;   ///< of the fetcher, until it has ended; otherwise 0
         clock::time_point trusted{}; ///< until then it counts as being in memory
-        bool is_repeated = false;    ///< it was missing again after the request before
+        unsigned request_count = 0;  ///< since it was last in memory
     };
 
     struct known_table {
@@ -76,6 +76,7 @@ private:
     void begin_caution();
     void end_caution();
     void review_caution();
+    [[nodiscard]] bool is_disk_slow() const;
     [[nodiscard]] bool is_resident(std::uint64_t offset, std::size_t size);
     [[nodiscard]] bool is_in_page_cache(std::uint64_t offset, std::size_t size) const;
 
@@ -93,8 +94,10 @@ private:
     long fault_count_ = 0;            ///< major faults of this thread at that time
     clock::time_point now_;           ///< of the running `prefetch`
     clock::time_point period_end_;
-    long miss_count_ = 0;            ///< in that period
-    long question_count_ = 0;        ///< to the kernel, in that period
+    long miss_count_ = 0;             ///< in that period
+    long question_count_ = 0;         ///< to the kernel, in that period
+    std::uint64_t timed_request_ = 0; ///< one at a time, as a sample
+    clock::time_point timed_since_;
     page_fetcher::shared_file file_; ///< null while it assumes that all pages are in memory
     std::vector<known_page> known_;  ///< by page number, modulo its size
 };

@@ -50,8 +50,9 @@ private:
     bool visit_branch(bytes_view page) {
         const std::size_t count = node_count_of(page);
         std::size_t index = 0; // the first node has no key
-        while (index + 1 < count && order_of(key_in(node_of(page, index + 1)), of_.from) <= 0) {
-            ++index;
+        for (std::size_t end = count; index + 1 < end;) {
+            const std::size_t middle = (index + end) / 2;
+            (order_of(key_in(node_of(page, middle)), of_.from) <= 0 ? index : end) = middle;
         }
         for (; index < count; ++index) {
             const bool is_needless =
@@ -67,7 +68,7 @@ private:
         for (std::size_t index = 0; index < node_count_of(page); ++index) {
             const bytes_view node = node_of(page, index);
             const bytes_view key = key_in(node);
-            if (key.empty() || order_of(key, of_.from) < 0) {
+            if (key.empty() || (row_count_ == 0 && order_of(key, of_.from) < 0)) {
                 continue;
             }
             missing_count_ += has_value_on_disk(node) || is_elsewhere_on_disk_(key) ? 1 : 0;
