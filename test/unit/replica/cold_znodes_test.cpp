@@ -93,6 +93,22 @@ TEST_CASE_METHOD(cold_family, "cold znodes: a write stays behind a paused listin
     CHECK(server.log_of(reader).frames[1].body == expected);
 }
 
+TEST_CASE_METHOD(
+    cold_family, "cold znodes: a larger listing holds only its own writes", "[replica]"
+) {
+    for (int number = 0; number < 50; ++number) {
+        server.call(other, create_frame(1, "/p/" + std::to_string(number)));
+    }
+    evict();
+
+    server.send(reader, create_frame(1, "/before"));
+    server.send(reader, long_read_frame(false));
+    server.send(reader, create_frame(3, "/after"));
+
+    CHECK(server.call(other, create_frame(1, "/after")).header.error == errc::ok);
+    CHECK(blocking_count == 0);
+}
+
 TEST_CASE_METHOD(cold_family, "cold znodes: a listing ends if its rows never stay", "[replica]") {
     const bytes frame = long_read_frame(GENERATE(false, true));
     const bytes expected = server.call(other, frame).body;

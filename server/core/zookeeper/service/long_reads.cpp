@@ -488,7 +488,10 @@ bool may_run_long(const tree::tree& nodes, opcode type, bytes_view body, std::si
     case opcode::get_children:
     case opcode::get_children2: {
         const std::optional<tree::node_view> node = nodes.find(path_of_request(type, body));
-        return node && static_cast<std::size_t>(node->head.num_children) > steps * names_per_step;
+        constexpr std::size_t cold_count_max = 128; // the disk reads their pages at once
+        const std::size_t count = node ? static_cast<std::size_t>(node->head.num_children) : 0;
+        return count > steps * names_per_step ||
+               (count > cold_count_max && nodes.wants_prefetch(1));
     }
     case opcode::get_all_children_number:
     case opcode::get_ephemerals:
