@@ -95,11 +95,15 @@ TEST_CASE(
     servers.call(kv::method::put, kv::put_request{"cold", "1"});
     const std::chrono::milliseconds time_of_read = GENERATE(100ms, 1000ms, 60'000ms);
     const bool stalls = time_of_read > 100ms;
+    const int reports_at_once = GENERATE(1, 3);
 
     for (auto passed = 100ms; passed <= 14s; passed += 100ms) {
         servers.run_for(100ms);
         if (passed % time_of_read == 0ms) {
-            servers.member().server().etcd().on_rows_fetched(servers.member().now());
+            for (int count = 0; count < reports_at_once; ++count) {
+                servers.member().server().etcd().on_rows_fetched(servers.member().now());
+                servers.settle();
+            }
         }
         if (passed == 2500ms || passed == 4s) {
             CHECK((servers.leader() != servers.at) == (stalls && passed == 4s));
@@ -137,6 +141,8 @@ TEST_CASE("input stall: the lag of keys spans the waiting writes", "[replica][st
 
     leave_on_disk("second");
     CHECK(follower.server().etcd().order_lag() / 1s == 1);
+    servers.run_for(2s);
+    CHECK(follower.server().etcd().order_lag() / 1s == 3);
 
     leave_on_disk("third");
     CHECK(follower.server().etcd().order_lag() == 0s);

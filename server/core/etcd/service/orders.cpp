@@ -369,6 +369,7 @@ void service::apply_order(const zab::entry& committed, const kv::order& what, kv
         rows::spend(host_.turns().applying_steps(), finish_order(order, *std::move(result)));
     } else {
         order.time_ms = committed.time_ms;
+        last_queued_ = now_.monotonic;
         order.key = describe().key.substr(0, replica::load_profile::prefix_size_max);
         if (what.what == method::lease_revoke) {
             order.revoked = *revocations_.insert(lease_revoked_by(what.request));
@@ -395,8 +396,10 @@ std::chrono::milliseconds service::order_lag() const {
     if (unfinished_orders_.empty() || !is_short(unfinished_orders_.front())) {
         return {};
     }
-    return std::chrono::milliseconds{
+    // In two parts, because the clock of the leader may differ from this one.
+    const std::chrono::milliseconds span{
         unfinished_orders_.back().time_ms - unfinished_orders_.front().time_ms};
+    return span + std::chrono::floor<std::chrono::milliseconds>(now_.monotonic - last_queued_);
 }
 
 /// A Txn with a hundred Puts, or with values on disk, takes several turns too. Its pause would save

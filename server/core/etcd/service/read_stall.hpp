@@ -4,11 +4,12 @@
 #include "server/core/replica/instant.hpp"
 
 #include <chrono>
+#include <cstddef>
 
 namespace conclave::etcd {
 
 /// A stall is a series of long waits with short gaps: a failing disk may still read a page now and
-/// then.
+/// then, and end a few waits at once.
 class read_stall {
 public:
     void note(bool is_waiting, replica::time_point now) {
@@ -16,7 +17,10 @@ public:
             return;
         }
         const bool was_long = now - changed_at_ >= long_time;
-        if (is_waiting_ ? !was_long : was_long) {
+        if (is_waiting_) {
+            short_count_ = was_long ? 0 : short_count_ + 1;
+        }
+        if (is_waiting_ ? short_count_ > short_count_max : was_long) {
             began_at_ = now;
         }
         changed_at_ = now;
@@ -29,7 +33,9 @@ public:
 
 private:
     static constexpr std::chrono::milliseconds long_time{250};
+    static constexpr std::size_t short_count_max = 3;
 
+    std::size_t short_count_ = 0; ///< of waits since the last long one
     bool is_waiting_ = false;
     replica::time_point changed_at_{};
     replica::time_point began_at_{};

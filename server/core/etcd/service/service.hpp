@@ -115,8 +115,8 @@ public:
 
     [[nodiscard]] const expired_leases& expired() const { return expired_; }
 
-    /// The time between the proposals of the oldest and the newest unfinished order. Zero while the
-    /// oldest is a long one, since that delays all members alike.
+    /// The age of the oldest unfinished order. Zero if that is a long one, which delays all members
+    /// alike.
     [[nodiscard]] std::chrono::milliseconds order_lag() const;
 
     /// By `kv::method`, since the start or the last reset.
@@ -229,6 +229,7 @@ private:
     // For operators.
     std::array<std::int64_t, kv::method_numbers> call_counts_{};
     expired_leases expired_;
+    time_point last_queued_{};    ///< when the newest unfinished order was committed here
     rate_limited_log complaints_; ///< lines that clients can cause as often as they like
 };
 
