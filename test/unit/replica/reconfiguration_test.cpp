@@ -319,3 +319,29 @@ TEST_CASE(
     servers.run_for(milliseconds{3000});
     CHECK(servers.leader() != 0);
 }
+
+TEST_CASE("reconfig: it does not overtake a read of its connection", "[reconfig]") {
+    three_servers servers;
+    const std::uint32_t at = servers.leader();
+    const auto client = servers.open(at);
+    servers.checkpoint(at);
+    servers[at].tables().is_on_disk = [](rows::table /*in*/, bytes_view /*key*/) {
+        return true;
+    };
+    servers[at].send(client, create_frame(1, "/a"));
+    servers[at].send(client, request_frame(2, opcode::get_children, bytes_view{"/"}, false));
+    servers[at].send(client, reconfig_frame(3, line_of(4, false), std::nullopt));
+    servers.settle();
+    const auto& replies = servers[at].log_of(client).frames;
+    REQUIRE(replies.size() == 1);
+
+    servers[at].tables().is_on_disk = [](rows::table /*in*/, bytes_view /*key*/) {
+        return false;
+    };
+    servers[at].server().zookeeper().on_rows_fetched();
+    servers.settle();
+
+    REQUIRE(replies.size() == 3);
+    CHECK(replies[2].header.error == errc::ok);
+    CHECK(replies[1].header.at < replies[2].header.at);
+}

@@ -43,7 +43,9 @@ void service::take_request(connection& from, const request_header& header, bytes
                                  !from.waiting.holds_back_writes() && !from.is_held_back &&
                                  is_whole_write(header.type, body);
     const bool must_wait = !has_session || (!from.waiting.empty() && !may_join_writes);
-    if (must_wait) {
+    // Other entries wait for the earlier reads of their connection; a change of members cannot.
+    const bool may_overtake = header.type == opcode::reconfig && from.waiting.deferred_count() != 0;
+    if (must_wait || may_overtake) {
         return defer(from, header, frame, at);
     }
     if (!may_read_now(header.type, body)) {
