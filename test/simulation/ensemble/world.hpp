@@ -121,7 +121,7 @@ private:
     void set_wall_clock(server& of);
     void note_writes(server& of, const committed_entry& what);
     void check_times(const server& of, const std::vector<zab::log_record>& records) const;
-    void check_reaped(const server& by, const bytes& path) const;
+    void check_reaped(const server& by, const bytes& path, zxid at) const;
     void check_nothing_outlives() const;
 
     // world_snapshots.cpp

@@ -88,14 +88,15 @@ void world::check_times(const server& of, const std::vector<zab::log_record>& re
                                         ? std::get_if<entries::tree_changes>(&made->what)
                                         : nullptr;
         if (changes != nullptr) {
-            check_reaped(of, std::get<tree::delete_node>(changes->changes.front()).path);
+            check_reaped(of, std::get<tree::delete_node>(changes->changes.front()).path, record.at);
         }
     }
 }
 
-void world::check_reaped(const server& by, const bytes& path) const {
+/// The proposal at `at` may be that of a deposed leader, whose successors have replaced the node.
+void world::check_reaped(const server& by, const bytes& path, zxid at) const {
     const auto seen = by.written.find(path);
-    const node_version* const node = history_.node(path, history_.newest().at);
+    const node_version* const node = history_.node(path, at);
     if (seen == by.written.end() || node == nullptr) {
         return; // it had the node when it started: only the times in it tell how old it is
     }
