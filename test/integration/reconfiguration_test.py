@@ -126,7 +126,7 @@ class Load:
     def __init__(self, client):
         self.client = client
         client.ensure_path("/load")
-        self.acknowledged, self.failures = [], 0
+        self.acknowledged, self.failures, self.is_stuck = [], 0, False
         self.is_stopping = threading.Event()
         self.thread = threading.Thread(target=self.run)
         self.thread.start()
@@ -135,11 +135,13 @@ class Load:
         number = 0
         while not self.is_stopping.is_set():
             try:
-                self.client.create(f"/load/{number}", b"x")
+                self.client.create_async(f"/load/{number}", b"x").get(timeout=JOIN_TIMEOUT_S)
                 self.acknowledged.append(str(number))
             except KazooException:
                 self.failures += 1  # the outcome is unknown: it need not be there
                 time.sleep(0.01)
+            except self.client.handler.timeout_exception:
+                self.is_stuck = True
             number += 1
 
     def await_more(self, count=50):
@@ -149,6 +151,7 @@ class Load:
     def stop(self):
         self.is_stopping.set()
         self.thread.join()
+        assert not self.is_stuck, f"a write had no answer within {JOIN_TIMEOUT_S} s"
 
 
 class FleetTest(harness.TestCase):
