@@ -66,6 +66,7 @@ void core::link_up(server_id peer) {
 
 void core::link_down(server_id peer, link_loss why) {
     links_.erase(peer);
+    linked_storages_.erase(peer);
     leading_.followers.erase(peer);
     looking_.statuses.erase(peer);
     if (looking_.asked_leader == peer) {

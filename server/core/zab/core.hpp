@@ -250,7 +250,7 @@ public:
     [[nodiscard]] bool could_decide(const membership& next) const;
 
     /// The same members with storage ids: of each voter the one that has its vote already, or else
-    /// the one that follows under its id now. A voter without either has no vote until one is
+    /// the one that is linked under its id. A voter without either has no vote until one is
     /// admitted.
     [[nodiscard]] membership with_storages(membership next) const;
 
@@ -472,6 +472,7 @@ private:
     bool is_impaired_ = false;
     bool is_congested_ = false;
     std::set<server_id> links_;
+    std::map<server_id, storage_id> linked_storages_; ///< from their statuses
 
     role role_ = role::looking;
     epoch epoch_;      ///< led or followed

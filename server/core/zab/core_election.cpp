@@ -339,6 +339,9 @@ void core::on(server_id, const reject_message& what) {
     note_seen(what.promised);
     const bool hands_over = leading_.transfer && leading_.transfer->is_told;
     if (is_leading(role_) && what.promised > epoch_ && !hands_over) {
+        if (!may_lead(settings_.self)) {
+            return look("not_electable");
+        }
         ++counters_.epoch_bumps;
         campaign("higher_epoch_seen", true);
     }

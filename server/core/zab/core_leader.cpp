@@ -32,6 +32,11 @@ void core::lead() {
         leading_.contacts[peer] = won.announced_at; // it answered what was sent then
         welcome(peer, vote.number, vote.state);
     }
+    for (const server_id peer : links_) {
+        if (!won.votes.contains(peer)) {
+            send_status(peer, false); // 2.4.7
+        }
+    }
     advance_commit();
 }
 

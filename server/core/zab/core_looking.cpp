@@ -83,6 +83,13 @@ void core::on(server_id from, const status_message& what) {
         distrusted_[from] = now_ + settings_.times.lease; // other followers may still name it
         look("leader_stepped_down");
     }
+    const bool has_leader = is_leading(role_) || is_following(role_);
+    if (has_leader && what.leader == from && what.epoch_led > epoch_ && may_lead(from)) {
+        look("newer_leader"); // this server had no part in the election (2.4.7)
+    }
+    if (is_linked(from)) {
+        linked_storages_[from] = what.storage;
+    }
     if (what.wants_answer) {
         send_status(from, false);
     }

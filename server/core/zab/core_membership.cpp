@@ -85,6 +85,9 @@ membership core::with_storages(membership next) const {
             each.storage = settings_.storage;
         } else if (follower != leading_.followers.end()) {
             each.storage = follower->second.state.storage;
+        } else if (linked_storages_.contains(each.id)) {
+            // It raises the quorum, so its vote is needed if this leader fails before it follows.
+            each.storage = linked_storages_.at(each.id);
         }
     }
     return next;
