@@ -57,9 +57,10 @@ void core::advance(time_point now, std::int64_t wall_ms) {
 
 void core::link_up(server_id peer) {
     links_.insert(peer);
-    if (role_ == role::looking) {
-        send_status(peer, true);
-    } else if (is_following(role_) && leader_ == peer) {
+    if (role_ != role::stopped) {
+        send_status(peer, role_ == role::looking);
+    }
+    if (is_following(role_) && leader_ == peer) {
         attach_anew();
     }
 }

@@ -104,7 +104,8 @@ void core::announce_candidacy() {
     };
     for (const server_id id : members().servers()) {
         if (id != settings_.self && members().is_voter(id) && may_ask(id)) {
-            what.voter_storage = members().find(id)->storage;
+            const member* next = members().is_joint ? members().pending.find(id) : nullptr;
+            what.voter_storage = (next != nullptr ? next : members().find(id))->storage;
             send(id, what);
         }
     }

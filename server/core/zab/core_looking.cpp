@@ -205,9 +205,15 @@ bool core::quorum_is_looking() const {
                 return counts(each, settings_.storage, in);
             }
             const status_message* other = recent_status(each.id);
-            return other != nullptr && counts(each, other->storage, in) &&
-                   (other->in == role::looking || other->in == role::candidate) &&
-                   (empty_ones_vote || other->last.at > zxid{} || each.storage == other->storage);
+            if (other == nullptr || !counts(each, other->storage, in)) {
+                return false;
+            }
+            const bool is_named = each.storage == other->storage;
+            if (other->in == role::stopped) {
+                return is_named; // it stands aside from a bootstrap only
+            }
+            return (other->in == role::looking || other->in == role::candidate) &&
+                   (empty_ones_vote || other->last.at > zxid{} || is_named);
         });
     };
     return has_quorum_in(all.stable) && (!all.is_joint || has_quorum_in(all.pending));

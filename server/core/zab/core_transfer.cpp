@@ -81,7 +81,9 @@ void core::advance_transfer() {
     }
     if (now_ >= transfer.deadline) {
         target->second.missed_transfer_count += is_impaired_ ? 1 : 0;
-        return abandon_transfer("timeout");
+        abandon_transfer("timeout");
+        // It would ask the same follower again, and propose nothing meanwhile.
+        return may_lead(settings_.self) ? void() : look("not_electable");
     }
     if (!transfer.is_told && target->second.matched == history_.last().at) {
         transfer.is_told = true;

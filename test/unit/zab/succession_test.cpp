@@ -1,5 +1,5 @@
-/// Servers that took no part in an election learn its result at once (zab 2.4.7). No clock moves
-/// after the election in these tests, so no timeout can tell them.
+/// A leader is succeeded while the members change, and servers that took no part in the election
+/// learn its result without waiting for a timeout (zab 2.4.7, 5.3, 5.4).
 #include "test/unit/zab/ensemble.hpp"
 
 #include <catch2/catch.hpp>
@@ -89,4 +89,59 @@ TEST_CASE("5.4: a new voter that is linked has its vote before it follows", "[za
 
     servers.crash(4); // it may return with another disk
     CHECK(named_disk() == storage_id{});
+}
+
+TEST_CASE("5.4: a link that comes up again tells the leader its disk", "[zab][election]") {
+    ensemble servers{voters(3)};
+    servers.begin();
+    servers.add(4, voters(4));
+    servers.start(4);
+    REQUIRE(servers.agree() == "");
+    servers.disconnect(3, 4);
+    servers.connect(3, 4);
+    servers.stabilize();
+
+    servers.pause(4);
+    servers.transfer(1, 3);
+    servers.stabilize();
+    REQUIRE(servers.leader() == 3);
+    const membership named = servers[3].with_storages(voters(4));
+    CHECK(named.find(server_id{4})->storage == servers.drive(4).storage);
+}
+
+TEST_CASE("5.4: a new voter that is still empty helps to elect a successor", "[zab][election]") {
+    const bool may_found = GENERATE(true, false);
+    const bool is_activated = GENERATE(true, false);
+    CAPTURE(may_found, is_activated);
+    ensemble_options options;
+    if (!may_found) {
+        options.joiners = {4};
+    }
+    ensemble servers{members_of({voter(1), voter(2), voter(3), observer(4)}), options};
+    for (const std::uint32_t each : {1U, 2U, 3U}) {
+        servers.start(each);
+    }
+    REQUIRE(servers.agree() == "");
+    servers.write("one");
+    servers.start(4);
+    servers.hold(1, 4);
+    if (!is_activated) {
+        servers.hold(2, 1);
+    }
+    servers.change_members(voters(4));
+    REQUIRE(servers[2].members().is_joint == !is_activated);
+    REQUIRE(servers.log(4).empty());
+
+    servers.crash(1);
+    CHECK(servers.agree() == "");
+    CHECK(servers.applied(4) == std::vector<bytes>{"one"});
+}
+
+TEST_CASE("5.3: a removed leader steps down if its transfer is not taken", "[zab][election]") {
+    ensemble servers{voters(4)};
+    servers.begin();
+    servers.impair(2);
+    servers.change_members(members_of({voter(2), voter(3), voter(4)}));
+    REQUIRE(servers.leader() == 1);
+    CHECK(servers.run_until([&] { return servers.leader() > 2; }, milliseconds{2000}));
 }
