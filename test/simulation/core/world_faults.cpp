@@ -102,8 +102,20 @@ void world::checkpoint_one() {
 
 void world::transfer_one() {
     for (auto& [id, each] : servers_) {
-        if (each->core != nullptr && now_ >= each->paused_until) {
-            input(*each, [&](zab::core& core) { core.transfer_leadership({}); });
+        if (each->core == nullptr || now_ < each->paused_until) {
+            continue;
+        }
+        bool has_begun = false;
+        input(*each, [&](zab::core& core) { has_begun = core.transfer_leadership({}); });
+        // It misses the election, and believes that it leads while its successor commits.
+        if (has_begun && chance() < 0.2) {
+            ++result_.reached["leader cut off in a transfer"];
+            for (const auto& [other, unused] : servers_) {
+                if (other != id) {
+                    cut_.insert({other, id});
+                }
+            }
+            after(between(milliseconds{50}, seconds{1}), [this] { heal(); });
         }
     }
 }
@@ -122,24 +134,13 @@ void world::reconfigure() {
                 return one.id == chosen;
             });
         if (at == next.members.end()) {
-            if (!each->core->is_caught_up(chosen)) {
-                return;
-            }
-            zab::member added;
-            added.id = chosen;
-            added.storage = each->core->followers().at(chosen).state.storage;
-            next.members.push_back(added);
+            next.members.emplace_back().id = chosen;
         } else if (chance() < 0.3) {
-            if (!at->is_voter && !each->core->is_caught_up(chosen) && chosen != id) {
-                return;
-            }
             at->is_voter = !at->is_voter;
-            if (at->is_voter && chosen != id) {
-                at->storage = each->core->followers().at(chosen).state.storage;
-            }
         } else {
             next.members.erase(at);
         }
+        next = each->core->with_storages(std::move(next));
         const bool is_viable =
             std::any_of(next.members.begin(), next.members.end(), [](const zab::member& one) {
                 return one.is_voter && one.weight > 0;
