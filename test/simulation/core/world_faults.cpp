@@ -157,9 +157,8 @@ void world::reconfigure() {
         }
         ++result_.reached["reconfiguration"];
         trace(*each, fmt::format("reconfigures server {}", chosen.value));
-        input(*each, [&](zab::core& core) {
-            core.propose_membership({id, each->boot, 0}, std::move(next));
-        });
+        const zab::origin from{id, each->boot, 0};
+        input(*each, [&](zab::core& core) { core.propose_membership(from, std::move(next)); });
         return;
     }
 }
@@ -205,9 +204,10 @@ void world::propose_some() {
             continue;
         }
         const std::uint64_t count = 1 + below(chance() < 0.1 ? 100 : 3);
-        input(*each, [&](zab::core& core) {
+        server& at = *each;
+        input(at, [&](zab::core& core) {
             for (std::uint64_t index = 0; index < count && core.can_propose(); ++index) {
-                core.propose({id, each->boot, next_request_++}, now_ / milliseconds{1}, "write");
+                core.propose({at.id, at.boot, next_request_++}, now_ / milliseconds{1}, "write");
             }
         });
     }
