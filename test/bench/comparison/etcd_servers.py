@@ -9,9 +9,10 @@ class ConclaveForEtcdClients(ConclaveEnsemble):
     """`client_port` is the port for etcd clients, so that the same measurements work on both systems."""
 
     client = clients.EtcdGateway
+    quota = 8 << 30  # as for etcd
 
     def configure(self, member: Member) -> None:
         member.session_port = free_port()
         super().configure(member)
         with open(member.directory / "zoo.cfg", "a", encoding="ascii") as configuration:
-            configuration.write(f"etcd.clientPort={member.client_port}\netcd.quotaBackendBytes={8 << 30}\n")  # as for etcd
+            configuration.write(f"etcd.clientPort={member.client_port}\netcd.quotaBackendBytes={self.quota}\n")
