@@ -56,7 +56,7 @@ rows::key_marks memory_tables::prefetch(
         has_fetched_whole_change = true;
     }
     rows::key_marks on_disk;
-    for (std::size_t index = 0; index < keys.size(); ++index) {
+    for (std::size_t index = 0; is_on_disk && index < keys.size(); ++index) {
         on_disk[index] = !keys[index].empty() && is_on_disk(in, keys[index]);
     }
     return on_disk;

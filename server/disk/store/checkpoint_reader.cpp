@@ -1,6 +1,7 @@
 #include "server/disk/store/checkpoint_reader.hpp"
 
 #include "server/core/rows/corrupt_state.hpp"
+#include "server/disk/store/leaf_readahead.hpp"
 #include "server/disk/store/run_set.hpp"
 
 #include <conclave/assert.hpp>
@@ -83,7 +84,7 @@ std::optional<run_entry> checkpoint_reader::find_in_table(rows::table in, bytes_
         position.reset(raw);
         found = seek(position, in, key);
     }
-    if (found && is_history) {
+    if (found && is_history && !is_offline_) {
         history_cursor_ = std::move(position);
     }
     return found;
@@ -129,6 +130,15 @@ std::optional<bytes_view> checkpoint_reader::get(rows::table in, bytes_view key)
 rows::key_marks checkpoint_reader::prefetch(
     rows::table in, std::span<const bytes_view> keys, rows::value_part wanted
 ) const {
+    if (is_offline_) {
+        leaf_readahead leaves{*environment_, transaction_.get()};
+        for (const bytes_view key : keys) {
+            if (!key.empty() && environment_->has_database(in)) {
+                leaves.expect(in, key);
+            }
+        }
+        return {};
+    }
     std::array<bytes_view, rows::prefetch_count_max> unknown;
     for (std::size_t index = 0; index < keys.size(); ++index) {
         // While pages are missing, that of a row that was read long ago may be one of them.
@@ -176,6 +186,9 @@ void checkpoint_reader::scan_from(
         const std::optional<run_entry> newer = find_in_runs(in, view_of(key));
         const bytes_view newest = newer ? newer->value.value_or("") : view_of(value);
         touched_.touch(newest.data(), newest.size());
+        if (is_offline_) {
+            scan_readahead::on_value(*environment_, newest);
+        }
         if (!is_row_of_runs(in, view_of(key)) && !visit(view_of(key), newest)) {
             return;
         }
@@ -226,8 +239,10 @@ std::int32_t checkpoint_reader::row_format() const {
 
 std::size_t checkpoint_reader::resident_size() const {
     // Each read goes through one path of upper pages, and each of these may have mapped a window of
-    // its own.
-    const std::size_t upper_windows = std::min(read_count_, branch_page_count_);
+    // its own. The reads of one leaf share their path.
+    const std::size_t leaf_count_max =
+        touched_.count() * resident_windows::window_size / environment_->page_size();
+    const std::size_t upper_windows = std::min({read_count_, leaf_count_max, branch_page_count_});
     return (touched_.count() + upper_windows) * resident_windows::window_size;
 }
 

@@ -62,6 +62,10 @@ public:
     /// See `row_prefetcher::use`.
     void use(page_fetcher* fetcher) { prefetcher_.use(fetcher); }
 
+    /// For a tool that reads all rows and may wait for the disk. Each `get` begins at the root, so
+    /// that it meets damage in the upper pages. Scans and `prefetch` ask the kernel for pages.
+    void read_offline() { is_offline_ = true; }
+
     /// Also gives memory back: resident pages, and after a large commit the heap pages of LMDB.
     /// Moves to the file that has replaced the one of the last view.
     /// Precondition: no commit is running.
@@ -97,6 +101,7 @@ private:
     std::shared_ptr<environment> environment_;
     std::size_t resident_size_max_;
     std::size_t heap_size_max_;
+    bool is_offline_ = false;
     mutable row_prefetcher prefetcher_;
     transaction transaction_;
     mutable cursor history_cursor_; ///< at the last row of `kv_event` that `get` found, or null

@@ -70,6 +70,7 @@ idle_checkpoint::open(const fs::path& directory, const fs::path& scratch) {
     }
     made->environment_ = std::move(*opened);
     made->reader_ = std::make_unique<checkpoint_reader>(made->environment_, settings);
+    made->reader_->read_offline();
     if (auto begun = made->reader_->begin(); !begun) {
         return unexpected{begun.error()};
     }

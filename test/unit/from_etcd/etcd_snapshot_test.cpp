@@ -42,7 +42,7 @@ struct saved_store {
     kv::state& restored() {
         save();
         etcd_database{file}.copy_all(copy);
-        copy.state().check_rows([] {});
+        CHECK_FALSE(copy.state().check_rows([] {}).has_searched);
         return copy.state();
     }
 

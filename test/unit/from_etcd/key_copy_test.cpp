@@ -17,7 +17,9 @@ struct copy_in_memory {
                   }};
 
     kv::row_facts checked() {
-        return copy.state().check_rows([] {});
+        const kv::row_facts found = copy.state().check_rows([] {});
+        CHECK_FALSE(found.has_searched);
+        return found;
     }
 };
 

@@ -131,7 +131,7 @@ TEST_CASE("kv compaction: a restart in the middle loses nothing", "[kv][compacti
         CHECK(store.all(8) == texts{"a=1 8/8/1", "b=1 3/6/2"});
         store.sweep();
         CHECK(store.changes() == texts{"6.0 put b", "8.0 put a", "9.0 put b", "10.0 delete a"});
-        store->check_rows([] {});
+        CHECK_FALSE(store->check_rows([] {}).has_searched);
     }
 }
 

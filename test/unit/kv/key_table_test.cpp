@@ -92,10 +92,10 @@ TEST_CASE("key table: long keys are attached to leases", "[kv][key_table]") {
     store.put(start + "c", "", 7);
     store.put("a", "", 7);
     store.remove(start + "a");
-    store->check_rows([] {});
+    CHECK_FALSE(store->check_rows([] {}).has_searched);
     CHECK(store.revoke(7) == error::none);
     CHECK(store.changes(7) == texts{"7.0 delete a", "7.1 delete " + start + "c"});
-    store->check_rows([] {});
+    CHECK_FALSE(store->check_rows([] {}).has_searched);
     CHECK(store.revoke(8) == error::none);
     store.checkpoint();
     CHECK(store.tables().row_count(rows::table::kv_attached) == 0);

@@ -145,7 +145,7 @@ public:
         }
         finish_all();
         check_history();
-        store_->check_rows([] {});
+        REQUIRE_FALSE(store_->check_rows([] {}).has_searched);
     }
 
 private:
@@ -156,7 +156,7 @@ private:
         case 0:
             return check_history();
         case 1:
-            store_->check_rows([] {});
+            REQUIRE_FALSE(store_->check_rows([] {}).has_searched);
             return;
         case 2:
             return checkpoint();

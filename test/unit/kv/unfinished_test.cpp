@@ -67,7 +67,7 @@ TEST_CASE("kv order: until it is finished reads see the revision before", "[kv][
             CHECK(store->revision() == 31);
             CHECK(store->digest() == digest);
             CHECK(store.changes(32).empty());
-            store->check_rows([] {});
+            CHECK_FALSE(store->check_rows([] {}).has_searched);
             steps = 1;
             finished = store->work(steps);
         }
@@ -174,7 +174,7 @@ TEST_CASE("kv order: it continues after a restart at any step", "[kv][unfinished
             store.checkpoint();
             store.restart();
             CHECK(store->revision() == (has_finished_at_once ? 32 : 31));
-            store->check_rows([] {});
+            CHECK_FALSE(store->check_rows([] {}).has_searched);
             // The second restart is in the middle of what the first one continued.
             steps = 3;
             static_cast<void>(store->work(steps));
@@ -187,7 +187,7 @@ TEST_CASE("kv order: it continues after a restart at any step", "[kv][unfinished
             CHECK(store->digest() == whole->digest());
             CHECK(store.all() == whole.all());
             CHECK(store.changes() == whole.changes());
-            store->check_rows([] {});
+            CHECK_FALSE(store->check_rows([] {}).has_searched);
             store.checkpoint();
             CHECK(store.tables().row_count(rows::table::kv_meta) == 2); // `state` and `usage`
         }

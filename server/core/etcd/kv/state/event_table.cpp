@@ -106,14 +106,18 @@ std::uint64_t hash_value(bytes_view value) {
     return XXH3_64bits(value.data(), value.size());
 }
 
+std::size_t stored_size(const event_record& of) {
+    return place_size + fixed_row_size(of.type == event_type::put, of.distant.exists()) +
+           of.key.size() + of.value.size();
+}
+
 std::size_t stored_put_size_max(std::size_t key_size, std::size_t value_size) {
     return place_size + fixed_row_size(true, true) + key_size + value_size;
 }
 
 std::size_t event_table::insert(const change_place& at, const event_record& what) {
     const bool is_put = what.type == event_type::put;
-    const std::size_t size =
-        fixed_row_size(is_put, what.distant.exists()) + what.key.size() + what.value.size();
+    const std::size_t size = stored_size(what) - place_size;
     row_writer row{rows_.insert_space(table::kv_event, place_key{at}.view(), size)};
     row(static_cast<std::uint8_t>(
         (is_put ? 0 : event_is_deletion) | (what.distant.exists() ? event_has_distant : 0)
@@ -154,6 +158,11 @@ event_record event_table::read_head(const change_place& at) const {
         refuse(at, "the row is missing");
     }
     return decode_event(at, found->value, false, !found->is_buffered);
+}
+
+std::optional<event_record> event_table::find_unchecked(const change_place& at) const {
+    const std::optional<bytes_view> row = rows_.get(table::kv_event, place_key{at}.view());
+    return row ? std::optional{decode_event(at, *row, true, false)} : std::nullopt;
 }
 
 rows::key_marks event_table::prefetch(std::span<const change_place> places) const {

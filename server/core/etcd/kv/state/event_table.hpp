@@ -43,6 +43,9 @@ public:
     /// Reads a change without its value, which may be large and on disk.
     [[nodiscard]] event_record read_head(const change_place& at) const;
 
+    /// Finds a change without verifying its checksums. The caller must verify the row in a scan.
+    [[nodiscard]] std::optional<event_record> find_unchecked(const change_place& at) const;
+
     /// See `rows::table_reader`. Places that do not exist are ignored.
     [[nodiscard]] rows::key_marks prefetch(std::span<const change_place> places) const;
 
@@ -81,6 +84,9 @@ private:
 
     rows::write_buffer& rows_;
 };
+
+/// Returns the bytes of the change's row and of the row's key.
+[[nodiscard]] std::size_t stored_size(const event_record& of);
 
 /// The largest stored size of a put.
 [[nodiscard]] std::size_t stored_put_size_max(std::size_t key_size, std::size_t value_size);

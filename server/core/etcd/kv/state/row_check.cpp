@@ -18,12 +18,27 @@ using rows::table;
     throw rows::corrupt_state{in, subject, problem};
 }
 
+/// A scan does not compare the keys in the upper pages of a table. A lookup does.
+void require_found(bool is_found, table in, bytes_view subject) {
+    if (!is_found) {
+        refuse_row(in, subject, "the index of the table is damaged: a lookup misses the row");
+    }
+}
+
 } // namespace
 
 row_check::row_check(
-    rows::write_buffer& rows, const totals& expected, function_ref<void()> after_row
+    rows::write_buffer& rows,
+    const totals& expected,
+    std::int64_t swept,
+    function_ref<void()> after_row
 )
-    : versions_(rows), leases_(rows), members_(rows), expected_(expected), after_row_(after_row) {
+    : versions_(rows)
+    , leases_(rows)
+    , members_(rows)
+    , expected_(expected)
+    , after_row_(after_row)
+    , links_(versions_.events(), expected.compacted, swept, after_row) {
     found_.revision = expected.revision;
     found_.compacted = expected.compacted;
     found_.contents = access_table{rows}.digest();
@@ -31,9 +46,13 @@ row_check::row_check(
 }
 
 row_facts row_check::run() {
+    check_changes(); // first, because `count_key` would not leave a cycle of changes
     check_keys();
-    check_changes();
     check_leases();
+    const bool must_search = !links_.finish();
+    if (must_search) {
+        search_links();
+    }
     check_members();
     compare();
     return {
@@ -43,20 +62,107 @@ row_facts row_check::run() {
         found_.live_size,
         change_count_,
         lease_count_,
-        found_.digest()};
+        found_.digest(),
+        stored_size_,
+        must_search};
 }
 
 void row_check::check_keys() {
     versions_.keys().for_each({}, [this](bytes_view key, const key_row& row) {
-        check_newest(key, row.record());
+        const std::optional<key_row> found = versions_.keys().find(key);
+        require_found(found && found->encoded() == row.encoded(), table::kv_key, key);
+        links_.add_key(key, row.record());
         count_key(key, row);
         after_row_();
         return true;
     });
 }
 
-/// Compares the row of a key with its newest change.
-void row_check::check_newest(bytes_view key, const key_record& record) {
+/// Adds the key as it is at the newest finished revision.
+void row_check::count_key(bytes_view key, const key_row& row) {
+    std::size_t steps = std::numeric_limits<std::size_t>::max();
+    const auto found = versions_.at_revision(key, row, expected_.revision, steps);
+    if (!found) {
+        return;
+    }
+    key_record record = row.record();
+    if (found->at != record.changes.newest) {
+        const event_record change = versions_.events().read(found->at);
+        record.create_revision = change.create_revision;
+        record.version = change.version;
+        record.lease = change.lease;
+        record.value_hash = change.value_hash;
+        record.value_size = static_cast<std::uint32_t>(change.value.size());
+        record.changes.newest = found->at;
+    }
+    found_.contents += key_digest{key}.of(record);
+    found_.live_size += static_cast<std::int64_t>(key.size() + record.value_size);
+    ++found_.key_count;
+}
+
+void row_check::check_changes() {
+    const event_table& events = versions_.events();
+    events.for_each({}, [&](const change_place& at, const event_record& change) {
+        require_found(events.contains(at), table::kv_event, change.key);
+        if (change.previous >= at || change.distant >= at) {
+            refuse_row(table::kv_event, change.key, "the changes of the key are out of order");
+        }
+        links_.add_change(at, change);
+        stored_size_ += static_cast<std::int64_t>(stored_size(change));
+        ++change_count_;
+        after_row_();
+        return true;
+    });
+}
+
+void row_check::check_leases() {
+    leases_.for_each([&](const granted_lease& lease) {
+        require_found(
+            leases_.find(lease.id).has_value(), table::kv_lease, std::to_string(lease.id.value)
+        );
+        ++lease_count_;
+        found_.contents += digest_of(lease);
+        after_row_();
+        leases_.for_each_key(lease.id, {}, [&](bytes_view key) {
+            links_.add_attachment(lease.id, key);
+            after_row_();
+            return true;
+        });
+    });
+}
+
+void row_check::check_members() {
+    members_.for_each([&](bytes_view encoded) { found_.contents += digest_of_member(encoded); });
+}
+
+void row_check::compare() const {
+    if (found_ != expected_) {
+        refuse_row(
+            table::kv_meta, "state", "the stored totals differ from those of the other rows"
+        );
+    }
+}
+
+void row_check::search_links() {
+    versions_.keys().for_each({}, [this](bytes_view key, const key_row& row) {
+        const key_record record = row.record();
+        follow_key(key, record);
+        attached_key_count_ += record.lease != 0 ? 1 : 0;
+        after_row_();
+        return true;
+    });
+    versions_.events().for_each_head(
+        {},
+        [this](const change_place& at, const event_record& change) {
+            follow_change(at, change);
+            after_row_();
+            return true;
+        }
+    );
+    follow_attachments();
+}
+
+void row_check::follow_key(bytes_view key, const key_record& record) const {
     const event_record change = versions_.events().read(record.changes.newest);
     const bool is_equal =
         change.key == key && (change.type == event_type::deletion) == record.is_deleted &&
@@ -67,56 +173,26 @@ void row_check::check_newest(bytes_view key, const key_record& record) {
     if (!is_equal) {
         refuse_row(table::kv_key, key, "the row differs from the newest change of the key");
     }
-    if (record.lease != 0) {
-        ++attached_key_count_;
-        if (!leases_.find(lease_id{record.lease})) {
-            refuse_row(table::kv_key, key, "the lease of the key does not exist");
-        }
+    if (record.lease != 0 && !leases_.find(lease_id{record.lease})) {
+        refuse_row(table::kv_key, key, "the lease of the key does not exist");
     }
 }
 
-/// Adds the key as it is at the newest finished revision.
-void row_check::count_key(bytes_view key, const key_row& row) {
-    std::size_t steps = std::numeric_limits<std::size_t>::max();
-    const auto found = versions_.at_revision(key, row, expected_.revision, steps);
-    if (!found) {
-        return;
+void row_check::follow_change(const change_place& at, const event_record& change) const {
+    const std::optional<key_row> row = versions_.keys().find(change.key);
+    if (!row || row->record().changes.newest < at) {
+        refuse_row(table::kv_event, change.key, "the key of a change has no row that fits");
     }
-    const event_record change = versions_.events().read(found->at);
-    key_record record;
-    record.create_revision = change.create_revision;
-    record.version = change.version;
-    record.lease = change.lease;
-    record.value_hash = change.value_hash;
-    record.changes.newest = found->at;
-    found_.contents += key_digest{key}.of(record);
-    found_.live_size += static_cast<std::int64_t>(key.size() + change.value.size());
-    ++found_.key_count;
+    const std::optional<event_record> previous = versions_.events().find_unchecked(change.previous);
+    if (needs_previous(at, change, expected_.compacted) &&
+        (!previous || previous->key != change.key)) {
+        refuse_row(table::kv_event, change.key, "an earlier change of the key is missing");
+    }
 }
 
-void row_check::check_changes() {
-    const event_table& events = versions_.events();
-    events.for_each({}, [&](const change_place& at, const event_record& change) {
-        const std::optional<key_row> row = versions_.keys().find(change.key);
-        if (!row || row->record().changes.newest < at) {
-            refuse_row(table::kv_event, change.key, "the key of a change has no row that fits");
-        }
-        const bool follows_put = change.type == event_type::deletion || change.version > 1;
-        const bool must_have_previous = follows_put && at.revision > expected_.compacted;
-        if (must_have_previous && !events.contains(change.previous)) {
-            refuse_row(table::kv_event, change.key, "an earlier change of the key is missing");
-        }
-        ++change_count_;
-        after_row_();
-        return true;
-    });
-}
-
-void row_check::check_leases() {
+void row_check::follow_attachments() const {
     std::int64_t key_count = 0;
     leases_.for_each([&](const granted_lease& lease) {
-        ++lease_count_;
-        found_.contents += digest_of(lease);
         leases_.for_each_key(lease.id, {}, [&](bytes_view key) {
             const std::optional<key_row> row = versions_.keys().find(key);
             if (!row || row->record().lease != lease.id.value) {
@@ -132,18 +208,6 @@ void row_check::check_leases() {
             table::kv_attached,
             std::to_string(key_count) + " keys",
             "the number of rows differs from the number of keys with a lease"
-        );
-    }
-}
-
-void row_check::check_members() {
-    members_.for_each([&](bytes_view encoded) { found_.contents += digest_of_member(encoded); });
-}
-
-void row_check::compare() const {
-    if (found_ != expected_) {
-        refuse_row(
-            table::kv_meta, "state", "the stored totals differ from those of the other rows"
         );
     }
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "server/core/etcd/kv/state/lease_table.hpp"
+#include "server/core/etcd/kv/state/link_balance.hpp"
 #include "server/core/etcd/kv/state/member_table.hpp"
 #include "server/core/etcd/kv/state/totals.hpp"
 #include "server/core/etcd/kv/state/versions.hpp"
@@ -23,26 +24,39 @@ struct row_facts {
     std::int64_t change_count{};
     std::int64_t lease_count{};
     rows::digest digest;
+    std::int64_t stored_size{}; ///< of all changes
+    bool has_searched{};        ///< it had to follow each link, which is slow in a large file
 };
 
 /// Reads every row, and computes the totals again from the keys, leases and members. Slow: for
 /// offline checks and tests.
 class row_check {
 public:
+    /// @param swept  see `link_balance`
     /// @param after_row  called after each row, so that the caller can limit its memory
-    row_check(rows::write_buffer& rows, const totals& expected, function_ref<void()> after_row);
+    row_check(
+        rows::write_buffer& rows,
+        const totals& expected,
+        std::int64_t swept,
+        function_ref<void()> after_row
+    );
 
     /// @throws rows::corrupt_state if rows are damaged, missing or contradict each other
     [[nodiscard]] row_facts run();
 
 private:
     void check_keys();
-    void check_newest(bytes_view key, const key_record& record);
     void count_key(bytes_view key, const key_row& row);
     void check_changes();
     void check_leases();
     void check_members();
     void compare() const;
+
+    // These follow each link, to name the row that is wrong.
+    void search_links();
+    void follow_key(bytes_view key, const key_record& record) const;
+    void follow_change(const change_place& at, const event_record& change) const;
+    void follow_attachments() const;
 
     versions versions_;
     lease_table leases_;
@@ -50,8 +64,10 @@ private:
     const totals expected_;
     function_ref<void()> after_row_;
 
+    link_balance links_;
     totals found_;
     std::int64_t change_count_ = 0;
+    std::int64_t stored_size_ = 0;
     std::int64_t lease_count_ = 0;
     std::int64_t attached_key_count_ = 0;
 };

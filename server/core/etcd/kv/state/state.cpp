@@ -228,8 +228,10 @@ error state::adopt(const change& what, bool is_compacted) {
 }
 
 row_facts state::check_rows(function_ref<void()> after_row) const {
-    const row_facts found = row_check{content_->tables(), content_->finished(), after_row}.run();
-    content_->used().check(after_row);
+    const std::int64_t swept = content_->history_removal().reached().completed;
+    const row_facts found =
+        row_check{content_->tables(), content_->finished(), swept, after_row}.run();
+    content_->used().check(found.stored_size);
     return found;
 }
 

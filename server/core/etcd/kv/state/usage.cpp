@@ -56,13 +56,7 @@ void usage::count(std::size_t& steps) {
     uncounted_from_ = next;
 }
 
-void usage::check(function_ref<void()> after_row) const {
-    std::int64_t found = 0;
-    events_.for_each_size({}, [&](const change_place& /*at*/, std::size_t size) {
-        found += static_cast<std::int64_t>(size);
-        after_row();
-        return true;
-    });
+void usage::check(std::int64_t found) const {
     if (is_counted() && found != size()) {
         throw rows::corrupt_state{
             rows::table::kv_meta, usage_name, "the stored size differs from that of the changes"};

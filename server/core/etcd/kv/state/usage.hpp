@@ -46,9 +46,9 @@ public:
     /// Bytes; too few until `is_counted`.
     [[nodiscard]] std::int64_t size() const { return kept_.size; }
 
-    /// Counts all changes at once.
+    /// @param found  the sum of the stored sizes of all changes
     /// @throws rows::corrupt_state if that contradicts `size`
-    void check(function_ref<void()> after_row) const;
+    void check(std::int64_t found) const;
 
     // ---- for the quota ----
 
