@@ -34,8 +34,7 @@ bytes_view explanation_of(stall_cause cause) {
 
 void input_stall::note(std::optional<stall_cause> cause, zxid reached, time_point now) {
     // Applied entries make room for further writes, but they add to the unsaved changes.
-    const bool has_progress = cause != stall_cause::unsaved_changes &&
-                              cause != stall_cause::rows_on_disk && reached != reached_;
+    const bool has_progress = cause != stall_cause::unsaved_changes && reached != reached_;
     if (!cause || !cause_ || has_progress) {
         if (std::exchange(is_logged_, false)) {
             log(log_level::info,

@@ -287,7 +287,12 @@ void replica::end_batch(outputs& into, instant now) {
         start_checkpoint_if_due();
     }
     const std::optional<stall_cause> stall = cause_of_stall();
-    const zxid reached = stall == stall_cause::log_write ? core_->durable() : last_applied();
+    zxid reached = stall == stall_cause::log_write ? core_->durable() : last_applied();
+    if (stall == stall_cause::rows_on_disk) { // an entry that is only queued is no progress
+        for (const service* each : services_) {
+            reached = each->oldest_unfinished().value_or(reached);
+        }
+    }
     input_stall_.note(stall, reached, now.monotonic);
     turns_.end_batch(limits_.pressure());
     turns_.applying_steps() += core_->is_catching_up() ? 0 : catching_up_steps(committed_size_);

@@ -118,6 +118,27 @@ TEST_CASE(
     servers.must(kv::method::put, kv::put_request{"cold", "2"});
 }
 
+TEST_CASE("input stall: a slow disk is none while writes finish", "[replica][stall]") {
+    test::etcd_ensemble servers{3};
+    const std::uint32_t leader = std::exchange(servers.at, servers.at % 3 + 1);
+    auto& follower = servers.member();
+    servers.at = leader;
+    const bool delivers = GENERATE(true, false);
+
+    for (int number = 10; number < 25; ++number) {
+        const bytes written = "key" + std::to_string(number);
+        follower.tables().is_on_disk = [=](rows::table /*in*/, bytes_view key) {
+            return !delivers || key == written;
+        };
+        follower.server().etcd().on_rows_fetched(follower.now());
+        servers.must(kv::method::put, kv::put_request{written, "1"});
+        servers.run_for(1s);
+    }
+
+    REQUIRE(static_cast<const service&>(follower.server().etcd()).is_stalled_by_disk());
+    CHECK(follower.server().current_status(follower.now()).input_stall.empty() == delivers);
+}
+
 TEST_CASE("input stall: the lag of keys spans the waiting writes", "[replica][stall]") {
     test::etcd_ensemble servers{3};
     const std::uint32_t leader = std::exchange(servers.at, servers.at % 3 + 1);
