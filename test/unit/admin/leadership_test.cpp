@@ -48,6 +48,39 @@ TEST_CASE("leadership: with a leader there is nothing to explain", "[admin][why]
     CHECK(told["leader_id"] == 2);
 }
 
+TEST_CASE("leadership: an elected leader names the voters that it waits for", "[admin][why]") {
+    leadership_facts facts = lonely();
+    facts.ensemble.leader = server_id{1};
+    facts.ensemble.role = zab::role::leading_syncing;
+    facts.ensemble.last_logged = zxid{epoch{2}, 0};
+    facts.ensemble.leaderless_ms = 10'000;
+    connect(facts, 1);
+    facts.contacts[server_id{3}].last.logged = zxid{};
+
+    const auto reasons = reasons_for_no_leader(facts);
+    REQUIRE(reasons.size() == 3);
+    CHECK(reasons[1] == "server 2 (10.0.0.2:2888) cannot be reached: no connection yet");
+    CHECK(reasons[2] == "server 3 (10.0.0.3:2888) is catching up");
+    const test::log_capture captured;
+    leadership_log{}.look(facts);
+    CHECK(test::log_capture::count("serves when a quorum has caught up") == 1);
+
+    facts.contacts[server_id{3}].last.logged = facts.ensemble.last_logged;
+    CHECK(reasons_for_no_leader(facts).size() == 2);
+}
+
+TEST_CASE("leadership: a follower that does not serve yet says so", "[admin][why]") {
+    leadership_facts facts = lonely();
+    facts.ensemble.leader = server_id{2};
+    facts.ensemble.current_epoch = epoch{7};
+    facts.ensemble.role = zab::role::following_syncing;
+    CHECK(
+        leadership_json(facts)["answer"] ==
+        "there is a leader: server 2 in epoch 7; this server serves when it and a quorum have "
+        "caught up with server 2"
+    );
+}
+
 TEST_CASE("leadership: who cannot be reached is named with the reason", "[admin][why]") {
     leadership_facts facts = lonely();
     facts.links[0].last_error = "Connection refused";

@@ -210,13 +210,45 @@ json witness_json(const replica::member_status& member, const leadership_facts& 
     return told;
 }
 
+/// A new leader serves once a quorum has its history, which takes long if that needs a snapshot.
+std::vector<bytes> reasons_for_syncing(const leadership_facts& facts) {
+    const replica::ensemble_status& known = facts.ensemble;
+    if (known.role == zab::role::following_syncing) {
+        return {fmt::format(
+            "this server serves when it and a quorum have caught up with server {}",
+            known.leader.value
+        )};
+    }
+    if (known.role != zab::role::leading_syncing) {
+        return {};
+    }
+    std::vector<bytes> reasons{"this server is elected, and serves when a quorum has caught up "
+                               "with it. Wait, or start the other voters"};
+    for (const replica::member_status& each : known.members) {
+        if (!each.is_voter || each.id == known.self) {
+            continue;
+        }
+        const zab::peer_view* const peer = find(facts.election.peers, each.id);
+        const auto contact = facts.contacts.find(each.id);
+        if (peer == nullptr || !peer->is_linked) {
+            reasons.push_back(objection_of(each, facts));
+        } else if (contact != facts.contacts.end() && contact->second.last.logged < known.last_logged) {
+            reasons.push_back(
+                fmt::format("server {} ({}) is catching up", each.id.value, each.address)
+            );
+        }
+    }
+    return reasons;
+}
+
 bytes answer_of(const leadership_facts& facts, const std::vector<bytes>& reasons) {
     const replica::ensemble_status& known = facts.ensemble;
     if (known.leader != server_id{}) {
         return fmt::format(
-            "there is a leader: server {} in epoch {}",
+            "there is a leader: server {} in epoch {}{}",
             known.leader.value,
-            known.current_epoch.value
+            known.current_epoch.value,
+            reasons.empty() ? bytes{} : "; " + reasons.front()
         );
     }
     return fmt::format(
@@ -253,10 +285,10 @@ leadership_facts leadership_of(const server_view& view, replica::instant now) {
 }
 
 std::vector<bytes> reasons_for_no_leader(const leadership_facts& facts) {
-    std::vector<bytes> reasons;
     if (facts.ensemble.leader != server_id{}) {
-        return reasons;
+        return reasons_for_syncing(facts);
     }
+    std::vector<bytes> reasons;
     add_own_reasons(reasons, facts);
     if (!facts.reaches_quorum) {
         reasons.emplace_back("this server does not reach a quorum of the voters");

@@ -25,7 +25,7 @@ struct leadership_facts {
 
 [[nodiscard]] leadership_facts leadership_of(const server_view& view, replica::instant now);
 
-/// Sentences, the most telling first; none while there is a leader.
+/// Sentences, the most telling first; none while this server serves under a leader.
 [[nodiscard]] std::vector<bytes> reasons_for_no_leader(const leadership_facts& facts);
 
 [[nodiscard]] nlohmann::ordered_json leadership_json(const leadership_facts& facts);

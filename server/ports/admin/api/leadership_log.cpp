@@ -9,7 +9,7 @@
 namespace conclave::admin {
 
 void leadership_log::look(const leadership_facts& facts) {
-    if (facts.ensemble.leader != server_id{}) {
+    if (facts.ensemble.leader != server_id{} && facts.ensemble.role != zab::role::leading_syncing) {
         *this = {};
         return;
     }
