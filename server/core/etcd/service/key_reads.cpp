@@ -74,32 +74,20 @@ void key_reads::begin_gathered(const kv::response_header& as) {
     gathered_.clear();
 }
 
-void key_reads::on_rows_fetched() {
-    constexpr std::size_t report_count_max = 8; // so many groups keep the disk busy
+/// A group that still waits makes the disk report again, so the later ones can wait for that.
+void key_reads::on_rows_fetched(const kv::response_header& as) {
     for (const std::uint32_t connection : turn_order_) {
         for (running_read& each : lanes_.at(connection).running) {
             each.what.on_rows_fetched();
         }
     }
-    report_count_ = resumable_count_ == 0 ? 1 : std::min(report_count_ + 1, report_count_max);
-    resumable_count_ = awaiting_rows_.size();
-}
-
-/// A cold read costs several times as much as a warm one, and every client waits for the whole
-/// batch. So a batch resumes one group. A group that still waits uses up one report of the disk,
-/// and causes another one, for which the later groups can wait.
-void key_reads::resume_group(const kv::response_header& as) {
-    const std::size_t left = std::min(std::exchange(resumable_count_, 0), awaiting_rows_.size());
-    if (left == 0) {
-        return;
-    }
-    const std::size_t count = std::min(left, rows::prefetch_count_max);
-    const auto end = awaiting_rows_.begin() + static_cast<std::ptrdiff_t>(count);
-    std::vector<waiting_read> group{
-        std::move_iterator{awaiting_rows_.begin()}, std::move_iterator{end}};
-    awaiting_rows_.erase(awaiting_rows_.begin(), end);
-    if (begin_group(group, as) || --report_count_ != 0) {
-        resumable_count_ = left - count;
+    for (std::size_t left = awaiting_rows_.size(); left != 0;) {
+        const std::size_t count = std::min(left, rows::prefetch_count_max);
+        const auto end = awaiting_rows_.begin() + static_cast<std::ptrdiff_t>(count);
+        std::vector<waiting_read> group{
+            std::move_iterator{awaiting_rows_.begin()}, std::move_iterator{end}};
+        awaiting_rows_.erase(awaiting_rows_.begin(), end);
+        left = begin_group(group, as) ? left - count : 0;
     }
 }
 
@@ -166,8 +154,7 @@ void key_reads::add_waiting(read_queue lane::*to, const kv::call& what, bytes_vi
 // ---- turns ----
 
 bool key_reads::has_work() const {
-    return has_gathered() || resumable_count_ != 0 ||
-           std::ranges::any_of(turn_order_, [this](std::uint32_t connection) {
+    return has_gathered() || std::ranges::any_of(turn_order_, [this](std::uint32_t connection) {
                return needs_turn(lanes_.at(connection));
            });
 }
@@ -195,7 +182,6 @@ void key_reads::work(const kv::response_header& as) {
         return true;
     });
     turn_order_.insert(turn_order_.begin(), waiting.begin(), waiting.end());
-    resume_group(as);
 }
 
 /// Short reads come before most of the long ones' steps, so that they need not wait for their end.

@@ -71,8 +71,8 @@ public:
 
     [[nodiscard]] bool has_gathered() const { return !gathered_.empty(); }
 
-    /// The disk has read some of the rows that reads wait for. They continue in `work`.
-    void on_rows_fetched();
+    /// The disk has read some of the rows that reads wait for.
+    void on_rows_fetched(const kv::response_header& as);
 
     /// Gives the connections their turns.
     void work(const kv::response_header& as);
@@ -142,7 +142,6 @@ private:
     /// Begins at most `rows::prefetch_count_max` reads that count in `waiting_size_`, or puts them
     /// aside. @return false if all of them wait for the disk
     bool begin_group(std::span<waiting_read> reads, const kv::response_header& as);
-    void resume_group(const kv::response_header& as);
     void try_read(const kv::call& what, const kv::response_header& as, bytes_view known_fields);
     void add_waiting(read_queue lane::*to, const kv::call& what, bytes_view known_fields);
     void take_turn(std::uint32_t connection, lane& of, const kv::response_header& as);
@@ -173,8 +172,6 @@ private:
     std::vector<waiting_read> unasked_;
     std::map<std::uint64_t, std::vector<waiting_read>> asked_; ///< by the token of their barrier
     std::deque<waiting_read> awaiting_rows_; ///< about in the order in which the disk reads them
-    std::size_t resumable_count_ = 0;        ///< so many of the first of them may have their rows
-    std::size_t report_count_ = 0;           ///< see `resume_group`
     std::size_t waiting_size_ = 0;
 
     std::map<std::uint32_t, lane> lanes_;   ///< by connection; none is empty, unless it is listed
