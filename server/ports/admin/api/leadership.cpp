@@ -214,10 +214,12 @@ json witness_json(const replica::member_status& member, const leadership_facts& 
 std::vector<bytes> reasons_for_syncing(const leadership_facts& facts) {
     const replica::ensemble_status& known = facts.ensemble;
     if (known.role == zab::role::following_syncing) {
-        return {fmt::format(
-            "this server serves when it and a quorum have caught up with server {}",
-            known.leader.value
-        )};
+        return {
+            "this server does not serve yet",
+            fmt::format(
+                "this server serves when it and a quorum have caught up with server {}",
+                known.leader.value
+            )};
     }
     if (known.role != zab::role::leading_syncing) {
         return {};
@@ -245,10 +247,9 @@ bytes answer_of(const leadership_facts& facts, const std::vector<bytes>& reasons
     const replica::ensemble_status& known = facts.ensemble;
     if (known.leader != server_id{}) {
         return fmt::format(
-            "there is a leader: server {} in epoch {}{}",
+            "there is a leader: server {} in epoch {}",
             known.leader.value,
-            known.current_epoch.value,
-            reasons.empty() ? bytes{} : "; " + reasons.front()
+            known.current_epoch.value
         );
     }
     return fmt::format(
