@@ -215,6 +215,32 @@ TEST_CASE(
     CHECK(server.blocking_count == 0);
 }
 
+TEST_CASE("disk pause: a batch resumes few of the reads that have waited", "[replica]") {
+    server_with_keys server;
+    server.evict_all();
+    std::vector<kv::call_id> calls(key_count);
+    for (int number = 0; kv::call_id & each : calls) {
+        each = server.begin(method::range, kv::range_request{key_of(number++)});
+    }
+    server.settle();
+    std::set<bytes> read_keys;
+    server.member().tables().is_on_disk = nullptr;
+    server.member().tables().on_read = [&](rows::table in, bytes_view key) {
+        if (in == rows::table::kv_key) {
+            read_keys.emplace(key);
+        }
+    };
+
+    server.member().server().etcd().on_rows_fetched(server.member().now());
+    server.member().server().on_idle(server.member().now());
+
+    CHECK(read_keys.size() == rows::prefetch_count_max);
+    for (const kv::call_id each : calls) {
+        CHECK(server.await(each).end == kv::error::none);
+    }
+    CHECK(read_keys.size() == calls.size());
+}
+
 TEST_CASE("disk pause: calls end even if memory keeps none of their rows", "[replica]") {
     server_with_keys server;
     server.evict_all();

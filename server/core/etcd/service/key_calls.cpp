@@ -364,7 +364,7 @@ bool key_calls::has_work() const {
 void key_calls::work(time_point now) {
     begin_deferred_calls(now);
     release_delayed(now);
-    reads_.work(header());
+    reads_.work(header(), now);
     std::size_t steps = settings_.steps_at_once;
     watches_.work(steps, now);
     ranges_.work(settings_.steps_at_once);

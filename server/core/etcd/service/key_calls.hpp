@@ -71,7 +71,7 @@ public:
     }
 
     void on_rows_fetched() {
-        reads_.on_rows_fetched(header());
+        reads_.on_rows_fetched();
         ranges_.on_rows_fetched();
     }
 

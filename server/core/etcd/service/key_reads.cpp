@@ -39,7 +39,18 @@ void key_reads::on_barrier(std::uint64_t token, const kv::response_header& as) {
 
 // ---- keys on disk ----
 
-bool key_reads::begin_group(std::span<waiting_read> reads, const kv::response_header& as) {
+void key_reads::begin_group(std::span<waiting_read> reads, const kv::response_header& as) {
+    const rows::key_marks on_disk = begin_warm(reads, as);
+    for (std::size_t index = 0; index < reads.size(); ++index) {
+        if (on_disk[index]) {
+            cold_.add(std::move(reads[index]));
+        }
+    }
+}
+
+/// @return the reads that have not begun, because they wait for the disk
+rows::key_marks
+key_reads::begin_warm(std::span<const waiting_read> reads, const kv::response_header& as) {
     rows::key_marks on_disk;
     if (keys_.wants_prefetch(reads.size())) {
         std::array<bytes_view, rows::prefetch_count_max> first_keys;
@@ -51,14 +62,12 @@ bool key_reads::begin_group(std::span<waiting_read> reads, const kv::response_he
         on_disk = keys_.prefetch({first_keys.data(), reads.size()}, true);
     }
     for (std::size_t index = 0; index < reads.size(); ++index) {
-        if (on_disk[index]) {
-            awaiting_rows_.push_back(std::move(reads[index]));
-        } else {
+        if (!on_disk[index]) {
             waiting_size_ -= reads[index].request.size();
             begin(reads[index].view(), as);
         }
     }
-    return on_disk.count() != reads.size();
+    return on_disk;
 }
 
 void key_reads::gather(const kv::call& what, const kv::response_header& as) {
@@ -74,21 +83,13 @@ void key_reads::begin_gathered(const kv::response_header& as) {
     gathered_.clear();
 }
 
-/// A group that still waits makes the disk report again, so the later ones can wait for that.
-void key_reads::on_rows_fetched(const kv::response_header& as) {
+void key_reads::on_rows_fetched() {
     for (const std::uint32_t connection : turn_order_) {
         for (running_read& each : lanes_.at(connection).running) {
             each.what.on_rows_fetched();
         }
     }
-    for (std::size_t left = awaiting_rows_.size(); left != 0;) {
-        const std::size_t count = std::min(left, rows::prefetch_count_max);
-        const auto end = awaiting_rows_.begin() + static_cast<std::ptrdiff_t>(count);
-        std::vector<waiting_read> group{
-            std::move_iterator{awaiting_rows_.begin()}, std::move_iterator{end}};
-        awaiting_rows_.erase(awaiting_rows_.begin(), end);
-        left = begin_group(group, as) ? left - count : 0;
-    }
+    cold_.on_rows_fetched();
 }
 
 // ---- the beginning of a read ----
@@ -154,7 +155,8 @@ void key_reads::add_waiting(read_queue lane::*to, const kv::call& what, bytes_vi
 // ---- turns ----
 
 bool key_reads::has_work() const {
-    return has_gathered() || std::ranges::any_of(turn_order_, [this](std::uint32_t connection) {
+    return has_gathered() || cold_.has_work() ||
+           std::ranges::any_of(turn_order_, [this](std::uint32_t connection) {
                return needs_turn(lanes_.at(connection));
            });
 }
@@ -169,7 +171,7 @@ bool key_reads::needs_turn(const lane& of) const {
 }
 
 /// Connections that get no turn keep their places before the others.
-void key_reads::work(const kv::response_header& as) {
+void key_reads::work(const kv::response_header& as, replica::time_point now) {
     std::vector<std::uint32_t> waiting = std::exchange(turn_order_, {});
     std::erase_if(waiting, [&](std::uint32_t connection) {
         if (turns_.allowance(connection) == 0) {
@@ -182,6 +184,7 @@ void key_reads::work(const kv::response_header& as) {
         return true;
     });
     turn_order_.insert(turn_order_.begin(), waiting.begin(), waiting.end());
+    cold_.work(now, [&](std::span<const waiting_read> group) { return begin_warm(group, as); });
 }
 
 /// Short reads come before most of the long ones' steps, so that they need not wait for their end.
@@ -360,7 +363,7 @@ void key_reads::forget(kv::call_id which) {
     };
     forget_in(unasked_);
     forget_in(gathered_);
-    forget_in(awaiting_rows_);
+    waiting_size_ -= cold_.forget(which);
     for (auto& [token, reads] : asked_) {
         forget_in(reads);
     }

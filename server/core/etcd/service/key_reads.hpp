@@ -4,11 +4,11 @@
 #include "server/core/etcd/kv/messages/call.hpp"
 #include "server/core/etcd/kv/state/reading.hpp"
 #include "server/core/etcd/service/call_turns.hpp"
+#include "server/core/etcd/service/cold_reads.hpp"
 
 #include <conclave/types.hpp>
 
 #include <cstdint>
-#include <deque>
 #include <list>
 #include <map>
 #include <span>
@@ -71,11 +71,11 @@ public:
 
     [[nodiscard]] bool has_gathered() const { return !gathered_.empty(); }
 
-    /// The disk has read some of the rows that reads wait for.
-    void on_rows_fetched(const kv::response_header& as);
+    /// The disk has read some of the rows that reads wait for. They continue in `work`.
+    void on_rows_fetched();
 
     /// Gives the connections their turns.
-    void work(const kv::response_header& as);
+    void work(const kv::response_header& as, replica::time_point now);
 
     [[nodiscard]] bool has_work() const;
 
@@ -108,16 +108,6 @@ private:
     /// the unsent answers of all connections only once it has them.
     static constexpr std::size_t untaken_size_max = std::size_t{16} << 20U;
 
-    struct waiting_read {
-        kv::call_id from;
-        kv::method what{};
-        bytes request;
-        bytes user;
-        bytes known_fields{};
-
-        [[nodiscard]] kv::call view() const { return {from, what, request, false, user}; }
-    };
-
     using read_queue = std::map<std::uint32_t, waiting_read>; ///< by stream
 
     struct running_read {
@@ -140,8 +130,10 @@ private:
     };
 
     /// Begins at most `rows::prefetch_count_max` reads that count in `waiting_size_`, or puts them
-    /// aside. @return false if all of them wait for the disk
-    bool begin_group(std::span<waiting_read> reads, const kv::response_header& as);
+    /// aside.
+    void begin_group(std::span<waiting_read> reads, const kv::response_header& as);
+    [[nodiscard]] rows::key_marks
+    begin_warm(std::span<const waiting_read> reads, const kv::response_header& as);
     void try_read(const kv::call& what, const kv::response_header& as, bytes_view known_fields);
     void add_waiting(read_queue lane::*to, const kv::call& what, bytes_view known_fields);
     void take_turn(std::uint32_t connection, lane& of, const kv::response_header& as);
@@ -171,7 +163,7 @@ private:
     std::vector<waiting_read> gathered_;
     std::vector<waiting_read> unasked_;
     std::map<std::uint64_t, std::vector<waiting_read>> asked_; ///< by the token of their barrier
-    std::deque<waiting_read> awaiting_rows_; ///< about in the order in which the disk reads them
+    cold_reads cold_;
     std::size_t waiting_size_ = 0;
 
     std::map<std::uint32_t, lane> lanes_;   ///< by connection; none is empty, unless it is listed
