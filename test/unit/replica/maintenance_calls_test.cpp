@@ -238,7 +238,7 @@ TEST_CASE_METHOD(
         for (const kv::call_id each : calls) {
             reads.begin({each, method::range, kv::encode(all_keys)}, {});
         }
-        reads.work({});
+        reads.work({}, {});
         std::vector<kv::call_output> output;
         reads.take_output(output);
         std::vector<kv::call_id> answered;
@@ -271,7 +271,7 @@ TEST_CASE_METHOD(
     reads.take_output(output);
     CHECK(output.size() < 20);
     while (reads.has_work()) {
-        reads.work({});
+        reads.work({}, {});
         reads.take_output(output);
     }
     CHECK(output.size() == 20);
@@ -291,7 +291,7 @@ struct long_reads : maintained_server {
     std::vector<kv::call_output> finish() {
         std::vector<kv::call_output> output;
         while (reads.has_work()) {
-            reads.work({});
+            reads.work({}, {});
             reads.take_output(output);
         }
         return output;
@@ -321,7 +321,7 @@ TEST_CASE_METHOD(long_reads, "reads: Ranges pass the usual limit one by one", "[
     std::vector<kv::call_output> output;
     std::vector<int> rounds;
     for (int round = 0; reads.has_work(); ++round) {
-        reads.work({});
+        reads.work({}, {});
         reads.take_output(output);
         rounds.resize(output.size(), round);
     }
