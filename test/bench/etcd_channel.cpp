@@ -219,6 +219,9 @@ bool etcd_channel::flush() {
     const std::uint8_t* chunk = nullptr;
     for (;;) {
         const ssize_t size = nghttp2_session_mem_send(session_.get(), &chunk);
+        if (size == NGHTTP2_ERR_CALLBACK_FAILURE) { // from `on_close`
+            fail("takes no more calls on this connection; see whether the server is stopping");
+        }
         if (size < 0) {
             fail(nghttp2_strerror(static_cast<int>(size)));
         }
