@@ -49,6 +49,12 @@ public:
     std::function<void(rows::table in, bytes_view key)> on_read; ///< of each row that exists
     mutable bool has_fetched_whole_change = false;
 
+    [[nodiscard]] bool is_queued_for_disk(rows::requester /*client*/) const override {
+        return has_long_queue;
+    }
+
+    bool has_long_queue = false;
+
     void refresh() override;
 
     /// What the checkpoint thread does with a frozen set.

@@ -3,6 +3,8 @@
 /// map. Another state machine adds its own tables.
 #pragma once
 
+#include "server/core/rows/requester.hpp"
+
 #include <algorithm>
 #include <array>
 #include <bitset>
@@ -145,8 +147,19 @@ public:
         return std::nullopt;
     }
 
+    /// True while the disk has not begun all that was prefetched for that client.
+    [[nodiscard]] virtual bool is_queued_for_disk(requester /*client*/) const { return false; }
+
     /// Moves the view to the newest durable checkpoint.
     virtual void refresh() = 0;
+
+    /// While the result lives, prefetches use that client's share of the disk.
+    requester_scope fetch_for(requester client) const { return {requester_, client}; }
+
+    [[nodiscard]] const requester& current_requester() const { return requester_; }
+
+private:
+    mutable requester requester_ = requester::server;
 };
 
 } // namespace conclave::rows

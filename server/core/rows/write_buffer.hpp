@@ -66,6 +66,13 @@ public:
         return base_.prefetch_scan(in, next);
     }
 
+    /// See `table_reader`.
+    requester_scope fetch_for(requester client) const { return base_.fetch_for(client); }
+
+    [[nodiscard]] bool is_queued_for_disk(requester client) const {
+        return base_.is_queued_for_disk(client);
+    }
+
     /// The row may be missing already.
     void erase(table in, bytes_view key);
 

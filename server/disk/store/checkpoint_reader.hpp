@@ -25,7 +25,7 @@ public:
         : environment_(std::move(in))
         , resident_size_max_(settings.resident_size_max)
         , heap_size_max_(settings.heap_size_max)
-        , prefetcher_(settings) {}
+        , prefetcher_(settings, current_requester()) {}
 
     /// Begins to read the newest commit. To be called before anything else, and after `end`.
     [[nodiscard]] result<void, store_error> begin();
@@ -57,6 +57,10 @@ public:
     [[nodiscard]] std::optional<bytes_view>
     prefetch_scan(rows::table in, const rows::scan_part& next) const override {
         return prefetcher_.prefetch_scan(in, next, recent_);
+    }
+
+    [[nodiscard]] bool is_queued_for_disk(rows::requester client) const override {
+        return prefetcher_.is_queued(client);
     }
 
     /// See `row_prefetcher::use`.

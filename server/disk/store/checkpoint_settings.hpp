@@ -42,6 +42,9 @@ struct checkpoint_settings {
     std::uint64_t evicted_size_min = std::numeric_limits<std::uint64_t>::max();
 
     run_limits runs{};
+
+    /// For tests, which cannot make every file system evict a page: all count as missing.
+    bool assumes_eviction = false;
 };
 
 } // namespace conclave::store

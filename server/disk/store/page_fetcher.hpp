@@ -2,29 +2,27 @@
 /// them.
 #pragma once
 
+#include "server/disk/store/fetch_queue.hpp"
+
+#include <array>
 #include <atomic>
+#include <chrono>
 #include <condition_variable>
 #include <cstdint>
+#include <deque>
 #include <functional>
-#include <memory>
 #include <mutex>
 #include <optional>
 #include <thread>
-#include <vector>
 
 namespace conclave::store {
 
 /// One thread, started by the first request. It announces many requests to the kernel before it
-/// waits for the first one, so the disk works on them at once. Requests end in their order.
+/// waits for the first one, so the disk works on them at once. `fetch_queue` decides their order.
 ///
 /// Owner: the daemon; core thread only.
 class page_fetcher {
 public:
-    /// A descriptor that stays open until its last request has ended.
-    using shared_file = std::shared_ptr<const int>;
-
-    static constexpr std::size_t unfinished_count_max = 4096;
-
     /// `on_progress` is called on the fetcher's thread after requests have ended.
     explicit page_fetcher(std::function<void()> on_progress)
         : on_progress_(std::move(on_progress)) {}
@@ -38,32 +36,42 @@ public:
     /// @return a duplicate of the descriptor; null if the process has none left
     [[nodiscard]] static shared_file share(int descriptor);
 
-    /// @return the number of the request, from 1 on; nothing if too many are unfinished
+    /// @return the number of the request, never 0; nothing if too many are unfinished
     [[nodiscard]] std::optional<std::uint64_t>
-    request(shared_file from, std::uint64_t offset, std::size_t size);
+    request(shared_file from, std::uint64_t offset, std::size_t size, rows::requester by);
+
+    /// See `fetch_queue`.
+    void hasten(std::uint64_t number, rows::requester by);
+
+    [[nodiscard]] bool is_queued(rows::requester client) const;
 
     /// Also true if the read has failed: the reader then meets that failure itself.
-    [[nodiscard]] bool has_ended(std::uint64_t number) const { return number <= ended_count_; }
+    [[nodiscard]] bool has_ended(std::uint64_t number) const {
+        return number == 0 || unfinished_.at(number % unfinished_.size()) != number;
+    }
 
-    [[nodiscard]] bool is_idle() const { return has_ended(request_count_); }
+    [[nodiscard]] bool is_idle() const { return unfinished_count_ == 0; }
 
 private:
-    struct part {
-        shared_file from;
-        std::uint64_t offset = 0;
-        std::size_t size = 0;
+    struct announced_request {
+        fetch_request what;
+        std::chrono::steady_clock::time_point since;
     };
 
     void run();
-    void fetch(const std::vector<part>& parts);
+
+    /// Waits until a request is in flight. @return false if the fetcher stops
+    [[nodiscard]] bool announce(std::deque<announced_request>& in_flight, std::size_t count_max);
 
     std::function<void()> on_progress_;
-    std::uint64_t request_count_ = 0;
-    std::atomic<std::uint64_t> ended_count_ = 0;
-    std::mutex mutex_; ///< for `waiting_` and changes of `is_stopping_`
+    std::uint64_t last_number_ = 0;
+    /// The numbers of requests, modulo its size; 0 marks a free place.
+    std::array<std::atomic<std::uint64_t>, 2 * fetch_queue::count_max> unfinished_{};
+    std::atomic<std::size_t> unfinished_count_ = 0;
+    mutable std::mutex mutex_; ///< for `waiting_` and `is_stopping_`
     std::condition_variable wakes_;
-    std::vector<part> waiting_;
-    std::atomic<bool> is_stopping_ = false;
+    fetch_queue waiting_;
+    bool is_stopping_ = false;
     std::thread thread_;
 };
 

@@ -221,7 +221,11 @@ bool row_prefetcher::is_resident(std::uint64_t offset, std::size_t size) {
     known_page& known = known_[offset / pages_.page_size % known_.size()];
     const bool is_known = known.offset == offset && known.size >= size;
     const bool was_requested = is_known && known.request != 0;
+    const bool may_request = requester_ != rows::requester::nobody;
     if (was_requested && !fetcher_->has_ended(known.request)) {
+        if (may_request && std::exchange(known.asked_by, requester_) != requester_) {
+            fetcher_->hasten(known.request, requester_);
+        }
         return false;
     }
     // The page of an old request may be gone again. But one that cannot be read or kept must not
@@ -234,23 +238,27 @@ bool row_prefetcher::is_resident(std::uint64_t offset, std::size_t size) {
         return true;
     }
     ++question_count_;
-    if (is_in_page_cache(offset, size)) {
+    if (!assumes_eviction_ && is_in_page_cache(offset, size)) {
         known = {offset, size, 0, now_ + trust_in_page};
         return true;
     }
     ++miss_count_;
+    if (!may_request) {
+        return false;
+    }
     const std::uint64_t begin = reads_ahead_ ? offset - offset % fetched_window_size : offset;
     const std::uint64_t end =
         std::max(offset + size, reads_ahead_ ? begin + fetched_window_size : 0);
     // If the fetcher is full, the end of its other requests makes the caller ask again.
-    const std::optional<std::uint64_t> request = fetcher_->request(file_, begin, end - begin);
+    const std::optional<std::uint64_t> request =
+        fetcher_->request(file_, begin, end - begin, requester_);
     if (request && fetcher_->has_ended(timed_request_)) {
         timed_request_ = *request;
         timed_since_ = now_;
     }
     const unsigned count = was_requested ? known.request_count + 1 : 1;
-    known =
-        request ? known_page{offset, size, *request, now_ + trust_in_page, count} : known_page{};
+    known = request ? known_page{offset, size, *request, now_ + trust_in_page, count, requester_}
+                    : known_page{};
     return false;
 }
 

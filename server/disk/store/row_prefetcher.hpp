@@ -23,9 +23,12 @@ namespace conclave::store {
 /// Owner: the reader; on its thread only.
 class row_prefetcher {
 public:
-    explicit row_prefetcher(const checkpoint_settings& settings)
-        : table_size_min_(settings.prefetched_size_min)
-        , evicted_size_min_(settings.evicted_size_min) {}
+    /// `current` is the reader's requester, and must outlive this.
+    row_prefetcher(const checkpoint_settings& settings, const rows::requester& current)
+        : requester_(current)
+        , table_size_min_(settings.prefetched_size_min)
+        , evicted_size_min_(settings.evicted_size_min)
+        , assumes_eviction_(settings.assumes_eviction) {}
 
     /// Without a fetcher, no row is ever reported as being on disk. It must outlive its use here.
     void use(page_fetcher* fetcher);
@@ -41,6 +44,10 @@ public:
     }
 
     [[nodiscard]] bool is_cautious() const { return file_ != nullptr; }
+
+    [[nodiscard]] bool is_queued(rows::requester client) const {
+        return fetcher_ != nullptr && fetcher_->is_queued(client);
+    }
 
     [[nodiscard]] bool is_worthwhile(rows::table in, std::size_t key_count);
 
@@ -65,6 +72,7 @@ private:
         std::uint64_t request = 0;   ///< of the fetcher, until it has ended; otherwise 0
         clock::time_point trusted{}; ///< until then it counts as being in memory
         unsigned request_count = 0;  ///< since it was last in memory
+        rows::requester asked_by{};  ///< the last one
     };
 
     struct known_table {
@@ -80,8 +88,10 @@ private:
     [[nodiscard]] bool is_resident(std::uint64_t offset, std::size_t size);
     [[nodiscard]] bool is_in_page_cache(std::uint64_t offset, std::size_t size) const;
 
+    const rows::requester& requester_;
     std::uint64_t table_size_min_;
     std::uint64_t evicted_size_min_;
+    bool assumes_eviction_;
     page_fetcher* fetcher_ = nullptr;
     mapped_pages pages_;
     int descriptor_ = -1;
@@ -98,8 +108,8 @@ private:
     long question_count_ = 0;         ///< to the kernel, in that period
     std::uint64_t timed_request_ = 0; ///< one at a time, as a sample
     clock::time_point timed_since_;
-    page_fetcher::shared_file file_; ///< null while it assumes that all pages are in memory
-    std::vector<known_page> known_;  ///< by page number, modulo its size
+    shared_file file_;              ///< null while it assumes that all pages are in memory
+    std::vector<known_page> known_; ///< by page number, modulo its size
 };
 
 } // namespace conclave::store

@@ -156,6 +156,7 @@ health_check::health_check(
         request_.path().starts_with(live_path) || (!asked.empty() && asked.front() == "true");
     kv::range_request read;
     read.key = "health";
+    read.range_end = read.key; // an empty range: as in etcd, no check reads from the disk
     read.limit = 1;
     read.serializable = is_local;
     read.keys_only = true;

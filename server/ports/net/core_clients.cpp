@@ -63,7 +63,7 @@ void core_loop::feed_client(const connection_pointer& from, bytes_view frames) {
     const bool has_waited = std::exchange(notes.has_awaited_rows, false);
     warm_feed_count_ += notes.is_cold ? 0 : 1;
     while (!frames.empty()) {
-        const std::optional<std::size_t> size = prefetch(frames);
+        const std::optional<std::size_t> size = prefetch(notes.id, frames);
         if (!size) {
             notes.has_awaited_rows = true;
             break;

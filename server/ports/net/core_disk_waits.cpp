@@ -13,7 +13,8 @@
 namespace conclave::net {
 
 /// @return the size of the first frames that can be answered without the disk; nothing if none can
-std::optional<std::size_t> core_loop::prefetch(bytes_view frames) const {
+std::optional<std::size_t>
+core_loop::prefetch(zookeeper::connection_id from, bytes_view frames) const {
     const zookeeper::service& service = replica_.zookeeper();
     bytes_view rest = frames;
     const bytes_view first = take_frame(rest);
@@ -25,7 +26,7 @@ std::optional<std::size_t> core_loop::prefetch(bytes_view frames) const {
     for (; count < group.size() && !rest.empty(); ++count) {
         group.at(count) = take_frame(rest);
     }
-    const rows::key_marks on_disk = service.prefetch({group.data(), count});
+    const rows::key_marks on_disk = service.prefetch(from, {group.data(), count});
     std::optional<std::size_t> size;
     for (std::size_t index = 0; index < count && !on_disk[index]; ++index) {
         size = static_cast<std::size_t>(group.at(index).data() - frames.data()) +
@@ -61,7 +62,7 @@ void core_loop::give_cold_turns() {
         // Each report of the disk brings all waiting connections here, and few of them can
         // continue.
         if (notes.has_awaited_rows && !notes.is_closing &&
-            replica_.zookeeper().prefetch({&first, 1}).any()) {
+            replica_.zookeeper().prefetch(notes.id, {&first, 1}).any()) {
             waiting_for_rows_.push_back(std::move(next));
         } else {
             notes.has_cold_turn = true;

@@ -181,7 +181,8 @@ private:
     [[nodiscard]] bytes_view
     feed(zookeeper::connection_id from, bytes_view frames, replica::time_point arrived);
     void feed_client(const connection_pointer& from, bytes_view frames);
-    [[nodiscard]] std::optional<std::size_t> prefetch(bytes_view frames) const;
+    [[nodiscard]] std::optional<std::size_t>
+    prefetch(zookeeper::connection_id from, bytes_view frames) const;
     [[nodiscard]] bool wants(zookeeper::connection_id from, bytes_view frames) const;
     [[nodiscard]] bool has_room_for_replies();
     void hand_to_logins();

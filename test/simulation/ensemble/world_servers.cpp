@@ -101,7 +101,8 @@ bool world::try_begin_fetch(server& of) {
     if (!disk_random_.chance(0.3)) {
         return false;
     }
-    if (!std::exchange(of.is_fetching, true)) {
+    if (of.tables.current_requester() != rows::requester::nobody &&
+        !std::exchange(of.is_fetching, true)) {
         const nanoseconds takes = disk_random_.between(microseconds{10}, microseconds{300});
         events_.after(takes, [this, &of, boot = of.boot] {
             if (of.boot == boot) {

@@ -66,6 +66,16 @@ TEST_CASE("plain_routes: /health needs a read that a quorum confirms", "[etcd][r
     );
 }
 
+TEST_CASE(
+    "plain_routes: health checks read an empty range, which needs no disk", "[etcd][routes]"
+) {
+    for (const char* const path : {"/health", "/health?serializable=true", "/livez", "/readyz"}) {
+        const web_client client{"GET", path};
+        const auto asked = kv::decode<kv::range_request>(client.asked.calls.back().request).value();
+        CHECK(asked.range_end == asked.key);
+    }
+}
+
 TEST_CASE("plain_routes: /health?serializable=true checks the server alone", "[etcd][routes]") {
     const web_client client{"GET", "/health?serializable=true"};
     const started_call& read = client.asked.calls.back();

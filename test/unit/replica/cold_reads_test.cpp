@@ -3,6 +3,7 @@
 
 #include <catch2/catch.hpp>
 
+#include <algorithm>
 #include <random>
 #include <set>
 
@@ -72,6 +73,11 @@ TEST_CASE("cold reads: a single read does not wait behind a flood", "[replica]")
     for (std::uint32_t connection = 1; connection <= 64; ++connection) {
         server.add(connection, 16);
     }
+    if (GENERATE(false, true)) {
+        server.on_disk = server.waiting;
+        server.report();
+        server.run_until_rest();
+    }
     const kv::call_id single = server.add(65);
     server.report();
 
@@ -85,14 +91,17 @@ TEST_CASE("cold reads: connections take turns", "[replica]") {
     const kv::call_id last = server.add(2, 3);
     server.report();
 
-    CHECK(server.run_batch() == 16);
-    CHECK(server.run_batch() == 3);
+    CHECK(server.run_batch() == 32);
+    CHECK(server.waiting.contains(last));
+    server.run_batch();
     CHECK_FALSE(server.waiting.contains(last));
 }
 
 TEST_CASE("cold reads: after a long batch, up to eight groups are tried", "[replica]") {
     reads_and_disk server;
-    server.add(1, 1000);
+    for (std::uint32_t connection = 1; connection <= 4; ++connection) {
+        server.add(connection, 250);
+    }
     server.report();
 
     CHECK(server.run_batch(1s) == 16);
@@ -107,11 +116,10 @@ TEST_CASE("cold reads: a report causes few attempts in vain", "[replica]") {
     server.on_disk = server.waiting;
     CHECK_FALSE(server.reads.has_work());
 
-    server.report();
-
-    CHECK(server.run_until_rest() == 256);
-    server.report();
-    CHECK(server.run_until_rest() == 16);
+    for (const std::size_t expected : {64U, 64U, 64U, 1U, 1U}) {
+        server.report();
+        CHECK(server.run_until_rest() == expected);
+    }
 }
 
 TEST_CASE("cold reads: one that needs a second page does not queue again", "[replica]") {
@@ -150,6 +158,11 @@ TEST_CASE("cold reads: each one begins once, unless it is forgotten", "[replica]
         } else {
             server.run_batch();
         }
+        const auto count = std::ranges::count(server.waiting, 1U, &kv::call_id::connection);
+        REQUIRE(
+            server.reads.size_of(1) ==
+            static_cast<std::size_t>(count) * bytes_view{"request"}.size()
+        );
         REQUIRE((server.waiting.empty() || server.reads.has_work() || server.is_report_due));
     }
     server.on_disk.clear();

@@ -26,6 +26,7 @@ struct cold_family {
     void evict() {
         server.tables().is_on_disk = [this](rows::table /*in*/, bytes_view key) {
             asked = is_cold(key) ? bytes{key} : asked;
+            asked_by = is_cold(key) ? server.tables().current_requester() : asked_by;
             return is_cold(key);
         };
         server.tables().on_read = [this](rows::table /*in*/, bytes_view key) {
@@ -55,6 +56,7 @@ struct cold_family {
     std::vector<bytes> paths;
     std::set<bytes> fetched;
     bytes asked;
+    rows::requester asked_by{};
     int blocking_count = 0;
 };
 
@@ -76,8 +78,23 @@ TEST_CASE_METHOD(cold_family, "cold znodes: listings and counts wait aside", "[r
     const received_frame reply = serve(true);
 
     CHECK(blocking_count == 0);
+    CHECK(asked_by == rows::zookeeper_requester(reader.value));
     server.tables().is_on_disk = nullptr;
     CHECK(reply.body == server.call(other, frame).body);
+}
+
+TEST_CASE_METHOD(cold_family, "cold znodes: a listing stays aside in a long queue", "[replica]") {
+    evict();
+    server.tables().has_long_queue = true;
+    server.send(reader, long_read_frame(false));
+
+    for (int count = 0; count < 300; ++count) {
+        server.settle();
+        server.server().zookeeper().on_rows_fetched();
+    }
+
+    CHECK(serve(true).header.error == errc::ok);
+    CHECK(blocking_count == 0);
 }
 
 TEST_CASE_METHOD(cold_family, "cold znodes: a write stays behind a paused listing", "[replica]") {

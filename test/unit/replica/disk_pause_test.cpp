@@ -31,7 +31,9 @@ public:
 
     void evict_all() {
         member().tables().is_on_disk = [this](rows::table in, bytes_view key) {
-            if (is_cold(in, key)) {
+            const rows::requester by = member().tables().current_requester();
+            if (is_cold(in, key) && by != rows::requester::nobody) {
+                requesters.insert(by);
                 asked.emplace(in, key);
             }
             return is_cold(in, key);
@@ -57,6 +59,7 @@ public:
     }
 
     std::set<std::pair<rows::table, bytes>> asked;
+    std::set<rows::requester> requesters;
     int blocking_count = 0;
 
 private:
@@ -220,6 +223,7 @@ TEST_CASE("disk pause: a batch resumes few of the reads that have waited", "[rep
     server.evict_all();
     std::vector<kv::call_id> calls(key_count);
     for (int number = 0; kv::call_id & each : calls) {
+        ++server.member().etcd_connection;
         each = server.begin(method::range, kv::range_request{key_of(number++)});
     }
     server.settle();
@@ -239,6 +243,83 @@ TEST_CASE("disk pause: a batch resumes few of the reads that have waited", "[rep
         CHECK(server.await(each).end == kv::error::none);
     }
     CHECK(read_keys.size() == calls.size());
+}
+
+TEST_CASE(
+    "disk pause: a read uses its client's share of the disk, a write the server's", "[replica]"
+) {
+    server_with_keys server;
+    server.evict_all();
+    const method what = GENERATE(method::range, method::range_stream, method::delete_range);
+
+    const kv::call_id call = server.begin(what, kv::range_request{"key/", "key0"});
+    server.serve(call);
+
+    const rows::requester expected = what == method::delete_range
+                                         ? rows::requester::server
+                                         : rows::etcd_requester(call.connection);
+    CHECK(server.requesters == std::set{expected});
+}
+
+TEST_CASE("disk pause: only the first reads of a connection ask the disk", "[replica]") {
+    server_with_keys server;
+    server.evict_all();
+    std::vector<kv::call_id> calls(key_count);
+    for (int number = 0; kv::call_id & each : calls) {
+        each = server.begin(method::range, kv::range_request{key_of(number++)});
+    }
+    server.settle();
+    CHECK(server.asked.size() == 16);
+
+    for (const kv::call_id each : std::span{calls}.first(16)) {
+        server.cancel(each);
+    }
+    server.serve(calls.back());
+    CHECK(server.await(calls.back()).take<kv::range_response>()->count == 1);
+    CHECK(server.blocking_count == 0);
+}
+
+TEST_CASE("disk pause: a read without permission does not ask the disk", "[replica]") {
+    server_with_keys server;
+    server.add_user("guest");
+    server.enable_auth();
+    server.log_in("guest");
+    server.evict_all();
+
+    CHECK(
+        server.call(method::range, kv::range_request{key_of(1)}).end == kv::error::permission_denied
+    );
+    CHECK(server.asked.empty());
+}
+
+TEST_CASE("disk pause: the empty range of a health check needs no row", "[replica]") {
+    server_with_keys server;
+    server.evict_all();
+    server.member().certified_user = kv::server_caller;
+
+    CHECK(
+        server.must<kv::range_response>(method::range, kv::range_request{"health", "health"})
+            ->count == 0
+    );
+    CHECK(server.asked.empty());
+    CHECK(server.blocking_count == 0);
+}
+
+TEST_CASE("disk pause: a call stays aside for as long as its client is queued", "[replica]") {
+    server_with_keys server;
+    server.evict_all();
+    server.serve(server.begin(method::range, kv::range_request{"key/"})); // the list can begin
+    server.member().tables().has_long_queue = true;
+    const method what = GENERATE(method::range, method::range_stream, method::delete_range);
+    const kv::call_id call = server.begin(what, kv::range_request{"key/", "key0"});
+
+    for (int count = 0; count < 300; ++count) {
+        server.settle();
+        server.member().server().etcd().on_rows_fetched(server.member().now());
+    }
+    server.serve(call);
+
+    CHECK(server.blocking_count == 0);
 }
 
 TEST_CASE("disk pause: calls end even if memory keeps none of their rows", "[replica]") {

@@ -5,8 +5,10 @@
 #include "server/disk/store/scan_preview.hpp"
 #include "test/unit/store/store_fixture.hpp"
 
+#include <condition_variable>
 #include <fcntl.h>
 #include <future>
+#include <mutex>
 #include <random>
 #include <set>
 #include <unistd.h>
@@ -139,22 +141,30 @@ TEST_CASE(
     const temporary_directory here;
     write_file(here.path() / "file", bytes(1'000'000, 'x'));
     const int descriptor = ::open((here.path() / "file").c_str(), O_RDONLY | O_CLOEXEC);
-    const page_fetcher::shared_file file = page_fetcher::share(descriptor);
+    const shared_file file = page_fetcher::share(descriptor);
     ::close(descriptor);
-    constexpr std::uint64_t count = 300;
-    std::promise<void> has_finished;
+    std::mutex mutex;
+    std::condition_variable reported;
+    bool was_idle = false; // at the last report
     page_fetcher fetcher{[&] {
-        if (fetcher.has_ended(count)) {
-            has_finished.set_value();
-        }
+        const std::lock_guard lock{mutex};
+        was_idle = fetcher.is_idle();
+        reported.notify_one();
     }};
-    for (std::uint64_t number = 1; number <= count; ++number) {
-        REQUIRE_FALSE(fetcher.has_ended(number));
-        REQUIRE(fetcher.request(file, number * 4096, 100'000) == number);
+    for (int round = 0; round < 30; ++round) { // more requests than places for their numbers
+        std::unique_lock lock{mutex};
+        was_idle = false;
+        std::set<std::uint64_t> numbers;
+        for (std::uint64_t page = 1; page <= 300; ++page) {
+            numbers.insert(
+                fetcher.request(file, page * 4096, 100'000, rows::etcd_requester(page / 100))
+                    .value()
+            );
+        }
+        REQUIRE(numbers.size() == 300);
+        REQUIRE(reported.wait_for(lock, std::chrono::seconds{60}, [&] { return was_idle; }));
+        REQUIRE(std::ranges::all_of(numbers, [&](auto each) { return fetcher.has_ended(each); }));
     }
-    CHECK(
-        has_finished.get_future().wait_for(std::chrono::seconds{60}) == std::future_status::ready
-    );
 }
 
 TEST_CASE("prefetch: a file that exceeds the memory is never read unasked", "[store][prefetch]") {
@@ -172,6 +182,48 @@ TEST_CASE("prefetch: a file that exceeds the memory is never read unasked", "[st
 
     CHECK(store->reader().wants_prefetch(table::node, 1) == exceeds_memory);
     CHECK(store->reader().prefetch_scan(table::node, {}).has_value() == exceeds_memory);
+}
+
+TEST_CASE("prefetch: a missing page is requested for the current client", "[store][prefetch]") {
+    const temporary_directory here;
+    checkpoint_settings settings = settings_in(here.path() / "checkpoint");
+    must_commit(*must_open(settings), many_rows(table::node, 1000, 200));
+    settings.evicted_size_min = 0;
+    settings.assumes_eviction = true;
+    std::mutex stall;
+    std::once_flag first_report;
+    std::promise<void> has_stalled;
+    page_fetcher fetcher{[&] {
+        std::call_once(first_report, [&] { has_stalled.set_value(); });
+        const std::lock_guard lock{stall};
+    }};
+    const std::lock_guard lock{stall};
+    const rows::requester flood = rows::etcd_requester(1);
+    const rows::requester other = rows::etcd_requester(2);
+    const shared_file no_file = std::make_shared<const int>(-1);
+    REQUIRE(fetcher.request(no_file, 0, 1, flood));
+    has_stalled.get_future().wait();
+    const auto store = must_open(settings);
+    store->use(&fetcher);
+    const auto prefetch_for = [&](rows::requester client) {
+        const auto scope = store->reader().fetch_for(client);
+        const bytes_view key = "key";
+        CHECK(store->reader().prefetch(table::node, {&key, 1}, rows::value_part::whole).any());
+    };
+
+    prefetch_for(rows::requester::nobody);
+    CHECK(fetcher.is_idle());
+
+    SECTION("a new request") {
+        prefetch_for(other);
+    }
+    SECTION("one that waits behind those of another client") {
+        CHECK_FALSE(fetcher.has_ended(fetcher.request(no_file, 0, 1, flood).value()));
+        prefetch_for(flood);
+        CHECK_FALSE(store->reader().is_queued_for_disk(other));
+        prefetch_for(other);
+    }
+    CHECK(store->reader().is_queued_for_disk(other));
 }
 
 TEST_CASE("page search: it names the leaves that a scan reaches next", "[store][prefetch]") {

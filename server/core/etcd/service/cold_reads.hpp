@@ -8,7 +8,6 @@
 #include <conclave/function_ref.hpp>
 
 #include <cstdint>
-#include <deque>
 #include <list>
 #include <map>
 #include <optional>
@@ -34,23 +33,26 @@ struct waiting_read {
 /// Connections take turns. Those with a single waiting read, such as a client whose hot key was
 /// evicted, have a queue apart from those that send many at once.
 ///
-/// A read that needs another page after its turn waits in a short queue: during a second wait in a
-/// long one, its first page could be evicted again.
+/// Only the first reads of a connection ask the disk, and they stay first until they begin. The
+/// pages of later ones could be evicted before their turn, or be read for a client that has gone.
 ///
+/// Invariant: a connection has a turn due, or the disk will report.
 /// Owner: `key_reads`; core thread only.
 class cold_reads {
 public:
-    /// Begins the reads whose rows are in memory. @return the others, for which it asked the disk
+    /// Begins those reads of one connection whose rows are in memory.
+    /// @return the others, for which it has asked the disk
     using attempt = function_ref<rows::key_marks(std::span<const waiting_read> group)>;
 
-    /// The disk must have been asked for its rows, so that `on_rows_fetched` follows.
+    /// True if further reads of the connection should not ask the disk before their turn.
+    [[nodiscard]] bool has_full_group(std::uint32_t connection) const;
+
+    /// Unless `has_full_group`, the disk must have been asked for its rows.
     void add(waiting_read read);
 
     void on_rows_fetched();
 
-    [[nodiscard]] bool has_work() const {
-        return has_due_retry() || (has_room() && (single_.has_work() || several_.has_work()));
-    }
+    [[nodiscard]] bool has_work() const { return !single_.due.empty() || !several_.due.empty(); }
 
     /// To be called once in each batch.
     void work(replica::time_point now, attempt try_group);
@@ -58,38 +60,41 @@ public:
     /// @return the size of its request; 0 if it does not wait here
     std::size_t forget(kv::call_id which);
 
+    /// @return the bytes of its waiting requests
+    [[nodiscard]] std::size_t size_of(std::uint32_t connection) const;
+
 private:
-    /// No turn begins while so many wait for a retry. They suffice to keep the disk busy.
-    static constexpr std::size_t retry_count_max = 256;
+    using connection_list = std::list<std::uint32_t>;
 
     struct turn_queue {
-        std::list<std::uint32_t> connections;
-        std::size_t due_count = 0; ///< so many reads may be tried before the next report
-
-        [[nodiscard]] bool has_work() const { return due_count != 0 && !connections.empty(); }
+        connection_list due;
+        connection_list waiting; ///< for the next report
     };
 
     struct lane {
         std::list<waiting_read> reads;
-        bool has_had_several = false; ///< it is in `several_`, and otherwise in `single_`
-        std::list<std::uint32_t>::iterator place;
+        std::size_t size = 0;
+        bool has_had_several = false;
+        std::uint64_t awaited_report = 0;
+        std::size_t vain_turn_count = 0; ///< since a read has last begun
+        connection_list::iterator place; ///< in `list_of`
     };
 
-    [[nodiscard]] bool has_room() const { return retries_.size() < retry_count_max; }
+    [[nodiscard]] std::size_t turn_size(const lane& of) const;
 
-    [[nodiscard]] bool has_due_retry() const { return due_retry_count_ != 0 && !retries_.empty(); }
+    /// @return the number of reads that were tried
+    [[nodiscard]] std::size_t take_turn(std::uint32_t connection, attempt try_group);
 
-    void retry_group(attempt try_group);
-    bool begin_or_keep(std::vector<waiting_read> group, attempt try_group);
-    [[nodiscard]] std::size_t forget_in_lane(kv::call_id which);
-    [[nodiscard]] std::vector<waiting_read> take_group(turn_queue& from);
+    /// @return false if none has begun
+    [[nodiscard]] static bool try_first(lane& of, std::size_t count, attempt try_group);
+
+    [[nodiscard]] connection_list& list_of(const lane& which);
+    void remove_if_empty(std::uint32_t connection);
 
     std::map<std::uint32_t, lane> lanes_; ///< by connection; none is empty
-    std::size_t read_count_ = 0;          ///< in `lanes_`
     turn_queue single_;
     turn_queue several_;
-    std::deque<waiting_read> retries_; ///< in the order in which the disk reads them
-    std::size_t due_retry_count_ = 0;
+    std::uint64_t report_count_ = 0;
     std::optional<replica::time_point> paused_at_; ///< if the last batch has left work
 };
 

@@ -1,6 +1,7 @@
 #include "server/core/etcd/service/key_reads.hpp"
 
 #include "server/core/etcd/kv/messages/answer_size.hpp"
+#include "server/core/etcd/kv/messages/caller.hpp"
 #include "server/core/etcd/service/locks/lock_service.hpp"
 #include "server/core/replica/containment.hpp"
 #include "server/core/rows/steps.hpp"
@@ -40,25 +41,41 @@ void key_reads::on_barrier(std::uint64_t token, const kv::response_header& as) {
 // ---- keys on disk ----
 
 void key_reads::begin_group(std::span<waiting_read> reads, const kv::response_header& as) {
-    const rows::key_marks on_disk = begin_warm(reads, as);
-    for (std::size_t index = 0; index < reads.size(); ++index) {
-        if (on_disk[index]) {
-            cold_.add(std::move(reads[index]));
+    // Only the disk needs the connections apart. Searches in memory overlap best all together.
+    const bool may_be_cold = keys_.may_be_on_disk();
+    while (!reads.empty()) {
+        const std::uint32_t connection = reads.front().from.connection;
+        const auto end = std::ranges::find_if(reads, [&](const waiting_read& each) {
+            return may_be_cold && each.from.connection != connection;
+        });
+        const std::span<waiting_read> part{reads.begin(), end};
+        const rows::requester by = may_be_cold && cold_.has_full_group(connection)
+                                       ? rows::requester::nobody
+                                       : rows::etcd_requester(connection);
+        const rows::key_marks on_disk = begin_warm(part, by, as);
+        for (std::size_t index = 0; index < part.size(); ++index) {
+            if (on_disk[index]) {
+                cold_.add(std::move(part[index]));
+            }
         }
+        reads = reads.subspan(part.size());
     }
 }
 
 /// @return the reads that have not begun, because they wait for the disk
-rows::key_marks
-key_reads::begin_warm(std::span<const waiting_read> reads, const kv::response_header& as) {
+rows::key_marks key_reads::begin_warm(
+    std::span<const waiting_read> reads, rows::requester by, const kv::response_header& as
+) {
     rows::key_marks on_disk;
     if (keys_.wants_prefetch(reads.size())) {
+        const bool may_be_cold = keys_.may_be_on_disk();
         std::array<bytes_view, rows::prefetch_count_max> first_keys;
-        for (std::size_t index = 0; index < reads.size(); ++index) {
-            if (reads[index].what == kv::method::range) {
-                first_keys.at(index) = kv::summarize(kv::method::range, reads[index].request).key;
-            }
-        }
+        std::ranges::transform(reads, first_keys.begin(), [&](const waiting_read& each) {
+            const bool is_wanted =
+                each.what == kv::method::range && (!may_be_cold || may_await_disk(each));
+            return is_wanted ? kv::summarize(each.what, each.request).key : bytes_view{};
+        });
+        const auto scope = keys_.fetch_for(by);
         on_disk = keys_.prefetch({first_keys.data(), reads.size()}, true);
     }
     for (std::size_t index = 0; index < reads.size(); ++index) {
@@ -68,6 +85,13 @@ key_reads::begin_warm(std::span<const waiting_read> reads, const kv::response_he
         }
     }
     return on_disk;
+}
+
+/// Neither a health check nor a refusal needs a row.
+bool key_reads::may_await_disk(const waiting_read& which) const {
+    const bool is_health_check = which.user == kv::server_caller && !is_inner(which.from);
+    return !is_health_check &&
+           keys_.check_rights(which.what, which.user, which.request) == kv::error::none;
 }
 
 void key_reads::gather(const kv::call& what, const kv::response_header& as) {
@@ -86,7 +110,7 @@ void key_reads::begin_gathered(const kv::response_header& as) {
 void key_reads::on_rows_fetched() {
     for (const std::uint32_t connection : turn_order_) {
         for (running_read& each : lanes_.at(connection).running) {
-            each.what.on_rows_fetched();
+            each.what.on_rows_fetched(keys_.is_queued_for_disk(rows::etcd_requester(connection)));
         }
     }
     cold_.on_rows_fetched();
@@ -184,7 +208,9 @@ void key_reads::work(const kv::response_header& as, replica::time_point now) {
         return true;
     });
     turn_order_.insert(turn_order_.begin(), waiting.begin(), waiting.end());
-    cold_.work(now, [&](std::span<const waiting_read> group) { return begin_warm(group, as); });
+    cold_.work(now, [&](std::span<const waiting_read> group) {
+        return begin_warm(group, rows::etcd_requester(group.front().from.connection), as);
+    });
 }
 
 /// Short reads come before most of the long ones' steps, so that they need not wait for their end.
@@ -275,6 +301,7 @@ void key_reads::end_running(lane& of, std::list<running_read>::iterator which) {
 
 /// @return true if the read is over, and answered.
 bool key_reads::advance(kv::call_id of, kv::reading& read, call_turns::describer describe) {
+    const auto scope = keys_.fetch_for(rows::etcd_requester(of.connection));
     std::size_t steps = steps_at_once_;
     bool is_finished = false;
     if (!contain("reading keys", [&] { is_finished = read.work(steps); })) {
@@ -384,7 +411,7 @@ void key_reads::take_news(std::vector<kv::call_output>& into) {
 
 std::size_t key_reads::waiting_size_of(std::uint32_t connection) const {
     const auto found = lanes_.find(connection);
-    return found != lanes_.end() ? found->second.waiting_size : 0;
+    return cold_.size_of(connection) + (found != lanes_.end() ? found->second.waiting_size : 0);
 }
 
 } // namespace conclave::etcd

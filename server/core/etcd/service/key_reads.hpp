@@ -93,7 +93,7 @@ public:
     /// Bytes of the requests that wait for a barrier or for the disk.
     [[nodiscard]] std::size_t waiting_size() const { return waiting_size_; }
 
-    /// Bytes of the requests of a connection that wait for its turn.
+    /// Bytes of the requests of a connection that wait for its turn or for the disk.
     [[nodiscard]] std::size_t waiting_size_of(std::uint32_t connection) const;
 
 private:
@@ -132,8 +132,10 @@ private:
     /// Begins at most `rows::prefetch_count_max` reads that count in `waiting_size_`, or puts them
     /// aside.
     void begin_group(std::span<waiting_read> reads, const kv::response_header& as);
-    [[nodiscard]] rows::key_marks
-    begin_warm(std::span<const waiting_read> reads, const kv::response_header& as);
+    [[nodiscard]] rows::key_marks begin_warm(
+        std::span<const waiting_read> reads, rows::requester by, const kv::response_header& as
+    );
+    [[nodiscard]] bool may_await_disk(const waiting_read& which) const;
     void try_read(const kv::call& what, const kv::response_header& as, bytes_view known_fields);
     void add_waiting(read_queue lane::*to, const kv::call& what, bytes_view known_fields);
     void take_turn(std::uint32_t connection, lane& of, const kv::response_header& as);

@@ -60,7 +60,8 @@ void range_streams::forget(kv::call_id gone) {
 
 void range_streams::on_rows_fetched() {
     for (stream& each : streams_) {
-        each.read.on_rows_fetched();
+        each.read.on_rows_fetched(keys_.is_queued_for_disk(rows::etcd_requester(each.id.connection))
+        );
     }
 }
 
@@ -99,6 +100,7 @@ std::optional<kv::error> range_streams::advance(stream& which, std::size_t steps
         return kv::call_summary{which.key, false};
     };
     turns_.spend(which.id.connection, steps, describe);
+    const auto scope = keys_.fetch_for(rows::etcd_requester(which.id.connection));
     bool is_finished = false;
     if (!contain("reading keys", [&] { is_finished = which.read.work(steps); })) {
         return kv::error::internal;

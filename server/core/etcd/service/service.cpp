@@ -63,7 +63,7 @@ void service::on_call_sent(kv::call_id of, std::size_t size, replica::instant no
 void service::on_rows_fetched(replica::instant now) {
     host_.begin_input(now);
     sweep_awaits_disk_ = false;
-    keys_.wait_of_orders().end();
+    keys_.wait_of_orders().end(keys_.is_queued_for_disk(rows::requester::server));
     stall_of_orders_.note(false, now.monotonic);
     calls_.on_rows_fetched();
     host_.end_input();
@@ -142,6 +142,7 @@ void service::sweep() {
         std::clamp(sweep_debt_, settings_.steps_at_once, 4 * settings_.steps_at_once);
     std::size_t steps = share;
     const std::int64_t size_before = keys_.stored_size();
+    const auto scope = keys_.fetch_for(rows::requester::compaction);
     const bool has_more = keys_.sweep(steps);
     sweep_awaits_disk_ = keys_.sweep_awaits_disk();
     swept_size_ += std::max<std::int64_t>(size_before - keys_.stored_size(), 0);

@@ -78,7 +78,8 @@ public:
 
     /// Announces these frames, which may be malformed: `rows::table_reader::prefetch` of their
     /// nodes.
-    [[nodiscard]] rows::key_marks prefetch(std::span<const bytes_view> frames) const;
+    [[nodiscard]] rows::key_marks
+    prefetch(connection_id from, std::span<const bytes_view> frames) const;
 
     /// The disk has read some of the rows that a prefetch has found missing.
     void on_rows_fetched();

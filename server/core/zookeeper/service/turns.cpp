@@ -13,7 +13,8 @@ namespace {
 
 constexpr std::size_t steps_per_miss = 100;
 
-/// Rows may be evicted before they are used, or find no place in the queue of the disk.
+/// Rows may be evicted before they are used, or find no place in the queue of the disk. A report
+/// does not count while the client waits in that queue.
 constexpr unsigned fruitless_count_max = 256;
 
 } // namespace
@@ -35,7 +36,7 @@ bool service::wants_frame(connection_id from, bytes_view frame) const {
     return can_take(*sender, frame);
 }
 
-rows::key_marks service::prefetch(std::span<const bytes_view> frames) const {
+rows::key_marks service::prefetch(connection_id from, std::span<const bytes_view> frames) const {
     std::array<bytes_view, rows::prefetch_count_max> paths;
     for (std::size_t index = 0; index < frames.size(); ++index) {
         request_header header;
@@ -43,6 +44,7 @@ rows::key_marks service::prefetch(std::span<const bytes_view> frames) const {
         in(header);
         paths.at(index) = path_of_request(header.type, in.rest());
     }
+    const auto scope = nodes().fetch_for(rows::zookeeper_requester(from.value));
     return nodes().prefetch({paths.data(), frames.size()});
 }
 
@@ -201,6 +203,10 @@ bool service::work_on(connection& of, long_read& read, opcode type, bytes_view b
                              read.fruitless_count < fruitless_count_max;
     const bool awaits_hold = read.needs_stable_state() && !context.is_held;
     now.disk = tree::disk_allowance{waits_aside || awaits_hold ? 0 : 1 + granted / steps_per_miss};
+    const rows::requester client = rows::zookeeper_requester(of.id.value);
+    const bool holds_writes = context.is_held || &of == borrower_;
+    const auto scope = nodes().fetch_for(holds_writes ? rows::requester::server : client);
+    const bool is_queued = read.fruitless_count != 0 && nodes().is_queued_for_disk(client);
     bool is_done = false;
     if (!contain("reading nodes", [&] { is_done = read.work(now, steps); })) {
         of.outbox.resize(size_before);
@@ -211,7 +217,8 @@ bool service::work_on(connection& of, long_read& read, opcode type, bytes_view b
     }
     spend(of, 1 + granted - steps + now.disk.miss_count() * steps_per_miss, type, body);
     const bool pauses = waits_aside && now.disk.has_ended_turn();
-    read.fruitless_count = pauses && steps == granted ? read.fruitless_count + 1 : 0;
+    read.fruitless_count =
+        pauses && steps == granted ? read.fruitless_count + (is_queued ? 0 : 1) : 0;
     if (pauses) {
         await_rows(of);
     }

@@ -120,6 +120,14 @@ public:
         return rows_.wants_prefetch(rows::table::node, path_count);
     }
 
+    rows::requester_scope fetch_for(rows::requester client) const {
+        return rows_.fetch_for(client);
+    }
+
+    [[nodiscard]] bool is_queued_for_disk(rows::requester client) const {
+        return rows_.is_queued_for_disk(client);
+    }
+
     /// `prefetch` of one node, if that pays. @return true if `find` would wait for the disk
     [[nodiscard]] bool begin_fetch(bytes_view path) const {
         return wants_prefetch(1) && prefetch({&path, 1}).any();

@@ -26,6 +26,8 @@ public:
         return is_one_key() ? key == first_ : end_ == zero_byte || key < end_;
     }
 
+    [[nodiscard]] bool is_empty() const { return !contains(first_); }
+
     /// A key is never empty, so a single zero byte is the lowest one.
     [[nodiscard]] bool has_all_keys() const { return first_ == zero_byte && end_ == zero_byte; }
 

@@ -8,7 +8,6 @@ namespace conclave::kv {
 /// accesses without a pause. A disk that stalls makes no reports.
 class disk_wait {
 public:
-    /// Twice the reports for a full queue of the disk.
     static constexpr unsigned usual_patience = 256;
 
     /// With 0, as at first, the work never pauses.
@@ -29,7 +28,11 @@ public:
     }
 
     /// The disk has read some rows, so the work should try again.
-    void end() { is_waiting_ = false; }
+    /// `is_queued`: its client still waits for its turn at the disk, so the report does not count.
+    void end(bool is_queued = false) {
+        report_count_ -= is_waiting_ && is_queued ? 1 : 0;
+        is_waiting_ = false;
+    }
 
     [[nodiscard]] bool is_waiting() const { return is_waiting_; }
 

@@ -257,8 +257,8 @@ bool reading::awaits_disk() const {
     return content_->wait().is_waiting();
 }
 
-void reading::on_rows_fetched() {
-    content_->wait().end();
+void reading::on_rows_fetched(bool is_queued) {
+    content_->wait().end(is_queued);
 }
 
 error reading::failed() const {

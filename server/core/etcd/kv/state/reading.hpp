@@ -49,7 +49,8 @@ public:
     /// True from such a return until `on_rows_fetched`.
     [[nodiscard]] bool awaits_disk() const;
 
-    void on_rows_fetched();
+    /// See `disk_wait::end`.
+    void on_rows_fetched(bool is_queued);
 
     /// Precondition: it is finished.
     [[nodiscard]] error failed() const;

@@ -71,6 +71,14 @@ rows::key_marks state::prefetch(std::span<const bytes_view> keys, bool with_valu
     return content_->keys().prefetch(keys, with_values);
 }
 
+rows::requester_scope state::fetch_for(rows::requester client) const {
+    return content_->tables().fetch_for(client);
+}
+
+bool state::is_queued_for_disk(rows::requester client) const {
+    return content_->tables().is_queued_for_disk(client);
+}
+
 bool state::wants_prefetch(std::size_t key_count) const {
     const rows::write_buffer& tables = content_->tables();
     return tables.wants_prefetch(rows::table::kv_key, key_count) ||

@@ -116,6 +116,13 @@ public:
 
     [[nodiscard]] bool wants_prefetch(std::size_t key_count) const;
 
+    rows::requester_scope fetch_for(rows::requester client) const;
+
+    [[nodiscard]] bool is_queued_for_disk(rows::requester client) const;
+
+    /// True if a `prefetch` now checks which rows are on disk.
+    [[nodiscard]] bool may_be_on_disk() const { return wants_prefetch(0); }
+
     /// True if it pays to gather reads for a `prefetch`.
     [[nodiscard]] bool is_large() const { return wants_prefetch(2); }
 

@@ -113,6 +113,10 @@ bool versions::walk(
         }
         return true;
     }
+    if (range.is_empty()) {
+        --steps;
+        return true;
+    }
     return may_pause() ? walk_with_pauses(range, needs, next, steps, visit)
                        : walk_at_once(range, next, steps, visit);
 }
