@@ -15,6 +15,11 @@ std::size_t weight_of(rows::requester which) {
     return is_client(which) ? 1 : fetch_queue::weight_of_server;
 }
 
+std::uint64_t cost_of(const fetch_request& what, rows::requester by) {
+    constexpr std::size_t size_per_cycle = std::size_t{128} << 10U;
+    return (1 + what.size / size_per_cycle) * fetch_queue::weight_of_server / weight_of(by);
+}
+
 } // namespace
 
 bool fetch_queue::try_add(fetch_request what, rows::requester by) {
@@ -44,6 +49,9 @@ void fetch_queue::hasten(std::uint64_t number, rows::requester by) {
 }
 
 fetch_request fetch_queue::take_next() {
+    if (++taken_count_ % 3 == 0) {
+        return take(entries_.begin()->first);
+    }
     now_ = order_.begin()->first;
     return take(order_.begin()->second);
 }
@@ -55,16 +63,14 @@ fetch_queue::share fetch_queue::share_of(rows::requester which) const {
 
 fetch_queue::virtual_time
 fetch_queue::due_time(const fetch_request& what, rows::requester by) const {
-    constexpr std::size_t size_per_cycle = std::size_t{128} << 10U;
-    const std::size_t cycle_count = 1 + what.size / size_per_cycle;
-    return std::max(now_, share_of(by).last_due) + cycle_count * weight_of_server / weight_of(by);
+    return now_ + share_of(by).cost + cost_of(what, by);
 }
 
 void fetch_queue::add(fetch_request what, rows::requester by) {
     const virtual_time due = due_time(what, by);
     const std::uint64_t number = what.number;
     share& of = shares_[by];
-    of = {of.count + 1, due};
+    of = {of.count + 1, of.cost + cost_of(what, by)};
     order_.emplace(due, number);
     entries_.emplace(number, entry{std::move(what), by, due});
 }
@@ -72,7 +78,9 @@ void fetch_queue::add(fetch_request what, rows::requester by) {
 fetch_request fetch_queue::take(std::uint64_t number) {
     entry taken = std::move(entries_.extract(number).mapped());
     order_.erase({taken.due, number});
-    if (--shares_.at(taken.by).count == 0) {
+    share& of = shares_.at(taken.by);
+    of = {of.count - 1, of.cost - cost_of(taken.what, taken.by)};
+    if (of.count == 0) {
         shares_.erase(taken.by);
     }
     return std::move(taken.what);

@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <set>
 #include <unordered_map>
@@ -15,14 +16,17 @@ namespace conclave::store {
 using shared_file = std::shared_ptr<const int>;
 
 struct fetch_request {
-    std::uint64_t number = 0;
+    std::uint64_t number = 0; ///< later ones have higher numbers
     shared_file from{};
     std::uint64_t offset = 0;
     std::size_t size = 0;
 };
 
-/// Fair queueing: a request is due one cycle after the last one of its requester. So the wait of a
-/// client depends on the number of other clients, and not on how much they request.
+/// Fair queueing: a request is due after one cycle for each that its requester has here. So the
+/// wait of a client depends on the number of other clients, and not on how much they request.
+///
+/// Every third request is the oldest one instead. Otherwise a list of a hundred pages would wait a
+/// hundred times for each client that reads single keys.
 ///
 /// Owner: `page_fetcher`, which holds its mutex for each call.
 class fetch_queue {
@@ -58,7 +62,7 @@ private:
 
     struct share {
         std::size_t count = 0;
-        virtual_time last_due = 0;
+        virtual_time cost = 0;
     };
 
     [[nodiscard]] bool has_room_for(rows::requester which) const;
@@ -67,10 +71,11 @@ private:
     void add(fetch_request what, rows::requester by);
     [[nodiscard]] fetch_request take(std::uint64_t number);
 
-    std::unordered_map<std::uint64_t, entry> entries_;       ///< by number
+    std::map<std::uint64_t, entry> entries_;                 ///< by number
     std::set<std::pair<virtual_time, std::uint64_t>> order_; ///< of their numbers
     std::unordered_map<rows::requester, share> shares_;      ///< none is empty
     virtual_time now_ = 0;
+    std::uint64_t taken_count_ = 0;
 };
 
 } // namespace conclave::store

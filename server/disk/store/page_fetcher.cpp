@@ -2,26 +2,25 @@
 
 #include <algorithm>
 #include <fcntl.h>
+#include <sys/sendfile.h>
 #include <unistd.h>
 #include <utility>
 
 namespace conclave::store {
 
-namespace {
-
-/// Reads a byte of each piece: the kernel limits how much one announcement reads.
-void await_pages(const fetch_request& of) {
-    constexpr std::size_t probe_distance = std::size_t{64} << 10U;
-    for (std::size_t done = 0; done < of.size; done += probe_distance) {
-        const auto last = of.offset + std::min(done + probe_distance, of.size) - 1;
-        char ignored = 0;
-        if (::pread(*of.from, &ignored, 1, static_cast<off_t>(last)) != 1) {
-            return;
-        }
+/// Sending to /dev/null spares a copy, and a system call for each page.
+void read_pages(int descriptor, std::uint64_t offset, std::size_t size) {
+    constexpr off_t page_size = 4096;
+    static const int sink = ::open("/dev/null", O_WRONLY | O_CLOEXEC);
+    auto next = static_cast<off_t>(offset);
+    const off_t end = next + static_cast<off_t>(size);
+    if (end - next > page_size) {
+        ::sendfile(sink, descriptor, &next, size);
+    }
+    for (char ignored = 0; next < end && ::pread(descriptor, &ignored, 1, next) == 1;) {
+        next += page_size;
     }
 }
-
-} // namespace
 
 page_fetcher::~page_fetcher() {
     {
@@ -85,27 +84,36 @@ void page_fetcher::run() {
     constexpr std::size_t window_max = 128;
     constexpr std::chrono::milliseconds slow_read{50};
     constexpr std::size_t requests_per_report = 32;
+    constexpr std::size_t size_per_report = std::size_t{2} << 20U;
     std::deque<announced_request> in_flight;
     std::size_t window = window_max;
     std::size_t count_until_report = 0;
+    std::size_t unreported_size = 0;
     while (announce(in_flight, window)) {
         if (count_until_report == 0) {
             count_until_report = std::min(unfinished_count_.load(), requests_per_report);
         }
         const announced_request& oldest = in_flight.front();
-        await_pages(oldest.what);
+        // All of them: the kernel limits how much one announcement reads.
+        read_pages(*oldest.what.from, oldest.what.offset, oldest.what.size);
         const bool was_slow = std::chrono::steady_clock::now() - oldest.since > slow_read;
         window = std::clamp(was_slow ? window - 1 : window + 1, window_min, window_max);
+        is_slow_ = window != window_max;
         unfinished_.at(oldest.what.number % unfinished_.size()) = 0;
         --unfinished_count_;
+        size_in_flight_ -= oldest.what.size;
+        unreported_size += oldest.what.size;
         in_flight.pop_front();
-        if (--count_until_report == 0) {
+        if (--count_until_report == 0 || unreported_size >= size_per_report) {
+            count_until_report = unreported_size = 0;
             on_progress_();
         }
     }
 }
 
+/// The limit in bytes keeps large values from evicting each other before they are used.
 bool page_fetcher::announce(std::deque<announced_request>& in_flight, std::size_t count_max) {
+    constexpr std::size_t size_max = std::size_t{8} << 20U;
     const std::size_t count_before = in_flight.size();
     {
         std::unique_lock lock{mutex_};
@@ -113,8 +121,9 @@ bool page_fetcher::announce(std::deque<announced_request>& in_flight, std::size_
         if (is_stopping_) {
             return false;
         }
-        while (in_flight.size() < count_max && !waiting_.empty()) {
+        while (in_flight.size() < count_max && size_in_flight_ < size_max && !waiting_.empty()) {
             in_flight.push_back({waiting_.take_next(), std::chrono::steady_clock::now()});
+            size_in_flight_ += in_flight.back().what.size;
         }
     }
     for (std::size_t index = count_before; index < in_flight.size(); ++index) {

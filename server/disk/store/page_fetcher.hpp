@@ -17,6 +17,9 @@
 
 namespace conclave::store {
 
+/// Reads from each page of that part, which begins with a page. A failure is ignored.
+void read_pages(int descriptor, std::uint64_t offset, std::size_t size);
+
 /// One thread, started by the first request. It announces many requests to the kernel before it
 /// waits for the first one, so the disk works on them at once. `fetch_queue` decides their order.
 ///
@@ -52,6 +55,9 @@ public:
 
     [[nodiscard]] bool is_idle() const { return unfinished_count_ == 0; }
 
+    /// True if many of the last requests took the disk more than 50 ms.
+    [[nodiscard]] bool is_slow() const { return is_slow_; }
+
 private:
     struct announced_request {
         fetch_request what;
@@ -68,7 +74,9 @@ private:
     /// The numbers of requests, modulo its size; 0 marks a free place.
     std::array<std::atomic<std::uint64_t>, 2 * fetch_queue::count_max> unfinished_{};
     std::atomic<std::size_t> unfinished_count_ = 0;
-    mutable std::mutex mutex_; ///< for `waiting_` and `is_stopping_`
+    std::atomic<bool> is_slow_ = false;
+    std::size_t size_in_flight_ = 0; ///< the fetcher's thread only
+    mutable std::mutex mutex_;       ///< for `waiting_` and `is_stopping_`
     std::condition_variable wakes_;
     fetch_queue waiting_;
     bool is_stopping_ = false;

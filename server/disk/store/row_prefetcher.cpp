@@ -32,6 +32,9 @@ constexpr long costly_question_count = 20'000;
 /// While the file fits into memory, its pages are fetched in pieces of this size.
 constexpr std::uint64_t fetched_window_size = std::uint64_t{64} << 10U;
 
+/// From this size on, the eviction of a value in use is costly: each page is a wait of its own.
+constexpr std::size_t large_size_min = std::size_t{32} << 10U;
+
 long major_faults_of_thread() {
     rusage used{};
     return ::getrusage(RUSAGE_THREAD, &used) == 0 ? used.ru_majflt : 0;
@@ -214,7 +217,8 @@ row_prefetcher::prefetch_scan(rows::table in, const rows::scan_part& next, recen
 
 /// Waiting requests then fill the heap, which evicts even hot pages, and an error costs seconds.
 bool row_prefetcher::is_disk_slow() const {
-    return now_ - timed_since_ > trust_in_page && !fetcher_->has_ended(timed_request_);
+    return fetcher_->is_slow() ||
+           (now_ - timed_since_ > trust_in_page && !fetcher_->has_ended(timed_request_));
 }
 
 bool row_prefetcher::is_resident(std::uint64_t offset, std::size_t size) {
@@ -228,51 +232,75 @@ bool row_prefetcher::is_resident(std::uint64_t offset, std::size_t size) {
         }
         return false;
     }
-    // The page of an old request may be gone again. But one that cannot be read or kept must not
-    // delay its reader forever.
-    if (was_requested && (now_ < known.trusted || known.request_count == request_count_max)) {
-        known = {offset, known.size, 0, now_ + trust_in_page};
+    const bool is_trusted = is_known && now_ < known.trusted && !is_disk_slow();
+    if (is_trusted && !was_requested) {
         return true;
     }
-    if (is_known && now_ < known.trusted && !is_disk_slow()) {
-        return true;
-    }
-    ++question_count_;
-    if (!assumes_eviction_ && is_in_page_cache(offset, size)) {
+    // A page that cannot be read or kept must not delay its reader forever.
+    const bool gives_up = was_requested && known.request_count == request_count_max;
+    if (gives_up || (is_trusted && size < large_size_min) || is_in_page_cache(offset, size)) {
+        mark_as_used(offset, size, was_requested);
         known = {offset, size, 0, now_ + trust_in_page};
         return true;
     }
     ++miss_count_;
-    if (!may_request) {
-        return false;
+    if (may_request) {
+        known = request(offset, size, was_requested ? known.request_count + 1 : 1);
     }
+    return false;
+}
+
+/// Linux 6.3 and later ignore the accesses to a map without readahead when they choose pages to
+/// evict, so even the root would go. They do count reads of the file, and protect a page after the
+/// second one. A large value needs that protection now, and other pages only if they are used
+/// again.
+void row_prefetcher::mark_as_used(std::uint64_t offset, std::size_t size, bool is_just_fetched)
+    const {
+    constexpr long questions_per_mark = 11; // a sample finds the hot pages, and is cheaper
+    const bool is_large_value = size >= large_size_min;
+    if (reads_ahead_ ||
+        (!is_large_value && !fetcher_->is_slow() && question_count_ % questions_per_mark != 0)) {
+        return;
+    }
+    for (int count = is_just_fetched ? 1 : 0; count < (is_large_value ? 2 : 1); ++count) {
+        read_pages(descriptor_, offset, size);
+    }
+}
+
+row_prefetcher::known_page
+row_prefetcher::request(std::uint64_t offset, std::size_t size, unsigned count) {
     const std::uint64_t begin = reads_ahead_ ? offset - offset % fetched_window_size : offset;
     const std::uint64_t end =
         std::max(offset + size, reads_ahead_ ? begin + fetched_window_size : 0);
     // If the fetcher is full, the end of its other requests makes the caller ask again.
-    const std::optional<std::uint64_t> request =
+    const std::optional<std::uint64_t> number =
         fetcher_->request(file_, begin, end - begin, requester_);
-    if (request && fetcher_->has_ended(timed_request_)) {
-        timed_request_ = *request;
+    if (!number) {
+        return {};
+    }
+    if (fetcher_->has_ended(timed_request_)) {
+        timed_request_ = *number;
         timed_since_ = now_;
     }
-    const unsigned count = was_requested ? known.request_count + 1 : 1;
-    known = request ? known_page{offset, size, *request, now_ + trust_in_page, count, requester_}
-                    : known_page{};
-    return false;
+    return {offset, size, *number, now_ + trust_in_page, count, requester_};
 }
 
-/// Of a large value, it looks at the first and the last page.
-bool row_prefetcher::is_in_page_cache(std::uint64_t offset, std::size_t size) const {
-    static const auto system_page_size = static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
-    const auto has_page = [this](std::uint64_t number) {
-        unsigned char state = 0;
-        char* const page = const_cast<char*>(pages_.begin) + number * system_page_size;
-        return ::mincore(page, 1, &state) != 0 || (state & 1U) != 0;
-    };
-    const std::uint64_t first = offset / system_page_size;
-    const std::uint64_t last = (offset + size - 1) / system_page_size;
-    return has_page(first) && (last == first || has_page(last));
+/// The kernel may evict any part of a large value, and each missing page would be a wait of its
+/// own.
+bool row_prefetcher::is_in_page_cache(std::uint64_t offset, std::size_t size) {
+    ++question_count_;
+    static const auto page_size = static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
+    std::array<unsigned char, 128> states{};
+    const std::uint64_t end = (offset + size - 1) / page_size + 1;
+    for (std::uint64_t first = offset / page_size; first < end; first += states.size()) {
+        const std::span part{states.data(), std::min<std::size_t>(end - first, states.size())};
+        char* const address = const_cast<char*>(pages_.begin) + first * page_size;
+        if (::mincore(address, part.size() * page_size, part.data()) == 0 &&
+            std::ranges::any_of(part, [](unsigned char each) { return (each & 1U) == 0; })) {
+            return false;
+        }
+    }
+    return !assumes_eviction_;
 }
 
 } // namespace conclave::store

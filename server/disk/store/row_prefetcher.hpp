@@ -86,7 +86,9 @@ private:
     void review_caution();
     [[nodiscard]] bool is_disk_slow() const;
     [[nodiscard]] bool is_resident(std::uint64_t offset, std::size_t size);
-    [[nodiscard]] bool is_in_page_cache(std::uint64_t offset, std::size_t size) const;
+    [[nodiscard]] bool is_in_page_cache(std::uint64_t offset, std::size_t size);
+    void mark_as_used(std::uint64_t offset, std::size_t size, bool is_just_fetched) const;
+    [[nodiscard]] known_page request(std::uint64_t offset, std::size_t size, unsigned count);
 
     const rows::requester& requester_;
     std::uint64_t table_size_min_;

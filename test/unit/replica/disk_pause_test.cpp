@@ -279,16 +279,15 @@ TEST_CASE("disk pause: only the first reads of a connection ask the disk", "[rep
     CHECK(server.blocking_count == 0);
 }
 
-TEST_CASE("disk pause: a read without permission does not ask the disk", "[replica]") {
+TEST_CASE("disk pause: a call without permission does not ask the disk", "[replica]") {
     server_with_keys server;
     server.add_user("guest");
     server.enable_auth();
     server.log_in("guest");
     server.evict_all();
 
-    CHECK(
-        server.call(method::range, kv::range_request{key_of(1)}).end == kv::error::permission_denied
-    );
+    const method what = GENERATE(method::range, method::put, method::delete_range);
+    CHECK(server.call(what, kv::range_request{key_of(1)}).end == kv::error::permission_denied);
     CHECK(server.asked.empty());
 }
 
@@ -319,6 +318,22 @@ TEST_CASE("disk pause: a call stays aside for as long as its client is queued", 
     }
     server.serve(call);
 
+    CHECK(server.blocking_count == 0);
+}
+
+TEST_CASE("disk pause: a value may be evicted while its read waits for a turn", "[replica]") {
+    server_with_keys server{300'000};
+    server.member().tables().is_on_disk = [](rows::table /*in*/, bytes_view /*key*/) {
+        return false;
+    };
+    std::vector<kv::call_id> calls(rows::prefetch_count_max);
+    for (int number = 0; kv::call_id & each : calls) {
+        each = server.begin(method::range, kv::range_request{key_of(number++)});
+    }
+
+    server.evict_all();
+
+    CHECK(server.serve(calls.back()) != 0);
     CHECK(server.blocking_count == 0);
 }
 

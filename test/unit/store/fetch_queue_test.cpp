@@ -61,10 +61,10 @@ TEST_CASE(
 
 TEST_CASE("fetch queue: the server has the share of 16 clients", "[store][prefetch]") {
     numbered_queue queue;
-    queue.ask(etcd_requester(1), 100);
     queue.ask(rows::requester::server, 160);
+    queue.ask(etcd_requester(1));
 
-    CHECK(queue.take_those_before(queue.last) == 159 + 10);
+    CHECK(queue.take_those_before(queue.last) == 16);
 }
 
 TEST_CASE("fetch queue: a write overtakes a full queue and a compaction", "[store][prefetch]") {
@@ -79,12 +79,22 @@ TEST_CASE("fetch queue: a write overtakes a full queue and a compaction", "[stor
     CHECK(queue.take_those_before(queue.last) == 1);
 }
 
+TEST_CASE("fetch queue: a list gets a third of the disk among single reads", "[store][prefetch]") {
+    numbered_queue queue;
+    queue.ask(etcd_requester(0), 100);
+    for (std::uint64_t connection = 1; connection <= 1000; ++connection) {
+        queue.ask(etcd_requester(connection));
+    }
+
+    CHECK(queue.take_those_before(100) < 300);
+}
+
 TEST_CASE("fetch queue: a large value counts as several requests", "[store][prefetch]") {
     numbered_queue queue;
     queue.ask(etcd_requester(1), 100);
     queue.ask(etcd_requester(2), 1, 1'000'000);
 
-    CHECK(queue.take_those_before(queue.last) == 8);
+    CHECK(queue.take_those_before(queue.last) == 9);
 }
 
 TEST_CASE("fetch queue: a page that two clients need has the earlier turn", "[store][prefetch]") {

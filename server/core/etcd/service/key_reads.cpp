@@ -125,14 +125,14 @@ void key_reads::begin(
     const bool is_next =
         found == lanes_.end() || (has_room(found->second) && found->second.untried.empty());
     if (is_next && untaken_size_ < untaken_size_max && turns_.allowance(what.id.connection) != 0) {
-        try_read(what, as, known_fields);
+        try_read(what, as, known_fields, true);
     } else {
         add_waiting(&lane::untried, what, known_fields);
     }
 }
 
 void key_reads::try_read(
-    const kv::call& what, const kv::response_header& as, bytes_view known_fields
+    const kv::call& what, const kv::response_header& as, bytes_view known_fields, bool is_prefetched
 ) {
     const kv::error denied = keys_.check_rights(what.what, what.user, what.request);
     if (denied != kv::error::none) {
@@ -141,7 +141,7 @@ void key_reads::try_read(
     const std::size_t size_max =
         what.what == kv::method::range ? limits_.range_size_max : limits_.usual_size_max;
     kv::reading begun{keys_, what.what, what.request, as, size_max};
-    begun.allow_pauses();
+    begun.allow_pauses(is_prefetched);
     if (what.what == kv::method::lease_leases || what.what == kv::method::lease_time_to_live) {
         begun.set_lease_context(what.user, known_fields);
     }
@@ -223,7 +223,7 @@ void key_reads::take_turn(std::uint32_t connection, lane& of, const kv::response
     const auto begin_first = [&](read_queue& from) {
         const waiting_read next = std::move(from.extract(from.begin()).mapped());
         of.waiting_size -= next.request.size();
-        try_read(next.view(), as, next.known_fields);
+        try_read(next.view(), as, next.known_fields, false); // its rows may be evicted by now
     };
     const bool has_worked = continue_one(of);
     if (!of.long_ones.empty() && may_run_more(of) && may_begin()) {

@@ -136,7 +136,12 @@ private:
         std::span<const waiting_read> reads, rows::requester by, const kv::response_header& as
     );
     [[nodiscard]] bool may_await_disk(const waiting_read& which) const;
-    void try_read(const kv::call& what, const kv::response_header& as, bytes_view known_fields);
+    void try_read(
+        const kv::call& what,
+        const kv::response_header& as,
+        bytes_view known_fields,
+        bool is_prefetched
+    );
     void add_waiting(read_queue lane::*to, const kv::call& what, bytes_view known_fields);
     void take_turn(std::uint32_t connection, lane& of, const kv::response_header& as);
     [[nodiscard]] bool continue_one(lane& of);

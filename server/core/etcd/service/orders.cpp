@@ -298,13 +298,17 @@ void service::expect(const std::deque<zab::shared_entry>& committed, std::size_t
     if (!keys_.wants_prefetch(count)) {
         return;
     }
+    const bool may_be_cold = keys_.may_be_on_disk();
     std::array<bytes_view, rows::prefetch_count_max> first_keys;
     for (std::size_t index = 0; index < count; ++index) {
         const zab::entry& next = *committed[index];
         const bool is_small_order = next.kind == zab::entry_kind::application && takes(next) &&
                                     next.body.size() <= examined_size_max;
         const auto decided = is_small_order ? decode_decision(next.body) : std::nullopt;
-        if (const auto* order = decided ? std::get_if<kv::order>(&*decided) : nullptr) {
+        const auto* order = decided ? std::get_if<kv::order>(&*decided) : nullptr;
+        if (order != nullptr &&
+            (!may_be_cold ||
+             keys_.check_rights(order->what, order->user, order->request) == kv::error::none)) {
             first_keys.at(index) = kv::summarize(order->what, order->request).key;
         }
     }

@@ -47,6 +47,11 @@ public:
         encoded_request_ = own_request_;
     }
 
+    void allow_pauses(bool is_prefetched) {
+        wait_.set_patience(disk_wait::usual_patience);
+        is_prefetched_ = is_prefetched;
+    }
+
     [[nodiscard]] disk_wait& wait() { return wait_; }
 
     bool work(std::size_t& steps) {
@@ -148,7 +153,7 @@ private:
         if (request->revision > 0) {
             failed_ = check_revision(request->revision, seen.revision, seen.compacted);
         }
-        if (what_ == method::range && request->range_end.empty() && request->revision <= 0 &&
+        if (is_prefetched_ && request->range_end.empty() && request->revision <= 0 &&
             from_.unfinished().empty()) {
             wait_.set_patience(0);
         }
@@ -210,6 +215,7 @@ private:
     bytes_view encoded_request_;
     response_header header_;
     bool has_begun_ = false;
+    bool is_prefetched_ = false;
     bytes own_request_;
     bytes user_; ///< of a call about leases
     std::size_t size_max_;
@@ -249,8 +255,8 @@ bool reading::work(std::size_t& steps) {
     return content_->work(steps);
 }
 
-void reading::allow_pauses() {
-    content_->wait().set_patience(disk_wait::usual_patience);
+void reading::allow_pauses(bool is_prefetched) {
+    content_->allow_pauses(is_prefetched);
 }
 
 bool reading::awaits_disk() const {

@@ -42,9 +42,10 @@ public:
     /// @return true once it is finished
     [[nodiscard]] bool work(std::size_t& steps);
 
-    /// Lets `work` return instead of waiting for the disk, except for a Range of the newest version
-    /// of one key: the caller prefetches those in groups, which is cheaper.
-    void allow_pauses();
+    /// Lets `work` return instead of waiting for the disk. `is_prefetched`: the caller has just
+    /// found the newest version of the first key in memory, so a Range of that alone needs no
+    /// check.
+    void allow_pauses(bool is_prefetched = false);
 
     /// True from such a return until `on_rows_fetched`.
     [[nodiscard]] bool awaits_disk() const;

@@ -152,9 +152,13 @@ std::optional<state::finished_order> state::content::work(std::size_t& steps) {
     return pop(finish_running());
 }
 
+bool state::content::is_permitted(const order& what) const {
+    return kv::check_rights(access_, leases_, what.what, what.user, what.request) == error::none;
+}
+
 bool state::content::pause_for_put(const order& what, bool wants_answer) {
     const versions keys{rows_, &wait_};
-    if (what.what != method::put || !keys.may_pause()) {
+    if (what.what != method::put || !keys.may_pause() || !is_permitted(what)) {
         return false;
     }
     const auto asked = decode<put_request>(what.request);
@@ -170,6 +174,10 @@ void state::content::fetch_for_queued() const {
             return;
         }
         size_left -= each.request.size();
+        if (!is_permitted(each.what)) {
+            ahead.add({}); // it only counts
+            continue;
+        }
         if (const auto put =
                 each.what.what == method::put ? decode<put_request>(each.request) : std::nullopt) {
             ahead.add(put->key, needs_of(*put, each.wants_answer));
