@@ -22,7 +22,7 @@ struct fetch_request {
     std::size_t size = 0;
 };
 
-/// Fair queueing: a request is due after one cycle for each that its requester has here. So the
+/// Fair queueing: a request is due after one cycle for each request of its requester. So the
 /// wait of a client depends on the number of other clients, and not on how much they request.
 ///
 /// Every third request is the oldest one instead. Otherwise a list of a hundred pages would wait a

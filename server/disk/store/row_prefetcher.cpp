@@ -232,13 +232,15 @@ bool row_prefetcher::is_resident(std::uint64_t offset, std::size_t size) {
         }
         return false;
     }
-    const bool is_trusted = is_known && now_ < known.trusted && !is_disk_slow();
-    if (is_trusted && !was_requested) {
+    const bool is_recent = is_known && now_ < known.trusted;
+    if (is_recent && !was_requested && (!is_disk_slow() || is_in_page_cache(offset, size))) {
         return true;
     }
-    // A page that cannot be read or kept must not delay its reader forever.
-    const bool gives_up = was_requested && known.request_count == request_count_max;
-    if (gives_up || (is_trusted && size < large_size_min) || is_in_page_cache(offset, size)) {
+    // A part that cannot be read or kept must not delay its reader forever. Marking a large one
+    // then waits for the disk, but not for each page.
+    const bool gives_up = was_requested && may_request && known.request_count == request_count_max;
+    const bool is_trusted = is_recent && was_requested && size < large_size_min && !is_disk_slow();
+    if (gives_up || is_trusted || is_in_page_cache(offset, size)) {
         mark_as_used(offset, size, was_requested);
         known = {offset, size, 0, now_ + trust_in_page};
         return true;

@@ -4,6 +4,7 @@
 #include "server/core/etcd/kv/messages/kv_messages.hpp"
 #include "server/core/etcd/kv/messages/lease_messages.hpp"
 #include "server/core/etcd/kv/state/call_summary.hpp"
+#include "server/core/etcd/kv/state/rights.hpp"
 #include "server/core/etcd/service/member_change.hpp"
 #include "server/core/etcd/service/service.hpp"
 #include "server/core/rows/steps.hpp"
@@ -308,7 +309,7 @@ void service::expect(const std::deque<zab::shared_entry>& committed, std::size_t
         const auto* order = decided ? std::get_if<kv::order>(&*decided) : nullptr;
         if (order != nullptr &&
             (!may_be_cold ||
-             keys_.check_rights(order->what, order->user, order->request) == kv::error::none)) {
+             kv::may_be_permitted(keys_.access(), order->what, order->user, order->request))) {
             first_keys.at(index) = kv::summarize(order->what, order->request).key;
         }
     }

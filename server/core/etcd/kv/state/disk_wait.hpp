@@ -5,7 +5,8 @@ namespace conclave::kv {
 
 /// Rows may be evicted before they are used, or find no place in the queue of the disk. So the work
 /// waits for a limited number of reports from the disk without progress, and then makes as many
-/// accesses without a pause. A disk that stalls makes no reports.
+/// accesses without a pause. A disk that stalls makes no reports. A client that keeps the disk busy
+/// with other calls can delay its own work for longer.
 class disk_wait {
 public:
     static constexpr unsigned usual_patience = 256;

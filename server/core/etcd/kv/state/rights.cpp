@@ -20,7 +20,7 @@ class user_rights {
 public:
     user_rights(
         const access_table& access,
-        const lease_table& leases,
+        const lease_table* leases,
         bytes_view name,
         const user_record& user
     )
@@ -161,13 +161,13 @@ private:
 
     /// Looks at one key for each permitted range, because a lease may have a million keys.
     [[nodiscard]] bool may_keys_of(right needed, std::int64_t lease) const {
-        if (lease == 0) {
+        if (lease == 0 || leases_ == nullptr) {
             return true;
         }
         std::optional<bytes_view> end = bytes_view{};
         do {
             const bytes_view from = std::exchange(*end, {});
-            leases_.for_each_key(lease_id{lease}, from, [&](bytes_view key) {
+            leases_->for_each_key(lease_id{lease}, from, [&](bytes_view key) {
                 end = end_of(needed, key);
                 return false;
             });
@@ -176,7 +176,7 @@ private:
     }
 
     const access_table& access_;
-    const lease_table& leases_;
+    const lease_table* leases_; ///< null: their keys are not checked
     bytes_view name_;
     const user_record& user_;
     mutable const role_record* united_ = nullptr; ///< null until a key is checked
@@ -231,7 +231,18 @@ error check_rights(
     if (login.user == nullptr || login.user->has_role(root_name)) {
         return login.refused;
     }
-    return user_rights{access, leases, login.name, *login.user}.check(what, request);
+    return user_rights{access, &leases, login.name, *login.user}.check(what, request);
+}
+
+bool may_be_permitted(
+    const access_table& access, method what, bytes_view user, bytes_view request
+) {
+    const checked_login login = find_login(access, user);
+    if (login.user == nullptr || login.user->has_role(root_name)) {
+        return login.refused == error::none;
+    }
+    return user_rights{access, nullptr, login.name, *login.user}.check(what, request) ==
+           error::none;
 }
 
 } // namespace conclave::kv

@@ -21,4 +21,8 @@ namespace conclave::kv {
     bytes_view request
 );
 
+/// `check_rights` of a write without the keys of its leases, which may be on disk.
+[[nodiscard]] bool
+may_be_permitted(const access_table& access, method what, bytes_view user, bytes_view request);
+
 } // namespace conclave::kv

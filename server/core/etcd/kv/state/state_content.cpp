@@ -152,13 +152,10 @@ std::optional<state::finished_order> state::content::work(std::size_t& steps) {
     return pop(finish_running());
 }
 
-bool state::content::is_permitted(const order& what) const {
-    return kv::check_rights(access_, leases_, what.what, what.user, what.request) == error::none;
-}
-
 bool state::content::pause_for_put(const order& what, bool wants_answer) {
     const versions keys{rows_, &wait_};
-    if (what.what != method::put || !keys.may_pause() || !is_permitted(what)) {
+    if (what.what != method::put || !keys.may_pause() ||
+        !may_be_permitted(access_, what.what, what.user, what.request)) {
         return false;
     }
     const auto asked = decode<put_request>(what.request);
@@ -174,8 +171,8 @@ void state::content::fetch_for_queued() const {
             return;
         }
         size_left -= each.request.size();
-        if (!is_permitted(each.what)) {
-            ahead.add({}); // it only counts
+        if (!may_be_permitted(access_, each.what.what, each.what.user, each.request)) {
+            ahead.add({}); // counts towards the limit of keys
             continue;
         }
         if (const auto put =

@@ -89,7 +89,6 @@ private:
     [[nodiscard]] bytes stamp_of_history() const;
     [[nodiscard]] bool pause_for_put(const order& what, bool wants_answer);
     void fetch_for_queued() const;
-    [[nodiscard]] bool is_permitted(const order& what) const;
 
     /// Carries out an order that takes one step; nothing if it may take more.
     [[nodiscard]] std::optional<outcome> carry_out(const order& what, bool wants_answer);
