@@ -7,7 +7,9 @@ second one uses the JSON gateway. Exits with 77, which ctest calls skipped, wher
 
 import os
 import sys
+import threading
 import unittest
+from unittest import mock
 
 from etcd_servers import SKIPPED, await_that, make_etcd_server
 
@@ -27,6 +29,13 @@ class Etcd3(WithServer):
     def setUp(self):
         super().setUp()
         self.client = etcd3.client(self.host, self.port, timeout=TIMEOUT_S)
+
+    def tearDown(self):
+        """The client's thread for watches reconnects forever, and can crash Python while that exits. It ends only by an
+        exception from the closed channel."""
+        with mock.patch("threading.excepthook"):
+            self.client.close()
+            await_that(lambda: all(not each.name.startswith("etcd3_watch") for each in threading.enumerate()), "its end")
 
     def test_keys(self):
         self.client.put("/a", "1")
