@@ -6,6 +6,25 @@ using std::chrono::microseconds;
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
+namespace {
+
+/// Clients leave a write at a server that is cut off and only read elsewhere, while the leader
+/// changes. Independent draws reach that in fewer than one of 300 runs (decision 14).
+fault_plan plan_of_stranded_writes(std::uint32_t voters) {
+    fault_plan plan;
+    plan.voters = voters;
+    plan.clients = 30;
+    plan.missed_transfer_every = seconds{2};
+    plan.prompt_close = 0;
+    plan.log_kept = 1000;
+    plan.think = milliseconds{200};
+    plan.impatient = 0.5;
+    plan.session_timeout = seconds{6};
+    return plan;
+}
+
+} // namespace
+
 fault_plan draw_plan(random_source random) {
     const auto maybe = [&](double probability, nanoseconds least, nanoseconds most) {
         const nanoseconds interval = random.between(least, most);
@@ -66,7 +85,7 @@ fault_plan draw_plan(random_source random) {
         plan.drawn =
             simulation::draw_small_limits([&](std::uint64_t bound) { return random.below(bound); });
     }
-    return plan;
+    return random.chance(0.05) ? plan_of_stranded_writes(plan.voters) : plan;
 }
 
 } // namespace conclave::ensemble

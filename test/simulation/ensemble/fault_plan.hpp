@@ -18,6 +18,7 @@ struct fault_plan {
     nanoseconds leader_crash_every{};
     nanoseconds power_loss_every{};
     nanoseconds partition_every{};
+    nanoseconds missed_transfer_every{};
     nanoseconds pause_every{};
     nanoseconds transfer_every{};
     nanoseconds orderly_stop_every{};
@@ -32,6 +33,8 @@ struct fault_plan {
     double slow_disk = 0;    ///< per write
     double slow_client = 0;  ///< per frame to or from a client
     double late_outputs = 0; ///< per input: the server's batch ends later
+    /// Per client that leaves: its server learns of it at once.
+    double prompt_close = 0.8;
     double failed_checkpoint = 0;
     double clock_skew = 0;      ///< of the rate of each clock, at most
     double failed_snapshot = 0; ///< per step of sending or receiving one

@@ -25,6 +25,7 @@ std::uint64_t first_seed_of(std::string_view mutant) {
     static const std::map<std::string_view, std::uint64_t> last_found{
         {"moved session asks again under the next leader", 41},
         {"session not applied here is over", 22},
+        {"resumption leaves no entry in the history", 35},
         {"one checkpoint for each zxid", 196},
         {"deletion at the compacted revision removed", 17},
         {"listing not corrected before its cursor", 196},

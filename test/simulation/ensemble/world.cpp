@@ -77,6 +77,7 @@ world_result world::run() {
     every(plan_.leader_crash_every, &world::crash_leader);
     every(plan_.power_loss_every, &world::crash_all);
     every(plan_.partition_every, &world::partition);
+    every(plan_.missed_transfer_every, &world::miss_transfer);
     every(plan_.pause_every, &world::pause_one);
     every(plan_.transfer_every, &world::transfer_one);
     every(plan_.orderly_stop_every, &world::stop_one);

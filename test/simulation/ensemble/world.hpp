@@ -174,6 +174,7 @@ private:
     void crash(server& victim);
     void crash_all();
     void partition();
+    void miss_transfer();
     void heal();
     void pause_one();
     void transfer_one();

@@ -61,7 +61,7 @@ void world::close(connection_number which) {
     journal_.note('c', via.client, "leaves #{}", which);
     via.client_is_there = false;
     // The server learns it soon, late, or never from this.
-    const nanoseconds takes = network_random_.chance(0.8)
+    const nanoseconds takes = network_random_.chance(plan_.prompt_close)
                                   ? network_random_.between(microseconds{30}, milliseconds{5})
                                   : network_random_.between(milliseconds{5}, seconds{5});
     events_.after(takes, [this, which] {

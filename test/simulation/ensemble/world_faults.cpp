@@ -116,6 +116,24 @@ void world::partition() {
     );
 }
 
+/// A server is cut off so briefly that it keeps its clients, and comes back to another leader.
+void world::miss_transfer() {
+    const server_id lone = any_server().id;
+    journal_.note('n', lone.value, "is cut off until the leader has changed");
+    for (const auto& [other, each] : servers_) {
+        if (other != lone) {
+            cut_.insert({{lone, other}, {other, lone}});
+            break_link(lone, other, zab::link_loss::silent);
+        }
+    }
+    events_.after(milliseconds{600}, [this] {
+        if (!is_healing_) {
+            transfer_one();
+            events_.after(milliseconds{50}, [this] { heal(); });
+        }
+    });
+}
+
 void world::heal() {
     journal_.note('n', 0, "partition heals");
     for (const auto& [one, other] : std::exchange(cut_, {})) {
