@@ -43,9 +43,15 @@ std::optional<time_point> turn_schedule::next_deadline(time_point now) const {
 void turn_schedule::end_batch(double pressure) {
     constexpr unsigned idle_count_max = 16;
     // If all that want to work are in debt, the rounds pass faster and faster.
-    idle_count_ = batch_steps_ == 0 ? std::min(idle_count_ + 1, idle_count_max) : 0;
-    // The single step keeps light connections going, however long the round lasts.
-    clock_ += batch_steps_ < limits_.batch_steps ? limits_.connection_steps << idle_count_ : 1;
+    const bool is_idle_round = batch_steps_ == 0 && clock_ == round_start_;
+    idle_count_ = is_idle_round ? std::min(idle_count_ + 1, idle_count_max) : 0;
+    if (batch_steps_ >= limits_.batch_steps) {
+        ++clock_; // keeps light connections going, however long the round lasts
+    } else {
+        // Those single steps are part of the round: only connections in debt could use more.
+        clock_ = round_start_ =
+            std::max(clock_ + 1, round_start_ + (limits_.connection_steps << idle_count_));
+    }
     batch_steps_ = 0;
     ++batch_;
     pressure_ = pressure;

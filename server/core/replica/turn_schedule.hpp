@@ -130,11 +130,12 @@ private:
     }
 
     turn_limits limits_;
-    std::uint64_t clock_ = 0;  ///< where the round begins
-    std::uint64_t latest_ = 0; ///< the highest `busy_until`
+    std::uint64_t clock_ = 0;       ///< a connection may work up to `connection_steps` beyond it
+    std::uint64_t round_start_ = 0; ///< the clock when this round began
+    std::uint64_t latest_ = 0;      ///< the highest `busy_until`
     std::uint64_t batch_ = 1;
     std::size_t batch_steps_ = 0;
-    unsigned idle_count_ = 0; ///< of the last batches, in which no connection has worked
+    unsigned idle_count_ = 0; ///< of the last rounds, in which no connection has worked
 
     const turn_account* light_writer_ = nullptr; ///< the latest; only compared, it may be gone
     time_point shared_until_{};                  ///< a moment after its write

@@ -354,7 +354,7 @@ private:
         const std::size_t heavy =
             answers_of("heavy reads") * (1'000'000 / rows::sent_bytes_per_step);
         const std::size_t light = answers_of("light reads");
-        if (heavy > 2 * light + 1000 || light > 2 * heavy + 1000) {
+        if (heavy > light * 5 / 4 + 1000 || light > heavy * 5 / 4 + 1000) {
             violated("T6: heavy reads get {} steps and light ones {}", heavy, light);
         }
     }

@@ -61,6 +61,23 @@ TEST_CASE("turns: a full batch admits only light connections", "[turns]") {
     CHECK(schedule.allowance(greedy[0]) == 0);
 }
 
+TEST_CASE("turns: debt passes by one turn in a round of many full batches", "[turns]") {
+    const int full_count = GENERATE(0, 1, 50, 99);
+    const std::size_t last_steps = GENERATE(0U, 1U);
+    turn_schedule schedule{hundred_steps};
+    turn_account debtor;
+    schedule.spend(debtor, 140);
+    for (int count = 0; count < full_count; ++count) {
+        turn_account greedy;
+        schedule.spend(greedy, 200);
+        schedule.end_batch(0);
+    }
+    turn_account last;
+    schedule.spend(last, last_steps);
+    schedule.end_batch(0);
+    CHECK(schedule.allowance(debtor) == 60);
+}
+
 TEST_CASE("turns: pauses grow with the pressure and the size of the writes", "[turns]") {
     using namespace std::chrono_literals;
     const auto pause_after = [](double pressure, std::size_t size) {
