@@ -49,6 +49,31 @@ TEST_CASE("kv lease: a key belongs to the lease of its last put", "[kv][lease]")
     CHECK(keys_of(store, 7).empty());
 }
 
+TEST_CASE("kv lease: the list of its keys takes one step for each later change", "[kv][lease]") {
+    const std::int64_t later_lease = GENERATE(0, 7);
+    const auto steps_beside = [later_lease](int change_count) {
+        key_store store;
+        store.grant(7);
+        for (const bytes_view key : {"a", "b", "hot"}) {
+            store.put(key, "", 7);
+        }
+        const bytes request = encode(lease_time_to_live_request{7, true});
+        reading read{*store, method::lease_time_to_live, request, {}};
+        std::size_t steps = 1;
+        REQUIRE_FALSE(read.work(steps));
+        for (int count = 0; count < change_count; ++count) {
+            store.put("hot", "", later_lease);
+        }
+        steps = test::any_steps;
+        REQUIRE(read.work(steps));
+        const bytes answer = read.take_answer();
+        const auto keys = decode<lease_time_to_live_response>(answer)->keys;
+        CHECK(texts{keys.begin(), keys.end()} == texts{"a", "b", "hot"});
+        return test::any_steps - steps;
+    };
+    CHECK(steps_beside(61) - steps_beside(1) == 60);
+}
+
 TEST_CASE("kv lease: its end deletes its keys at one revision", "[kv][lease]") {
     key_store store;
     store.grant(7);

@@ -24,7 +24,7 @@ bool lease_keys_walk::work(
     std::size_t& steps
 ) {
     const auto add = [&](bytes_view key) {
-        if (changed_up_to == revision_ || had_lease(from, key, steps)) {
+        if (changed_up_to == revision_ || is_unchanged(from, key)) {
             append_field(answer, attached_keys_field, key);
             written_.push_back(
                 {static_cast<std::uint32_t>(answer.size()), static_cast<std::uint32_t>(key.size())}
@@ -41,9 +41,19 @@ bool lease_keys_walk::work(
     return add_missed(from, may_read, answer, steps);
 }
 
-bool lease_keys_walk::had_lease(const versions& from, bytes_view key, std::size_t& steps) const {
+bool lease_keys_walk::is_unchanged(const versions& from, bytes_view key) const {
     const std::optional<key_row> row = from.keys().find(key);
-    const auto then = row ? from.at_revision(key, *row, revision_, steps) : std::nullopt;
+    return row && !row->is_deleted() && row->mod_revision() <= revision_;
+}
+
+bool lease_keys_walk::is_attached(const versions& from, bytes_view key) const {
+    const std::optional<key_row> row = from.keys().find(key);
+    return row && !row->is_deleted() && row->record().lease == lease_.value;
+}
+
+bool lease_keys_walk::had_lease(const versions& from, const event_record& first, std::size_t& steps)
+    const {
+    const std::optional<key_version> then = from.before(first.key, first, steps);
     return then && then->found.lease == lease_.value;
 }
 
@@ -63,8 +73,9 @@ bool lease_keys_walk::add_missed(
             next_change_ = at;
             is_complete = steps != 0;
             const bool is_first_change = what.previous.revision <= revision_;
-            if (is_complete && is_first_change && had_lease(from, what.key, steps) &&
-                !std::ranges::binary_search(written_, what.key, {}, key_at) && may_read(what.key)) {
+            if (is_complete && is_first_change && had_lease(from, what, steps) &&
+                !std::ranges::binary_search(written_, what.key, {}, key_at) &&
+                (is_attached(from, what.key) || may_read(what.key))) {
                 append_field(answer, attached_keys_field, what.key);
             }
             spend(steps, 1 + what.key.size() / bytes_per_step);

@@ -11,8 +11,8 @@ namespace conclave::kv {
 
 /// Writes the keys that a lease had at one revision, in steps.
 ///
-/// The table shows only the present attachments. So the walk leaves out those that are newer, and
-/// then finds in the history the keys that have left the lease before it reached them.
+/// The table shows only the present attachments. So the walk leaves out the keys that have changed
+/// since, and then finds in the history those that had the lease before their first change.
 class lease_keys_walk {
 public:
     using key_filter = function_ref<bool(bytes_view key)>;
@@ -21,8 +21,8 @@ public:
 
     /// Appends the field `keys` of the response. The history after the revision must be kept.
     /// @param changed_up_to  no change is newer than this revision
-    /// @param may_read  is asked for the keys from the history, since the check of the call has
-    ///                  covered only the table
+    /// @param may_read  is asked for the keys that have left the lease, since the check of the call
+    ///                  has covered only the table
     /// @return true once the response is complete
     [[nodiscard]] bool work(
         const versions& from,
@@ -39,7 +39,10 @@ private:
         std::uint32_t size{};
     };
 
-    [[nodiscard]] bool had_lease(const versions& from, bytes_view key, std::size_t& steps) const;
+    [[nodiscard]] bool is_unchanged(const versions& from, bytes_view key) const;
+    [[nodiscard]] bool is_attached(const versions& from, bytes_view key) const;
+    [[nodiscard]] bool
+    had_lease(const versions& from, const event_record& first, std::size_t& steps) const;
     [[nodiscard]] bool
     add_missed(const versions& from, key_filter may_read, bytes& answer, std::size_t& steps);
 

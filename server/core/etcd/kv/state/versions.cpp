@@ -37,32 +37,37 @@ std::optional<key_version> versions::at_revision(
     if (row.mod_revision() <= revision) {
         return row.is_deleted() ? std::nullopt : std::optional{newest_version(key, row.record())};
     }
-    const auto read_head = [&](const change_place& at) {
-        pay_for_disk(at, rows::value_part::first_page, steps);
-        return events_.read_head(at);
-    };
     // Go back to the first change after `revision`. All changes after it exist, because it is not
     // compacted; only the change before them may be gone.
-    event_record later = read_head(row.record().changes.newest);
+    event_record later = read_head(row.record().changes.newest, steps);
     for (;;) {
         spend(steps, 1);
         if (later.distant.revision > revision) {
-            later = read_head(later.distant);
+            later = read_head(later.distant, steps);
         } else if (later.previous.revision > revision) {
-            later = read_head(later.previous);
+            later = read_head(later.previous, steps);
         } else {
-            break;
+            return before(key, later, steps);
         }
     }
+}
+
+std::optional<key_version>
+versions::before(bytes_view key, const event_record& later, std::size_t& steps) const {
     if (later.type == event_type::put && later.version == 1) {
         return std::nullopt; // it created the key
     }
-    const event_record sought = read_head(later.previous);
+    const event_record sought = read_head(later.previous, steps);
     if (sought.type != event_type::put || sought.key != key) {
         throw rows::corrupt_state{
             rows::table::kv_event, key, "the changes of the key do not fit together"};
     }
     return make_version(key, later.previous, sought);
+}
+
+event_record versions::read_head(const change_place& at, std::size_t& steps) const {
+    pay_for_disk(at, rows::value_part::first_page, steps);
+    return events_.read_head(at);
 }
 
 void versions::pay_for_disk(const change_place& at, rows::value_part wanted, std::size_t& steps)

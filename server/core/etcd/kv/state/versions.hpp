@@ -38,6 +38,10 @@ public:
         bytes_view key, const key_row& row, std::int64_t revision, std::size_t& steps
     ) const;
 
+    /// The key just before one of its changes, which must be newer than the last compaction.
+    [[nodiscard]] std::optional<key_version>
+    before(bytes_view key, const event_record& later, std::size_t& steps) const;
+
     void read_value(key_version& of, std::size_t& steps) const;
 
     /// Precedes the read of a change. If that will wait for the disk, it takes further steps, so
@@ -78,6 +82,7 @@ public:
     ) const;
 
 private:
+    [[nodiscard]] event_record read_head(const change_place& at, std::size_t& steps) const;
     [[nodiscard]] bool
     walk_at_once(const key_range& range, bytes& next, std::size_t& steps, visitor visit) const;
     [[nodiscard]] bool walk_with_pauses(
