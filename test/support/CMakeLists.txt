@@ -1,6 +1,8 @@
 # Catch2's main is compiled once, without debug information: it is the slowest file of the tree.
 add_library(conclave-test-main STATIC test_main.cpp source_tree.cpp)
 target_compile_options(conclave-test-main PRIVATE -g0)
+# Without a handler around each assertion, tests compile a tenth sooner. An exception still fails its test case, and ends it.
+target_compile_definitions(conclave-test-main PUBLIC CATCH_CONFIG_FAST_COMPILE)
 target_include_directories(conclave-test-main PRIVATE ${PROJECT_SOURCE_DIR})
 set_source_files_properties(source_tree.cpp PROPERTIES COMPILE_DEFINITIONS CONCLAVE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 

@@ -20,6 +20,8 @@ COMPILE_TIMEOUT_S = 1200
 TEST_TIMEOUT_S = 300
 PAUSE_MAX_MS = 10_000
 GROUPS = ("client", "storage", "failover")
+# Generated code of Kubernetes, which is large and which its storage tests hardly run.
+UNOPTIMIZED = ("k8s.io/api", "k8s.io/client-go")
 
 
 def explain_missing():
@@ -32,8 +34,9 @@ def explain_missing():
 
 def compile_go(command, package, program):
     """Compiles with little priority, so that tests that measure time can run beside it. The options save time, and leave the
-    machine code as it is."""
-    subprocess.run(["nice", "go", *command, "-gcflags=all=-dwarf=false", "-ldflags=-w", "-o", program, package],
+    machine code of etcd as it is."""
+    options = ["-gcflags=all=-dwarf=false", *(f"-gcflags={each}/...=-dwarf=false -N -l" for each in UNOPTIMIZED), "-ldflags=-w"]
+    subprocess.run(["nice", "go", *command, *options, "-o", program, package],
                    env=dict(os.environ, GOGC="400"), cwd=SOURCES, check=True, timeout=COMPILE_TIMEOUT_S)
 
 
