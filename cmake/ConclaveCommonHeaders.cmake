@@ -1,5 +1,5 @@
 # Precompiles the system headers that nearly every file includes, which saves a second for each compilation. Debug builds with
-# g++ name this file in CMAKE_PROJECT_INCLUDE, those of earlier releases too. For a target with other macros, g++ reads the text.
+# g++ name this file in CMAKE_PROJECT_INCLUDE. For a target with other macros, g++ reads the text.
 # A target with another -O must set DISABLE_PRECOMPILE_HEADERS: g++ 12 accepts the header there, and then crashes.
 #
 # With target_precompile_headers, checkouts could not share ccache's results: no two precompiled headers are equal. Here ccache

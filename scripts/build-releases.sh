@@ -22,9 +22,11 @@ build() {
     mkdir -p "$folder/source"
     git -C "$root" archive "${commits[$version]}" | tar --extract --directory "$folder/source"
     cd "$folder/source" # presets are looked up in the working directory
-    cmake --preset test -DCMAKE_CXX_FLAGS_DEBUG='-Og -w --param=ggc-min-heapsize=1048576' \
-        -DCMAKE_PROJECT_INCLUDE="$root/cmake/ConclaveCommonHeaders.cmake" -DCMAKE_CXX_COMPILER_LAUNCHER= \
-        -DCONCLAVE_TESTS=OFF -DCONCLAVE_BENCH=OFF >/dev/null
+    # The tests need the behaviour of a release, not its speed. Without optimization, clang compiles much sooner than g++.
+    cmake --preset test --no-warn-unused-cli -DCMAKE_CXX_COMPILER=clang++-14 -DCMAKE_CXX_COMPILER_LAUNCHER= \
+        -DCMAKE_CXX_FLAGS_DEBUG='-O0 -w' -DCMAKE_EXE_LINKER_FLAGS=-fuse-ld=mold \
+        -DCMAKE_PROJECT_INCLUDE="$root/cmake/ConclaveEarlierReleases.cmake" -DCONCLAVE_RELEASE="$version" \
+        -DCONCLAVE_TESTS=OFF -DCONCLAVE_BENCH=OFF -DCONCLAVE_INSTALL=OFF >/dev/null
     # shellcheck disable=SC2086 # several names
     GLIBC_TUNABLES=glibc.malloc.hugetlb=1 cmake --build --preset test --target ${programs[$version]}
     cd "$root"
