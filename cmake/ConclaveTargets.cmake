@@ -80,3 +80,10 @@ function(conclave_background_test name label)
     add_test(NAME ${name} COMMAND nice -n 19 ${ARGN})
     set_tests_properties(${name} PROPERTIES LABELS "${label};full" COST 1000 RESOURCE_LOCK idle-time TIMEOUT 3600)
 endfunction()
+
+# conclave_computing_tests(NAME...)
+# Tests that keep a processor busy. They start early and run one after the other, so that there is always one beside the tests
+# that wait for servers.
+function(conclave_computing_tests)
+    set_tests_properties(${ARGN} PROPERTIES COST 900 RESOURCE_LOCK processor)
+endfunction()

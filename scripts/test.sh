@@ -49,6 +49,9 @@ esac
 if ! $runs_all && ! $has_selection; then
     options+=(--label-exclude '^full$')
 fi
+if $runs_all; then
+    options+=(--parallel 4) # fewer than the preset's six, because the further builds use the cores too
+fi
 
 report=(/usr/bin/python3 -B "$root/scripts/test_report.py")
 if [ "${CI:-}" = true ]; then

@@ -35,5 +35,6 @@ if(TARGET conclave AND NOT CMAKE_CXX_FLAGS_DEBUG MATCHES "-fsanitize")
     add_test(NAME documentation-commands COMMAND ${CONCLAVE_PYTHON3} -B ${CMAKE_CURRENT_SOURCE_DIR}/commands_test.py
         ${PROJECT_BINARY_DIR}/test/packages/scratch/packages)
     set_tests_properties(documentation-commands PROPERTIES
-        LABELS integration FIXTURES_REQUIRED packages TIMEOUT 900 SKIP_RETURN_CODE 77)
+        LABELS integration FIXTURES_REQUIRED packages TIMEOUT 900 SKIP_RETURN_CODE 77
+        COST 100) # it is long and waits for another test, so it must not start last
 endif()

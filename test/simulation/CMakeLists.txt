@@ -8,6 +8,7 @@ set_tests_properties(simulation PROPERTIES LABELS simulation TIMEOUT 600)
 set(fresh ${CMAKE_CURRENT_SOURCE_DIR}/fresh.sh)
 add_test(NAME simulation-fresh COMMAND ${fresh} $<TARGET_FILE:simulate> 100)
 set_tests_properties(simulation-fresh PROPERTIES LABELS simulation TIMEOUT 600)
+conclave_computing_tests(simulation simulation-fresh)
 
 set(CMAKE_DISABLE_PRECOMPILE_HEADERS ON) # these have their own optimization
 add_subdirectory(mutants)

@@ -25,3 +25,4 @@ set_tests_properties(simulation-core simulation-core-fresh PROPERTIES LABELS sim
 conclave_core_simulation(simulate-gate gate.cpp)
 add_test(NAME simulation-gate COMMAND simulate-gate --quick --budget 1000)
 set_tests_properties(simulation-gate PROPERTIES LABELS simulation TIMEOUT 600)
+conclave_computing_tests(simulation-core simulation-core-fresh simulation-gate)

@@ -12,7 +12,7 @@ conclave_apply_mutants(replica replica_sources)
 add_library(conclave-ensemble-replica STATIC
     ${replica_sources}
     ${PROJECT_SOURCE_DIR}/test/support/memory_tables.cpp ${PROJECT_SOURCE_DIR}/test/support/wire_client.cpp)
-set_target_properties(conclave-ensemble-replica PROPERTIES UNITY_BUILD_BATCH_SIZE 24)
+set_target_properties(conclave-ensemble-replica PROPERTIES UNITY_BUILD_BATCH_SIZE 80)
 target_include_directories(conclave-ensemble-replica PUBLIC ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_BINARY_DIR})
 target_link_libraries(conclave-ensemble-replica PUBLIC conclave-tree conclave-common PRIVATE XXHASH)
 
@@ -34,3 +34,4 @@ target_link_libraries(simulate-ensemble-gate PRIVATE conclave-fairness-world con
 conclave_use_jemalloc(simulate-ensemble-gate)
 add_test(NAME simulation-ensemble-gate COMMAND simulate-ensemble-gate --quick --budget 300)
 set_tests_properties(simulation-ensemble-gate PROPERTIES LABELS simulation TIMEOUT 900)
+conclave_computing_tests(simulation-ensemble simulation-ensemble-fresh simulation-ensemble-gate)

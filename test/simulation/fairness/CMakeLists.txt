@@ -12,3 +12,4 @@ target_link_libraries(simulate-fairness PRIVATE conclave-fairness-world conclave
 add_test(NAME simulation-fairness COMMAND simulate-fairness --seeds 20)
 add_test(NAME simulation-fairness-fresh COMMAND ${fresh} $<TARGET_FILE:simulate-fairness> 10)
 set_tests_properties(simulation-fairness simulation-fairness-fresh PROPERTIES LABELS simulation TIMEOUT 600)
+conclave_computing_tests(simulation-fairness simulation-fairness-fresh)
