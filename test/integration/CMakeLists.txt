@@ -93,10 +93,10 @@ if(TARGET conclaved AND CONCLAVE_PYTHON3)
     add_subdirectory(client)
     add_subdirectory(recipes)
 
-    # What they measure of a server, or do to the machine, leaves no room for others.
-    foreach(name hostile chaos disk-trouble)
-        set_tests_properties(integration-${name} PROPERTIES RUN_SERIAL ON)
-    endforeach()
+    # It measures the memory and the deadlines of a server under floods.
+    set_tests_properties(integration-hostile PROPERTIES RUN_SERIAL ON)
+    # Its sessions have short timeouts, so few tests run beside it. It starts early, while that many places are free.
+    set_tests_properties(integration-chaos PROPERTIES PROCESSORS 3 COST 950)
 
     # It starts one server without a configuration, which takes the default port.
     set_tests_properties(integration-start PROPERTIES RESOURCE_LOCK default-port)
