@@ -19,7 +19,7 @@ bool lease_keys_walk::work(
     const versions& from,
     const lease_table& leases,
     std::int64_t changed_up_to,
-    key_filter may_read,
+    key_check check_read,
     bytes& answer,
     std::size_t& steps
 ) {
@@ -38,7 +38,7 @@ bool lease_keys_walk::work(
         }
         last_revision_ = changed_up_to;
     }
-    return add_missed(from, may_read, answer, steps);
+    return add_missed(from, check_read, answer, steps);
 }
 
 bool lease_keys_walk::is_unchanged(const versions& from, bytes_view key) const {
@@ -46,19 +46,14 @@ bool lease_keys_walk::is_unchanged(const versions& from, bytes_view key) const {
     return row && !row->is_deleted() && row->mod_revision() <= revision_;
 }
 
-bool lease_keys_walk::is_attached(const versions& from, bytes_view key) const {
-    const std::optional<key_row> row = from.keys().find(key);
-    return row && !row->is_deleted() && row->record().lease == lease_.value;
-}
-
 bool lease_keys_walk::had_lease(const versions& from, const event_record& first, std::size_t& steps)
     const {
     const std::optional<key_version> then = from.before(first.key, first, steps);
-    return then && then->found.lease == lease_.value;
+    return then && then->found.lease != 0 && then->found.lease == lease_.value;
 }
 
 bool lease_keys_walk::add_missed(
-    const versions& from, key_filter may_read, bytes& answer, std::size_t& steps
+    const versions& from, key_check check_read, bytes& answer, std::size_t& steps
 ) {
     const auto key_at = [&](const written_key& each) {
         return bytes_view{answer}.substr(each.end - each.size, each.size);
@@ -74,8 +69,11 @@ bool lease_keys_walk::add_missed(
             is_complete = steps != 0;
             const bool is_first_change = what.previous.revision <= revision_;
             if (is_complete && is_first_change && had_lease(from, what, steps) &&
-                !std::ranges::binary_search(written_, what.key, {}, key_at) &&
-                (is_attached(from, what.key) || may_read(what.key))) {
+                !std::ranges::binary_search(written_, what.key, {}, key_at)) {
+                refused_ = check_read(what.key);
+                if (refused_ != error::none) {
+                    return false;
+                }
                 append_field(answer, attached_keys_field, what.key);
             }
             spend(steps, 1 + what.key.size() / bytes_per_step);

@@ -15,23 +15,25 @@ namespace conclave::kv {
 /// since, and then finds in the history those that had the lease before their first change.
 class lease_keys_walk {
 public:
-    using key_filter = function_ref<bool(bytes_view key)>;
+    using key_check = function_ref<error(bytes_view key)>;
 
     lease_keys_walk(lease_id of, std::int64_t revision) : lease_(of), revision_(revision) {}
 
     /// Appends the field `keys` of the response. The history after the revision must be kept.
     /// @param changed_up_to  no change is newer than this revision
-    /// @param may_read  is asked for the keys that have left the lease, since the check of the call
-    ///                  has covered only the table
-    /// @return true once the response is complete
+    /// @param check_read  is asked for the keys from the history, since the check of the call has
+    ///                    covered only the table
+    /// @return true once the response is complete, or refused
     [[nodiscard]] bool work(
         const versions& from,
         const lease_table& leases,
         std::int64_t changed_up_to,
-        key_filter may_read,
+        key_check check_read,
         bytes& answer,
         std::size_t& steps
     );
+
+    [[nodiscard]] error refused() const { return refused_; }
 
 private:
     struct written_key {
@@ -40,11 +42,10 @@ private:
     };
 
     [[nodiscard]] bool is_unchanged(const versions& from, bytes_view key) const;
-    [[nodiscard]] bool is_attached(const versions& from, bytes_view key) const;
     [[nodiscard]] bool
     had_lease(const versions& from, const event_record& first, std::size_t& steps) const;
     [[nodiscard]] bool
-    add_missed(const versions& from, key_filter may_read, bytes& answer, std::size_t& steps);
+    add_missed(const versions& from, key_check check_read, bytes& answer, std::size_t& steps);
 
     lease_id lease_;
     std::int64_t revision_;
@@ -52,6 +53,7 @@ private:
     std::deque<written_key> written_;           ///< from the table, so ascending
     std::optional<std::int64_t> last_revision_; ///< of the history, once the table is read
     change_place next_change_{revision_ + 1, 0};
+    error refused_ = error::none;
 };
 
 /// Writes all leases, in steps. Leases have no revisions, so one that is granted or revoked

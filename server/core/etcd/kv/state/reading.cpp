@@ -190,12 +190,14 @@ private:
         if (auto* keys = std::get_if<lease_keys_walk>(&part_)) {
             const std::int64_t newest =
                 from_.seen().revision + (from_.unfinished().empty() ? 0 : 1);
-            const auto may_read = [this](bytes_view key) {
+            const auto check_read = [this](bytes_view key) {
                 const bytes asked = encode(range_request{key});
-                return check_rights(from_.access(), from_.leases(), method::range, user_, asked) ==
-                       error::none;
+                return check_rights(from_.access(), from_.leases(), method::range, user_, asked);
             };
-            return keys->work(keys_, from_.leases(), newest, may_read, answer_, steps);
+            const bool is_finished =
+                keys->work(keys_, from_.leases(), newest, check_read, answer_, steps);
+            failed_ = keys->refused();
+            return is_finished;
         }
         if (auto* leases = std::get_if<lease_list_walk>(&part_)) {
             const bool is_finished = leases->work(from_.access(), from_.leases(), answer_, steps);
