@@ -6,6 +6,8 @@ namespace conclave::replica {
 
 namespace {
 
+using namespace std::chrono_literals;
+
 constexpr turn_limits hundred_steps{100, 200, 4, 50};
 
 int batches_until_turn(turn_schedule& schedule, const turn_account& of, turn_account& other) {
@@ -78,8 +80,20 @@ TEST_CASE("turns: debt passes by one turn in a round of many full batches", "[tu
     CHECK(schedule.allowance(debtor) == 60);
 }
 
+TEST_CASE("turns: a round of more batches than steps takes no allowance back", "[turns]") {
+    turn_schedule schedule{hundred_steps};
+    turn_account debtor;
+    schedule.spend(debtor, 200);
+    for (int count = 0; count < 150; ++count) {
+        turn_account greedy;
+        schedule.spend(greedy, 200);
+        schedule.end_batch(0);
+    }
+    schedule.end_batch(0);
+    CHECK(schedule.allowance(debtor) == 51);
+}
+
 TEST_CASE("turns: pauses grow with the pressure and the size of the writes", "[turns]") {
-    using namespace std::chrono_literals;
     const auto pause_after = [](double pressure, std::size_t size) {
         turn_schedule schedule{hundred_steps};
         schedule.end_batch(pressure);
