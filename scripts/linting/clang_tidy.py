@@ -26,6 +26,8 @@ BATCH_SIZE = 128
 BATCH_NAME = "UnifiedSource.cpp"
 # The steps that the analyzer may take for each function. Its default, 225,000, takes hours for the templates of Asio.
 ANALYZER_OPTIONS = ("-Xclang", "-analyzer-config", "-Xclang", "max-nodes=10000")
+# With modules, which C++20 turns on, clang-tidy preprocesses each file a second time.
+LANGUAGE_OPTIONS = ("-Xclang", "-fno-cxx-modules")
 # Shared by all checkouts, as the cache of the compiler is.
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "conclave" / "lint"
 CACHE_DAYS = 30
@@ -205,7 +207,7 @@ class Tidy:
                        f"--line-filter={json.dumps(names)}"]
             # With huge pages, the analyzer takes up to a quarter less time.
             lines = run(["clang-tidy-14", "--quiet", *options, unit, "--", f"-I{directory}", "-ferror-limit=0", *flags,
-                         *ANALYZER_OPTIONS], self.root, {"GLIBC_TUNABLES": "glibc.malloc.hugetlb=1"})
+                         *LANGUAGE_OPTIONS, *ANALYZER_OPTIONS], self.root, {"GLIBC_TUNABLES": "glibc.malloc.hugetlb=1"})
             return self.read_output([line.replace(directory, str(self.root)).replace(COPY_SUFFIX, "") for line in lines], paths)
 
     def name_of(self, path: str) -> str:
