@@ -3,7 +3,7 @@
 # known faults that the gate can switch on.
 if(NOT CMAKE_CXX_FLAGS_DEBUG MATCHES "sanitize")
     string(REGEX MATCH "-g[0-9]?" debug_information "${CMAKE_CXX_FLAGS_DEBUG}")
-    set(CMAKE_CXX_FLAGS_DEBUG "-O2 ${debug_information}")
+    set(CMAKE_CXX_FLAGS_DEBUG "-O1 ${debug_information}")
 endif()
 
 file(GLOB_RECURSE replica_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/server/core/*.cpp)
