@@ -9,5 +9,6 @@ if(CONCLAVE_PYTHON3 AND NOT CMAKE_CXX_FLAGS_DEBUG MATCHES "-fsanitize")
     add_test(NAME install-fetch COMMAND ${CONCLAVE_PYTHON3} -B ${CMAKE_CURRENT_SOURCE_DIR}/fetch_test.py
         ${CMAKE_COMMAND} ${CMAKE_CXX_COMPILER} $<TARGET_FILE:conclaved> ${CMAKE_CURRENT_BINARY_DIR}/fetch-scratch)
     set_tests_properties(install install-fetch PROPERTIES LABELS integration TIMEOUT 900)
+    set_tests_properties(install PROPERTIES COST 100) # it is long, so it must not start last
     set_tests_properties(install-fetch PROPERTIES LABELS "integration;full" RUN_SERIAL ON SKIP_RETURN_CODE 77)
 endif()

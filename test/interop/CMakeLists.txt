@@ -33,6 +33,7 @@ if(TARGET conclaved AND CONCLAVE_PYTHON3)
     conclave_interop_test(interop-curator 300 curator_test.py $<TARGET_FILE:conclaved> ${scratch}/curator)
     conclave_interop_test(interop-failover 400 failover_test.py $<TARGET_FILE:conclaved> ${scratch}/failover)
     conclave_interop_test(interop-import 600 import_test.py $<TARGET_FILE:conclaved>)
+    set_tests_properties(interop-import PROPERTIES COST 100) # it is long, so it must not start last
     conclave_interop_test(interop-admin-server 300 admin_server_test.py $<TARGET_FILE:conclaved> ${scratch}/admin-server)
     conclave_interop_test(interop-audit 300 audit_test.py $<TARGET_FILE:conclaved> ${scratch}/audit)
     conclave_interop_test(interop-monitors 300 monitors_test.py $<TARGET_FILE:conclaved> ${scratch}/monitors)
