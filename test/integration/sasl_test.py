@@ -38,6 +38,7 @@ PROVIDER = {"authProvider.1": "org.apache.zookeeper.server.auth.SASLAuthenticati
 AUTH_FAILED, NULL_TOKEN = -115, "ffffffff"
 EXIT_USAGE, EXIT_NOT_PERMITTED = 2, 6
 JVM = ("-Xmx96m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1")
+KERBEROS_CLOCK = 5  # CLOCK_REALTIME_COARSE, which time() reads in C. It is some milliseconds behind Python's time.time().
 
 
 def setUpModule():
@@ -339,7 +340,7 @@ class KerberosTest(SaslTest, EachMechanism):
 
         ticket = await_that(brief_ticket, "a ticket")
         too_late = int(time.time()) + 4
-        await_that(lambda: time.time() > too_late, "the end of the ticket and of the tolerated clock skew")
+        await_that(lambda: time.clock_gettime(KERBEROS_CLOCK) > too_late, "the end of the ticket and of the tolerated skew")
         self.assert_rejected(self.session(server), ticket)
         server.await_log("Ticket expired")
 
