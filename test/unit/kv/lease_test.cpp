@@ -74,6 +74,27 @@ TEST_CASE("kv lease: the list of its keys takes one step for each later change",
     CHECK(steps_beside(61) - steps_beside(1) == 60);
 }
 
+TEST_CASE("kv lease: the list of its keys pays for each shared row it reads", "[kv][lease]") {
+    const auto steps_beside_a_write = [](const bytes& start) {
+        key_store store;
+        store.grant(7);
+        for (const bytes& key : {bytes{"a"}, start + "1", start + "2"}) {
+            store.put(key, "", 7);
+        }
+        const bytes request = encode(lease_time_to_live_request{7, true});
+        reading read{*store, method::lease_time_to_live, request, {}};
+        std::size_t steps = 1;
+        REQUIRE_FALSE(read.work(steps));
+        store.put("other");
+        steps = test::any_steps;
+        REQUIRE(read.work(steps));
+        const bytes answer = read.take_answer();
+        CHECK(decode<lease_time_to_live_response>(answer)->keys.size() == 3);
+        return test::any_steps - steps;
+    };
+    CHECK(steps_beside_a_write(bytes(long_key_size, 'k')) - steps_beside_a_write("k") == 100);
+}
+
 TEST_CASE("kv lease: its end deletes its keys at one revision", "[kv][lease]") {
     key_store store;
     store.grant(7);

@@ -24,7 +24,7 @@ bool lease_keys_walk::work(
     std::size_t& steps
 ) {
     const auto add = [&](bytes_view key) {
-        if (changed_up_to == revision_ || is_unchanged(from, key)) {
+        if (changed_up_to == revision_ || is_unchanged(from, key, steps)) {
             append_field(answer, attached_keys_field, key);
             written_.push_back(
                 {static_cast<std::uint32_t>(answer.size()), static_cast<std::uint32_t>(key.size())}
@@ -41,7 +41,8 @@ bool lease_keys_walk::work(
     return add_missed(from, check_read, answer, steps);
 }
 
-bool lease_keys_walk::is_unchanged(const versions& from, bytes_view key) const {
+bool lease_keys_walk::is_unchanged(const versions& from, bytes_view key, std::size_t& steps) const {
+    spend(steps, steps_of_shared_row(key));
     const std::optional<key_row> row = from.keys().find(key);
     return row && !row->is_deleted() && row->mod_revision() <= revision_;
 }

@@ -21,7 +21,7 @@ public:
 
     /// Appends the field `keys` of the response. The history after the revision must be kept.
     /// @param changed_up_to  no change is newer than this revision
-    /// @param check_read  is asked for the keys from the history, since the check of the call has
+    /// @param check_read  checks each key from the history, since the check of the call has
     ///                    covered only the table
     /// @return true once the response is complete, or refused
     [[nodiscard]] bool work(
@@ -41,7 +41,7 @@ private:
         std::uint32_t size{};
     };
 
-    [[nodiscard]] bool is_unchanged(const versions& from, bytes_view key) const;
+    [[nodiscard]] bool is_unchanged(const versions& from, bytes_view key, std::size_t& steps) const;
     [[nodiscard]] bool
     had_lease(const versions& from, const event_record& first, std::size_t& steps) const;
     [[nodiscard]] bool

@@ -13,8 +13,8 @@ using rows::spend;
 /// visited.
 inline constexpr std::size_t batch_size = 128;
 
-/// The further steps for changing a key. A long one may share a row of 256 KiB, which is read and
-/// written whole.
+/// The further steps for finding or changing a key. A long one may share a row of 256 KiB, which is
+/// read and written whole.
 [[nodiscard]] constexpr std::size_t steps_of_shared_row(bytes_view key) {
     constexpr std::size_t step_count = 50;
     return key.size() < long_key_size ? 0 : step_count;
