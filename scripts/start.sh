@@ -27,7 +27,7 @@ cd "$root" # presets are looked up in the working directory
 # A full release, as the packages have it, stays one.
 grep -qs '^CONCLAVE_QUICK_BUILD:BOOL=OFF' build/release/CMakeCache.txt || cmake --preset first-start >/dev/null
 if [ ! -e "$programs/conclaved" ]; then
-    echo "Building the server. On two cores this takes 4 to 6 minutes, the first time only"
+    echo "Building the server. On two cores this takes 3 to 7 minutes, the first time only"
 fi
 cmake --build --preset release --target conclaved
 if [ ! -e "$programs/conclave" ]; then
