@@ -37,6 +37,7 @@ PLUGIN_FLAGS = ("-std=c++17", "-isystem/usr/lib/llvm-14/include")
 INCLUDE = re.compile(r'^\s*#\s*include\s*[<"]([^>"]+)[>"]', re.MULTILINE)
 DIAGNOSTIC = re.compile(r"(/.+?):(\d+):\d+: (?:warning|error): (.*) \[([\w.,-]+)\]$")
 
+ENTRY_POINT = re.compile(r'^(extern "C" )?int (main|LLVMFuzzerTestOneInput)\(', re.MULTILINE)
 NO_CODE = re.compile(r"\s*(//|#include\b)")
 NOTE = re.compile(r"(/.+?):(\d+):\d+: note: ")
 # The notes of these checks are the steps that lead to the fault.
@@ -60,6 +61,13 @@ def has_new_code(file: SourceFile) -> bool:
     """False for an old file whose new lines are only comments and includes, as after a move of its headers."""
     lines = file.text.splitlines()
     return file.is_new or any(not NO_CODE.match(lines[number - 1]) for number in file.new_lines if number <= len(lines))
+
+
+def batches_of(files: Sequence[SourceFile]) -> List[List[str]]:
+    """No batch has two programs: clang would fail on it, and then once more for each further program."""
+    apart = [file.path for file in files if ENTRY_POINT.search(file.text)][1:]
+    rest = [file.path for file in files if file.path not in apart]
+    return [rest[start:start + BATCH_SIZE] for start in range(0, len(rest), BATCH_SIZE)] + [[path] for path in apart]
 
 
 def flags_of(command: str) -> Flags:
@@ -136,17 +144,16 @@ class Tidy:
 
     def check(self, files: Sequence[SourceFile], executor: Executor) -> List[Finding]:
         found: List[Finding] = []
-        groups: DefaultDict[Tuple[str, Flags], List[str]] = defaultdict(list)
+        groups: DefaultDict[Tuple[str, Flags], List[SourceFile]] = defaultdict(list)
         for file in files:
             if file.path.endswith((".cpp", ".hpp")) and has_new_code(file):
                 flags = PLUGIN_FLAGS if self.root / file.path == PLUGIN_SOURCE else nearest_flags(self.flags, file.path)
                 cached = self.read_cache(file.path, flags)
                 if cached is None:
-                    groups[area_of(file.path), flags].append(file.path)
+                    groups[area_of(file.path), flags].append(file)
                 else:
                     found += cached
-        batches = [(paths[start:start + BATCH_SIZE], flags) for (_, flags), paths in groups.items()
-                   for start in range(0, len(paths), BATCH_SIZE)]
+        batches = [(paths, flags) for (_, flags), group in groups.items() for paths in batches_of(group)]
         batches.sort(key=lambda batch: -len(batch[0]))  # so that no processor waits for a long one at the end
         for each in executor.map(lambda batch: self.check_batch(*batch), batches):
             found += each
@@ -186,7 +193,8 @@ class Tidy:
     def write_unit(self, folder: Path, paths: List[str], flags: Flags) -> Path:
         """Writes a translation unit that includes all files, and copies of the headers in their place. With -I FOLDER, an
         empty file hides each original."""
-        lines = []
+        # After a file with `using namespace conclave`, the name `stat` would be ambiguous in this header.
+        lines = ["#include <sys/stat.h>\n"] if len(paths) > 1 else []
         for path in self.in_order_of_inclusion(paths, flags):
             file = self.root / path
             if path.endswith(".hpp"):

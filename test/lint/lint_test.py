@@ -208,6 +208,11 @@ class Files(Checkout):
             self.write(name, "struct outcome {};\n\n" + BAD_NAME)
         self.expect("one.cpp:3: invalid case style", "two.cpp:3: invalid case style")
 
+    def test_each_program_of_a_folder_is_checked(self):
+        for name in ("one.cpp", "three.cpp", "two.cpp"):
+            self.write(name, BAD_NAME + "\nint main() {\n    return 0;\n}\n")
+        self.expect("one.cpp:1: invalid case style", "three.cpp:1: invalid case style", "two.cpp:1: invalid case style")
+
     def test_a_result_is_cached_until_an_included_header_changes(self):
         self.write("new.hpp", "#pragma once\n\nusing number = int;\n")
         self.write("new.cpp", '#include "new.hpp"\n\nnumber DoubledValue(number value);\n')

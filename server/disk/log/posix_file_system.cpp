@@ -113,7 +113,7 @@ public:
     }
 
     io_result<std::uint64_t> size() override {
-        struct stat status {};
+        struct ::stat status {};
 
         if (::fstat(descriptor_, &status) != 0) {
             return unexpected{last_error()};
@@ -188,7 +188,7 @@ std::error_code posix_file_system::make_directory(const std::string& path) {
         return last_error();
     }
 
-    struct stat status {};
+    struct ::stat status {};
 
     if (::stat(path.c_str(), &status) != 0) {
         return last_error();

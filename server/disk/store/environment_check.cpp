@@ -20,7 +20,7 @@ namespace {
 constexpr MDB_dbi free_list = 0;
 
 std::size_t file_size(int descriptor) {
-    struct stat status {};
+    struct ::stat status {};
 
     return ::fstat(descriptor, &status) == 0 ? static_cast<std::size_t>(status.st_size) : 0;
 }

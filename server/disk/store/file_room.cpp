@@ -54,7 +54,7 @@ std::optional<std::uint64_t> free_size_of(const fs::path& directory) {
 std::uint64_t allocated_size_of(const fs::path& file) {
     constexpr std::uint64_t block_size = 512;
 
-    struct stat status {};
+    struct ::stat status {};
 
     return ::stat(file.c_str(), &status) == 0
                ? static_cast<std::uint64_t>(status.st_blocks) * block_size
@@ -75,9 +75,9 @@ int allocate_range(const fs::path& file, std::uint64_t begin, std::uint64_t end)
 }
 
 bool is_on_same_device(const std::filesystem::path& one, const std::filesystem::path& other) {
-    struct stat of_one {};
+    struct ::stat of_one {};
 
-    struct stat of_other {};
+    struct ::stat of_other {};
 
     return ::stat(one.c_str(), &of_one) == 0 && ::stat(other.c_str(), &of_other) == 0 &&
            of_one.st_dev == of_other.st_dev;

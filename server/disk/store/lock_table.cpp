@@ -26,7 +26,7 @@ int reserve_table(const fs::path& directory) {
         return errno == ENOSPC || errno == EDQUOT ? errno : 0; // LMDB tells the others
     }
 
-    struct stat status {};
+    struct ::stat status {};
 
     constexpr off_t block_size = 512;
     const bool is_there =

@@ -5,7 +5,6 @@ conclave_library(conclave-commands
     FOLDERS takeover
     PRIVATE_USES conclave-configuration conclave-log conclave-maintenance conclave-version CLI11::CLI11 CURL::libcurl
         conclave-admin conclave-daemon conclave-from-etcd conclave-takeover nlohmann_json::nlohmann_json)
-conclave_compile_alone(admin_download.cpp)
 
 # The program that conclaved runs for these commands. A server needs it neither to be built nor to run.
 add_executable(conclaved-tools program/main.cpp)

@@ -21,8 +21,8 @@ namespace conclave {
 namespace {
 
 constexpr std::size_t problem_size_max = std::size_t{64} << 10U;
-constexpr long status_ok = 200;
-constexpr long status_unauthorized = 401;
+constexpr long http_ok = 200;
+constexpr long http_unauthorized = 401;
 
 struct curl_deleter {
     void operator()(CURL* handle) const { ::curl_easy_cleanup(handle); }
@@ -57,7 +57,7 @@ public:
             return unexpected{failure(ended)};
         }
         outcome_.status = static_cast<unsigned>(status());
-        if (outcome_.status != status_ok) {
+        if (outcome_.status != http_ok) {
             outcome_.problem = detail_of(problem_);
         }
         if (!outcome_.token_file.empty()) {
@@ -132,7 +132,7 @@ private:
     }
 
     bool take_body(bytes_view part) {
-        if (status() == status_ok) {
+        if (status() == http_ok) {
             is_stopped_ = !(*sink_)(part);
             return !is_stopped_;
         }
@@ -147,7 +147,7 @@ private:
         const std::string value{text::trim(line.substr(std::min(colon + 1, line.size())))};
         if (name == "conclave-cluster") {
             outcome_.cluster = value;
-        } else if (name == "conclave-token-file" && status() == status_unauthorized) {
+        } else if (name == "conclave-token-file" && status() == http_unauthorized) {
             outcome_.token_file = percent_decoded(value);
         }
     }
@@ -215,7 +215,7 @@ private:
                 reason_of(ended)
             ),
             is_unreached,
-            status() == status_ok && (ended == CURLE_PARTIAL_FILE || ended == CURLE_RECV_ERROR)};
+            status() == http_ok && (ended == CURLE_PARTIAL_FILE || ended == CURLE_RECV_ERROR)};
     }
 
     static std::string detail_of(const bytes& body) {

@@ -178,9 +178,9 @@ result<backup_directory, std::string> backup_directory::open_locked(const fs::pa
         return unexpected{problem};
     }
 
-    struct stat held {};
+    struct ::stat held {};
 
-    struct stat named {};
+    struct ::stat named {};
 
     // A process that ends without a backup removes the lock file, and another one may be there.
     if (::flock(opened.lock_.get(), LOCK_EX | LOCK_NB) != 0 ||
