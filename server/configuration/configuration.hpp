@@ -54,7 +54,7 @@ struct etcd_options {
     std::vector<endpoint> metrics_listeners{};
     std::vector<endpoint> secure_metrics_listeners{};
     bool certificate_is_login = true;
-    std::vector<std::string> cors_origins{"*"};
+    std::vector<std::string> cors_origins{};
     bool port_is_optional = false;  ///< it was not asked for: it may be taken
     bool ports_are_unified = false; ///< `listeners` take TLS as well
     client_auth authentication = client_auth::none;

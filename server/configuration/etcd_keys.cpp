@@ -88,7 +88,8 @@ key_topic etcd_keys(draft& into) {
          "only opens the connection, and gives no rights."},
         {words("etcd.cors", etcd.cors_origins),
          "The origins of the web pages that may call the JSON gateway, separated by commas: "
-         "https://example.org. *: all."},
+         "https://example.org. *: all, unless the browser shows a client certificate. Not set: "
+         "none."},
         {text("etcd.name", service.member_name),
          "The name of this server in the list of members. Not set: server.N."},
         {words("etcd.advertiseClientUrls", service.client_urls),

@@ -34,6 +34,7 @@ public:
         for (const std::string& each : flags_.warnings()) {
             out_.warn({}, each);
         }
+        values_.etcd.cors_origins = {"*"}; // etcd's default, which --cors replaces
         follow_table();
         set_fixed_values();
         set_listeners();

@@ -69,7 +69,7 @@ private:
         }
     }
 
-    web_settings settings_;
+    web_settings settings_{.cors_origins = {"*"}};
     std::unique_ptr<session> session_ = std::make_unique<http1_session>(settings_);
     bool is_websocket_ = false;
     http1_session::time_point now_{std::chrono::hours{1}};

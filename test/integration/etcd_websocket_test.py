@@ -23,7 +23,7 @@ class WebSockets(TestCase):
         super().setUp()
         self.authority = Authority(os.path.join(self.scratch, "keys"))
         self.server = self.node({
-            "etcd.secureClientPort": free_port(), "etcd.clientAuth": "want", "etcd.bcryptCost": 4,
+            "etcd.secureClientPort": free_port(), "etcd.clientAuth": "want", "etcd.bcryptCost": 4, "etcd.cors": "*",
             "ssl.keyStore.location": self.authority.issue("server") + ".pem",
             "ssl.trustStore.location": self.authority.certificate})
         open_port(self.server)
@@ -80,8 +80,8 @@ class WebSockets(TestCase):
         tls = {"ca_certs": self.authority.certificate, "cert_reqs": ssl.CERT_REQUIRED,
                "certfile": self.authority.issue("ann") + ".pem"}
         self.assertIsNone(self.error_of_put(b"a", sslopt=tls))
-        self.assertEqual(self.error_of_put(b"a", sslopt=tls, origin="https://other.example"),
-                         "etcdserver: user name is empty")
+        with self.assertRaisesRegex(websocket.WebSocketBadStatusException, "403"):
+            self.error_of_put(b"a", sslopt=tls, origin="https://other.example")
 
 
 if __name__ == "__main__":

@@ -47,13 +47,12 @@ void call_dispatcher::on_requests(const connection_pointer& from, session_reques
 }
 
 kv::call call_dispatcher::view_of(const connection& with, const started_call& call) {
-    const bytes_view user = call.ignores_certificate ? bytes_view{} : with.certified_user();
     return {
         {with.number(), call.stream},
         call.what,
         call.request,
         call.needs_leader,
-        call.is_health_check ? kv::server_caller : user,
+        call.is_health_check ? kv::server_caller : with.certified_user(),
         call.token,
         with.peer_text()};
 }

@@ -261,10 +261,12 @@ void connection::on_input(bytes_view data) {
 
 /// `first`: the first bytes of the connection.
 std::unique_ptr<session> connection::make_session(bytes_view first) const {
+    const bool is_certified = socket_.tls() != nullptr && socket_.tls()->peer_subject();
+    const auto shown = is_certified ? client_certificate::shown : client_certificate::none;
     if (first.starts_with(h2_mark) && !lane_.settings.web.serves_probes_only) {
-        return std::make_unique<h2_session>(lane_.settings);
+        return std::make_unique<h2_session>(lane_.settings, shown);
     }
-    return std::make_unique<http1_session>(lane_.settings.web);
+    return std::make_unique<http1_session>(lane_.settings.web, shown);
 }
 
 /// Passes on what the session has put into `requests`.

@@ -35,7 +35,6 @@ gateway_exchange::gateway_exchange(
     , method_(method)
     , needs_leader_(request.field("grpc-metadata-hasleader") == "true")
     , token_(token_of(request))
-    , ignores_certificate_(request.ignores_certificate)
     , counted_(*settings.calls, method.what) {
     const bytes_view asked = request.field("grpc-timeout");
     if (asked.empty()) {
@@ -79,9 +78,7 @@ grpc_status gateway_exchange::too_large(std::size_t size) const {
 }
 
 void gateway_exchange::begin(bytes request, session_requests& into) {
-    started_call call{stream(), method_.what, std::move(request), needs_leader_, token_};
-    call.ignores_certificate = ignores_certificate_;
-    begin_call(std::move(call), into);
+    begin_call({stream(), method_.what, std::move(request), needs_leader_, token_}, into);
 }
 
 void gateway_exchange::stop(session_requests& into) {

@@ -52,7 +52,6 @@ private:
     const gateway_method& method_;
     const bool needs_leader_;
     const bytes token_;
-    const bool ignores_certificate_;
     json_splitter documents_;
     std::size_t buffer_size_ = 0; ///< the largest size of `documents_` since it was empty
     counted_call counted_;

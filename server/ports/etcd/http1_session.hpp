@@ -12,7 +12,10 @@ namespace conclave::etcd {
 class http1_session final : public session {
 public:
     /// `settings` must outlive the session.
-    explicit http1_session(const web_settings& settings) : settings_(settings) {}
+    explicit http1_session(
+        const web_settings& settings, client_certificate shown = client_certificate::none
+    )
+        : settings_(settings), certificate_(shown) {}
 
     void receive(bytes_view data, time_point now, session_requests& into) override;
     void deliver(kv::call_output what, session_requests& into) override;
@@ -58,6 +61,7 @@ private:
     [[nodiscard]] std::size_t unsent_size() const { return output_.size() - taken_size_; }
 
     const web_settings& settings_;
+    const client_certificate certificate_;
     time_point now_{};
 
     bytes input_;                          ///< not parsed yet

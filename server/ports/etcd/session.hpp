@@ -23,8 +23,7 @@ struct started_call {
     bytes request; ///< in protobuf; the messages of a stream come by `call_message`
     bool needs_leader = false;
     bytes token{};
-    bool is_health_check = false;     ///< the server itself asks, so it needs no login
-    bool ignores_certificate = false; ///< the client certificate names no user for this call
+    bool is_health_check = false; ///< the server itself asks, so it needs no login
 };
 
 struct call_message {

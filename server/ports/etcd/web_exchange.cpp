@@ -3,6 +3,7 @@
 #include "server/ports/etcd/gateway.hpp"
 #include "server/ports/etcd/plain_routes.hpp"
 #include "server/ports/etcd/web_origin.hpp"
+#include "server/ports/etcd/web_refusal.hpp"
 
 #include <algorithm>
 
@@ -189,9 +190,13 @@ void web_exchange::on_body_sent(std::size_t size) {
 std::unique_ptr<web_exchange> begin_exchange(
     std::uint32_t stream,
     const web_request& request,
+    client_certificate shown,
     const web_settings& settings,
     session_requests& into
 ) {
+    if (is_from_forbidden_site(request, shown, settings)) {
+        return std::make_unique<web_refusal>(stream, settings, 403, origin_refusal);
+    }
     std::unique_ptr<web_exchange> begun;
     if (request.method == "OPTIONS") {
         begun = std::make_unique<options_page>(stream, settings);
@@ -200,7 +205,7 @@ std::unique_ptr<web_exchange> begin_exchange(
     } else {
         begun = begin_plain_exchange(stream, request, settings, into);
     }
-    begun->allow_origin(allowed_origin(request, settings));
+    begun->allow_origin(allowed_origin(request, shown, settings));
     return begun;
 }
 

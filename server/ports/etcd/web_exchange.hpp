@@ -19,11 +19,13 @@
 
 namespace conclave::etcd {
 
+/// Tells whether the client of a connection has shown a certificate.
+enum class client_certificate { none, shown };
+
 struct web_request {
-    bytes method;                     ///< as it came: "POST"
-    bytes target;                     ///< path and query as they came: "/health?serializable=true"
-    name_values fields;               ///< names in lower case
-    bool ignores_certificate = false; ///< see `started_call`
+    bytes method;       ///< as it came: "POST"
+    bytes target;       ///< path and query as they came: "/health?serializable=true"
+    name_values fields; ///< names in lower case
 
     /// About the memory that a field takes apart from its text.
     static constexpr std::size_t field_size = 64;
@@ -58,8 +60,8 @@ struct web_settings {
     std::size_t message_size_max = std::size_t{2} << 20U; ///< of a request, in protobuf
     bool certificate_is_login = true;                     ///< its common name is the user
     bool serves_probes_only = false;                      ///< /metrics, /health, /livez and /readyz
-    /// The origins whose pages may read responses, such as "https://example.org". "*" allows all.
-    std::vector<bytes> cors_origins{"*"};
+    /// The origins whose pages may use the port, such as "https://example.org". "*" allows all.
+    std::vector<bytes> cors_origins{};
     std::shared_ptr<health_counts> health = std::make_shared<health_counts>();
     std::shared_ptr<call_statistics> calls = std::make_shared<call_statistics>();
 };
@@ -224,6 +226,7 @@ private:
 [[nodiscard]] std::unique_ptr<web_exchange> begin_exchange(
     std::uint32_t stream,
     const web_request& request,
+    client_certificate shown,
     const web_settings& settings,
     session_requests& into
 );

@@ -50,8 +50,9 @@ bool asks_for_websocket(const web_request& request) {
            lists_word(request.field("connection"), "upgrade");
 }
 
-std::optional<http1_refusal>
-objection_to_websocket(const http1_parser& parsed, const web_settings& settings) {
+std::optional<http1_refusal> objection_to_websocket(
+    const http1_parser& parsed, client_certificate shown, const web_settings& settings
+) {
     constexpr std::size_t key_size = 16;
     const web_request& request = parsed.head();
     if (!parsed.understands_chunks() || !parsed.is_done() || !parsed.body().empty()) {
@@ -63,8 +64,8 @@ objection_to_websocket(const http1_parser& parsed, const web_settings& settings)
     if (base64_decoded(request.field("sec-websocket-key")).value_or("").size() != key_size) {
         return http1_refusal{400, "400 Bad Request: Sec-WebSocket-Key must be 16 bytes in base64"};
     }
-    if (is_from_unnamed_site(request, settings) && allowed_origin(request, settings).empty()) {
-        return http1_refusal{403, "403 Forbidden: the origin is not among those allowed for CORS"};
+    if (is_from_forbidden_site(request, shown, settings)) {
+        return http1_refusal{403, origin_refusal};
     }
     return std::nullopt;
 }
@@ -84,8 +85,8 @@ bytes websocket_acceptance(const web_request& request) {
 
 web_request request_in_websocket(web_request request, const web_settings& settings) {
     request.method = "POST";
-    request.ignores_certificate = is_from_unnamed_site(request, settings);
-    const auto cookie = request.ignores_certificate ? std::nullopt : token_in_cookie(request);
+    const auto cookie =
+        is_from_unnamed_site(request, settings) ? std::nullopt : token_in_cookie(request);
     if (const auto token = cookie ? cookie : token_in_subprotocols(request)) {
         std::pair<bytes, bytes> field{"authorization", *token};
         request.fields.insert(request.fields.begin(), std::move(field));

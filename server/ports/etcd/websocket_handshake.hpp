@@ -8,8 +8,9 @@ namespace conclave::etcd {
 [[nodiscard]] bool asks_for_websocket(const web_request& request);
 
 /// Why the request gets no WebSocket; nothing if it gets one.
-[[nodiscard]] std::optional<http1_refusal>
-objection_to_websocket(const http1_parser& parsed, const web_settings& settings);
+[[nodiscard]] std::optional<http1_refusal> objection_to_websocket(
+    const http1_parser& parsed, client_certificate shown, const web_settings& settings
+);
 
 /// The whole response that accepts the request.
 [[nodiscard]] bytes websocket_acceptance(const web_request& request);
@@ -17,8 +18,8 @@ objection_to_websocket(const http1_parser& parsed, const web_settings& settings)
 /// The POST request that the WebSocket stands for.
 ///
 /// As in etcd, the token may come as the subprotocols "Bearer, TOKEN" or as the cookie `token`. A
-/// browser sends cookie and client certificate for the page of any site, and CORS does not protect
-/// a WebSocket. So both count only for the server's own site and for those in `cors_origins`.
+/// browser sends the cookie for the page of any site, so it counts only for the server's own site
+/// and for the sites that `cors_origins` names.
 [[nodiscard]] web_request request_in_websocket(web_request request, const web_settings& settings);
 
 } // namespace conclave::etcd

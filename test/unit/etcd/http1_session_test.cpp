@@ -28,7 +28,7 @@ public:
         return out;
     }
 
-    web_settings settings{.version = "3.7.4"};
+    web_settings settings{.version = "3.7.4", .cors_origins = {"*"}};
     http1_session session{settings};
     session_requests asked;
     http1_session::time_point now{1h};

@@ -17,7 +17,11 @@ public:
     /// Sends the head of a request.
     web_client(bytes method, bytes target, name_values fields = {})
         : exchange(begin_exchange(
-              stream, {std::move(method), std::move(target), std::move(fields)}, settings, asked
+              stream,
+              {std::move(method), std::move(target), std::move(fields)},
+              client_certificate::none,
+              settings,
+              asked
           )) {}
 
     /// Sends a whole request.

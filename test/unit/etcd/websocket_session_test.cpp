@@ -253,16 +253,15 @@ TEST_CASE("websocket: another site gets no login from the browser", "[etcd][webs
         websocket_client client;
         client.settings.cors_origins = {"*", "https://a.example"};
         client.shake_hands(upgrade_request("/v3/kv/put", lines) + client_frame("{}"));
-        const started_call& call = client.asked.calls.at(0);
-        return call.token + (call.ignores_certificate ? "" : " or certificate");
+        return client.asked.calls.at(0).token;
     };
     const bytes cookie = "Cookie: a=b; token=c\r\n";
     const bytes protocol = "Sec-WebSocket-Protocol: Bearer, p\r\n";
-    CHECK(login_with("Authorization: a\r\n") == "a or certificate");
-    CHECK(login_with(protocol) == "p or certificate");
-    CHECK(login_with(cookie + protocol) == "c or certificate");
-    CHECK(login_with(cookie + "Origin: https://x:1\r\n") == "c or certificate");
-    CHECK(login_with(cookie + "Origin: https://a.example\r\n") == "c or certificate");
+    CHECK(login_with("Authorization: a\r\n") == "a");
+    CHECK(login_with(protocol) == "p");
+    CHECK(login_with(cookie + protocol) == "c");
+    CHECK(login_with(cookie + "Origin: https://x:1\r\n") == "c");
+    CHECK(login_with(cookie + "Origin: https://a.example\r\n") == "c");
     CHECK(login_with(cookie + "Origin: https://b.example\r\n").empty());
     CHECK(login_with(cookie + protocol + "Origin: null\r\n") == "p");
 }

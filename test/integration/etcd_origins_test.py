@@ -1,0 +1,94 @@
+#!/usr/bin/python3
+"""The requests that a browser sends to the etcd port for a web page: etcd_origins_test.py CONCLAVED"""
+
+import json
+import os
+import subprocess
+
+import harness
+from certificates import Authority
+from harness import LOOPBACK, WAIT_S, free_port
+from key_clients import keys_of, open_port, to_json
+from named_members import MemberCase
+
+NAMED, OTHER = "https://named.example", "https://other.example"
+PUT = ("--header", "Content-Type: text/plain", "--data", json.dumps(to_json({"key": b"a", "value": b"page"})))
+WEBSOCKET = ("--http1.1", "--header", "Upgrade: websocket", "--header", "Connection: Upgrade", "--header",
+             "Sec-WebSocket-Version: 13", "--header", "Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==")
+PREFLIGHT = ("--request", "OPTIONS")
+SERVED, REFUSED = {"POST": 200, "WebSocket": 101, "OPTIONS": 200}, {"POST": 403, "WebSocket": 403, "OPTIONS": 403}
+
+
+def statuses(url, origin, *options):
+    """Of the three kinds of requests. With TLS, curl uses HTTP/2 where a browser does."""
+    def status(request):
+        command = ["curl", "--silent", "--no-buffer", "--dump-header", "-", "--noproxy", "*", "--max-time", str(WAIT_S),
+                   "--header", f"Origin: {origin}", *request, *options, url + "/v3/kv/put"]
+        with subprocess.Popen(command, stdout=subprocess.PIPE) as curl:
+            first = curl.stdout.readline()
+            curl.kill()  # a WebSocket stays open
+        return int(first.split()[1])
+
+    return {"POST": status(PUT), "WebSocket": status(WEBSOCKET), "OPTIONS": status(PREFLIGHT)}
+
+
+class Origins(MemberCase):
+    def setUp(self):
+        super().setUp()
+        self.authority = Authority(os.path.join(self.scratch, "keys"))
+        self.key_store = self.authority.issue("server") + ".pem"
+        self.trusting = ("--cacert", self.authority.certificate)
+        self.certified = (*self.trusting, "--cert", self.authority.issue("ann") + ".pem")
+
+    def serve(self, settings):
+        server = self.node({"etcd.secureClientPort": free_port(), "ssl.keyStore.location": self.key_store,
+                            "ssl.trustStore.location": self.authority.certificate, **settings})
+        open_port(server)
+        self.keys = keys_of(self, server.start())
+        self.plain = f"http://{LOOPBACK}:{server.settings['etcd.clientPort']}"
+        self.secure = f"https://{LOOPBACK}:{server.settings['etcd.secureClientPort']}"
+
+    def test_conclaved_refuses_pages_of_other_sites_by_default(self):
+        self.serve({})
+        for origin in (OTHER, "null", f"http://{LOOPBACK}:1"):
+            self.assertEqual(statuses(self.plain, origin), REFUSED)
+            self.assertEqual(statuses(self.secure, origin, *self.trusting), REFUSED)
+        self.assertEqual(self.keys.values(), {})
+
+    def test_a_page_of_the_own_origin_is_served_also_through_a_proxy(self):
+        self.serve({})
+        self.assertEqual(statuses(self.plain, self.plain), SERVED)
+        self.assertEqual(statuses(self.secure, self.secure, *self.trusting), SERVED)
+        self.assertEqual(statuses(self.plain, OTHER, "--header", "Sec-Fetch-Site: same-origin"), SERVED)
+
+    def test_a_list_admits_only_its_origins(self):
+        self.serve({"etcd.cors": NAMED})
+        self.assertEqual(statuses(self.plain, OTHER), REFUSED)
+        self.assertEqual(statuses(self.plain, NAMED), SERVED)
+        self.assertEqual(self.keys.values(), {b"a": b"page"})
+
+    def test_a_client_certificate_serves_only_origins_that_are_named(self):
+        for demand in ("need", "want"):
+            with self.subTest(demand):
+                self.serve({"etcd.cors": f"*,{NAMED}", "etcd.clientAuth": demand})
+                self.assertEqual(statuses(self.secure, OTHER, *self.certified), REFUSED)
+                self.assertEqual(self.keys.values(), {})
+                self.assertEqual(statuses(self.secure, NAMED, *self.certified), SERVED)
+                self.assertEqual(statuses(self.plain, OTHER), SERVED)
+
+    def test_the_program_etcd_allows_all_origins_unless_it_has_a_list(self):
+        self.assertEqual(statuses(self.member("open").start().url, OTHER), SERVED)
+        listing = self.member("listing")
+        listing.flags["cors"] = NAMED
+        self.assertEqual(statuses(listing.start().url, OTHER), REFUSED)
+
+    def test_the_program_etcd_refuses_pages_where_it_demands_a_certificate(self):
+        member = self.member("closed", scheme="https")
+        member.flags.update({"cert-file": self.key_store, "key-file": self.key_store,
+                             "trusted-ca-file": self.authority.certificate})
+        self.assertEqual(statuses(member.start().url, OTHER, *self.certified), REFUSED)
+        self.assertEqual(statuses(member.url, member.url, *self.certified), SERVED)
+
+
+if __name__ == "__main__":
+    harness.main()
