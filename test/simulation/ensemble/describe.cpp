@@ -2,6 +2,8 @@
 
 #include "test/support/peer_messages.hpp"
 
+#include <conclave/protocol.hpp>
+
 #include <fmt/format.h>
 
 namespace conclave::ensemble {

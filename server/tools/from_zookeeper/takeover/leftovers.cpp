@@ -11,9 +11,6 @@
 
 namespace conclave::takeover {
 
-namespace {
-
-/// @return the address or directory of a ZooKeeper server that works; empty if there is none
 std::string find_running_source(const follower_settings& settings) {
     const source_settings& source = settings.source;
     if (const std::optional<endpoint> found = find_serving_zookeeper(source.client_addresses)) {
@@ -39,6 +36,8 @@ std::string find_running_source(const follower_settings& settings) {
     }
     return {};
 }
+
+namespace {
 
 std::string objection_to_running_source(const follower_settings& settings) {
     const std::string running = find_running_source(settings);

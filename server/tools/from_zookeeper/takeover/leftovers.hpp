@@ -10,6 +10,9 @@
 
 namespace conclave::takeover {
 
+/// Returns the address or directory of a ZooKeeper server that works; empty if there is none.
+[[nodiscard]] std::string find_running_source(const follower_settings& settings);
+
 /// Returns `read_status`, with an objection if the takeover is finished and ZooKeeper runs all the
 /// same. Needs no credentials, and takes a few seconds if a host does not answer.
 [[nodiscard]] result<status, std::string> read_reviewed_status(const follower_settings& settings);

@@ -132,7 +132,7 @@ std::jthread watch_new_servers(const follower_settings& settings, link_hints& hi
                 return running.contains(id);
             };
             if (pause > 0s && !is_linked && is_quorum(own.members, has_switched) &&
-                objection_to_running_source(settings).empty()) {
+                find_running_source(settings).empty()) {
                 to.post({event::left_behind{}});
             }
         }
