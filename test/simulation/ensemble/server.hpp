@@ -33,6 +33,8 @@ struct stored_snapshot {
     test::memory_tables tables;
 };
 
+using row_name = std::pair<rows::table, bytes>;
+
 struct server {
     server_id id;
     std::uint64_t boot = 0; ///< 0: it does not run
@@ -50,7 +52,8 @@ struct server {
     bool is_writing = false;
     std::shared_ptr<const rows::change_set> checkpoint; ///< being written
     bool is_flush_due = false;
-    bool is_fetching = false;
+    std::set<row_name> requested_rows; ///< for the next report of the disk
+    std::set<row_name> fetched_rows;
     bool is_stopping = false;                ///< an operator has begun an orderly stop
     std::deque<std::function<void()>> inbox; ///< came while it was paused
     std::map<server_id, outgoing_snapshot> snapshots_out;

@@ -97,7 +97,7 @@ private:
     void stop(server& of, bool loses_power);
     void restart(server& of) override;
     void recover(server& of);
-    [[nodiscard]] bool try_begin_fetch(server& of);
+    [[nodiscard]] bool try_begin_fetch(server& of, const row_name& row);
     [[nodiscard]] replica::instant clock_of(const server& of) const override;
     [[nodiscard]] core::settings settings_of(const server& of);
     void input(server& to, std::function<void(core::server&)> what) override;

@@ -66,11 +66,12 @@ void world::start(server& of) {
     of.boot = next_boot_++;
     install_snapshot(of);
     of.tables.reopen();
-    of.is_fetching = false;
+    of.requested_rows.clear();
+    of.fetched_rows.clear();
     of.tables.is_on_disk = nullptr;
     if (of.boot % 3 == 0) {
-        of.tables.is_on_disk = [this, &of](rows::table /*in*/, bytes_view /*key*/) {
-            return try_begin_fetch(of);
+        of.tables.is_on_disk = [this, &of](rows::table in, bytes_view key) {
+            return try_begin_fetch(of, {in, bytes{key}});
         };
     }
     of.running = std::make_unique<core::server>(settings_of(of), of.tables);
@@ -96,17 +97,21 @@ void world::start(server& of) {
     dial_everybody(of.id);
 }
 
+/// Losing a row right after it was fetched is a fault: a read of many rows then needs hundreds of
+/// fetches. So it ends with the other faults.
 /// @return false if the row is in memory
-bool world::try_begin_fetch(server& of) {
-    if (!disk_random_.chance(0.3)) {
+bool world::try_begin_fetch(server& of, const row_name& row) {
+    if ((is_healing_ && of.fetched_rows.contains(row)) || !disk_random_.chance(0.3)) {
         return false;
     }
-    if (of.tables.current_requester() != rows::requester::nobody &&
-        !std::exchange(of.is_fetching, true)) {
+    if (of.tables.current_requester() == rows::requester::nobody) {
+        return true;
+    }
+    if (of.requested_rows.empty()) {
         const nanoseconds takes = disk_random_.between(microseconds{10}, microseconds{300});
         events_.after(takes, [this, &of, boot = of.boot] {
             if (of.boot == boot) {
-                of.is_fetching = false;
+                of.fetched_rows.merge(std::exchange(of.requested_rows, {}));
                 reached_.orders_awaiting_disk +=
                     of.running->etcd().keys().order_awaits_disk() ? 1 : 0;
                 input(of, [this, &of](core::server& here) {
@@ -116,6 +121,7 @@ bool world::try_begin_fetch(server& of) {
             }
         });
     }
+    of.requested_rows.insert(row);
     return true;
 }
 
