@@ -2,6 +2,7 @@
 #include "server/ports/admin/api/assets.hpp"
 #include "server/ports/admin/endpoint.hpp"
 #include "test/support/memory_tables.hpp"
+#include "test/unit/admin/patient_limits.hpp"
 #include "test/unit/admin/raw_client.hpp"
 
 #include <conclave/protocol.hpp>
@@ -22,10 +23,16 @@ using json = nlohmann::json;
 
 namespace {
 
+endpoint_settings patient_settings() {
+    endpoint_settings configured;
+    configured.limits = test::patient_limits();
+    return configured;
+}
+
 /// A replica that serves; questions run at once, on whatever thread asks, one after the other.
 class endpoint_fixture {
 public:
-    explicit endpoint_fixture(endpoint_settings configured = {}) {
+    explicit endpoint_fixture(endpoint_settings configured = patient_settings()) {
         server_.start(now_);
         settle();
         configured.door = {"127.0.0.1", 0};
@@ -155,7 +162,7 @@ TEST_CASE("endpoint: every route and every role", "[admin][authorization]") {
         {role::operator_, "Authorization: Bearer " + token + "\r\n"}};
     for (const access_policy& policy :
          {access_policy{}, access_policy{true, false}, access_policy{true, true}}) {
-        endpoint_settings configured;
+        endpoint_settings configured = patient_settings();
         configured.access = policy;
         configured.credentials.token = token;
         endpoint_fixture server{configured};
@@ -335,7 +342,7 @@ TEST_CASE(
 }
 
 TEST_CASE("endpoint: only HTTP 1.1 has interim answers", "[admin][http]") {
-    endpoint_settings configured;
+    endpoint_settings configured = patient_settings();
     configured.credentials.token = "0123456789abcdef";
     endpoint_fixture server{configured};
     const auto answer = [&](const bytes& version) {
@@ -396,7 +403,7 @@ TEST_CASE("endpoint: a body of unknown length is not taken for none", "[admin][h
 }
 
 TEST_CASE("endpoint: bodies that are very deep are refused", "[admin][http][hostile]") {
-    endpoint_settings open;
+    endpoint_settings open = patient_settings();
     open.access.writes_enabled = true;
     open.credentials.token = "0123456789abcdef";
     endpoint_fixture server{open};
@@ -430,7 +437,7 @@ TEST_CASE("endpoint: bodies that are very deep are refused", "[admin][http][host
 TEST_CASE("endpoint: what operators do, and who was refused, is audited", "[admin][audit]") {
     std::mutex mutex;
     std::vector<replica::audit_event> noted;
-    endpoint_settings audited;
+    endpoint_settings audited = patient_settings();
     audited.access.writes_enabled = true;
     audited.credentials.token = "0123456789abcdef";
     audited.audit = [&](replica::audit_event event) {
@@ -475,7 +482,7 @@ TEST_CASE("endpoint: what operators do, and who was refused, is audited", "[admi
 }
 
 TEST_CASE("endpoint: silent peers are cut off and slow ones told why", "[admin][http]") {
-    endpoint_settings impatient;
+    endpoint_settings impatient = patient_settings();
     impatient.limits.idle_timeout = 100ms;
     endpoint_fixture server{impatient};
     raw_client silent{server.port()};
@@ -492,7 +499,7 @@ TEST_CASE("endpoint: silent peers are cut off and slow ones told why", "[admin][
 }
 
 TEST_CASE("endpoint: probes of health leave no connection behind", "[admin][health]") {
-    endpoint_settings narrow;
+    endpoint_settings narrow = patient_settings();
     narrow.limits.connection_count_max = 4;
     endpoint_fixture server{narrow};
     // Each takes a connection of its own; what waits for a core that is stuck must not hold it.
@@ -504,7 +511,7 @@ TEST_CASE("endpoint: probes of health leave no connection behind", "[admin][heal
 }
 
 TEST_CASE("endpoint: a caller is told what it may do", "[admin][authorization]") {
-    endpoint_settings configured;
+    endpoint_settings configured = patient_settings();
     configured.access.writes_enabled = true;
     configured.credentials.token = "0123456789abcdef";
     endpoint_fixture server{configured};
@@ -519,7 +526,7 @@ TEST_CASE("endpoint: a caller is told what it may do", "[admin][authorization]")
 }
 
 TEST_CASE("endpoint: names and passwords open nothing that is closed", "[admin][authorization]") {
-    endpoint_settings closed;
+    endpoint_settings closed = patient_settings();
     closed.access.authorization_required = true;
     closed.credentials.token = "0123456789abcdef";
     endpoint_fixture server{closed};
@@ -572,9 +579,8 @@ TEST_CASE("endpoint: questions are answered by a server alone too", "[admin][why
 }
 
 TEST_CASE("endpoint: connections beyond the limit are told so", "[admin][http]") {
-    endpoint_settings narrow;
+    endpoint_settings narrow = patient_settings();
     narrow.limits.connection_count_max = 2;
-    narrow.limits.replacement_delay = std::chrono::hours{1};
     endpoint_fixture server{narrow};
     const bytes one = "GET /commands/ruok HTTP/1.1\r\nHost: localhost\r\n\r\n";
     raw_client first{server.port()};
@@ -602,7 +608,7 @@ TEST_CASE(
 }
 
 TEST_CASE("endpoint: metrics have a door of their own that shows nothing else", "[admin][http]") {
-    endpoint_settings two;
+    endpoint_settings two = patient_settings();
     two.metrics_door = {"127.0.0.1", 0};
     endpoint_fixture server{two};
     const std::uint16_t metrics = server.served().ports().back();
@@ -647,7 +653,7 @@ private:
 
 /// With a token, and something to back up.
 endpoint_settings with_backups(const snapshot_command_policy& policy) {
-    endpoint_settings configured;
+    endpoint_settings configured = patient_settings();
     configured.credentials.token = "0123456789abcdef";
     configured.snapshot_commands = policy;
     configured.backups.open = [](backup_format, zxid at) {

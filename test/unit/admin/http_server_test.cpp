@@ -2,6 +2,7 @@
 #include "server/ports/admin/http/http_server.hpp"
 #include "server/ports/admin/http/http_stream.hpp"
 #include "test/support/certificates.hpp"
+#include "test/unit/admin/patient_limits.hpp"
 #include "test/unit/admin/raw_client.hpp"
 
 #include <catch2/catch.hpp>
@@ -71,15 +72,8 @@ private:
     int gone_ = 0;
 };
 
-/// Under a sanitizer, a client can read more slowly than the default allows.
-http_limits for_slow_readers(http_limits limits) {
-    limits.write_timeout = std::chrono::hours{1};
-    return limits;
-}
-
 struct scene {
-    explicit scene(http_limits limits)
-        : server({{"127.0.0.1", 0}}, for_slow_readers(limits), service) {
+    explicit scene(http_limits limits) : server({{"127.0.0.1", 0}}, limits, service) {
         server.start();
     }
 
@@ -102,7 +96,7 @@ constexpr bytes_view ask_stream = "GET /stream HTTP/1.0\r\n\r\n";
 } // namespace
 
 TEST_CASE("http server: a part of any size reaches a reader that takes it", "[admin][http]") {
-    http_limits limits;
+    http_limits limits = test::patient_limits();
     limits.stream_backlog_max = 10'000;
     limits.stream_backlog_sum_max = 10'000;
     scene at{limits};
@@ -125,7 +119,7 @@ TEST_CASE("http server: a part of any size reaches a reader that takes it", "[ad
 }
 
 TEST_CASE("http server: what waits for all readers together is bounded", "[admin][http]") {
-    http_limits limits;
+    http_limits limits = test::patient_limits();
     limits.stream_backlog_max = std::size_t{1} << 30U;
     limits.stream_backlog_sum_max = std::size_t{4} << 20U;
     scene at{limits};
@@ -150,7 +144,7 @@ TEST_CASE("http server: what waits for all readers together is bounded", "[admin
 }
 
 TEST_CASE("http server: streams leave room for requests that end", "[admin][http]") {
-    http_limits limits;
+    http_limits limits = test::patient_limits();
     limits.connection_count_max = 4;
     scene at{limits};
     raw_client readers[]{raw_client{at.port()}, raw_client{at.port()}, raw_client{at.port()}};
@@ -176,7 +170,7 @@ TEST_CASE("http server: streams leave room for requests that end", "[admin][http
 TEST_CASE("http server: an idle connection gives its place to a new one", "[admin][http]") {
     constexpr bytes_view request = "GET /livez HTTP/1.1\r\nHost: a\r\n\r\n";
     const bool was_served = GENERATE(false, true);
-    http_limits limits;
+    http_limits limits = test::patient_limits();
     limits.connection_count_max = 1;
     limits.replacement_delay = std::chrono::hours{was_served ? 0 : 1};
     scene at{limits};
@@ -193,7 +187,7 @@ TEST_CASE("http server: an idle connection gives its place to a new one", "[admi
 
 TEST_CASE("http server: a long idle connection goes before a new one", "[admin][http]") {
     constexpr bytes_view request = "GET /livez HTTP/1.1\r\nHost: a\r\n\r\n";
-    http_limits limits;
+    http_limits limits = test::patient_limits();
     limits.connection_count_max = 2;
     limits.replacement_delay = {};
     scene at{limits};
@@ -209,7 +203,7 @@ TEST_CASE("http server: a long idle connection goes before a new one", "[admin][
 }
 
 TEST_CASE("http server: the oldest unread response is given up for a new one", "[admin][http]") {
-    http_limits limits;
+    http_limits limits = test::patient_limits();
     limits.response_sum_max = large_size;
     scene at{limits};
     raw_client first{at.port()};

@@ -1,6 +1,7 @@
 /// The endpoint behind TLS, as OpenSSL's own client sees it.
 #include "server/ports/admin/http/http_server.hpp"
 #include "test/support/certificates.hpp"
+#include "test/unit/admin/patient_limits.hpp"
 
 #include <catch2/catch.hpp>
 #include <openssl/ssl.h>
@@ -30,7 +31,7 @@ struct secure_server {
     explicit secure_server(
         bool is_required,
         tls::client_auth authentication = tls::client_auth::none,
-        const http_limits& limits = {}
+        const http_limits& limits = test::patient_limits()
     ) {
         tls::settings keys;
         keys.key_store.location = files.key_store;
@@ -149,7 +150,7 @@ TEST_CASE("https: a certificate may be asked for", "[admin][https]") {
 }
 
 TEST_CASE("https: a handshake that does not come is cut off", "[admin][https]") {
-    http_limits limits;
+    http_limits limits = test::patient_limits();
     limits.idle_timeout = std::chrono::milliseconds{500};
     secure_server made{true, tls::client_auth::none, limits};
     const std::uint16_t port = made.server->ports().front();

@@ -70,12 +70,18 @@ net::word_port srvr_only() {
         }};
 }
 
+core::settings patient_settings() {
+    core::settings configured;
+    configured.limits.handshake_timeout = 1h;
+    return configured;
+}
+
 /// A whole server, but for the disk.
 class server_fixture {
 public:
     explicit server_fixture(
         int io_threads,
-        const core::settings& configured = {},
+        const core::settings& configured = patient_settings(),
         decltype(memory_tables::is_on_disk) is_on_disk = {}
     )
         : server_(configured, tables_)
@@ -187,9 +193,10 @@ TEST_CASE("core loop: pipelined writes and reads are answered in order", "[net]"
 
 TEST_CASE("core loop: a request for a node on disk delays only its own connection", "[net]") {
     std::atomic<bool> is_fetched = false;
-    server_fixture server{GENERATE(0, 2), {}, [&](rows::table /*in*/, bytes_view key) {
-                              return !is_fetched && key.ends_with("cold");
-                          }};
+    server_fixture server{
+        GENERATE(0, 2), patient_settings(), [&](rows::table /*in*/, bytes_view key) {
+            return !is_fetched && key.ends_with("cold");
+        }};
     const auto waiting = open_session(server);
     const auto other = open_session(server);
     bytes requests = create(1, "/a", "before") + get(2, "/cold");
@@ -214,9 +221,10 @@ TEST_CASE("core loop: a request for a node on disk delays only its own connectio
 
 TEST_CASE("core loop: one report of the disk lets many cold connections continue", "[net]") {
     std::atomic<bool> is_fetched = false;
-    server_fixture server{GENERATE(0, 2), {}, [&](rows::table /*in*/, bytes_view key) {
-                              return !is_fetched && key.ends_with("cold");
-                          }};
+    server_fixture server{
+        GENERATE(0, 2), patient_settings(), [&](rows::table /*in*/, bytes_view key) {
+            return !is_fetched && key.ends_with("cold");
+        }};
     std::vector<decltype(open_session(server))> clients;
     for (int count = 0; count < 20; ++count) {
         clients.push_back(open_session(server));
@@ -276,7 +284,7 @@ TEST_CASE("core loop: replies are bounded in memory and all arrive", "[net]") {
 }
 
 TEST_CASE("core loop: a busy connection is read again when its writes are done", "[net]") {
-    core::settings configured;
+    core::settings configured = patient_settings();
     configured.limits.outstanding_max = 1;
     configured.limits.waiting_per_connection_max = 2;
     server_fixture server{GENERATE(0, 2), configured};
@@ -300,7 +308,7 @@ TEST_CASE("core loop: a four-letter word is answered by the port", "[net]") {
 }
 
 TEST_CASE("core loop: a silent connection is closed after a while", "[net]") {
-    core::settings configured;
+    core::settings configured = patient_settings();
     configured.limits.handshake_timeout = 20ms;
     server_fixture server{GENERATE(0, 2), configured};
     posix_client client{server.port()};
@@ -308,7 +316,7 @@ TEST_CASE("core loop: a silent connection is closed after a while", "[net]") {
 }
 
 TEST_CASE("core loop: a session expires without any traffic", "[net]") {
-    core::settings configured;
+    core::settings configured = patient_settings();
     configured.tick = 20ms;
     configured.session_timeout_ms_min = 40;
     configured.session_timeout_ms_max = 40;

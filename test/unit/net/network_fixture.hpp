@@ -151,9 +151,10 @@ inline net::network_settings on_any_port(int io_threads = 0) {
     settings.io_threads = io_threads;
     settings.connection_count_max_per_address = 0;
     settings.limits.sweep_interval = std::chrono::milliseconds{5};
-    // Under a sanitizer, a client can be slower than the defaults allow. Their tests set them.
+    // A busy machine can exceed any default. A test of a deadline shortens only that deadline.
     settings.limits.stall_timeout = std::chrono::hours{1};
     settings.limits.flush_timeout = std::chrono::hours{1};
+    settings.limits.drain_timeout = std::chrono::hours{1};
     return settings;
 }
 

@@ -54,8 +54,15 @@ inline bytes on_the_wire(bytes_view payload) {
     return bytes{head.data(), head.size()}.append(payload);
 }
 
+/// Dials again at once, and has no deadline that a busy machine could exceed.
 inline net::peer_limits quick_limits() {
     net::peer_limits limits;
+    limits.handshake_timeout = std::chrono::hours{1};
+    limits.resolve_timeout = std::chrono::hours{1};
+    limits.connect_timeout = std::chrono::hours{1};
+    limits.vanished_timeout = std::chrono::hours{1};
+    limits.complaint_interval = std::chrono::hours{1};
+    limits.absence_patience = std::chrono::hours{1};
     limits.dial_pause_min = std::chrono::milliseconds{5};
     limits.dial_pause_max = std::chrono::milliseconds{20};
     return limits;

@@ -68,7 +68,6 @@ TEST_CASE("peer intruder: many silent connections do not shut a peer out", "[net
     event_loop loop;
     net::peer_limits limits = quick_limits();
     limits.handshake_count_max = 4;
-    limits.handshake_timeout = 1h;
     peer_server two{loop, 2, limits};
     two.start();
     std::vector<std::unique_ptr<hand_made_peer>> silent;
@@ -87,7 +86,6 @@ TEST_CASE("peer intruder: a flood ends no handshake of another address", "[net][
     event_loop loop;
     net::peer_limits limits = quick_limits();
     limits.handshake_count_max = 4;
-    limits.handshake_timeout = 1h;
     peer_server two{loop, 2, limits};
     two.start();
     net::tcp_socket other{
@@ -111,7 +109,6 @@ TEST_CASE("peer intruder: many addresses end no handshake of a member's", "[net]
     event_loop loop;
     net::peer_limits limits = quick_limits();
     limits.handshake_count_max = 2;
-    limits.handshake_timeout = 1h;
     peer_server one{loop, 1, limits};
     peer_server two{loop, 2, limits};
     one.start();

@@ -76,7 +76,6 @@ TEST_CASE("peer network: a dial is given up once there is a link", "[net][peer]"
     net::tcp_acceptor silent{loop.context, {boost::asio::ip::address_v4::loopback(), 0}};
     peer_server one{loop, 1};
     net::peer_limits limits = quick_limits();
-    limits.handshake_timeout = 1h;
     peer_server two{loop, 2, limits};
     one.start();
     two.start();

@@ -19,6 +19,8 @@ net::network_settings secured_by(const public_key_infrastructure& keys, int io_t
     settings.tls->keys.key_store.location = keys.key_store;
     settings.tls->keys.trust_store.location = keys.trust_store;
     settings.tls->reload_interval = 5ms;
+    settings.tls->detection_timeout = 1h;
+    settings.tls->handshake_timeout = 1h;
     return settings;
 }
 
