@@ -22,10 +22,11 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "interop" / "takeover"))
 
-from moves import JavaWriter, KazooWriter, Move, NewServer, OldServer, conclaved, give_id, serves, server_lines  # noqa: E402
+from moves import JavaWriter, KazooWriter, Move, NewServer, OldServer, conclaved, serves  # noqa: E402
 
 import harness  # noqa: E402
-from trio import await_that  # noqa: E402
+from ensembles import enrol, server_lines  # noqa: E402
+from servers import await_that  # noqa: E402
 
 FAMILY_SIZE = 1000
 ACCIDENTS = ("new server", "old leader")
@@ -127,7 +128,7 @@ def leader_cpu_us(move: Move, write_count: int = 20_000, depth: int = 20) -> flo
 
 def measure_cost(move: Move) -> None:
     settings = {**move.settings, "peerType": "observer", "server.4": server_lines(1)["server.1"] + ":observer"}
-    observer, follower = give_id(OldServer(move.scratch, settings), 4), NewServer(move.scratch)
+    observer, follower = enrol(OldServer(move.scratch, settings), 4), NewServer(move.scratch)
     leader_cpu_us(move)  # lets the JVM compile
     for _ in range(3):
         alone = leader_cpu_us(move)

@@ -2,7 +2,7 @@
 """Servers on machines of their own, which find each other by names and addresses: addresses_test.py CONCLAVED"""
 
 import harness
-from ensembles import Ensemble, write_id
+from ensembles import Ensemble, enrol
 from harness import await_that, four_letter_word, main
 from machines import MachineNode, complaints, end, in_own_network, make_machines, server_lines, started
 
@@ -22,7 +22,7 @@ class OnMachines(harness.TestCase):
         for number, machine in enumerate(self.machines, 1):
             machine.names(self.addresses)
             node = MachineNode(self, machine, {**server_lines(self.hosts_for(number)), **self.settings})
-            write_id(node, number)
+            enrol(node, number)
             self.nodes.append(node)
 
     def hosts_for(self, number):

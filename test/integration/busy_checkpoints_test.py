@@ -63,7 +63,7 @@ class BusyCheckpoints(BackupTest):
         self.assertIn(LAST_WRITE, b"".join(base64.b64decode(json.loads(line)["result"]["blob"]) for line in lines))
 
     def test_a_follower_gets_a_snapshot(self):
-        ensemble = Ensemble(self, {**SHORT_LOG, "electionTimeout": 3000})
+        ensemble = Ensemble(self, SHORT_LOG)
         disks = ensemble.have_faulty_disks()
         away = ensemble.start().followers()[0]
         away.kill()

@@ -10,13 +10,13 @@ import time
 
 import harness
 import writers as writing
-from ensembles import Ensemble, Writer, names, pause, resume
+from ensembles import DEFAULT_ELECTIONS, Ensemble, Writer, names, pause, resume
 from harness import await_that, main
 from histories import Workload
 
 
 class UnderLoad(harness.TestCase):
-    settings = {}
+    settings = DEFAULT_ELECTIONS
     is_divisible = False
 
     def setUp(self):
@@ -127,7 +127,7 @@ class ExactlyOnce(harness.TestCase):
 class OldLeader(harness.TestCase):
 
     def test_what_a_paused_leader_answers_to_a_sync_is_never_old(self):
-        ensemble = Ensemble(self).start()
+        ensemble = Ensemble(self, DEFAULT_ELECTIONS).start()
         self.session(ensemble.nodes[0]).must("create", path="/register", data=b"0")
         answered = 0
         for number in range(1, 5):
@@ -152,7 +152,7 @@ class Sessions(harness.TestCase):
 
     def setUp(self):
         super().setUp()
-        self.ensemble = Ensemble(self, {"tickTime": 500, "minSessionTimeout": 1000}).start()
+        self.ensemble = Ensemble(self, {**DEFAULT_ELECTIONS, "tickTime": 500, "minSessionTimeout": 1000}).start()
 
     def exists(self, session, path):
         session.must("sync", path=path)
@@ -227,7 +227,7 @@ class AnythingGoes(harness.TestCase):
     def setUp(self):
         super().setUp()
         count = int(os.environ.get("CONCLAVE_CHAOS_SERVERS", "3"))
-        self.ensemble = Ensemble(self, count=count, is_divisible=True)
+        self.ensemble = Ensemble(self, DEFAULT_ELECTIONS, count=count, is_divisible=True)
         self.disks = self.ensemble.have_faulty_disks()
         self.ensemble.start()
         self.load = Workload(self, self.ensemble, harness.seed())

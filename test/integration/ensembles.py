@@ -1,16 +1,24 @@
-"""Several real servers as one service, for tests that need them."""
+"""Starts several real servers as one service: Conclave, ZooKeeper or etcd.
+
+Tests share the processors with compilers, JVMs and a browser. So that such a stall does not move the leader under a test, each
+member of Conclave gets an election timeout of 10 s. A killed leader closes its connections, and is replaced at once all the same.
+"""
 
 import os
 import signal
 import subprocess
 import threading
 
+import harness
 from faults_test import FaultyDisk
-from harness import LOOPBACK, await_that, four_letter_word
+from harness import LOOPBACK, await_that, four_letter_word, servers
 from networks import Network
 from servers import all_vote, free_ports
 
 SHIMS = os.path.dirname(os.path.abspath(__file__))
+ELECTION_TIMEOUT_MS = 10_000
+# For tests of pauses and partitions, which run alone, and for releases that do not know the key.
+DEFAULT_ELECTIONS = {"electionTimeout": None}
 
 
 def compiled(source, scratch):
@@ -21,28 +29,81 @@ def compiled(source, scratch):
     return library
 
 
-class Ensemble:
+def server_lines(count, observers=0, host=LOOPBACK):
+    return {f"server.{number}": "{}:{}:{}:".format(host, *free_ports(2)) + ("participant" if number <= count else "observer")
+            for number in range(1, count + observers + 1)}
+
+
+def enrol(node, number):
+    """Makes a server the member with this id."""
+    os.makedirs(node.data_directory, exist_ok=True)
+    with open(os.path.join(node.data_directory, "myid"), "w", encoding="ascii") as file:
+        file.write(str(number))
+    if isinstance(node, servers.Conclave):
+        node.settings.setdefault("electionTimeout", ELECTION_TIMEOUT_MS)
+    return node
+
+
+class Cluster:
+    """Servers that know each other already."""
+
+    def __init__(self, nodes):
+        self.nodes = nodes
+
+    def start(self):
+        """Starts the servers that do not run, and waits until all serve."""
+        for node in self.nodes:
+            if not node.is_running():
+                node.launch()
+        try:
+            for node in self.nodes:
+                node.await_serving()
+        except AssertionError as failure:
+            raise AssertionError(f"{failure}\n{self.last_words()}") from None
+        return self
+
+    def last_words(self):
+        """What the servers logged last, for a failure."""
+        return "\n".join(f"--- server {number}\n{node.log_tail(1500)}" for number, node in enumerate(self.nodes, 1))
+
+    def kill(self):
+        for node in self.nodes:
+            if node.is_running():
+                node.process.kill()
+        for node in self.nodes:
+            node.kill()
+
+
+class Ensemble(Cluster):
     """Servers that name each other, observers last; the id of a server is its place in `nodes`, from 1.
 
     `settings` go to all of them, `options` (of `TestCase.node`) too. With `is_divisible` what they say to each other goes
-    through `network`, which can hold it up. `host` is where they find each other.
+    through `network`, which can hold it up. `host` is where they find each other. `make` replaces `TestCase.node`.
     """
 
-    def __init__(self, test, settings=None, count=3, observers=0, is_divisible=False, host=LOOPBACK, **options):
-        voters, count = count, count + observers
-        ports = free_ports(3 * count)
-        self.peer_ports = list(zip(ports[:count], ports[count:2 * count]))
-        lines = {f"server.{index + 1}": f"{host}:{quorum}:{election}:{'participant' if index < voters else 'observer'}"
-                 for index, (quorum, election) in enumerate(self.peer_ports)}
-        self.nodes = [test.node(dict(lines, **(settings or {})), port=port, **options) for port in ports[2 * count:]]
+    def __init__(self, test, settings=None, count=3, observers=0, is_divisible=False, host=LOOPBACK, make=None, **options):
+        lines = server_lines(count, observers, host)
+        self.peer_ports = [tuple(map(int, line.split(":")[-3:-1])) for line in lines.values()]
+        super().__init__([enrol((make or test.node)({**lines, **(settings or {})}, **options), number)
+                          for number in range(1, len(lines) + 1)])
         self.network = None
         self.is_founded = False
         if is_divisible:
             self.divide(test)
-        for index, node in enumerate(self.nodes):
-            write_id(node, index + 1)
-            if index >= voters:
-                node.settings["peerType"] = "observer"
+        for node in self.nodes[count:]:
+            node.settings["peerType"] = "observer"
+
+    @classmethod
+    def of_program(cls, test, program, scratch, settings=None):
+        """For a test of clients: `program` is the path of conclaved, or the word zookeeper."""
+        def make(given):
+            if program == "zookeeper":
+                return servers.ZooKeeper(scratch, given)
+            return harness.Node(scratch, {"4lw.commands.whitelist": "*", **given}, program=program)
+
+        made = cls(test, {"initLimit": 10, "syncLimit": 5, **(settings or {})}, make=make)
+        test.addCleanup(made.kill)
+        return made
 
     def divide(self, test):
         self.network = Network([quorum for quorum, _ in self.peer_ports])
@@ -61,32 +122,23 @@ class Ensemble:
         return disks
 
     def start(self):
-        for node in self.nodes:
-            if not node.is_running():
-                node.launch()
-        try:
-            for node in self.nodes:
-                node.await_serving()
-            if len(self.nodes) > 1 and not self.is_founded:
-                await_that(self.all_vote, "the storage of every voter is known")
-                self.is_founded = True
-        except AssertionError as failure:
-            raise AssertionError(f"{failure}\n{self.last_words()}") from None
+        super().start()
+        if len(self.nodes) > 1 and not self.is_founded and isinstance(self.nodes[0], harness.Node):
+            await_that(self.all_vote, "the storage of every voter is known")
+            self.is_founded = True
         return self
 
     def all_vote(self):
         return all_vote(node.log() for node in self.nodes)
 
-    def last_words(self):
-        """What the servers logged last, for a failure."""
-        return "\n".join(f"--- server {number}\n{node.log()[-1500:]}" for number, node in enumerate(self.nodes, 1))
-
-    def kill(self):
-        for node in self.nodes:
-            if node.is_running():
-                node.process.kill()
-        for node in self.nodes:
+    def kill_each(self, between):
+        """The leader first; `between` is called while each of them is away, and when all are back."""
+        leader = self.leader()
+        for node in [leader, *self.followers(leader)]:
             node.kill()
+            between()
+            self.start()
+        between()
 
     @staticmethod
     def mode(node):
@@ -124,12 +176,6 @@ class Ensemble:
 
     def addresses(self):
         return ",".join(node.connect_string for node in self.nodes)
-
-
-def write_id(node, number):
-    os.makedirs(node.data_directory, exist_ok=True)
-    with open(os.path.join(node.data_directory, "myid"), "w", encoding="ascii") as file:
-        file.write(str(number))
 
 
 def preload(node, environment):

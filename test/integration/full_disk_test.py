@@ -9,7 +9,7 @@ import shutil
 import subprocess
 
 import harness
-from ensembles import Ensemble, write_id
+from ensembles import Ensemble, enrol
 from harness import await_that, main
 from key_clients import EVERYTHING, Refused, keys_of, open_port
 
@@ -145,7 +145,7 @@ class AllDisksOfAnEnsemble(SmallDisks):
         super().setUp()
         self.ensemble = Ensemble(self)
         for number, node in enumerate(self.ensemble.nodes, 1):
-            write_id(self.mount(node), number)
+            enrol(self.mount(node), number)
         self.ensemble.start()
 
     def test_compactions_and_deletions_make_room_on_all_members(self):

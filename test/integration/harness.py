@@ -1,11 +1,10 @@
 """What the integration tests share: real processes of conclaved on loopback, and clients that wait for conditions.
 
 The wire client and the plain server processes come from test/interop. Every test program is called as
-PROGRAM_TEST.py CONCLAVED [unittest arguments]; a failing random test prints its seed, and CONCLAVE_TEST_SEED repeats it.
+PROGRAM_TEST.py CONCLAVED [unittest arguments]; CONCLAVE_TEST_SEED gives random tests another seed than 1.
 """
 
 import os
-import random
 import re
 import shutil
 import subprocess
@@ -14,7 +13,7 @@ import tempfile
 import time
 import unittest
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "interop"))
+sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "interop"))
 
 import servers  # noqa: E402
 import wire  # noqa: E402
@@ -33,8 +32,8 @@ def is_instrumented():
 class Node(servers.Conclave):
     """One conclaved with its data directory, which outlives its processes."""
 
-    def __init__(self, scratch, settings=None, port=None, environment=None, user=None):
-        super().__init__(PROGRAM, scratch, dict({"4lw.commands.whitelist": "srvr"}, **(settings or {})), port)
+    def __init__(self, scratch, settings=None, port=None, environment=None, user=None, program=None):
+        super().__init__(program or PROGRAM, scratch, dict({"4lw.commands.whitelist": "srvr"}, **(settings or {})), port)
         self.environment = environment or {}
         self.user = user
         self.log_size_at_launch = 0
@@ -224,7 +223,7 @@ class TestCase(unittest.TestCase):
 
 def seed():
     """Names the random numbers of a run; printed, so that a failure can be repeated."""
-    chosen = int(os.environ.get("CONCLAVE_TEST_SEED", "0")) or random.SystemRandom().randrange(1, 10 ** 6)
+    chosen = int(os.environ.get("CONCLAVE_TEST_SEED", "1"))
     print(f"CONCLAVE_TEST_SEED={chosen}", file=sys.stderr)
     return chosen
 

@@ -9,7 +9,7 @@ import os
 import shutil
 
 import harness
-from ensembles import Ensemble, names, write_id
+from ensembles import Ensemble, enrol, names
 from harness import LOOPBACK, await_that, free_port, main
 
 
@@ -29,7 +29,7 @@ class Identity(harness.TestCase):
         """A server with the addresses of the ensemble, but for some `lines`."""
         made = self.node(dict(self.ensemble.nodes[0].settings, dataDir=None, clientPort=None, **lines))
         made.settings.update(dataDir=made.data_directory, clientPort=made.port)
-        write_id(made, number)
+        enrol(made, number)
         return made
 
     def assert_told_rarely(self, node, text, count_max):
@@ -42,7 +42,7 @@ class Identity(harness.TestCase):
         stray = self.node({}).start()  # the founder of an ensemble of one
         stray.stop()
         stray.settings.update({key: value for key, value in own.settings.items() if key.startswith("server.")})
-        write_id(stray, 1)
+        enrol(stray, 1)
         stray.launch()
         for number in (2, 3):
             stray.await_log(f'refused by server peer={number} ')
@@ -150,7 +150,7 @@ class HighestId(harness.TestCase):
 
     def test_ephemerals_of_server_255_go_with_their_sessions(self):
         node = self.node({"server.255": f"{LOOPBACK}:{free_port()}:{free_port()}"})
-        write_id(node, 255)
+        enrol(node, 255)
         node.start()
         owner, other = self.session(node), self.session(node)
         owner.must("create", path="/of-255", flags=1)

@@ -8,6 +8,7 @@ import ssl
 import subprocess
 
 import harness
+from ensembles import ELECTION_TIMEOUT_MS, Cluster
 from harness import LOOPBACK, WAIT_S, await_that, free_port, servers
 from key_clients import Refused, to_json
 
@@ -31,7 +32,7 @@ def as_variables(flags):
 
 
 class Member:
-    """`flags` may be changed between two starts."""
+    """`flags` and `program` may be changed between two starts."""
 
     def __init__(self, scratch, name, scheme="http", peer_scheme="http"):
         self.scratch, self.name = scratch, name
@@ -41,6 +42,7 @@ class Member:
         self.flags = {"name": name, "data-dir": self.directory, "listen-client-urls": self.url,
                       "advertise-client-urls": self.url, "listen-peer-urls": self.peer_url,
                       "initial-advertise-peer-urls": self.peer_url, "bcrypt-cost": 4}
+        self.program = program()
         self.tls = None
         self.process = None
         self.log_paths = []
@@ -49,7 +51,7 @@ class Member:
         self.log_paths.append(os.path.join(self.scratch, f"{self.name}-{self.port}-{len(self.log_paths)}.log"))
         with open(self.log_paths[-1], "wb") as log:
             self.process = subprocess.Popen(
-                [program(), *(as_words(self.flags) if words is None else words)], cwd=self.scratch, stdout=log, stderr=log,
+                [self.program, *(as_words(self.flags) if words is None else words)], cwd=self.scratch, stdout=log, stderr=log,
                 env=environment_with(variables or {}))
         return self
 
@@ -68,6 +70,14 @@ class Member:
 
     def await_ready(self):
         return self.await_log(READY)
+
+    await_serving = await_ready
+
+    def is_running(self):
+        return self.process is not None and self.process.poll() is None
+
+    def log_tail(self, size):
+        return self.log()[-size:]
 
     def start(self, **options):
         return self.launch(**options).await_ready()
@@ -155,14 +165,12 @@ class MemberCase(harness.TestCase):
     def founders(self, count=3, flags=None, **options):
         members = [self.member(f"m{number}", **options) for number in range(count)]
         for each in members:
-            each.flags.update({"initial-cluster": list_of(members), **(flags or {})})
+            each.flags.update({"initial-cluster": list_of(members), "election-timeout": ELECTION_TIMEOUT_MS, **(flags or {})})
         return members
 
     @staticmethod
     def start_all(members):
-        for each in members:
-            each.launch()
-        return [each.await_ready() for each in members]
+        return Cluster(members).start().nodes
 
     @staticmethod
     def add(newcomer, members, is_learner=False):

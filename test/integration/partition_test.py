@@ -3,7 +3,7 @@
 
 import harness
 from chaos_test import UnderLoad
-from ensembles import Ensemble, compiled, free_ports, names, preload
+from ensembles import DEFAULT_ELECTIONS, Ensemble, compiled, free_ports, names, preload
 from harness import LOOPBACK, await_that, connects, main
 
 
@@ -82,7 +82,7 @@ class Partitions(UnderLoad):
 class FiveServers(harness.TestCase):
 
     def test_the_greater_part_serves_and_the_smaller_one_does_not(self):
-        ensemble = Ensemble(self, count=5, is_divisible=True).start()
+        ensemble = Ensemble(self, DEFAULT_ELECTIONS, count=5, is_divisible=True).start()
         leader = ensemble.index(ensemble.leader())
         few = [leader, (leader + 1) % 5]
         many = [number for number in range(5) if number not in few]

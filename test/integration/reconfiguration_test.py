@@ -16,6 +16,7 @@ from kazoo.client import KazooClient
 from kazoo.exceptions import KazooException, NewConfigNoQuorumError
 
 import harness
+from ensembles import enrol
 from harness import LOOPBACK, await_that, free_port, four_letter_word, main, servers
 
 CONFIG = "/zookeeper/config"
@@ -47,10 +48,7 @@ class Fleet:
         self.spec(number)
         lines = {f"server.{each}": self.spec(each, role) for each, role in members.items()}
         node = self.make_node({**lines, **self.settings, **(settings or {})}, self.ports[number][2])
-        os.makedirs(node.data_directory, exist_ok=True)
-        with open(os.path.join(node.data_directory, "myid"), "w", encoding="ascii") as file:
-            file.write(str(number))
-        self.nodes[number] = node
+        self.nodes[number] = enrol(node, number)
         return node
 
     def found(self, numbers, settings=None):

@@ -13,7 +13,7 @@ from kazoo.retry import KazooRetry
 
 import harness
 from backup_test import BackupTest
-from ensembles import Ensemble, pause
+from ensembles import DEFAULT_ELECTIONS, Ensemble, pause
 from harness import await_that, main
 from key_clients import Refused, keys_of, open_port
 from releases import program_of
@@ -111,7 +111,7 @@ class ThreeServers(Programs):
 
     def setUp(self):
         super().setUp()
-        self.ensemble = Ensemble(self, {"4lw.commands.whitelist": "*"})
+        self.ensemble = Ensemble(self, {**DEFAULT_ELECTIONS, "4lw.commands.whitelist": "*"})
 
     def writer(self):
         client = KazooClient(self.ensemble.addresses(), timeout=40.0, connection_retry=KazooRetry(max_tries=-1, delay=0.05))

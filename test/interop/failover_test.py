@@ -19,10 +19,12 @@ from kazoo.client import KazooClient, KazooState, KeeperState
 from kazoo.exceptions import NotReadOnlyCallError
 from kazoo.retry import KazooRetry
 
-from curator_test import class_path
-from servers import ZK_SCRIPTS, is_zookeeper_installed
-from trio import WAIT_S, Ensemble, await_that, word
-from wire import Connection
+sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "integration"))
+
+from curator_test import class_path  # noqa: E402
+from ensembles import Ensemble  # noqa: E402
+from servers import WAIT_S, ZK_SCRIPTS, await_that, is_zookeeper_installed, word  # noqa: E402
+from wire import Connection  # noqa: E402
 
 PROGRAM, SCRATCH = None, None
 SESSION_TIMEOUT_S = 40.0
@@ -63,8 +65,7 @@ class WithEnsemble(unittest.TestCase):
     settings = {}
 
     def setUp(self):
-        self.ensemble = Ensemble(PROGRAM, SCRATCH, self.settings)
-        self.addCleanup(self.ensemble.kill)
+        self.ensemble = Ensemble.of_program(self, PROGRAM, SCRATCH, self.settings)
         self.ensemble.start()
 
 
@@ -85,7 +86,7 @@ class Failover(WithEnsemble):
         program = os.path.join(tempfile.mkdtemp(dir=SCRATCH), "failover")
         subprocess.run(["cc", "-DTHREADED", "-o", program, os.path.join(SOURCES, "c", "failover.c"), "-lzookeeper_mt"],
                        check=True)
-        self.keeps_its_session(program, self.ensemble.connect_string, "/c")
+        self.keeps_its_session(program, self.ensemble.addresses(), "/c")
 
     def test_curator(self):
         jars = class_path()
@@ -93,10 +94,10 @@ class Failover(WithEnsemble):
             self.skipTest("libcurator-recipes-java or javac is not installed")
         classes = tempfile.mkdtemp(dir=SCRATCH)
         subprocess.run(["javac", "-cp", jars, "-d", classes, os.path.join(SOURCES, "curator", "Failover.java")], check=True)
-        self.keeps_its_session("java", *JVM, "-cp", f"{classes}:{jars}", "Failover", self.ensemble.connect_string, "/java")
+        self.keeps_its_session("java", *JVM, "-cp", f"{classes}:{jars}", "Failover", self.ensemble.addresses(), "/java")
 
     def test_kazoo(self):
-        client = KazooClient(self.ensemble.connect_string, timeout=SESSION_TIMEOUT_S,
+        client = KazooClient(self.ensemble.addresses(), timeout=SESSION_TIMEOUT_S,
                              connection_retry=KazooRetry(max_tries=-1, delay=0.05, max_delay=0.5))
         states = []
         client.add_listener(states.append)
@@ -130,11 +131,10 @@ class Minority(unittest.TestCase):
              b"crst", b"hash", b"gtmk")
 
     def what_is_left(self, program):
-        ensemble = Ensemble(program, SCRATCH)
-        self.addCleanup(ensemble.kill)
+        ensemble = Ensemble.of_program(self, program, SCRATCH)
         ensemble.start()
-        last = ensemble.servers[0]
-        for server in ensemble.servers[1:]:
+        last = ensemble.nodes[0]
+        for server in ensemble.nodes[1:]:
             server.kill()
         await_that(lambda: "Mode: " not in word(last, b"srvr"), "it has noticed")
         # Without the end of the line, which ZooKeeper forgets behind `hash`.
@@ -198,16 +198,16 @@ class JavaShell(WithEnsemble):
         return made
 
     def test_its_session_survives(self):
-        shell = self.shell("-timeout", "40000", "-server", self.ensemble.connect_string)
+        shell = self.shell("-timeout", "40000", "-server", self.ensemble.addresses())
         shell.ask("create -e /shell x", r"Created /shell|Node already exists: /shell")
         owner = shell.ask("stat /shell", r"ephemeralOwner = (0x[0-9a-f]+)").group(1)
         self.ensemble.kill_each(lambda: shell.ask("stat /shell", f"ephemeralOwner = {owner}"))
 
     def test_it_reads_where_nothing_can_be_written(self):
-        writer = self.shell("-server", self.ensemble.connect_string)
+        writer = self.shell("-server", self.ensemble.addresses())
         writer.ask("create /readable content", r"Created /readable|Node already exists: /readable")
-        last = self.ensemble.servers[0]
-        for server in self.ensemble.servers[1:]:
+        last = self.ensemble.nodes[0]
+        for server in self.ensemble.nodes[1:]:
             server.kill()
         await_that(lambda: word(last, b"isro") == "ro", "it serves readers")
         reader = self.shell("-r", "-server", last.connect_string)
@@ -221,10 +221,10 @@ class ReadOnlyKazoo(WithEnsemble):
     settings = {"readonlymode.enabled": "true", "localSessionsEnabled": "true", "tickTime": 2000}
 
     def test_it_reads_where_nothing_can_be_written(self):
-        last = self.ensemble.servers[0]
+        last = self.ensemble.nodes[0]
         client = KazooClient(last.connect_string, timeout=SESSION_TIMEOUT_S, read_only=True,
                              connection_retry=KazooRetry(max_tries=-1, delay=0.05, max_delay=0.5))
-        for server in self.ensemble.servers[1:]:
+        for server in self.ensemble.nodes[1:]:
             server.kill()
         await_that(lambda: word(last, b"isro") == "ro", "it serves readers")
         client.start(WAIT_S)

@@ -17,7 +17,6 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), os.p
 
 import harness  # noqa: E402
 import servers  # noqa: E402
-import trio  # noqa: E402
 from ensembles import Ensemble  # noqa: E402
 from harness import LOOPBACK, Session, await_that, free_port, main  # noqa: E402
 from servers import ZooKeeper  # noqa: E402
@@ -349,21 +348,18 @@ class ImportTest(harness.TestCase):
         self.assert_same_tree(zookeeper, node)
 
     def test_servers_of_one_ensemble_may_each_import_their_own_files(self):
-        old = trio.Ensemble("zookeeper", self.scratch)
-        self.addCleanup(old.kill)
-        old.start()
-        write_something = self.session(old.servers[0])
+        old = Ensemble.of_program(self, "zookeeper", self.scratch).start()
+        write_something = self.session(old.nodes[0])
         for number in range(20):
             write_something.must("create", path=f"/node-{number}", data=b"%d" % number)
-        zxids = lambda: {re.search("Zxid: (.*)", trio.word(each, b"srvr")).group(1) for each in old.servers}  # noqa: E731
-        await_that(lambda: len(zxids()) == 1, "all have the same transactions")
-        for server in old.servers:  # one may apply what only the others have logged
+        await_that(lambda: len(set(map(old.zxid, old.nodes))) == 1, "all have the same transactions")
+        for server in old.nodes:  # one may apply what only the others have logged
             logs = Path(server.data_directory, "version-2")
             await_that(lambda: any(b"/node-19" in each.read_bytes() for each in logs.glob("log.*")), "it has logged them")
         old.kill()
         ensemble = Ensemble(self)
         digests = set()
-        for node, zookeeper in zip(ensemble.nodes, old.servers):
+        for node, zookeeper in zip(ensemble.nodes, old.nodes):
             code, text = conclaved("import", zookeeper.data_directory, node.data_directory)
             self.assertEqual(code, 0, text)
             digests.add(re.search("(?m)^digest (.*)", text).group(1))

@@ -15,9 +15,11 @@ import sys
 import termios
 import unittest
 
-from servers import make_server
-from trio import Ensemble, await_that, word
-from wire import Connection
+sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, "integration"))
+
+from ensembles import Ensemble  # noqa: E402
+from servers import await_that, make_server, word  # noqa: E402
+from wire import Connection  # noqa: E402
 
 SKIPPED = 77
 PROGRAM, SCRATCH = None, None
@@ -94,8 +96,8 @@ class Monitors(unittest.TestCase):
             return dict(lines) if expected <= {name for name, _ in lines} else None
         return await_that(found, f"collectd reports {expected}")
 
-    def zktop_shows(self, servers, roles):
-        zktop = self.run_program(ZKTOP, "--servers", servers.connect_string)
+    def zktop_shows(self, addresses, roles):
+        zktop = self.run_program(ZKTOP, "--servers", addresses)
         for server, role in roles.items():
             await_that(lambda: re.search(rf"127\.0\.0\.1 +{server.port} +{role}\b", zktop.written()), f"zktop shows {role}")
         return zktop
@@ -113,20 +115,19 @@ class Monitors(unittest.TestCase):
         self.assertGreaterEqual(float(values["gauge-znode"]), 5)
         self.assertGreaterEqual(float(values["current_connections"]), 1)
 
-        zktop = self.zktop_shows(server, {server: "S"})
+        zktop = self.zktop_shows(server.connect_string, {server: "S"})
         await_that(lambda: re.search(r"sessions:[1-9]", zktop.written()), "zktop shows the session")
 
     def test_three_servers(self):
-        ensemble = Ensemble(PROGRAM, SCRATCH)
-        self.addCleanup(ensemble.kill)
+        ensemble = Ensemble.of_program(self, PROGRAM, SCRATCH)
         ensemble.start()
         leader = ensemble.leader()
         await_that(lambda: re.search(r"zk_synced_followers\t2", word(leader, b"mntr")), "both follow")
         self.assertEqual(float(self.values(leader, VALUES_OF_A_LEADER)["count-synced_followers"]), 2)
 
-        self.zktop_shows(ensemble, {server: "L" if server is leader else "F" for server in ensemble.servers})
+        self.zktop_shows(ensemble.addresses(), {server: "L" if server is leader else "F" for server in ensemble.nodes})
         leader.kill()
-        self.zktop_shows(ensemble, {leader: "U"})
+        self.zktop_shows(ensemble.addresses(), {leader: "U"})
 
 
 if __name__ == "__main__":

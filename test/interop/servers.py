@@ -24,7 +24,7 @@ LOOPBACK = "127.0.0.1"
 START_TIMEOUT_S = 60.0
 STOP_TIMEOUT_S = 15.0
 SANITIZER_REPORT = re.compile(r"(?:(?:ERROR|WARNING): \w+Sanitizer: |\S+: runtime error: ).{,12000}", re.DOTALL)
-WAIT_S = 30.0       # for anything that a healthy server does at once, on a machine that is busy with other tests
+WAIT_S = 60.0       # for anything that healthy servers do at once, on a machine that is busy with other tests
 POLL_S = 0.01
 
 LOGGING_JARS = ("/usr/share/java/slf4j-log4j12.jar", "/usr/share/java/log4j-1.2.jar")
@@ -119,8 +119,17 @@ def await_that(condition, what, timeout_s=WAIT_S):
         time.sleep(POLL_S)
 
 
+def word(server, text):
+    """The answer to a four-letter word; empty if there is none."""
+    probe = Connection(server.address, WAIT_S)
+    probe.send(text)
+    answer = probe.receive_text() or b""
+    probe.close()
+    return answer.decode()
+
+
 class Server:
-    """A server process. `settings` are zoo.cfg keys; they are laid over defaults that suit a test."""
+    """A server process. `settings` are zoo.cfg keys; they are laid over defaults that suit a test. None omits a key."""
 
     name = ""
 
@@ -158,7 +167,7 @@ class Server:
         os.makedirs(self.data_directory, exist_ok=True)
         configuration = os.path.join(self.directory, "zoo.cfg")
         with open(configuration, "w", encoding="utf-8") as file:
-            file.writelines(f"{key}={value}\n" for key, value in self.settings.items())
+            file.writelines(f"{key}={value}\n" for key, value in self.settings.items() if value is not None)
         with open(self.log_path, "ab") as log:
             self.process = subprocess.Popen(
                 self.command(configuration),

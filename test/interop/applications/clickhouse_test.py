@@ -14,10 +14,11 @@ import unittest
 import urllib.error
 import urllib.request
 
-sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+INTEROP = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
+sys.path += [INTEROP, os.path.join(INTEROP, os.pardir, "integration")]
 
-from servers import LOOPBACK, free_ports, make_server  # noqa: E402
-from trio import Ensemble, await_that  # noqa: E402
+from ensembles import Ensemble  # noqa: E402
+from servers import LOOPBACK, await_that, free_ports, make_server  # noqa: E402
 
 SKIPPED = 77
 PROGRAM, SCRATCH = None, None
@@ -146,10 +147,9 @@ class ReplicatedTables(unittest.TestCase):
         self.both_have_all()
 
     def test_three_servers(self):
-        ensemble = Ensemble(PROGRAM, SCRATCH)
-        self.addCleanup(ensemble.kill)
+        ensemble = Ensemble.of_program(self, PROGRAM, SCRATCH)
         ensemble.start()
-        self.start([server.port for server in ensemble.servers])
+        self.start([server.port for server in ensemble.nodes])
 
         def use():
             for replica in self.replicas:

@@ -21,8 +21,8 @@ INTEROP = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 sys.path[:0] = [INTEROP, os.path.join(INTEROP, "etcd")]
 
 from etcd_servers import enable_auth, make_etcd_cluster  # noqa: E402
-from servers import LOOPBACK, free_ports, make_server  # noqa: E402
-from trio import Ensemble, await_that  # noqa: E402
+from ensembles import Ensemble  # noqa: E402
+from servers import LOOPBACK, await_that, free_ports, make_server  # noqa: E402
 
 SKIPPED = 77
 PROGRAM, SCRATCH = None, None
@@ -237,10 +237,9 @@ class Patroni(unittest.TestCase):
         self.check_contents(leader)
 
     def test_three_servers(self):
-        ensemble = Ensemble(PROGRAM, SCRATCH)
-        self.addCleanup(ensemble.kill)
+        ensemble = Ensemble.of_program(self, PROGRAM, SCRATCH)
         ensemble.start()
-        leader = self.run_cluster([server.connect_string for server in ensemble.servers])
+        leader = self.run_cluster([server.connect_string for server in ensemble.nodes])
         timeline = self.cluster.timeline()
         ensemble.kill_each(lambda: self.stays(leader, timeline))
         self.fail_over(leader)
@@ -250,10 +249,10 @@ class Patroni(unittest.TestCase):
         self.addCleanup(service.kill)
         service.start()
         enable_auth(service.leader(), "patroni", "/service/")
-        leader = self.run_cluster(["{}:{}".format(*server.address) for server in service.servers], "etcd3",
+        leader = self.run_cluster(["{}:{}".format(*server.address) for server in service.nodes], "etcd3",
                                   username="patroni", password="secret")
         timeline = self.cluster.timeline()
-        for server in service.servers:
+        for server in service.nodes:
             server.kill()
             self.stays(leader, timeline)
             server.start()

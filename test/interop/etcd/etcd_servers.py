@@ -8,8 +8,10 @@ import sys
 import time
 import urllib.request
 
-sys.path.append(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+INTEROP = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
+sys.path += [INTEROP, os.path.join(INTEROP, os.pardir, "integration")]
 
+import ensembles  # noqa: E402
 import servers  # noqa: E402
 from servers import LOOPBACK, START_TIMEOUT_S, await_that, free_port  # noqa: E402
 
@@ -112,27 +114,14 @@ def make_etcd_server(program, scratch):
     return Etcd(scratch) if program == "etcd" else EtcdPort(program, scratch)
 
 
-class Cluster:
-    """Three servers that are one service."""
-
-    def __init__(self, members):
-        self.servers = members
-
-    def start(self):
-        for server in self.servers:
-            server.launch()
-        for server in self.servers:
-            server.await_serving()
-
-    def kill(self):
-        for server in self.servers:
-            server.kill()
+class Cluster(ensembles.Cluster):
+    """Servers that are asked through etcd's API."""
 
     def leader(self):
         """The server that all running ones call their leader, as soon as there is one."""
 
         def agreed():
-            shown = [(server, ask(server, "maintenance/status")) for server in self.servers if server.is_running()]
+            shown = [(server, ask(server, "maintenance/status")) for server in self.nodes if server.is_running()]
             leaders = {answer.get("leader") for _, answer in shown}
             return next(
                 (server for server, answer in shown if leaders == {answer.get("header", {}).get("member_id")}), None
@@ -164,11 +153,5 @@ def make_etcd_cluster(program, scratch, settings=None):
     if program == "etcd":
         peers = {name: f"http://{LOOPBACK}:{free_port()}" for name in names}
         return Cluster([Etcd(scratch, member=name, peers=peers) for name in names])
-    ports = servers.free_ports(6)
-    lines = {f"server.{number}": f"{LOOPBACK}:{ports[number - 1]}:{ports[number + 2]}" for number in (1, 2, 3)}
-    members = [EtcdPort(program, scratch, {**lines, "initLimit": 10, "syncLimit": 5, **(settings or {})}) for _ in names]
-    for number, member in enumerate(members, 1):
-        os.makedirs(member.data_directory)
-        with open(os.path.join(member.data_directory, "myid"), "w", encoding="ascii") as file:
-            file.write(str(number))
-    return Cluster(members)
+    common = {**ensembles.server_lines(len(names)), "initLimit": 10, "syncLimit": 5, **(settings or {})}
+    return Cluster([ensembles.enrol(EtcdPort(program, scratch, common), number) for number in (1, 2, 3)])

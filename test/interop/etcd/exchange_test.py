@@ -66,7 +66,7 @@ class OneMember(FlagsCase):
 
     def check_import(self, end, *options, logged_only=0):
         """`logged_only` is the least count of revisions that etcd's database lacks."""
-        member, = self.make_etcd(("default",), *options).servers
+        member, = self.make_etcd(("default",), *options).nodes
         seen, ids = self.populate(member.start()), ids_of(member, "root")
         root = Client(member, "root")
         seen["revision"] = root.put(b"/app/latest")  # after `observe`, which makes etcd commit its database
@@ -102,7 +102,7 @@ class AfterTheImport(FlagsCase):
     def setUp(self):
         """Conclave has imported a directory that was restored an hour ago, and is stopped."""
         super().setUp()
-        self.member, = self.make_etcd().servers
+        self.member, = self.make_etcd().nodes
         self.directory = Path(self.member.data_directory)
         self.seen = self.populate(self.member.start())
         self.file = self.save(self.member, AS_ROOT)
@@ -185,13 +185,13 @@ class SeveralMembers(FlagsCase):
     def test_the_same_flags_give_the_ids_of_etcd(self):
         cluster = self.make_etcd(THREE, "--initial-cluster-token=production")
         cluster.start()
-        ids, listed = list(map(ids_of, cluster.servers)), self.members(cluster.leader())
+        ids, listed = list(map(ids_of, cluster.nodes)), self.members(cluster.leader())
         cluster.kill()
-        for each in cluster.servers:
+        for each in cluster.nodes:
             shutil.rmtree(each.data_directory)
-        self.exchange(*cluster.servers)
+        self.exchange(*cluster.nodes)
         cluster.start()
-        self.assertEqual(list(map(ids_of, cluster.servers)), ids)
+        self.assertEqual(list(map(ids_of, cluster.nodes)), ids)
         self.assertEqual({url: (each["ID"], each["name"]) for url, each in self.members(cluster.leader()).items()},
                          {url: (each["ID"], each["name"]) for url, each in listed.items()})
 
@@ -200,7 +200,7 @@ class SeveralMembers(FlagsCase):
         cluster.start()
         member = cluster.leader()
         seen, ids = self.populate(member), ids_of(member, "root")
-        for each in sorted(cluster.servers, key=lambda each: each is member):
+        for each in sorted(cluster.nodes, key=lambda each: each is member):
             each.stop()
         self.exchange(member)
         self.assert_refused(member, "one of several etcd members", "etcdutl snapshot restore", "--force-new-cluster")
@@ -215,7 +215,7 @@ class SeveralMembers(FlagsCase):
         self.assertEqual(hashes_of(Path(member.data_directory, "member")), before)
 
     def test_a_running_etcd_among_the_peers_is_refused(self):
-        *others, member = self.make_etcd(THREE).servers
+        *others, member = self.make_etcd(THREE).nodes
         Cluster(others).start()
         self.exchange(member)
         for state in ("new", "existing"):
@@ -227,9 +227,9 @@ class SeveralMembers(FlagsCase):
     def test_a_cluster_moves_to_conclave_and_back_and_its_watcher_resumes(self):
         cluster = self.make_etcd(THREE)
         cluster.start()
-        member = cluster.servers[0]
+        member = cluster.nodes[0]
         seen = self.populate(member)
-        watcher, expected = Watcher(self, cluster.servers[-1], seen["revision"]), [(b"/app/last", seen["revision"])]
+        watcher, expected = Watcher(self, cluster.nodes[-1], seen["revision"]), [(b"/app/last", seen["revision"])]
         self.assertEqual(watcher.events_until(seen["revision"]), expected)
 
         def write(key, **options):
@@ -246,10 +246,10 @@ class SeveralMembers(FlagsCase):
 
             watcher.process.send_signal(signal.SIGSTOP)  # so that it misses a write
             cluster.kill()
-            self.restore(file, cluster.servers)
-            self.exchange(*cluster.servers, program=program)
+            self.restore(file, cluster.nodes)
+            self.exchange(*cluster.nodes, program=program)
             cluster.start()
-            for each in cluster.servers:
+            for each in cluster.nodes:
                 self.assert_serves(each, seen)
             write(b"/app/missed/%d" % lease)
             watcher.process.send_signal(signal.SIGCONT)

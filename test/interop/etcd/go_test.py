@@ -58,7 +58,7 @@ def run_failover(binary, program, scratch):
     cluster = make_etcd_cluster(program, scratch)
     try:
         cluster.start()
-        endpoints = ",".join("%s:%d" % server.address for server in cluster.servers)
+        endpoints = ",".join("%s:%d" % server.address for server in cluster.nodes)
         with subprocess.Popen([binary, endpoints], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as client:
             client.stdout.readline()
             for _ in range(3):

@@ -138,10 +138,10 @@ class Import(ServerCase):
         seen = json.loads((self.scratch / "3.6/seen.json").read_text())
         for sources in (["snapshot.db"], ["snapshot.db", "snapshot.db", "data"]):
             cluster = self.own(make_etcd_cluster(self.conclaved, self.scratch))
-            for server, source in zip(cluster.servers, sources):
+            for server, source in zip(cluster.nodes, sources):
                 self.succeeds(self.import_into(server, self.scratch / "3.6" / source))
             cluster.start()
-            for server in cluster.servers:
+            for server in cluster.nodes:
                 self.assertEqual(observe(Client(server, "root"), seen["compacted"]), seen)
             cluster.kill()
 
@@ -149,13 +149,13 @@ class Import(ServerCase):
         cluster = self.own(make_etcd_cluster(self.conclaved, self.scratch))
         cluster.start()
         Client(cluster.leader()).put(b"/kept")
-        self.assertEqual([Client(server).revision() for server in cluster.servers], [2, 2, 2])
-        for server in cluster.servers:
+        self.assertEqual([Client(server).revision() for server in cluster.nodes], [2, 2, 2])
+        for server in cluster.nodes:
             server.stop()
-        *others, replaced = cluster.servers
+        *others, replaced = cluster.nodes
         shutil.rmtree(Path(replaced.data_directory, "conclave"))
         self.succeeds(self.import_into(replaced, self.scratch / "3.6/early.db"))
-        for server in cluster.servers:
+        for server in cluster.nodes:
             server.launch()
         await_that(lambda: "belongs to cluster" in replaced.log_tail(), "the servers refuse each other")
         for server in others:

@@ -11,6 +11,7 @@ from pathlib import Path
 
 from etcd_data import ALL_KEYS, TIMEOUT_S, Client, etcdctl, observe, run, write_keys, write_users
 from etcd_servers import LOOPBACK, await_that, free_port, make_etcd_cluster
+from ensembles import enrol
 from server_case import ServerCase, main
 
 
@@ -114,7 +115,7 @@ class Snapshots(ServerCase):
 class Ensembles(ServerCase):
     def start_cluster(self, program, settings=None):
         cluster = self.own(make_etcd_cluster(program, self.scratch))
-        for server in cluster.servers:
+        for server in cluster.nodes:
             server.settings.update(settings or {})
             server.options = ["--strict-reconfig-check=false"]  # else etcd refuses changes in its first 5 s
         cluster.start()
@@ -131,7 +132,7 @@ class Ensembles(ServerCase):
 
     def operate(self, cluster):
         leader = cluster.leader()
-        follower = next(each for each in cluster.servers if each is not leader)
+        follower = next(each for each in cluster.nodes if each is not leader)
         url, other_url = (f"--peer-urls=http://{LOOPBACK}:{free_port()}" for _ in range(2))
         taken_url = Client(leader).must("cluster/member/list")["members"][0]["peerURLs"][0]
         added = self.change(follower, "member", "add", "four", "--learner", url)
@@ -147,7 +148,7 @@ class Ensembles(ServerCase):
             (follower, "member", "remove", learner),
         )]
         leader = cluster.leader()
-        follower = next(each for each in cluster.servers if each is not leader)
+        follower = next(each for each in cluster.nodes if each is not leader)
         shown += [shape_of(self.change(each, "move-leader", id_of(follower))) for each in (follower, leader)]
         self.assertIs(cluster.leader(), follower)
         cluster.kill()
@@ -165,25 +166,24 @@ class Ensembles(ServerCase):
         self.succeeds(self.change(leader, "member", "add", "four", "--learner", f"--peer-urls=http://{LOOPBACK}:{port}"))
         lines = {key: value for key, value in leader.settings.items() if key.startswith("server.")}
         added = self.make_conclave({**lines, "server.4": f"{LOOPBACK}:{port}:{free_port()}", "initLimit": 10, "syncLimit": 5})
-        os.makedirs(added.data_directory)
-        Path(added.data_directory, "myid").write_text("4")
+        enrol(added, 4)
         added.start()
         await_that(lambda: etcdctl(leader, "member", "promote", id_of(added)).returncode == 0, "it is promoted", TIMEOUT_S)
         self.succeeds(self.change(leader, "member", "remove", id_of(leader)))
         leader.kill()
-        next(each for each in cluster.servers if each is not leader).kill()
+        next(each for each in cluster.nodes if each is not leader).kill()
         self.assertEqual(Client(added.await_serving()).put(b"/after"), revision + 1)
 
     def test_hashes_and_alarms_are_equal_on_all_members_and_the_members_stay_by_default(self):
         cluster = self.start_cluster(self.conclaved)
-        clients = [Client(each) for each in cluster.servers]
+        clients = [Client(each) for each in cluster.nodes]
         compacted = write_keys(clients[0])
         clients[1].must("maintenance/alarm", action="ACTIVATE", memberID=5, alarm="NOSPACE")
         for path, fields in (("hash", {}), ("hashkv", {}), ("hashkv", {"revision": compacted}), ("alarm", {})):
             answers = [{**each.must(f"maintenance/{path}", **fields), "header": None} for each in clients]
             self.assertEqual(answers, answers[:1] * 3)
         self.assertIn("space exceeded", clients[2].call("kv/put", key=b"/full")["message"])
-        refused = etcdctl(cluster.servers[0], "member", "remove", id_of(cluster.servers[1]))
+        refused = etcdctl(cluster.nodes[0], "member", "remove", id_of(cluster.nodes[1]))
         self.fails(refused, "etcd.reconfigEnabled=true")
 
 

@@ -67,10 +67,10 @@ def record(program, tool, folder, scratch):
         keep(server, folder / "resumed")
     peers = {name: f"http://{LOOPBACK}:{free_port()}" for name in ("one", "two", "three")}
     cluster = Cluster([restore(tool, file, Etcd(scratch, (), program, name, peers)) for name in peers])
-    copy(cluster.servers[1], folder / "restored")
+    copy(cluster.nodes[1], folder / "restored")
     try:
         cluster.start()
-        note_members(cluster.servers[1], folder / "restored")
+        note_members(cluster.nodes[1], folder / "restored")
     finally:
         cluster.kill()
 

@@ -27,7 +27,7 @@ class SnapshotCase(ServerCase):
 
     def restore(self, version, file, *options, names=("default",)):
         cluster = self.make_etcd(version, names)
-        for each in cluster.servers:
+        for each in cluster.nodes:
             self.succeeds(run(PROGRAMS[version][1], "snapshot", "restore", file, *each.restore_options(), *options))
         return cluster
 
@@ -35,11 +35,11 @@ class SnapshotCase(ServerCase):
 class RestoredDirectories(SnapshotCase):
     def import_members(self, version, *options):
         """Imports each member of a restore in place. Returns a client of one, and what clients saw in etcd."""
-        etcd = self.make_etcd(version).servers[0].start()
+        etcd = self.make_etcd(version).nodes[0].start()
         compacted = write_keys(Client(etcd))
         seen = observe(write_users(etcd), compacted)
         file, reports = self.save(etcd, "--user=root:root-secret"), set()
-        for each in self.restore(version, file, *options, names=("one", "two", "three")).servers:
+        for each in self.restore(version, file, *options, names=("one", "two", "three")).nodes:
             member = Path(each.data_directory, "member")
             before = hashes_of(member)
             reports.add(self.succeeds(run(self.conclaved, "import", each.data_directory, each.data_directory)))
@@ -72,13 +72,13 @@ class TheWayBack(SnapshotCase):
     def serve(self, version, file, *options):
         """Checks the file, and starts one member on it."""
         self.succeeds(run(PROGRAMS[version][1], "snapshot", "status", file))
-        return self.restore(version, file, *options).servers[0].start()
+        return self.restore(version, file, *options).nodes[0].start()
 
     def check_watcher_resumes(self, cluster, first, missed):
         """A watcher that has seen everything before `first` gets the keys that it has missed, then a new one."""
         last = Client(cluster.leader(), "app").put(b"/app/new")
         self.assertEqual(last, first + len(missed))
-        for each in cluster.servers:
+        for each in cluster.nodes:
             events = Client(each, "root").events(first, last)
             self.assertEqual([base64.b64decode(event["kv"]["key"]) for event in events], [*missed, b"/app/new"])
 
@@ -93,7 +93,7 @@ class TheWayBack(SnapshotCase):
         hashed = self.ask_etcdutl("hashkv", file=file)
 
         conclave = self.own(make_etcd_cluster(self.conclaved, self.scratch))
-        for each in conclave.servers:
+        for each in conclave.nodes:
             self.succeeds(run(self.conclaved, "import", file, each.data_directory))
         conclave.start()
         self.assertEqual(observe(Client(conclave.leader(), "root"), compacted), seen)
@@ -104,7 +104,7 @@ class TheWayBack(SnapshotCase):
         root.add_user("later", "app")
         root.put(b"/app/missed", lease=10)
         seen = observe(root, compacted)
-        file = self.save(next(each for each in conclave.servers if each is not conclave.leader()), as_root)
+        file = self.save(next(each for each in conclave.nodes if each is not conclave.leader()), as_root)
         conclave.kill()
 
         status = self.ask_etcdutl("snapshot", "status", file=file)

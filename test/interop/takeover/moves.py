@@ -14,10 +14,10 @@ sys.path[:0] = [str(HERE.parent), str(HERE.parents[1] / "integration")]
 
 import harness  # noqa: E402
 import servers  # noqa: E402
+from ensembles import enrol, server_lines  # noqa: E402
 from kazoo.client import KazooClient  # noqa: E402
 from kazoo.exceptions import ConnectionLoss  # noqa: E402
-from servers import LOOPBACK, free_port  # noqa: E402
-from trio import await_that, word  # noqa: E402
+from servers import LOOPBACK, await_that, free_port, word  # noqa: E402
 
 WRITE_INTERVAL_S = 0.005
 CANNOT_TRUNCATE = 13    # an exit code of ZooKeeper on the way back (docs/migration.md)
@@ -31,16 +31,6 @@ def conclaved(*arguments):
     done = subprocess.run([harness.PROGRAM, *map(str, arguments)], stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                           text=True, timeout=240, check=False)
     return done.returncode, done.stdout
-
-
-def server_lines(count):
-    return {f"server.{number}": f"{LOOPBACK}:{free_port()}:{free_port()}" for number in range(1, count + 1)}
-
-
-def give_id(server, number):
-    os.makedirs(server.data_directory)
-    Path(server.data_directory, "myid").write_text(str(number))
-    return server
 
 
 def serves(server):
@@ -114,7 +104,7 @@ class Move:
     def __init__(self, scratch, settings=None, count=3, java_options=()):
         self.scratch = scratch
         self.settings = {"initLimit": 30, "syncLimit": 10, **server_lines(count), **(settings or {})}
-        self.old = [give_id(OldServer(scratch, self.settings), number) for number in range(1, count + 1)]
+        self.old = [enrol(OldServer(scratch, self.settings), number) for number in range(1, count + 1)]
         self.new = []
         self.writers = []
         for server in self.old:
@@ -145,14 +135,14 @@ class Move:
     def add_in_place(self):
         """Starts servers with the ids and ports of the old ones, and with takeover.from."""
         settings = {**self.settings, "takeover.from": self.connect_string}
-        self.new = [give_id(NewServer(self.scratch, settings, old.port), number) for number, old in enumerate(self.old, 1)]
+        self.new = [enrol(NewServer(self.scratch, settings, old.port), number) for number, old in enumerate(self.old, 1)]
         for server in self.new:
             server.launch()
 
     def add_elsewhere(self):
         """Starts `conclaved follow` for three servers with ports of their own."""
         settings = {**self.settings, **server_lines(3)}
-        self.new = [give_id(NewServer(self.scratch, settings), number).follow(self.connect_string) for number in (1, 2, 3)]
+        self.new = [enrol(NewServer(self.scratch, settings), number).follow(self.connect_string) for number in (1, 2, 3)]
 
     def await_ready(self):
         for server in self.new:

@@ -9,13 +9,13 @@ import tarfile
 import threading
 from pathlib import Path
 
-from moves import OldServer, conclaved, give_id, server_lines, serves
+from moves import OldServer, conclaved, serves
 from takeover_test import TakeoverCase
 
 import harness
 from certificates import Authority
-from servers import LOOPBACK, free_port
-from trio import await_that
+from ensembles import enrol, server_lines
+from servers import LOOPBACK, await_that, free_port
 
 SASL_PROVIDER = "org.apache.zookeeper.server.auth.SASLAuthenticationProvider"
 LEADERINFO, TRUNC = 17, 14
@@ -38,7 +38,7 @@ class StandaloneCase(TakeoverCase):
         return self.new_server({"takeover.files": self.old.configuration, **(settings or {})})
 
     def check(self, code, settings, *patterns, number=None):
-        new = give_id(self.follower(settings), number) if number else self.follower(settings)
+        new = enrol(self.follower(settings), number) if number else self.follower(settings)
         Path(new.configuration).write_text("".join(f"{key}={value}\n" for key, value in new.settings.items()))
         self.expect(code, ["follow", "--check", new.configuration], *patterns)
 
@@ -99,12 +99,12 @@ class LeftoverTest(StandaloneCase):
 
     def test_an_ensemble_of_leftovers_does_not_replace_a_proved_copy(self):
         lines = server_lines(3)
-        leftovers = [self.rehearse(give_id(self.new_server(lines), number)) for number in (1, 2)]
+        leftovers = [self.rehearse(enrol(self.new_server(lines), number)) for number in (1, 2)]
         for server in leftovers:
             server.launch()
         await_that(lambda: all(map(serves, leftovers)), "the rehearsal serves")
         self.client.must("create", path="/later", data=b"")
-        new = give_id(self.follower(lines), 3)
+        new = enrol(self.follower(lines), 3)
         new.launch()
         new.await_status(has_problem("the new server 1 runs with other data"), "it is not ready")
         self.expect(1, ["follow", "--check", new.configuration], "problem: the new server 2 runs with other data")
@@ -123,7 +123,7 @@ class LeftoverTest(StandaloneCase):
 
     def test_a_proved_copy_refuses_the_snapshot_of_an_ensemble_that_began_elsewhere(self):
         lines = server_lines(3)
-        new = give_id(self.follower(lines), 3)
+        new = enrol(self.follower(lines), 3)
         new.launch()
         new.await_ready()
         self.old.kill()
@@ -131,7 +131,7 @@ class LeftoverTest(StandaloneCase):
         new.stop()
         with tarfile.open(Path(__file__).parents[1] / "etcd/etcd_files.tar.xz") as archive:
             archive.extract("3.6/snapshot.db", self.scratch)
-        others = [give_id(self.new_server(lines), number) for number in (1, 2)]
+        others = [enrol(self.new_server(lines), number) for number in (1, 2)]
         for server in others:
             self.expect(0, ["import", Path(self.scratch, "3.6/snapshot.db"), server.data_directory])
             server.launch()
@@ -235,7 +235,7 @@ class EnsembleTest(TakeoverCase):
         move.await_ready()
         changed = next(each for each in move.old if each is not move.old_leader())
         key = f"server.{move.old.index(changed) + 1}"
-        line = f"{move.settings[key]}:observer;{changed.connect_string}"
+        line = f"{move.settings[key].replace('participant', 'observer')};{changed.connect_string}"
         self.session(move.old_leader()).must("reconfig", joining=f"{key}={line}")
 
         for server in move.new:
@@ -263,7 +263,7 @@ class EnsembleTest(TakeoverCase):
 
         def follower(number, settings):
             made = self.new_server({"takeover.from": move.connect_string, **settings})
-            (give_id(made, number) if number else made).launch()
+            (enrol(made, number) if number else made).launch()
             return made
 
         follower(1, {}).await_status(has_problem("has a myid but no server.N lines"), "the lines are missed")
@@ -293,7 +293,7 @@ class EnsembleTest(TakeoverCase):
 
             busy = threading.Thread(target=answer_as_a_busy_leader, daemon=True)
             busy.start()
-            real = move.settings["server.1"].rsplit(":", 1)[0]
+            real = move.settings["server.1"].rsplit(":", 2)[0]
             follower.follow("--quorum", f"{LOOPBACK}:{listener.getsockname()[1]},{real}")
             follower.await_status(lambda status: status["state"] == "following", "it follows again")
             busy.join()

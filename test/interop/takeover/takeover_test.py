@@ -12,14 +12,14 @@ import urllib.request
 import zlib
 from pathlib import Path
 
-from moves import JavaWriter, KazooWriter, Move, NewServer, OldServer, conclaved, give_id, server_lines, serves
+from moves import JavaWriter, KazooWriter, Move, NewServer, OldServer, conclaved, serves
 
 import browser
 import harness
 from certificates import Authority
+from ensembles import enrol, server_lines
 from import_test import NODE_SETTINGS, tree_of, write_everything
-from servers import LOOPBACK, all_vote, free_port
-from trio import await_that
+from servers import LOOPBACK, all_vote, await_that, free_port
 
 
 def fetch(server, path):
@@ -340,14 +340,14 @@ class StandaloneTest(TakeoverCase):
 
     def test_an_existing_ensemble_refuses_a_copy_with_its_server_lines(self):
         lines = server_lines(3)
-        existing = [give_id(self.new_server(lines), number) for number in (1, 2, 3)]
+        existing = [enrol(self.new_server(lines), number) for number in (1, 2, 3)]
         for server in existing:
             server.launch()
         await_that(lambda: all(map(serves, existing)), "the ensemble serves")
         await_that(lambda: all_vote(each.log() for each in existing), "all votes count")
         self.session(existing[0]).must("create", path="/kept", data=b"")
         existing[2].kill()
-        copy = give_id(self.new_server({**lines, "takeover.files": self.old.configuration}), 3)
+        copy = enrol(self.new_server({**lines, "takeover.files": self.old.configuration}), 3)
         copy.launch()
         copy.await_status(lambda status: "runs with other data" in str(status["objections"]), "it is not ready")
 
