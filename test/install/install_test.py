@@ -111,7 +111,7 @@ class InstallTest(unittest.TestCase):
     def test_each_file_of_a_release_is_still_installed(self):
         if not (Path(BUILD) / "bin" / "conclave").exists():
             self.skipTest("the shell was not built")
-        for component in ("server", "shell", "zookeeper"):
+        for component in ("server", "shell", "zookeeper", "etcd"):
             run(CMAKE, "--install", BUILD, "--prefix", self.prefix, "--component", component)
         released = Path(__file__).with_name("released_files.txt").read_text().splitlines()[1:]
         self.assertEqual([name for name in released if not (self.prefix / name).is_file()], [])

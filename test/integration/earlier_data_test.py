@@ -1,17 +1,21 @@
 #!/usr/bin/python3
-"""The data that release 0.1.0 has stored, from make_earlier_data.py: earlier_data_test.py CONCLAVED"""
+"""The data that each release has stored, from make_earlier_data.py: earlier_data_test.py CONCLAVED"""
 
 import json
 import os
+import shutil
 import tarfile
+import tempfile
+from pathlib import Path
 
 import lmdb
 
-import harness
 from backup_test import conclaved, tree_of
 from harness import main
-from key_clients import keys_of, open_port
-from make_earlier_data import ARCHIVE, described
+from key_clients import Keys, keys_of, open_port
+from make_earlier_data import LARGE_PATHS, LARGE_VALUE, archive_of, described, described_keys, described_member
+from named_members import MemberCase
+from releases import RELEASES, since
 
 
 def format_of(node):
@@ -23,31 +27,92 @@ def format_of(node):
     return int.from_bytes(found, "big")
 
 
-class EarlierData(harness.TestCase):
+class EarlierData(MemberCase):
 
-    def setUp(self):
-        super().setUp()
+    def unpack(self, version):
         self.earlier = self.node()
-        with tarfile.open(ARCHIVE) as archive:
+        with tarfile.open(archive_of(version)) as archive:
             archive.extractall(self.earlier.data_directory)
-        with open(os.path.join(self.earlier.data_directory, "expected.json"), encoding="ascii") as file:
-            self.expected = json.load(file)
+        self.expected = json.loads(Path(self.earlier.data_directory, "expected.json").read_bytes())
+        self.kept = Path(tempfile.mkdtemp(dir=self.scratch), "kept")
+        if version != "0.1.0":
+            Path(self.earlier.data_directory, "kept").rename(self.kept)
+
+    def for_each(self, versions, check):
+        for version in versions:
+            with self.subTest(version):
+                self.unpack(version)
+                check()
+
+    def succeeds(self, *arguments):
+        code, text = conclaved(*arguments)
+        self.assertEqual(code, 0, text)
+
+    def nodes_of(self, node):
+        return json.loads(json.dumps(described(tree_of(self.session(node)))))
+
+    def root_at(self, node):
+        open_port(node)
+        client = Keys(node.start())
+        self.addCleanup(client.close)
+        client.log_in("root", "secret")
+        return client
 
     def assert_has_everything(self):
-        found = described(tree_of(self.session(self.earlier)))
-        self.assertEqual(json.loads(json.dumps(found)), self.expected["tree"])
+        self.assertEqual(self.nodes_of(self.earlier), self.expected["tree"])
 
-    def test_it_opens_whole(self):
-        code, text = conclaved("doctor", self.earlier.data_directory)
-        self.assertEqual(code, 0, text)
-        self.earlier.start()
-        self.assert_has_everything()
-        number, password = self.expected["session"]
-        client = self.connect(self.earlier)
-        client.send_handshake(timeout_ms=40000, session_id=number, password=bytes.fromhex(password))
-        self.assertEqual(client.receive().fields["sessionId"], number)
+    def test_nodes_and_sessions_open_whole(self):
+        def check():
+            self.succeeds("doctor", self.earlier.data_directory)
+            self.earlier.start()
+            self.assert_has_everything()
+            number, password = self.expected["session"]
+            client = self.connect(self.earlier)
+            client.send_handshake(timeout_ms=40000, session_id=number, password=bytes.fromhex(password))
+            self.assertEqual(client.receive().fields["sessionId"], number)
+        self.for_each(RELEASES, check)
 
-    def test_its_format_rises_with_the_first_write_of_an_etcd_client(self):
+    def test_keys_with_their_history_leases_and_users_open_whole(self):
+        self.for_each(since("0.2.0"), lambda: self.assertEqual(described_keys(self.root_at(self.earlier)), self.expected["keys"]))
+
+    def test_a_backup_restores_with_its_later_transactions(self):
+        def check():
+            node = self.node()
+            self.succeeds("restore", self.kept / "backup", node.data_directory)
+            found = described_keys(self.root_at(node), old_revision=0)  # a restore compacts the history
+            for part in ("keys", "leased", "users", "rights"):
+                self.assertEqual(found[part], self.expected["keys"][part])
+            self.assertEqual(self.nodes_of(node)["/node-09"], self.expected["tree"]["/node-09"])
+        self.for_each(since("0.2.0"), check)
+
+    def test_a_snapshot_of_the_keys_restores(self):
+        def check():
+            node = self.node()
+            self.succeeds("restore", self.kept / "keys.db", node.data_directory)
+            self.assertEqual(self.root_at(node).values(), {
+                **{b"key-%d" % (number % 7): b"value %d" % number for number in range(13, 20) if number % 7},
+                b"long" * 200: b"x" * 10_000, b"leased": b"in the checkpoint"})
+        self.for_each(since("0.2.0"), check)
+
+    def test_a_member_of_the_program_etcd_keeps_its_ids_and_keys(self):
+        def check():
+            member = self.member("named")
+            member.flags["data-dir"] = self.kept / "named"
+            self.assertEqual(described_member(member.start()), self.expected["member"])
+        self.for_each(since("0.3.0"), check)
+
+    def test_a_checkpoint_with_runs_has_the_newest_data(self):
+        def check():
+            node = self.node()
+            shutil.move(self.kept / "runs", node.data_directory)
+            self.assertEqual(format_of(node), 4)
+            client, paths = self.session(node.start()), LARGE_PATHS[::15]
+            self.assertEqual([client.must("getData", path=path)["data"] for path in paths],
+                             [b"new " + path.encode() if path.endswith("0") else LARGE_VALUE for path in paths])
+        self.for_each(since("0.3.0"), check)
+
+    def test_the_first_format_rises_with_the_first_write_of_an_etcd_client(self):
+        self.unpack("0.1.0")
         open_port(self.earlier)
         self.earlier.start()
         client = keys_of(self, self.earlier)

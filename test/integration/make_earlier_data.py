@@ -1,21 +1,35 @@
 #!/usr/bin/python3
-"""Writes the data directory that earlier_data_test.py opens: make_earlier_data.py EARLIER_CONCLAVED
+"""Writes earlier_data/VERSION.tar.xz with the programs of a release, for earlier_data_test.py: make_earlier_data.py VERSION
 
-earlier_data.tar.xz comes from the program of commit 9dec38b, before there were tables for keys of etcd clients. A part of
-the data is in the checkpoint, the rest in the log of a killed server. expected.json says what clients saw last.
+The archive is the data directory of a killed server: a part of the data is in the checkpoint, the rest in the log.
+expected.json says what clients saw last. The folder kept/ has what else the release can store.
 """
 
+import base64
 import json
 import os
+import shutil
 import sys
 import tarfile
+import unittest
+from pathlib import Path
 
 import harness
-from backup_test import tree_of
+from backup_test import BackupTest, tree_of
 from harness import await_that
+from key_clients import keys_of, open_port
+from named_members import Member, MemberCase
+from releases import program_of, since
 
-ARCHIVE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "earlier_data.tar.xz")
 CONTAINER, TTL = 4, 5
+LEASE, OLD_REVISION = 7, 12
+# So many nodes that changes of some of them go into a run.
+LARGE_PATHS = [f"/n{number:05}" for number in range(30_000)]
+LARGE_VALUE = b"x" * 1200
+
+
+def archive_of(version):
+    return Path(__file__).resolve().with_name("earlier_data") / f"{version}.tar.xz"
 
 
 def described(tree):
@@ -23,11 +37,50 @@ def described(tree):
     return {path: [None if data is None else data.hex(), stat] for path, (data, stat) in tree.items()}
 
 
-class Maker(harness.TestCase):
+def described_keys(client, old_revision=OLD_REVISION):
+    """All that root can read, through a client that has logged in."""
+    everything = {"key": b"\0", "range_end": b"\0"}
+    return {"keys": client.call("kv/range", **everything)["kvs"], "revision": client.revision(),
+            "history": client.call("kv/range", revision=old_revision, **everything)["kvs"],
+            "leased": client.call("lease/timetolive", ID=LEASE, keys=True)["keys"],
+            "users": client.call("auth/user/list")["users"], "rights": client.call("auth/role/get", role="reader")["perm"]}
+
+
+def described_member(member):
+    return {"ids": list(member.ids()), "names": [each["name"] for each in member.members().values()],
+            "keys": member.call_when_possible("kv/range", key=b"\0", range_end=b"\0")["kvs"]}
+
+
+class Maker(BackupTest, MemberCase):
 
     def runTest(self):
-        node = self.node({"preAllocSize": 1, "checkpointIntervalMs": 100, "extendedTypesEnabled": "true"}).start()
-        session = self.session(node, timeout_ms=40000)
+        self.kept = Path(self.scratch, "kept")
+        self.kept.mkdir()
+        node = self.node(self.settings(preAllocSize=1, checkpointIntervalMs=100, extendedTypesEnabled="true"))
+        if VERSION in since("0.2.0"):
+            node.settings["etcd.bcryptCost"] = 4
+            open_port(node)
+        session = self.session(node.start(), timeout_ms=40000)
+        self.write_nodes(node, session)
+        expected = self.write_keys(node) if VERSION in since("0.2.0") else {}
+        for number in range(10):
+            session.must("setData", path=f"/node-{number:02}", data=b"changed")
+        session.must("delete", path="/node-10")
+        session.must("create", path="/mine", flags=1)
+        expected.update(tree=described(tree_of(session)), session=[session.session_id, session.password.hex()])
+        self.take(node)  # the transactions after the first backup
+        node.kill()
+        shutil.move(self.backup, self.kept)
+        if VERSION in since("0.3.0"):
+            expected["member"] = self.write_member()
+            self.write_runs()
+        Path(node.data_directory, "expected.json").write_text(json.dumps(expected), encoding="ascii")
+        with tarfile.open(archive_of(VERSION), "w:xz", preset=9) as archive:
+            archive.add(node.data_directory, ".", filter=without_owner)
+            archive.add(self.kept, "kept", filter=without_owner)
+        print(f"{archive_of(VERSION)}: {os.path.getsize(archive_of(VERSION))} bytes")
+
+    def write_nodes(self, node, session):
         for number in range(40):
             session.must("create", path=f"/node-{number:02}", data=b"%d" % number)
         session.must("create", path="/guarded", data=b"x", acl=[(1, "world", "anyone")])
@@ -35,25 +88,57 @@ class Maker(harness.TestCase):
         session.must("createContainer", path="/container", flags=CONTAINER)
         session.must("create", path="/container/member")
         session.must("createTTL", path="/passing", flags=TTL, ttl=10 ** 12)
-        data = os.path.join(node.own_directory, "checkpoint", "data.mdb")
-        await_that(lambda: b"node-39" in read(data), "a checkpoint holds the nodes")
-        for number in range(10):
-            session.must("setData", path=f"/node-{number:02}", data=b"changed")
-        session.must("delete", path="/node-10")
-        session.must("create", path="/mine", flags=1)
-        expected = {"tree": described(tree_of(session)),
-                    "session": [session.session_id, session.password.hex()]}
+        await_checkpoint_with(node, b"node-39")
+        self.take(node)
+
+    def write_keys(self, node):
+        keys = keys_of(self, node)
+        for number in range(20):
+            keys.put(b"key-%d" % (number % 7), b"value %d" % number)
+        keys.put(b"long" * 200, b"x" * 10_000)
+        keys.call("kv/compaction", revision=10)
+        keys.call("lease/grant", ID=LEASE, TTL=3600)
+        keys.call("auth/user/add", name="root", password="secret")
+        keys.call("auth/user/grant", user="root", role="root")
+        keys.call("auth/role/add", name="reader")
+        keys.call("auth/role/grant", name="reader", perm={"permType": "READ", "key": "YQ=="})
+        keys.put(b"leased", b"in the checkpoint", lease=LEASE)
+        await_checkpoint_with(node, b"in the checkpoint")
+        keys.call("kv/deleterange", key=b"key-0")
+        keys.call("auth/enable")
+        keys.log_in("root", "secret")
+        keys.connection.request("POST", "/v3/maintenance/snapshot", "{}", keys.headers)
+        parts = keys.connection.getresponse().read().splitlines()
+        (self.kept / "keys.db").write_bytes(b"".join(base64.b64decode(json.loads(each)["result"]["blob"]) for each in parts))
+        keys.put(b"key-1", b"after the snapshot")
+        return {"keys": described_keys(keys)}
+
+    def write_member(self):
+        member = Member(str(self.kept), "named")
+        self.addCleanup(member.kill)
+        member.start().put(b"key", b"of a named member")
+        found = described_member(member)
+        member.kill()
+        os.remove(member.log_paths[0])
+        return found
+
+    def write_runs(self):
+        node = self.node({"preAllocSize": 1, "checkpointIntervalMs": 200}).start()
+        session = self.session(node)
+        for first in range(0, len(LARGE_PATHS), 500):
+            session.must("multi", ops=[("create", {"path": path, "data": LARGE_VALUE}) for path in LARGE_PATHS[first:][:500]])
+        node.stop()
+        self.session(node.start()).must(
+            "multi", ops=[("setData", {"path": path, "data": b"new " + path.encode()}) for path in LARGE_PATHS[::10]])
+        await_checkpoint_with(node, b"new " + LARGE_PATHS[-10].encode())
+        self.session(node).must("setData", path="/", data=b"in a later checkpoint")
+        await_checkpoint_with(node, b"in a later checkpoint")
         node.kill()
-        with open(os.path.join(node.data_directory, "expected.json"), "w", encoding="ascii") as file:
-            json.dump(expected, file)
-        with tarfile.open(ARCHIVE, "w:xz", preset=9) as archive:
-            archive.add(node.data_directory, ".", filter=without_owner)
-        print(f"{ARCHIVE}: {os.path.getsize(ARCHIVE)} bytes")
+        shutil.move(node.data_directory, self.kept / "runs")
 
 
-def read(path):
-    with open(path, "rb") as file:
-        return file.read()
+def await_checkpoint_with(node, text):
+    await_that(lambda: text in Path(node.own_directory, "checkpoint", "data.mdb").read_bytes(), f"a checkpoint has {text}")
 
 
 def without_owner(entry):
@@ -63,5 +148,6 @@ def without_owner(entry):
 
 
 if __name__ == "__main__":
-    harness.PROGRAM = os.path.abspath(sys.argv[1])
-    sys.exit(not harness.unittest.TextTestRunner().run(Maker()).wasSuccessful())
+    VERSION = sys.argv[1]
+    harness.PROGRAM = program_of(VERSION)
+    sys.exit(not unittest.TextTestRunner().run(Maker()).wasSuccessful())

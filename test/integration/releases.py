@@ -1,8 +1,16 @@
-"""The programs of earlier releases, as scripts/build-releases.sh leaves them."""
+"""The earlier releases, and their programs as scripts/build-releases.sh leaves them."""
 
 import os
+import re
+from pathlib import Path
 
 FOLDER = os.path.join(os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache"), "conclave", "releases")
+CHANGELOG = Path(__file__).resolve().parents[2] / "CHANGELOG.md"
+RELEASES = re.findall(r"^## ([\d.]+) \(commit \w+\)$", CHANGELOG.read_text(encoding="utf-8"), re.MULTILINE)[::-1]
+
+
+def since(first):
+    return RELEASES[RELEASES.index(first):]
 
 
 def program_of(version, name="conclaved"):

@@ -3,18 +3,19 @@
 
 import harness
 from released_output_test import differences
-from releases import program_of
+from releases import RELEASES, program_of
 
 
 class Transcript(harness.TestCase):
 
     def test_a_release_prints_each_record(self):
-        """Where the two differ, the record is that of 0.1.0, which has the older promise."""
+        """Where releases differ, the record is that of the first one, which has the older promise."""
         # 0.1.0 has no `create -p`, and later records need these nodes.
         older_form = {"conclave create -p /a/b/c two": "conclave create /a/b && conclave create /a/b/c two"}
-        first = {command for command, *_ in differences(self, program_of("0.1.0"), older_form)}
-        second = differences(self, program_of("0.2.0"))
-        self.assertEqual([each for each in second if each[0] in first], [])
+        unprinted = {command for command, *_ in differences(self, program_of("0.1.0"), older_form)}
+        for version in RELEASES[1:]:
+            unprinted &= {command for command, *_ in differences(self, program_of(version))}
+        self.assertEqual(unprinted, set())
 
 
 if __name__ == "__main__":

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
-"""From release 0.2.0 to this program, and back at any time: upgrade_keys_test.py CONCLAVED
+"""From a release with etcd's API to this program, and back: CONCLAVE_RELEASE=0.3.0 upgrade_keys_test.py CONCLAVED
 
-Both store the same formats, for znodes and for keys. Only a request above 2 MiB ends the way back.
+All of them store the same formats, for znodes and for keys. Only a request above 2 MiB ends the way back to 0.2.0.
 """
 
 import base64
@@ -15,20 +15,27 @@ from kazoo.retry import KazooRetry
 
 import harness
 from backup_test import BackupTest, tree_of
-from ensembles import Ensemble
+from ensembles import DEFAULT_ELECTIONS, Ensemble
 from harness import await_that, main
 from key_clients import Keys, Refused, keys_of, open_port, to_json
-from releases import program_of
+from named_members import MemberCase
+from releases import RELEASES, program_of, since
 from steady_writers import KeyWriters, ZnodeWriter
 
 EPHEMERAL = 1
+RELEASE = os.environ.get("CONCLAVE_RELEASE", RELEASES[-1])
+
+
+def only_for(*versions):
+    """For a test of a feature or a limit that the other releases do not have."""
+    return lambda test: test if RELEASE in versions else None
 
 
 class Versions(harness.TestCase):
 
     def setUp(self):
         super().setUp()
-        self.earlier, self.present = program_of("0.2.0"), harness.PROGRAM
+        self.earlier, self.present = program_of(RELEASE), harness.PROGRAM
 
     def run_with(self, program, *arguments):
         done = subprocess.run([program, *arguments], capture_output=True, text=True, timeout=120, check=False)
@@ -95,6 +102,7 @@ class OneServer(Versions):
                     self.assertEqual(self.content_of(node), expected)
                     self.session(node, resume=owner).must("exists", path="/mine")
 
+    @only_for("0.2.0")
     def test_a_history_above_the_quota_stops_no_write_after_the_upgrade(self):
         node = self.start_with(self.earlier, self.node({"etcd.quotaBackendBytes": 1_000_000}))
         keys = keys_of(self, node)
@@ -129,8 +137,8 @@ class Files(Versions, BackupTest):
 
     def test_each_version_restores_the_key_snapshots_of_the_other(self):
         file = os.path.join(self.scratch, "keys.db")
-        # To the earlier version, the present file is a snapshot of etcd.
-        for writer, reader, command in ((self.earlier, self.present, "restore"), (self.present, self.earlier, "import")):
+        way_back = "import" if RELEASE == "0.2.0" else "restore"  # to 0.2.0, the present file is a snapshot of etcd
+        for writer, reader, command in ((self.earlier, self.present, "restore"), (self.present, self.earlier, way_back)):
             keys = self.root(self.filled_server(writer))
             keys.connection.request("POST", "/v3/maintenance/snapshot", "{}", keys.headers)
             with open(file, "wb") as saved:
@@ -143,7 +151,7 @@ class ThreeServers(Versions):
 
     def setUp(self):
         super().setUp()
-        self.ensemble = Ensemble(self, {"4lw.commands.whitelist": "*"})
+        self.ensemble = Ensemble(self, {**(DEFAULT_ELECTIONS if RELEASE == "0.2.0" else {}), "4lw.commands.whitelist": "*"})
         open_port(*self.ensemble.nodes)
         for node in self.ensemble.nodes:
             node.binary = self.earlier
@@ -185,6 +193,7 @@ class ThreeServers(Versions):
             self.assertEqual({key: revisions.get(key) for key in writers[1].acknowledged}, writers[1].acknowledged)
             self.assertFalse([name for name in os.listdir(node.own_directory) if ".damaged-" in name])
 
+    @only_for("0.2.0")
     def test_a_large_request_waits_for_the_last_upgrade_and_ends_the_way_back(self):
         *upgraded, last = self.ensemble.nodes
         for node in upgraded:
@@ -226,6 +235,26 @@ class ThreeServers(Versions):
             return keys_of(self, node).put(b"key", b"1")
         except Refused:
             return None
+
+
+class NamedMembers(MemberCase):
+
+    @only_for(*since("0.3.0"))
+    def test_a_rolling_upgrade_of_the_program_etcd_and_the_way_back_keep_ids_and_keys(self):
+        members = self.founders()
+        earlier, present = program_of(RELEASE, "etcd"), members[0].program
+        for each in members:
+            each.program = earlier
+        ids, written = [each.ids() for each in self.start_all(members)], []
+        for program in (present, earlier):
+            for each in members:
+                written.append(b"before step %d" % len(written))
+                each.put(written[-1])
+                each.stop()
+                each.program = program
+                each.start()
+                self.assertEqual([each.get(key) for key in written], [b"x"] * len(written))
+        self.assertEqual([each.ids() for each in members], ids)
 
 
 if __name__ == "__main__":
