@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(conclave VERSION 0.3.0 LANGUAGES CXX
+project(conclave VERSION 0.4.0 LANGUAGES CXX
     DESCRIPTION "A ZooKeeper-compatible coordination server")
 
 # A project that adds this one (FetchContent, add_subdirectory) gets the client library, and builds only what it links.
@@ -15,8 +15,6 @@ cmake_dependent_option(CONCLAVE_TESTS "Build the unit, simulation and integratio
     ${PROJECT_IS_TOP_LEVEL} CONCLAVE_SERVER OFF)
 cmake_dependent_option(CONCLAVE_BENCH "Build the benchmark programs" ${PROJECT_IS_TOP_LEVEL} CONCLAVE_SERVER OFF)
 cmake_dependent_option(CONCLAVE_FUZZ "Build the libFuzzer targets (clang only)" OFF CONCLAVE_TESTS OFF)
-cmake_dependent_option(CONCLAVE_JOINED_MODULES "Compile several modules as one, for sanitizers; they cannot be installed" OFF
-    "CONCLAVE_SERVER;NOT CONCLAVE_INSTALL" OFF)
 
 # Marks the targets of this project, for requirements that must not reach the targets of other projects.
 define_property(TARGET PROPERTY CONCLAVE_OWN INITIALIZE_FROM_VARIABLE CONCLAVE_OWN)
@@ -51,14 +49,4 @@ add_subdirectory(client)
 if(CONCLAVE_TESTS OR CONCLAVE_BENCH)
     enable_testing()
     add_subdirectory(test)
-endif()
-if(CONCLAVE_JOINED_MODULES)
-    include(cmake/ConclaveJoinedModules.cmake)
-    conclave_keep_apart(admin commands/commands.cpp)
-    # Without rows and tree, which the simulators link beside their own copy of the rest.
-    conclave_join_modules(core zab replica session kv entries zookeeper-service etcd-service core)
-    # Apart, because a fuzz target scans the coverage counters of all that it links after each input.
-    conclave_join_modules(ports http prometheus tls net etcd)
-    conclave_join_modules(daemon admin daemon)
-    conclave_join_modules(tools maintenance archive zookeeper-import from-etcd)
 endif()

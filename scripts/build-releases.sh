@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds the programs of the earlier releases from the history of this repository, for the tests of upgrades.
 #
-#   scripts/build-releases.sh              all releases
+#   scripts/build-releases.sh              all releases that CHANGELOG.md names with their commit
 #   scripts/build-releases.sh VERSION...   only these
 #
 # The programs of each are built once, and stay in ~/.cache/conclave/releases/VERSION/bin.
@@ -9,11 +9,13 @@ set -euo pipefail
 
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/conclave/releases
-declare -A commits=([0.1.0]=9dec38b [0.2.0]=7796eca)
-declare -A programs=([0.1.0]="conclaved conclave" [0.2.0]="conclaved conclaved-tools conclave")
+declare -A commits
+while read -r version commit; do
+    commits[$version]=$commit
+done < <(sed -n 's/^## \([0-9.]*\) (commit \([0-9a-f]*\))$/\1 \2/p' "$root/CHANGELOG.md")
 
 build() {
-    local version=$1 folder=$cache/$1
+    local version=$1 folder=$cache/$1 programs
     if ! git -C "$root" cat-file -e "${commits[$version]}^{commit}" 2>/dev/null; then
         echo "$0: cannot build release $version: this clone lacks commit ${commits[$version]}. Run git fetch --unshallow" >&2
         exit 1
@@ -25,12 +27,11 @@ build() {
     # The tests need the behaviour of a release, not its speed. Without optimization, clang compiles much sooner than g++.
     cmake --preset test --no-warn-unused-cli -DCMAKE_CXX_COMPILER=clang++-14 -DCMAKE_CXX_COMPILER_LAUNCHER= \
         -DCMAKE_CXX_FLAGS_DEBUG='-O0 -w' -DCMAKE_EXE_LINKER_FLAGS=-fuse-ld=mold \
-        -DCMAKE_PROJECT_INCLUDE="$root/cmake/ConclaveEarlierReleases.cmake" -DCONCLAVE_RELEASE="$version" \
-        -DCONCLAVE_TESTS=OFF -DCONCLAVE_BENCH=OFF -DCONCLAVE_INSTALL=OFF >/dev/null
-    # shellcheck disable=SC2086 # several names
-    GLIBC_TUNABLES=glibc.malloc.hugetlb=1 cmake --build --preset test --target ${programs[$version]}
+        -DCMAKE_UNITY_BUILD_BATCH_SIZE=0 -DCONCLAVE_TESTS=OFF -DCONCLAVE_BENCH=OFF -B build >/dev/null
+    mapfile -t programs < <(ninja -C build -t targets all | grep -oE '^(conclaved|conclaved-tools|conclave|etcd):' | tr -d :)
+    GLIBC_TUNABLES=glibc.malloc.hugetlb=1 ninja -C build "${programs[@]}"
     cd "$root"
-    mv "$folder/source/build/test/bin" "$folder/bin" # last, so that it shows a complete build
+    mv "$folder/source/build/bin" "$folder/bin" # last, so that it shows a complete build
     rm -rf "$folder/source"
 }
 

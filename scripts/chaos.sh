@@ -13,7 +13,7 @@
 set -euo pipefail
 
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
-binary=${CONCLAVE_BINARY:-$root/build/dev/bin/conclaved}
+binary=${CONCLAVE_BINARY:-$root/build/release/bin/conclaved}
 judge=check-history
 if [ "${1:-}" = --recipes ]; then
     judge=recipes-contender
@@ -23,7 +23,7 @@ minutes=${1:-60}
 seed=${2:-$((RANDOM * 32768 + RANDOM + 1))}
 
 if [ ! -x "$binary" ] || [ ! -x "$(dirname "$binary")/$judge" ]; then
-    echo "$binary and $judge beside it are needed: scripts/test.sh builds them" >&2
+    echo "$binary and $judge beside it are needed: cmake --build --preset release --target conclaved $judge" >&2
     exit 1
 fi
 kept=$root/build/chaos

@@ -2,16 +2,19 @@
 # Installs the Debian packages that Conclave needs, and nothing if they are all there. It starts and enables none of their
 # services: the tests run their own etcd, Prometheus and KDC, and an etcd of the machine would take port 2379.
 #
-#   scripts/install-dependencies.sh            everything
+#   scripts/install-dependencies.sh            build and test
 #   scripts/install-dependencies.sh build      what compiles the server and the benchmark program
 #   scripts/install-dependencies.sh package    what scripts/package.sh needs besides
 #   scripts/install-dependencies.sh container  what conf/container/build.sh needs besides
-#   scripts/install-dependencies.sh test       what the tests need besides: other people's clients, the real ZooKeeper
+#   scripts/install-dependencies.sh quick      what the quick tier of the tests needs in addition to build
+#   scripts/install-dependencies.sh test       what the other tests need too: other people's clients, the real ZooKeeper
 #                                              (which brings a Java runtime) and etcd, clang for the fuzz targets,
 #                                              spin for the protocol models, Doxygen for the reference,
 #                                              the programs that scripts/lint.py runs, and the browser below
 #   scripts/install-dependencies.sh bench      what scripts/measure.sh needs in addition to build and test
 #   scripts/install-dependencies.sh browser    a browser for the tests of the console, 300 MB
+#   scripts/install-dependencies.sh go         conda-forge's Go for etcd's programs, if there is micromamba and no Go
+#   scripts/install-dependencies.sh applications  Patroni, ClickHouse, npm, and the test suites of other clients
 set -euo pipefail
 
 build_packages=(
@@ -22,16 +25,16 @@ build_packages=(
 )
 package_packages=(debhelper python3)
 container_packages=(mmdebstrap python3)
+quick_packages=(catch2 openssl python3 python3-etcd3 python3-kazoo python3-lmdb)
 test_packages=(
     btrfs-progs
-    catch2
     clang-14 libclang-rt-14-dev llvm-14
     clang-format-14 clang-tidy-14 libclang-14-dev llvm-14-dev flake8 mypy shellcheck
     collectd-core
     debhelper lintian
     default-jdk-headless doxygen etcd-client etcd-server libcurator-discovery-java libcurator-recipes-java
-    curl iproute2 libzookeeper-mt-dev openssl pkg-config prometheus python3 python3-etcd3 python3-etcd3gw
-    python3-kazoo python3-kubernetes python3-lmdb python3-tooz python3-websocket python3-yaml
+    curl git iproute2 libzookeeper-mt-dev pkg-config prometheus python3-etcd3gw
+    python3-kubernetes python3-tooz python3-websocket python3-yaml
     krb5-admin-server krb5-kdc krb5-user python3-gssapi python3-kerberos python3-pure-sasl
     mold
     spin
@@ -39,7 +42,20 @@ test_packages=(
     zktop zookeeper zookeeper-bin
 )
 bench_packages=(linux-perf python3-matplotlib util-linux-extra)
+application_packages=(
+    clickhouse-server golang-github-samuel-go-zookeeper-dev golang-go patroni postgresql python3-etcd python3-fixtures
+    python3-mock python3-objgraph python3-psycopg2 python3-pytest python3-testtools
+)
+command -v npm >/dev/null || application_packages+=(nodejs npm) # Debian's conflict with those of other vendors
 browser_packages=(chromium chromium-driver fonts-dejavu-core)
+
+# Debian's Go is too old for etcd's client. Without Go and micromamba, the tests that need Go report a skip.
+install_go() {
+    if ! go version 2>/dev/null | grep -qE ' go1\.(2[6-9]|[3-9][0-9])' && command -v micromamba >/dev/null; then
+        micromamba create --yes --quiet --prefix "${XDG_CACHE_HOME:-$HOME/.cache}/conclave/go-toolchain" \
+            --channel conda-forge 'go-nocgo>=1.26'
+    fi
+}
 
 if [ $# -eq 0 ]; then
     set -- build test
@@ -50,11 +66,14 @@ for group in "$@"; do
     build) wanted+=("${build_packages[@]}") ;;
     package) wanted+=("${package_packages[@]}") ;;
     container) wanted+=("${container_packages[@]}") ;;
-    test) wanted+=("${test_packages[@]}" "${browser_packages[@]}") ;;
+    quick) wanted+=("${quick_packages[@]}") ;;
+    applications) wanted+=("${application_packages[@]}") ;;
+    go) install_go ;;
+    test) wanted+=("${quick_packages[@]}" "${test_packages[@]}" "${browser_packages[@]}") ;;
     bench) wanted+=("${bench_packages[@]}") ;;
     browser) wanted+=("${browser_packages[@]}") ;;
     *)
-        echo "$0: unknown group '$group', expected build, package, container, test, bench or browser" >&2
+        echo "$0: unknown group '$group', expected build, package, container, quick, test, bench, browser, go or applications" >&2
         exit 2
         ;;
     esac

@@ -4,6 +4,7 @@
     scripts/lint.py [OPTION...] [PATH...]     all files of the checkout, or the given files and folders
 
     --fast            without clang-tidy: some seconds
+    --changed         only the files that scripts/test.sh --ci takes for changed; each is also compiled alone
     --whole           all lines, not only those that are new since the record
     --build DIR       a configured build directory, for clang-tidy; default: the newest in build/
     --seconds N       start no further run of clang-tidy after that time; the next run continues there
@@ -28,9 +29,11 @@ from typing import List, Optional, Sequence
 
 from linting import simple_checks
 from linting.clang_tidy import Tidy
+from linting.compilation import LoneCompiler
 from linting.findings import WHOLE_FILE, CannotCheck, Finding
 from linting.known_lines import SourceFile, read_record
 from linting.prose_text import SUFFIXES
+from testing.changes import find_change
 
 SIMPLE_CHECKS = (simple_checks.check_format, simple_checks.check_python, simple_checks.check_types,
                  simple_checks.check_shell, simple_checks.check_names, simple_checks.check_prose)
@@ -40,6 +43,7 @@ def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(usage=__doc__, add_help=True)
     parser.add_argument("paths", nargs="*", type=Path)
     parser.add_argument("--fast", action="store_true")
+    parser.add_argument("--changed", action="store_true")
     parser.add_argument("--whole", action="store_true")
     parser.add_argument("--build", type=Path)
     parser.add_argument("--seconds", type=float, default=math.inf)
@@ -92,16 +96,27 @@ def check_all(root: Path, files: Sequence[SourceFile], build: Optional[Path], se
     return sorted({each for each in found if new_lines.get(each.file, set()) & {each.line, *each.causes}})
 
 
+def compile_alone(root: Path, paths: Sequence[str], build: Path) -> List[Finding]:
+    compiler = LoneCompiler(root, build)
+    with ThreadPoolExecutor(os.cpu_count()) as executor:
+        return [finding for each in executor.map(compiler.check, compiler.sources_among(paths)) for finding in each]
+
+
 def lint(arguments: argparse.Namespace) -> int:
     root = arguments.root.resolve()
     began = time.monotonic()
     if not (root / ".git").exists():
         raise CannotCheck(f"{root} is no git checkout, so its files cannot be listed")
-    changed = [file for file in read_files(root, list_files(root, arguments.paths), arguments.whole) if file.new_lines]
+    paths = list_files(root, arguments.paths)
+    if arguments.changed and (change := find_change(root)):
+        paths = sorted(set(paths).intersection(change.files))
+    changed = [file for file in read_files(root, paths, arguments.whole) if file.new_lines]
     build = None if arguments.fast else arguments.build or find_build(root)
     problems = [str(each) for each in check_all(root, changed, build, arguments.seconds)]
+    if arguments.changed and build:  # also the files that have only lost lines, such as an include
+        problems += map(str, compile_alone(root, paths, build))
     if not arguments.paths:
-        problems += simple_checks.check_commits(root)
+        problems += [*simple_checks.check_commits(root), *simple_checks.check_mutants(root)]
     new = sum(file.is_new for file in changed)
     print("".join(f"{line}\n" for line in problems), end="")
     print(f"lint: {len(problems)} findings in {new} new and {len(changed) - new} changed files, "

@@ -10,6 +10,6 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.." # presets are looked up in the working di
 scripts/install-dependencies.sh build test bench
 cmake --preset release >/dev/null
 cmake --build --preset release --target conclaved conclaved-tools conclave conclave-bench bench-{client,logins,recipes}
-PATH=$PATH:/usr/local/go/bin:${XDG_CACHE_HOME:-$HOME/.cache}/conclave/go-toolchain/bin # as in test.sh
+PATH=${XDG_CACHE_HOME:-$HOME/.cache}/conclave/go-toolchain/bin:/usr/local/go/bin:$PATH # as in test.sh
 /usr/bin/python3 -B test/interop/etcd/etcd_programs.py
 exec /usr/bin/python3 -B test/bench/measure.py "$@"

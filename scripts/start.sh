@@ -12,10 +12,16 @@ from=$PWD
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 programs=$root/build/release/bin
 
+# scripts/test.sh builds in the same folder.
+alone() {
+    mkdir -p "$root/build/release"
+    flock "$root/build/release/lock" "$@"
+}
+
 # Runs in a process of its own beside the server, and writes between the lines of its log.
 build_shell() {
     local log=$root/build/release/shell-build.log
-    if ! cmake --build --preset release --target conclave conclaved-tools >"$log" 2>&1; then
+    if ! alone cmake --build --preset release --target conclave conclaved-tools >"$log" 2>&1; then
         grep -q 'interrupted by user' "$log" || echo "The shell could not be built; see $log" >&2
     elif ! grep -q 'no work to do' "$log"; then
         echo "The shell is ready: $programs/conclave"
@@ -25,15 +31,15 @@ build_shell() {
 "$root/scripts/install-dependencies.sh" build
 cd "$root" # presets are looked up in the working directory
 # A full release, as the packages have it, stays one.
-grep -qs '^CONCLAVE_QUICK_BUILD:BOOL=OFF' build/release/CMakeCache.txt || cmake --preset first-start >/dev/null
+grep -qs '^CONCLAVE_QUICK_BUILD:BOOL=OFF' build/release/CMakeCache.txt || alone cmake --preset first-start >/dev/null
 if [ ! -e "$programs/conclaved" ]; then
     echo "Building the server. On two cores this takes 3 to 7 minutes, the first time only"
 fi
-cmake --build --preset release --target conclaved
+alone cmake --build --preset release --target conclaved
 if [ ! -e "$programs/conclave" ]; then
     echo "The server starts now. The shell is being built beside it; a line here says when it is ready"
 fi
-export -f build_shell
+export -f alone build_shell
 export root programs
 # Ctrl-C must reach it, and bash would keep that from a process in the background.
 env --default-signal=INT,QUIT nice -n 19 bash -c build_shell &

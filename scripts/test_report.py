@@ -11,7 +11,7 @@ import re
 import sys
 from collections import Counter
 from pathlib import Path
-from typing import Iterator, List, NamedTuple, Sequence
+from typing import Iterator, List, NamedTuple, Optional, Sequence, Tuple
 from xml.etree import ElementTree
 
 SLOWEST_COUNT = 10
@@ -67,15 +67,9 @@ def duration(seconds: float) -> str:
     return f"{int(seconds) // 60:3}:{int(seconds) % 60:02}"
 
 
-def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("junit", type=Path, help="from ctest --output-junit")
-    parser.add_argument("--phase", nargs=2, action="append", default=[], metavar=("NAME", "SECONDS"))
-    parser.add_argument("--allowed", type=Path, help="a file with one line for each skip that may happen")
-    arguments = parser.parse_args()
-    results = read_results(arguments.junit)
-
-    phases = [(name, float(seconds)) for name, seconds in arguments.phase]
+def report(junit: Path, times: Sequence[Tuple[str, float]], allowed_file: Optional[Path]) -> int:
+    results = read_results(junit)
+    phases = list(times)
     phases.append(("total", sum(seconds for _, seconds in phases)))
     show("Phases (minutes)", [f"{duration(seconds)}  {name}" for name, seconds in phases])
     slowest = sorted(results, key=lambda result: -result.seconds)[:SLOWEST_COUNT]
@@ -87,13 +81,22 @@ def main() -> int:
     if failed:
         show("Failed", failed)
 
-    if arguments.allowed is None:
+    if allowed_file is None:
         return 0
-    allowed = read_allowed(arguments.allowed)
+    allowed = read_allowed(allowed_file)
     refused = [skip for skip in skips if skip not in allowed]
     if refused:
-        show(f"These skips fail the run. Install what they lack, or give their reason in {arguments.allowed}", refused)
+        show(f"These skips fail the run. Install what they lack, or give their reason in {allowed_file}", refused)
     return 1 if refused else 0
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("junit", type=Path, help="from ctest --output-junit")
+    parser.add_argument("--phase", nargs=2, action="append", default=[], metavar=("NAME", "SECONDS"))
+    parser.add_argument("--allowed", type=Path, help="a file with one line for each skip that may happen")
+    arguments = parser.parse_args()
+    return report(arguments.junit, [(name, float(seconds)) for name, seconds in arguments.phase], arguments.allowed)
 
 
 if __name__ == "__main__":

@@ -1,3 +1,23 @@
+# tiers.toml gives each test its tier.
+
+if(CONCLAVE_BENCH)
+    add_subdirectory(bench)
+endif()
+
+# The tests link the optimized modules of the product. Their own files get -Og, which compiles as quickly as -O0.
+set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-Og -D_GLIBCXX_ASSERTIONS")
+# The files of a program spend their time on the same headers.
+set(CMAKE_UNITY_BUILD_BATCH_SIZE 0)
+
+# Runs a command with seeds that no other commit has had.
+set(fresh ${CMAKE_CURRENT_SOURCE_DIR}/fresh.sh)
+
+# conclave_fresh_test(NAME TIMEOUT_S SCRIPT argument...)
+function(conclave_fresh_test name timeout_s)
+    add_test(NAME ${name} COMMAND ${fresh} /usr/bin/python3 -B -W ignore ${ARGN})
+    set_tests_properties(${name} PROPERTIES LABELS fresh TIMEOUT ${timeout_s})
+endfunction()
+
 if(CONCLAVE_TESTS)
     add_subdirectory(support)
     add_subdirectory(support/history)
@@ -13,8 +33,5 @@ if(CONCLAVE_TESTS)
     add_subdirectory(packages)
     add_subdirectory(documentation)
     add_subdirectory(sanitizers)
+    add_subdirectory(fuzz)
 endif()
-if(CONCLAVE_BENCH)
-    add_subdirectory(bench)
-endif()
-add_subdirectory(fuzz)

@@ -9,6 +9,9 @@ conclave_library(conclave-shell
 target_sources(conclave-shell PRIVATE ${command_sources})
 # Small files with costly headers: together they compile in a fifth of the time, in every preset.
 set_target_properties(conclave-shell PROPERTIES UNITY_BUILD ON)
+if(CMAKE_UNITY_BUILD)
+    set_target_properties(conclave-shell PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
+endif()
 # Some files have a type json. The output format of that name would shadow it, if it were declared later.
 set_target_properties(conclave-shell PROPERTIES UNITY_BUILD_CODE_BEFORE_INCLUDE "#include \"client/shell/format.hpp\"")
 # It takes the files that are put together for headers, in which names without linkage would be a mistake.

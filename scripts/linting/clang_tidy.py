@@ -78,33 +78,33 @@ def flags_of(command: str) -> Flags:
     return tuple(flags)
 
 
-def read_flags(root: Path, build: Path) -> Dict[str, Flags]:
-    """The flags of each source file, also of those that the build compiles several at a time."""
-    result: Dict[str, Flags] = {}
+def read_commands(root: Path, build: Path) -> Dict[str, str]:
+    """The compiler command of each source file, also of those that the build compiles several at a time."""
+    result: Dict[str, str] = {}
     for entry in json.loads((build / "compile_commands.json").read_text(encoding="utf-8")):
         source = Path(entry["file"])
         is_unity = source.name.startswith("unity_") and source.exists()
         sources = INCLUDE.findall(source.read_text(encoding="utf-8")) if is_unity else [str(source)]
         for each in sources:
             if Path(each).is_relative_to(root):
-                result.setdefault(str(Path(each).relative_to(root)), flags_of(entry["command"]))
+                result.setdefault(str(Path(each).relative_to(root)), entry["command"])
     if not result:
         raise CannotCheck(f"{build} belongs to another checkout: run cmake --preset dev here")
     return result
 
 
-def nearest_flags(flags: Dict[str, Flags], path: str) -> Flags:
-    """The flags of a file; for a header or a file that is not built yet, those of the source with most folders in
+def nearest(commands: Dict[str, str], path: str) -> str:
+    """The command of a file; for a header or a file that is not built yet, that of the source with most folders in
     common."""
-    if path in flags:
-        return flags[path]
+    if path in commands:
+        return commands[path]
     folders = path.split("/")[:-1]
 
     def in_common(other: str) -> int:
         pairs = zip(folders, other.split("/")[:-1])
         return next((count for count, (a, b) in enumerate(pairs) if a != b), min(len(folders), other.count("/")))
 
-    return flags[max(sorted(flags), key=in_common)]
+    return commands[max(sorted(commands), key=in_common)]
 
 
 def build_plugin() -> Path:
@@ -134,7 +134,7 @@ class Tidy:
 
     def __init__(self, root: Path, build: Path, seconds: float) -> None:
         self.root = root
-        self.flags = read_flags(root, build)
+        self.commands = read_commands(root, build)
         self.deadline = time.monotonic() + seconds
         self.included: Dict[Tuple[str, Flags], List[str]] = {}
         self.configuration = (root / ".clang-tidy").read_bytes() + Path(__file__).read_bytes()
@@ -147,7 +147,8 @@ class Tidy:
         groups: DefaultDict[Tuple[str, Flags], List[SourceFile]] = defaultdict(list)
         for file in files:
             if file.path.endswith((".cpp", ".hpp")) and has_new_code(file):
-                flags = PLUGIN_FLAGS if self.root / file.path == PLUGIN_SOURCE else nearest_flags(self.flags, file.path)
+                is_plugin = self.root / file.path == PLUGIN_SOURCE
+                flags = PLUGIN_FLAGS if is_plugin else flags_of(nearest(self.commands, file.path))
                 cached = self.read_cache(file.path, flags)
                 if cached is None:
                     groups[area_of(file.path), flags].append(file)

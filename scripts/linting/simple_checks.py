@@ -1,6 +1,8 @@
 """The checks that take a second: clang-format, flake8, mypy, shellcheck, and the English of texts and commit subjects."""
 
 import re
+import sys
+import tempfile
 from collections import defaultdict
 from pathlib import Path, PurePath
 from typing import DefaultDict, Iterator, List, Sequence
@@ -83,6 +85,16 @@ def check_prose(_: Path, files: Sequence[SourceFile]) -> Iterator[Finding]:
         for passage in passages(file.path, file.text):
             for offset, problem in odd_constructions(passage.text):
                 yield Finding(file.path, passage.line_at(offset), problem)
+
+
+def check_mutants(root: Path) -> Iterator[str]:
+    """Checks that each known fault still fits the server's sources. Most runs do not build the programs that have them."""
+    folder = root / "test/simulation/mutants"
+    for listed in sorted(folder.glob("[a-z]*.txt")):
+        with tempfile.TemporaryDirectory() as copies:
+            if said := run([sys.executable, "-B", str(folder / "apply_mutants.py"), str(listed.relative_to(root)), ".", copies],
+                           root):
+                yield "\n".join(said)
 
 
 def problems_of_subject(subject: str) -> Iterator[str]:

@@ -13,11 +13,12 @@ if(CONCLAVE_TESTS)
     target_include_directories(unit-bench PRIVATE ${PROJECT_SOURCE_DIR})
     target_link_libraries(unit-bench PRIVATE conclave-test-main conclave-warnings)
     add_test(NAME unit-bench COMMAND unit-bench)
-    add_test(NAME unit-bench-comparison
-        COMMAND /usr/bin/python3 -B -m unittest comparison.pages_test
+    add_test(NAME bench-pages COMMAND /usr/bin/python3 -B -m unittest ${CMAKE_CURRENT_SOURCE_DIR}/comparison/pages_test.py
         WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
-    set_tests_properties(unit-bench unit-bench-comparison PROPERTIES LABELS unit TIMEOUT 60)
+    set_tests_properties(unit-bench bench-pages PROPERTIES LABELS unit TIMEOUT 60)
 endif()
 
 add_subdirectory(client)
 add_subdirectory(logins)
+
+add_custom_target(bench-programs DEPENDS conclave-bench bench-logins bench-recipes $<TARGET_NAME_IF_EXISTS:bench-client>)

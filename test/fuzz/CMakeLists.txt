@@ -1,14 +1,9 @@
 # One libFuzzer program per parser of bytes from outside: fuzz-NAME of NAME_fuzz.cpp, with its kept inputs in
-# corpus/NAME. Preset `fuzz` builds them with clang; in the other presets two tests, `fuzz-build` and `fuzz`, build them
-# and run each for a bounded time through scripts/fuzz.sh. The programs NAME_port take their input where a client sends
+# corpus/NAME. Preset `fuzz` builds them with clang; test/sanitizers has the tests that run them
+# from the other presets. The programs NAME_port take their input where a client sends
 # it, in the form of ports/script.hpp, and have the words of their protocol in dictionaries/NAME.dict.
 
 if(NOT CONCLAVE_FUZZ)
-    conclave_background_test(fuzz-build fuzz ${PROJECT_SOURCE_DIR}/scripts/fuzz.sh build)
-    set_tests_properties(fuzz-build PROPERTIES SKIP_RETURN_CODE 77 COST 1001)
-    add_test(NAME fuzz COMMAND ${PROJECT_SOURCE_DIR}/scripts/fuzz.sh)
-    set_tests_properties(fuzz PROPERTIES
-        LABELS "fuzz;full" DEPENDS fuzz-build RUN_SERIAL ON TIMEOUT 900 SKIP_RETURN_CODE 77)
     return()
 endif()
 

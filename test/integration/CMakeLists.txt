@@ -83,21 +83,33 @@ if(TARGET conclaved AND CONCLAVE_PYTHON3)
         set_tests_properties(integration-shell-terminal PROPERTIES SKIP_RETURN_CODE 77)
     endif()
 
-    # With the programs of the earlier releases.
-    conclave_background_test(releases-build upgrade ${PROJECT_SOURCE_DIR}/scripts/build-releases.sh)
-    set_tests_properties(releases-build PROPERTIES FIXTURES_SETUP releases COST 1002)
-    foreach(name upgrade upgrade-keys transcript)
-        conclave_integration_test(${name} 600)
-        set_tests_properties(integration-${name} PROPERTIES LABELS "upgrade;full" FIXTURES_REQUIRED releases)
-    endforeach()
+    # conclave_upgrade_test(RELEASE SCRIPT): with the programs of an earlier release
+    function(conclave_upgrade_test release script)
+        conclave_background_test(release-${release}-build upgrade ${PROJECT_SOURCE_DIR}/scripts/build-releases.sh ${release})
+        set_tests_properties(release-${release}-build PROPERTIES FIXTURES_SETUP "release-${release};releases" COST 1002)
+        add_test(NAME upgrade-${release} COMMAND
+            ${CONCLAVE_PYTHON3} -B -W ignore ${CMAKE_CURRENT_SOURCE_DIR}/${script}_test.py $<TARGET_FILE:conclaved>)
+        set_tests_properties(upgrade-${release} PROPERTIES
+            LABELS "upgrade;full" FIXTURES_REQUIRED release-${release} ENVIRONMENT CONCLAVE_RELEASE=${release} TIMEOUT 900)
+    endfunction()
+
+    conclave_upgrade_test(0.1.0 upgrade)
+    conclave_upgrade_test(0.2.0 upgrade_keys)
+    conclave_upgrade_test(0.3.0 upgrade_keys)
+    conclave_integration_test(transcript 600)
+    set_tests_properties(integration-transcript PROPERTIES LABELS "upgrade;full" FIXTURES_REQUIRED releases)
+
+    conclave_fresh_test(integration-chaos-fresh 600 ${CMAKE_CURRENT_SOURCE_DIR}/chaos_test.py $<TARGET_FILE:conclaved>
+        ExactlyOnce AnythingGoes)
 
     add_subdirectory(client)
     add_subdirectory(recipes)
 
     # It measures the memory and the deadlines of a server under floods.
     set_tests_properties(integration-hostile PROPERTIES RUN_SERIAL ON)
-    # Its sessions have short timeouts, so few tests run beside it. It starts early, while that many places are free.
-    set_tests_properties(integration-chaos PROPERTIES PROCESSORS 3 COST 950)
+    # They keep the election timeout of 1 s, which a stall of the machine can exceed (ensembles.py).
+    set_tests_properties(integration-chaos integration-chaos-fresh integration-partition upgrade-0.1.0 upgrade-0.2.0
+        PROPERTIES RUN_SERIAL ON)
 
     # It starts one server without a configuration, which takes the default port.
     set_tests_properties(integration-start PROPERTIES RESOURCE_LOCK default-port)

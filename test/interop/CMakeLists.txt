@@ -41,7 +41,9 @@ if(TARGET conclaved AND CONCLAVE_PYTHON3)
     # The API for etcd clients (etcd/README.md).
     conclave_interop_test(etcd-differential 300 etcd/differential.py --conclaved $<TARGET_FILE:conclaved>)
     conclave_interop_test(etcd-differential-random 300 etcd/differential.py --conclaved $<TARGET_FILE:conclaved>
-        --random --count 200 --seconds 60)
+        --random --seed 1 --count 200 --seconds 60)
+    conclave_fresh_test(etcd-differential-fresh 300 ${CMAKE_CURRENT_SOURCE_DIR}/etcd/differential.py
+        --conclaved $<TARGET_FILE:conclaved> --random --count 200 --seconds 60)
     conclave_interop_test(etcd-etcdctl 300 etcd/etcdctl_test.py $<TARGET_FILE:conclaved> ${scratch}/etcdctl)
     conclave_interop_test(etcd-auth 300 etcd/auth_test.py $<TARGET_FILE:conclaved> ${scratch}/etcd-auth)
     set_tests_properties(etcd-auth PROPERTIES SKIP_RETURN_CODE 77)
@@ -67,6 +69,14 @@ if(TARGET conclaved AND CONCLAVE_PYTHON3)
     foreach(group client storage failover)
         conclave_interop_test(etcd-go-${group} 1500 etcd/go_test.py $<TARGET_FILE:conclaved> ${scratch}/etcd-go ${group})
         set_tests_properties(etcd-go-${group} PROPERTIES LABELS "interop;full" RESOURCE_LOCK go-cache SKIP_RETURN_CODE 77)
+    endforeach()
+
+    # Whole applications, and the test suites of other clients (applications/README.md). They have short timeouts of their own.
+    foreach(name IN ITEMS clickhouse client-suites etcd-node node patroni)
+        string(REPLACE "-" "_" script ${name})
+        conclave_interop_test(application-${name} 1800
+            applications/${script}_test.py $<TARGET_FILE:conclaved> ${scratch}/application-${name})
+        set_tests_properties(application-${name} PROPERTIES LABELS "application;full" PROCESSORS 2 SKIP_RETURN_CODE 77)
     endforeach()
 
     set_tests_properties(interop-curator interop-admin-server interop-audit interop-monitors PROPERTIES SKIP_RETURN_CODE 77)

@@ -278,6 +278,36 @@ class Files(Checkout):
         self.assertRegex(found[0], '^commit [0-9a-f]+: the subject "who": ')
 
 
+class Changes(Checkout):
+    def lint_since(self, base):
+        return self.run_lint("--changed", env=dict(os.environ, CONCLAVE_BASE=base)).stdout.splitlines()[:-1]
+
+    def test_files_from_before_the_base_are_left_out_unless_the_base_is_unknown(self):
+        self.write("earlier.cpp", BAD_NAME.replace("Doubled", "Earlier"))
+        self.commit("lint: add an earlier file")
+        self.write("later.cpp", BAD_NAME.replace("Doubled", "Later"))
+        self.commit("lint: add a later file")
+        self.assertEqual([line.split(":")[0] for line in self.lint_since("HEAD~1")], ["later.cpp"])
+        self.assertEqual([line.split(":")[0] for line in self.lint_since("missing")], ["earlier.cpp", "later.cpp"])
+
+    def test_a_file_that_has_lost_an_include_does_not_compile_alone(self):
+        for name in ("user.cpp", "user.hpp"):
+            self.write("a.cpp", "#include <string>\n")
+            self.write(name, "#include <string>\n\nstd::string text();\n")
+            self.record("old.cpp", "old.py", "old.sh", name)
+            self.commit("lint: add a user")
+            self.write(name, "std::string text();\n")
+            self.assertRegex("".join(self.lint_since("HEAD")), f"^{name}: does not compile alone: .*error: ")
+            (self.root / name).unlink()
+
+    def test_a_mutant_that_no_longer_fits_is_a_finding_of_the_fast_check(self):
+        self.write("test/simulation/mutants/zab.txt", "mutant wrong\nold.cpp\n    int wanted([-int-]{+long+});\n")
+        shutil.copy(SOURCE / "test/simulation/mutants/apply_mutants.py", self.root / "test/simulation/mutants")
+        self.assertEqual(self.lint("--fast"), [])
+        self.write("old.cpp", BAD_NAME)
+        self.assertIn('mutant "wrong": its original text is not found', self.lint("--fast")[0])
+
+
 class English(unittest.TestCase):
     def expect_clean(self, text):
         self.assertEqual(list(odd_constructions(text)), [])

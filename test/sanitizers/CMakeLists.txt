@@ -1,6 +1,5 @@
-# The code with threads and sockets under ASan with UBSan, and under TSan: the tests asan-* and tsan-* of
-# scripts/test.sh --all. Their programs come from the builds of other presets. All other tests run under a sanitizer with
-# scripts/test.sh --preset asan, or tsan.
+# The code with threads and sockets under ASan with UBSan, and under TSan. The programs of these tests come from the builds of
+# other presets. All other tests run under a sanitizer with scripts/test.sh --preset asan, or tsan.
 
 if(CMAKE_CXX_FLAGS_DEBUG MATCHES "-fsanitize")
     return()
@@ -14,8 +13,9 @@ set(options
     TSAN_OPTIONS=suppressions=${support}/thread_sanitizer.suppressions
     UBSAN_OPTIONS=print_stacktrace=1)
 
+# conclave_sanitizer_tests(SANITIZER PRESET [further target...])
 function(conclave_sanitizer_tests sanitizer preset)
-    list(JOIN units " " targets)
+    string(JOIN " " targets ${units} ${ARGN})
     conclave_background_test(${sanitizer}-build sanitizer sh -c
         "cmake --preset ${preset} && cmake --build --preset ${preset} --target conclaved client-integration ${targets}")
     set_tests_properties(${sanitizer}-build PROPERTIES
@@ -37,5 +37,16 @@ function(conclave_sanitizer_tests sanitizer preset)
         LABELS "sanitizer;full" FIXTURES_REQUIRED ${sanitizer} ENVIRONMENT "${options}" TIMEOUT 900)
 endfunction()
 
-conclave_sanitizer_tests(asan fuzz) # the fuzz targets need the same modules with the same sanitizers
 conclave_sanitizer_tests(tsan tsan)
+# The fuzz targets need the same modules with the same sanitizers.
+conclave_sanitizer_tests(asan fuzz simulate-ensemble fuzz-targets)
+
+set(bin ${PROJECT_SOURCE_DIR}/build/fuzz/bin)
+# Not seed 1, which takes as long as twenty others.
+add_test(NAME asan-ensemble COMMAND ${bin}/simulate-ensemble --from 2 --seeds 10)
+add_test(NAME asan-corpora WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}/test/fuzz/corpus
+    COMMAND sh -ec "for name in *; do \"$0/fuzz-$name\" -runs=0 -artifact_prefix=\"$0/../\" $name; done" ${bin})
+add_test(NAME fuzz COMMAND ${PROJECT_SOURCE_DIR}/scripts/fuzz.sh)
+set_tests_properties(asan-ensemble asan-corpora fuzz PROPERTIES
+    LABELS "sanitizer;full" FIXTURES_REQUIRED asan ENVIRONMENT "${options}" TIMEOUT 1800)
+set_tests_properties(fuzz PROPERTIES RUN_SERIAL ON)

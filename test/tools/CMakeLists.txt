@@ -10,4 +10,9 @@ if(CONCLAVE_PYTHON3)
 endif()
 
 add_test(NAME test-report COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/test_report_test.py)
-set_tests_properties(test-report PROPERTIES LABELS unit TIMEOUT 120)
+add_test(NAME test-tiers COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/tiers_test.py)
+set_tests_properties(test-report test-tiers PROPERTIES LABELS unit TIMEOUT 120)
+
+# The build for contributors compiles and links each file alone.
+conclave_background_test(preset-dev build sh -c "cmake --preset dev && cmake --build --preset dev")
+set_tests_properties(preset-dev PROPERTIES WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})

@@ -34,3 +34,5 @@ endfunction()
 
 conclave_recipes_chaos(recipes-chaos $<TARGET_FILE:conclaved>)
 conclave_recipes_chaos(recipes-chaos-zookeeper zookeeper)
+conclave_fresh_test(recipes-chaos-fresh 600 ${CMAKE_CURRENT_SOURCE_DIR}/chaos_test.py
+    $<TARGET_FILE:conclaved> $<TARGET_FILE:recipes-contender>)

@@ -1,9 +1,10 @@
 find_program(CONCLAVE_PYTHON3 NAMES python3 PATHS /usr/bin NO_DEFAULT_PATH)
 
-# conclave_apply_mutants(LIST SOURCES)
-# Replaces the files of the list variable SOURCES that LIST.txt changes by copies with its faults, each with a switch of its own.
-# The copies go to mutants/ in the current binary folder, with mutants.hpp, which names the faults.
-function(conclave_apply_mutants name sources)
+# conclave_link_mutants(PROGRAM LIST SOURCE...)
+# Compiles the sources once more, with the faults of LIST.txt, each with a switch of its own. The program gets these objects, so
+# the linker takes none of the same name from the archives of the product.
+# The changed copies go to mutants/ in the current binary folder, with mutants.hpp, which names the faults.
+function(conclave_link_mutants program name)
     set(here ${PROJECT_SOURCE_DIR}/test/simulation/mutants)
     set(folder ${CMAKE_CURRENT_BINARY_DIR}/mutants)
     set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${here}/${name}.txt)
@@ -11,7 +12,7 @@ function(conclave_apply_mutants name sources)
     list(REMOVE_DUPLICATES files)
     set(originals)
     set(copies)
-    set(result ${${sources}})
+    set(result ${ARGN})
     foreach(file IN LISTS files)
         if(EXISTS ${PROJECT_SOURCE_DIR}/${file}) # else the script says so
             list(APPEND originals ${PROJECT_SOURCE_DIR}/${file})
@@ -25,7 +26,11 @@ function(conclave_apply_mutants name sources)
         DEPENDS ${here}/apply_mutants.py ${here}/${name}.txt ${originals}
         COMMENT "Building faults into copies of the sources (${name}.txt)"
         VERBATIM)
-    set(${sources} ${result} ${folder}/mutants.hpp PARENT_SCOPE)
+    add_library(conclave-mutants-${name} OBJECT ${result} ${folder}/mutants.hpp)
+    set_target_properties(conclave-mutants-${name} PROPERTIES UNITY_BUILD_BATCH_SIZE 80)
+    target_include_directories(conclave-mutants-${name} PUBLIC ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_BINARY_DIR})
+    target_link_libraries(conclave-mutants-${name} PUBLIC conclave-common PRIVATE XXHASH)
+    target_link_libraries(${program} PRIVATE conclave-mutants-${name})
 endfunction()
 
 add_test(NAME simulation-mutants COMMAND ${CONCLAVE_PYTHON3} -B ${CMAKE_CURRENT_SOURCE_DIR}/apply_mutants_test.py)

@@ -55,7 +55,7 @@ std::string right_sample() {
 }
 
 TEST_CASE("sample: conclave.cfg follows from the rows of the keys", "[sample]") {
-    INFO("to write it again: build/test/bin/unit-configuration '[write-sample]'");
+    INFO("to write it again: build/dev/bin/unit-configuration '[write-sample]'");
     CHECK(present_sample() == right_sample());
 }
 
