@@ -61,6 +61,12 @@ class Origins(MemberCase):
         self.assertEqual(statuses(self.secure, self.secure, *self.trusting), SERVED)
         self.assertEqual(statuses(self.plain, OTHER, "--header", "Sec-Fetch-Site: same-origin"), SERVED)
 
+    def test_a_site_whose_name_resolves_to_the_loopback_address_is_another_site(self):
+        self.serve({"etcd.cors": "http://named.example"})
+        for name, expected in (("other.example", REFUSED), ("named.example", SERVED), ("localhost", SERVED)):
+            rebound = ("--header", f"Host: {name}", "--header", "Sec-Fetch-Site: same-origin")
+            self.assertEqual(statuses(self.plain, f"http://{name}", *rebound), expected)
+
     def test_a_list_admits_only_its_origins(self):
         self.serve({"etcd.cors": NAMED})
         self.assertEqual(statuses(self.plain, OTHER), REFUSED)

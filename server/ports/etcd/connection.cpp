@@ -34,6 +34,13 @@ bytes certified_user_of(const net::stream_socket& socket, const web_settings& se
     return kv::encode(kv::caller{name});
 }
 
+client_link link_of(const net::stream_socket& socket, const net::tcp::endpoint& peer) {
+    if (socket.tls() != nullptr) {
+        return socket.tls()->peer_subject() ? client_link::with_certificate : client_link::ordinary;
+    }
+    return peer.address().is_loopback() ? client_link::plain_loopback : client_link::ordinary;
+}
+
 /// About the memory that calls and messages take while they wait for the replica.
 std::size_t memory_size_of(const session_requests& handed) {
     constexpr std::size_t call_size = 256;
@@ -261,12 +268,11 @@ void connection::on_input(bytes_view data) {
 
 /// `first`: the first bytes of the connection.
 std::unique_ptr<session> connection::make_session(bytes_view first) const {
-    const bool is_certified = socket_.tls() != nullptr && socket_.tls()->peer_subject();
-    const auto shown = is_certified ? client_certificate::shown : client_certificate::none;
+    const client_link link = link_of(socket_, peer_);
     if (first.starts_with(h2_mark) && !lane_.settings.web.serves_probes_only) {
-        return std::make_unique<h2_session>(lane_.settings, shown);
+        return std::make_unique<h2_session>(lane_.settings, link);
     }
-    return std::make_unique<http1_session>(lane_.settings.web, shown);
+    return std::make_unique<http1_session>(lane_.settings.web, link);
 }
 
 /// Passes on what the session has put into `requests`.

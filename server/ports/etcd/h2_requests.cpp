@@ -190,7 +190,7 @@ void h2_session::refuse_call(h2_stream& of) {
 void h2_session::begin_web(h2_stream& of) {
     of.is = role::web;
     of.head->method = of.verb;
-    of.exchange = begin_exchange(of.id, *of.head, certificate_, settings_.web, requests_);
+    of.exchange = begin_exchange(of.id, *of.head, link_, settings_.web, requests_);
     of.head.reset();
     send_web(of);
 }

@@ -50,8 +50,8 @@ void h2_session::deleter::operator()(nghttp2_session* which) const {
     nghttp2_session_del(which);
 }
 
-h2_session::h2_session(const h2_settings& settings, client_certificate shown)
-    : settings_(settings), certificate_(shown) {
+h2_session::h2_session(const h2_settings& settings, client_link link)
+    : settings_(settings), link_(link) {
     nghttp2_session* created = nullptr;
     const int failed =
         nghttp2_session_server_new2(&created, callbacks::table(), this, callbacks::options());

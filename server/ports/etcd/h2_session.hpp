@@ -34,9 +34,7 @@ struct h2_settings {
 class h2_session final : public session {
 public:
     /// `settings` must outlive the calls of this object, not its destruction.
-    explicit h2_session(
-        const h2_settings& settings, client_certificate shown = client_certificate::none
-    );
+    explicit h2_session(const h2_settings& settings, client_link link = client_link::ordinary);
     ~h2_session() override;
     h2_session(const h2_session&) = delete;
     h2_session& operator=(const h2_session&) = delete;
@@ -151,7 +149,7 @@ private:
     };
 
     const h2_settings& settings_;
-    const client_certificate certificate_;
+    const client_link link_;
     std::unique_ptr<nghttp2_session, deleter> native_;
     h2_frame_filter filter_;
     bytes held_input_; ///< not read yet, because the input before it took long to unpack

@@ -154,7 +154,7 @@ bool http1_session::read_some(session_requests& into) {
 void http1_session::begin_exchange_of(const web_request& head, session_requests& into) {
     keeps_alive_ = parser_->keeps_alive() && !is_stopping_ && stream_ != last_stream;
     has_body_ = head.method != "HEAD";
-    exchange_ = begin_exchange(stream_, head, certificate_, settings_, into);
+    exchange_ = begin_exchange(stream_, head, link_, settings_, into);
     if (parser_->expects_continue()) {
         if (exchange_->response() == nullptr) {
             output_ += "HTTP/1.1 100 Continue\r\n\r\n";
@@ -166,13 +166,13 @@ void http1_session::begin_exchange_of(const web_request& head, session_requests&
 
 /// `rest`: the input after the request.
 void http1_session::switch_to_websocket(bytes_view rest, session_requests& into) {
-    if (const auto refusal = objection_to_websocket(*parser_, certificate_, settings_)) {
+    if (const auto refusal = objection_to_websocket(*parser_, link_, settings_)) {
         return refuse(*refusal, into);
     }
-    const web_request request = request_in_websocket(parser_->head(), settings_);
+    const web_request request = request_in_websocket(parser_->head(), link_, settings_);
     output_ += websocket_acceptance(request);
     successor_ = std::make_unique<websocket_session>(
-        stream_, begin_exchange(stream_, request, certificate_, settings_, into), bytes{rest}
+        stream_, begin_exchange(stream_, request, link_, settings_, into), bytes{rest}
     );
     is_finished_ = true;
 }

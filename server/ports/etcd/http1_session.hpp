@@ -12,10 +12,8 @@ namespace conclave::etcd {
 class http1_session final : public session {
 public:
     /// `settings` must outlive the session.
-    explicit http1_session(
-        const web_settings& settings, client_certificate shown = client_certificate::none
-    )
-        : settings_(settings), certificate_(shown) {}
+    explicit http1_session(const web_settings& settings, client_link link = client_link::ordinary)
+        : settings_(settings), link_(link) {}
 
     void receive(bytes_view data, time_point now, session_requests& into) override;
     void deliver(kv::call_output what, session_requests& into) override;
@@ -61,7 +59,7 @@ private:
     [[nodiscard]] std::size_t unsent_size() const { return output_.size() - taken_size_; }
 
     const web_settings& settings_;
-    const client_certificate certificate_;
+    const client_link link_;
     time_point now_{};
 
     bytes input_;                          ///< not parsed yet

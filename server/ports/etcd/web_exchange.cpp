@@ -190,11 +190,11 @@ void web_exchange::on_body_sent(std::size_t size) {
 std::unique_ptr<web_exchange> begin_exchange(
     std::uint32_t stream,
     const web_request& request,
-    client_certificate shown,
+    client_link link,
     const web_settings& settings,
     session_requests& into
 ) {
-    if (is_from_forbidden_site(request, shown, settings)) {
+    if (is_from_forbidden_site(request, link, settings)) {
         return std::make_unique<web_refusal>(stream, settings, 403, origin_refusal);
     }
     std::unique_ptr<web_exchange> begun;
@@ -205,7 +205,7 @@ std::unique_ptr<web_exchange> begin_exchange(
     } else {
         begun = begin_plain_exchange(stream, request, settings, into);
     }
-    begun->allow_origin(allowed_origin(request, shown, settings));
+    begun->allow_origin(allowed_origin(request, link, settings));
     return begun;
 }
 

@@ -19,8 +19,12 @@
 
 namespace conclave::etcd {
 
-/// Tells whether the client of a connection has shown a certificate.
-enum class client_certificate { none, shown };
+/// The properties of a connection that decide which web pages may use it.
+enum class client_link {
+    ordinary,
+    plain_loopback,  ///< from this machine, without TLS
+    with_certificate ///< the client has shown one
+};
 
 struct web_request {
     bytes method;       ///< as it came: "POST"
@@ -226,7 +230,7 @@ private:
 [[nodiscard]] std::unique_ptr<web_exchange> begin_exchange(
     std::uint32_t stream,
     const web_request& request,
-    client_certificate shown,
+    client_link link,
     const web_settings& settings,
     session_requests& into
 );

@@ -1,5 +1,7 @@
 #include "server/ports/etcd/web_origin.hpp"
 
+#include "server/ports/http/host_names.hpp"
+
 #include <algorithm>
 
 namespace conclave::etcd {
@@ -11,29 +13,39 @@ bytes_view find_origin(const web_settings& in, bytes_view origin) {
     return found == in.cors_origins.end() ? bytes_view{} : bytes_view{*found};
 }
 
-/// A proxy may have replaced the field `host`. No page can set `sec-fetch-site`.
-bool is_from_other_site(const web_request& request) {
+bool is_from_other_site(const web_request& request, client_link link) {
     const bytes_view origin = request.field("origin");
-    return !origin.empty() && !origin.ends_with("://" + bytes{request.field("host")}) &&
+    const bytes_view host = request.field("host");
+    if (origin.empty()) {
+        return false;
+    }
+    if (link == client_link::plain_loopback && !is_own_name(host)) {
+        return true;
+    }
+    // A proxy may have replaced the field `host`. No page can set `sec-fetch-site`.
+    return !origin.ends_with("://" + bytes{host}) &&
            request.field("sec-fetch-site") != "same-origin";
 }
 
 } // namespace
 
 bytes_view
-allowed_origin(const web_request& request, client_certificate shown, const web_settings& settings) {
-    const bytes_view any = shown == client_certificate::none ? find_origin(settings, "*") : "";
+allowed_origin(const web_request& request, client_link link, const web_settings& settings) {
+    const bytes_view any = link == client_link::with_certificate ? "" : find_origin(settings, "*");
     return any.empty() ? find_origin(settings, request.field("origin")) : any;
 }
 
-bool is_from_unnamed_site(const web_request& request, const web_settings& settings) {
-    return is_from_other_site(request) && find_origin(settings, request.field("origin")).empty();
+bool is_from_unnamed_site(
+    const web_request& request, client_link link, const web_settings& settings
+) {
+    return is_from_other_site(request, link) &&
+           find_origin(settings, request.field("origin")).empty();
 }
 
 bool is_from_forbidden_site(
-    const web_request& request, client_certificate shown, const web_settings& settings
+    const web_request& request, client_link link, const web_settings& settings
 ) {
-    return is_from_other_site(request) && allowed_origin(request, shown, settings).empty();
+    return is_from_other_site(request, link) && allowed_origin(request, link, settings).empty();
 }
 
 } // namespace conclave::etcd

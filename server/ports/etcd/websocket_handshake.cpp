@@ -50,9 +50,8 @@ bool asks_for_websocket(const web_request& request) {
            lists_word(request.field("connection"), "upgrade");
 }
 
-std::optional<http1_refusal> objection_to_websocket(
-    const http1_parser& parsed, client_certificate shown, const web_settings& settings
-) {
+std::optional<http1_refusal>
+objection_to_websocket(const http1_parser& parsed, client_link link, const web_settings& settings) {
     constexpr std::size_t key_size = 16;
     const web_request& request = parsed.head();
     if (!parsed.understands_chunks() || !parsed.is_done() || !parsed.body().empty()) {
@@ -64,7 +63,7 @@ std::optional<http1_refusal> objection_to_websocket(
     if (base64_decoded(request.field("sec-websocket-key")).value_or("").size() != key_size) {
         return http1_refusal{400, "400 Bad Request: Sec-WebSocket-Key must be 16 bytes in base64"};
     }
-    if (is_from_forbidden_site(request, shown, settings)) {
+    if (is_from_forbidden_site(request, link, settings)) {
         return http1_refusal{403, origin_refusal};
     }
     return std::nullopt;
@@ -83,10 +82,11 @@ bytes websocket_acceptance(const web_request& request) {
     );
 }
 
-web_request request_in_websocket(web_request request, const web_settings& settings) {
+web_request
+request_in_websocket(web_request request, client_link link, const web_settings& settings) {
     request.method = "POST";
     const auto cookie =
-        is_from_unnamed_site(request, settings) ? std::nullopt : token_in_cookie(request);
+        is_from_unnamed_site(request, link, settings) ? std::nullopt : token_in_cookie(request);
     if (const auto token = cookie ? cookie : token_in_subprotocols(request)) {
         std::pair<bytes, bytes> field{"authorization", *token};
         request.fields.insert(request.fields.begin(), std::move(field));

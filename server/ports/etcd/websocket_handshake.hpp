@@ -8,9 +8,8 @@ namespace conclave::etcd {
 [[nodiscard]] bool asks_for_websocket(const web_request& request);
 
 /// Why the request gets no WebSocket; nothing if it gets one.
-[[nodiscard]] std::optional<http1_refusal> objection_to_websocket(
-    const http1_parser& parsed, client_certificate shown, const web_settings& settings
-);
+[[nodiscard]] std::optional<http1_refusal>
+objection_to_websocket(const http1_parser& parsed, client_link link, const web_settings& settings);
 
 /// The whole response that accepts the request.
 [[nodiscard]] bytes websocket_acceptance(const web_request& request);
@@ -20,6 +19,7 @@ namespace conclave::etcd {
 /// As in etcd, the token may come as the subprotocols "Bearer, TOKEN" or as the cookie `token`. A
 /// browser sends the cookie for the page of any site, so it counts only for the server's own site
 /// and for the sites that `cors_origins` names.
-[[nodiscard]] web_request request_in_websocket(web_request request, const web_settings& settings);
+[[nodiscard]] web_request
+request_in_websocket(web_request request, client_link link, const web_settings& settings);
 
 } // namespace conclave::etcd

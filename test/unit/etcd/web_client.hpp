@@ -19,7 +19,7 @@ public:
         : exchange(begin_exchange(
               stream,
               {std::move(method), std::move(target), std::move(fields)},
-              client_certificate::none,
+              client_link::ordinary,
               settings,
               asked
           )) {}

@@ -1,6 +1,7 @@
 #include "server/ports/admin/routing/authorization.hpp"
 
 #include "server/ports/admin/view/server_view.hpp"
+#include "server/ports/http/host_names.hpp"
 
 #include <conclave/identity.hpp>
 #include <conclave/path.hpp>
@@ -35,25 +36,6 @@ role needed_for(operation what, const access_policy& policy) {
         return role::operator_;
     }
     return what == operation::write_node || what == operation::back_up ? role::user : role::anybody;
-}
-
-/// "[::1]:80" and "localhost:80" without their ports.
-bytes_view host_name(bytes_view host) {
-    if (host.starts_with('[')) {
-        return host.substr(0, host.find(']') + 1);
-    }
-    return host.substr(0, host.find(':'));
-}
-
-/// A listener of this machine alone may be reached through a name that a stranger makes lead here;
-/// a browser would then take the stranger's page for one of this server.
-bool is_own_name(bytes_view host) {
-    const bytes name = lower_case(host_name(host));
-    const bool is_v4 = !name.empty() && std::all_of(name.begin(), name.end(), [](char each) {
-        return each == '.' || (each >= '0' && each <= '9');
-    });
-    return name.empty() || is_v4 || name.starts_with('[') || name == "localhost" ||
-           name.ends_with(".localhost");
 }
 
 provenance provenance_of(const http_request& asked) {
