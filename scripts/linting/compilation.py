@@ -6,13 +6,17 @@ functions of its neighbours.
 
 import re
 import shlex
+import tempfile
 from pathlib import Path
 from typing import List, Sequence
 
-from .clang_tidy import PLUGIN_SOURCE, nearest, read_commands
+from .clang_tidy import nearest, read_commands
 from .findings import WHOLE_FILE, Finding, run
 
 ERROR = re.compile(r"\b(fatal )?error: ")
+AS_IN_DEV = ("-O0", "-g0", "-U_FORTIFY_SOURCE", "-Werror")
+# These files are no part of the build: the lint step and the test `install` compile them alone.
+OUTSIDE_THE_BUILD = ("scripts/", "test/install/")
 
 
 def options_of(command: str) -> List[str]:
@@ -26,12 +30,14 @@ class LoneCompiler:
         self.root = root
         self.commands = read_commands(root, build)
 
-    def sources_among(self, paths: Sequence[str]) -> List[str]:
-        """The plugin of clang-tidy is compiled alone in any case."""
-        return [path for path in paths if path.endswith((".cpp", ".hpp")) and self.root / path != PLUGIN_SOURCE]
+    @staticmethod
+    def sources_among(paths: Sequence[str]) -> List[str]:
+        return [path for path in paths if path.endswith((".cpp", ".hpp")) and not path.startswith(OUTSIDE_THE_BUILD)]
 
     def check(self, path: str) -> List[Finding]:
-        # g++ warns of `#pragma once` in a main file.
-        source = ["-include", path, "-xc++", "/dev/null"] if path.endswith(".hpp") else [path]
-        said = run([*options_of(nearest(self.commands, path)), "-fsyntax-only", "-Werror", *source], self.root)
+        with tempfile.TemporaryDirectory() as folder:
+            # g++ warns of `#pragma once` in a main file. It finds unused functions only while it generates code.
+            source = ["-fsyntax-only", "-include", path, "-xc++", "/dev/null"] if path.endswith(".hpp") else ["-c", path]
+            options = [*options_of(nearest(self.commands, path)), *AS_IN_DEV, *source, "-o", f"{folder}/object.o"]
+            said = run(["ccache", *options], self.root)
         return [Finding(path, WHOLE_FILE, f"does not compile alone: {line}") for line in said if ERROR.search(line)][:1]

@@ -70,7 +70,7 @@ class Checkout(unittest.TestCase):
 
     def configure(self):
         self.write("build/test/compile_commands.json", json.dumps([
-            {"file": str(self.root / "old.cpp"), "command": f"c++ -std=c++20 -I{self.root} -c old.cpp"}]))
+            {"file": str(self.root / "old.cpp"), "command": f"c++ -std=c++20 -Wall -I{self.root} -c old.cpp"}]))
 
     def git(self, *arguments):
         subprocess.run(["git", "-c", "user.name=test", "-c", "user.email=test@localhost", *arguments], cwd=self.root,
@@ -299,6 +299,10 @@ class Changes(Checkout):
             self.write(name, "std::string text();\n")
             self.assertRegex("".join(self.lint_since("HEAD")), f"^{name}: does not compile alone: .*error: ")
             (self.root / name).unlink()
+
+    def test_a_warning_of_the_compiler_is_a_finding(self):
+        self.write("new.cpp", "static int unused() {\n    return 1;\n}\n")
+        self.assertRegex("".join(self.lint_since("HEAD")), "new.cpp: does not compile alone: .*unused-function")
 
     def test_a_mutant_that_no_longer_fits_is_a_finding_of_the_fast_check(self):
         self.write("test/simulation/mutants/zab.txt", "mutant wrong\nold.cpp\n    int wanted([-int-]{+long+});\n")
