@@ -26,8 +26,8 @@ build() {
     cd "$folder/source" # presets are looked up in the working directory
     # The tests need the behaviour of a release, not its speed. Without optimization, clang compiles much sooner than g++.
     cmake --preset test --no-warn-unused-cli -DCMAKE_CXX_COMPILER=clang++-14 -DCMAKE_CXX_COMPILER_LAUNCHER= \
-        -DCMAKE_CXX_FLAGS_DEBUG='-O0 -w' -DCMAKE_EXE_LINKER_FLAGS=-fuse-ld=mold \
-        -DCMAKE_UNITY_BUILD_BATCH_SIZE=0 -DCONCLAVE_TESTS=OFF -DCONCLAVE_BENCH=OFF -B build >/dev/null
+        -DCMAKE_BUILD_TYPE=Debug -DCMAKE_CXX_FLAGS_DEBUG='-O0 -w' -DCMAKE_EXE_LINKER_FLAGS=-fuse-ld=mold \
+        -DCONCLAVE_TESTS=OFF -DCONCLAVE_BENCH=OFF -B build >/dev/null
     mapfile -t programs < <(ninja -C build -t targets all | grep -oE '^(conclaved|conclaved-tools|conclave|etcd):' | tr -d :)
     GLIBC_TUNABLES=glibc.malloc.hugetlb=1 ninja -C build "${programs[@]}"
     cd "$root"

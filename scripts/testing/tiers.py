@@ -83,8 +83,10 @@ def leave_out_for_ci(suites: Sequence[Suite], owners: Optional[Dict[str, List[Su
     is_all_known = owners is not None and all(owners.values())
     unchanged_areas = [suite.name for suite in suites if suite.tier == "area" and suite.name not in changed and is_all_known]
     heavy = [suite.name for suite in suites if suite.tier == "turn"]
-    candidates = [name for name in heavy if name in changed] or heavy + [ALL_AREAS] * bool(unchanged_areas)
-    turn = candidates[commit_number % len(candidates)]
+    # A file counts as changed for days, so its suite gets only every other commit, and no suite starves.
+    number, prefers_changed = divmod(commit_number, 2)
+    candidates = [name for name in heavy if prefers_changed and name in changed] or heavy + [ALL_AREAS] * bool(unchanged_areas)
+    turn = candidates[number % len(candidates)]
     left_out = {name: "none of its files has changed" for name in unchanged_areas if turn != ALL_AREAS}
     left_out.update({name: f"this commit is the turn of {turn}" for name in heavy if name != turn})
     left_out.update({suite.name: "it runs with --release" for suite in suites if suite.tier == "release"})

@@ -21,7 +21,10 @@ if(CONCLAVE_EXAMPLES)
     add_test(NAME documentation-examples COMMAND ${CONCLAVE_PYTHON3} -B -W ignore
         ${CMAKE_CURRENT_SOURCE_DIR}/examples_test.py $<TARGET_FILE:conclaved> ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}
         ${CMAKE_CURRENT_BINARY_DIR}/scratch)
-    set_tests_properties(documentation-examples PROPERTIES LABELS integration TIMEOUT 300)
+    add_test(NAME documentation-pages COMMAND ${CONCLAVE_PYTHON3} -B -W ignore
+        ${CMAKE_CURRENT_SOURCE_DIR}/examples_test.py $<TARGET_FILE:conclaved> ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}
+        ${CMAKE_CURRENT_BINARY_DIR}/pages-scratch PagesTest)
+    set_tests_properties(documentation-examples documentation-pages PROPERTIES LABELS integration TIMEOUT 300)
 endif()
 
 if(TARGET conclave)

@@ -47,7 +47,8 @@ class Selection(unittest.TestCase):
                 self.assertEqual(always_run([file]) & names_in("area"), areas)
 
     def test_an_unknown_base_or_file_selects_all_areas(self):
-        for files in (None, ["new/file"], ["server/core/zab/core.cpp", "test/integration/harness.py"]):
+        for files in (None, ["new/file"], ["server/core/zab/core.cpp", "test/integration/harness.py"], ["CMakeLists.txt"],
+                      ["common/include/conclave/jute.hpp"], ["test/unit/CMakeLists.txt"]):
             self.assertLessEqual(names_in("area"), always_run(files))
 
     def test_a_script_selects_the_suite_that_runs_it_unless_others_import_it(self):
@@ -60,8 +61,10 @@ class Selection(unittest.TestCase):
         turns = {frozenset(run - names_in("quick") - names_in("ci")) for run in ci_runs(["server/core/zab/core.cpp"])}
         self.assertEqual(turns, {frozenset(names_in("area")), *(frozenset([name]) for name in names_in("turn"))})
 
-    def test_a_heavy_suite_with_changed_files_comes_first(self):
-        self.assertEqual(always_run(["test/interop/etcd/go/go.mod"]) & names_in("turn"), {"go"})
+    def test_a_heavy_suite_with_changed_files_gets_most_turns_but_not_all(self):
+        runs = ci_runs(["test/interop/etcd/go/go.mod"])
+        self.assertGreater(sum("go" in run for run in runs), len(runs) / 2)
+        self.assertLessEqual(names_in("turn"), set.union(*runs))
 
     def test_a_mistyped_part_is_refused(self):
         with self.assertRaisesRegex(tiers.Mistake, "no suite or tier 'tsn'"):

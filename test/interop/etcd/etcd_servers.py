@@ -152,6 +152,7 @@ def make_etcd_cluster(program, scratch, settings=None):
     names = ("one", "two", "three")
     if program == "etcd":
         peers = {name: f"http://{LOOPBACK}:{free_port()}" for name in names}
-        return Cluster([Etcd(scratch, member=name, peers=peers) for name in names])
+        patient = [f"--election-timeout={ensembles.ELECTION_TIMEOUT_MS}"]
+        return Cluster([Etcd(scratch, patient, member=name, peers=peers) for name in names])
     common = {**ensembles.server_lines(len(names)), "initLimit": 10, "syncLimit": 5, **(settings or {})}
     return Cluster([ensembles.enrol(EtcdPort(program, scratch, common), number) for number in (1, 2, 3)])
