@@ -26,7 +26,7 @@ class ExchangeCase(ServerCase):
         return os.path.join(os.path.dirname(self.conclaved), "etcd")
 
     def own(self, server):
-        for each in getattr(server, "servers", [server]):
+        for each in getattr(server, "nodes", [server]):
             self.addCleanup(each.assert_no_sanitizer_report)
         return super().own(server)
 
