@@ -21,6 +21,7 @@ import json
 import os
 import re
 import resource
+import signal
 import subprocess
 import sys
 import textwrap
@@ -159,6 +160,7 @@ def test(arguments: argparse.Namespace, for_ctest: List[str]) -> int:
 
 
 def main() -> int:
+    signal.signal(signal.SIGPIPE, signal.SIG_DFL)  # --list | head
     arguments, for_ctest = parse_arguments()
     if arguments.help:
         print(__doc__, end="")

@@ -4,7 +4,7 @@
 PROGRAM is the path of conclaved, or the word `zookeeper`. The tests are those of kazoo, of Go's client and of OpenStack's
 tooz, as Debian packages them. The first two start their servers with the command `java`; here that is a script which starts
 PROGRAM. ONE is `Kazoo`, `Go` or `Tooz`, or a single one of their tests as `Kazoo:test_lock.py` or `Go:TestLock`. Exits with
-77 where none of the packages is installed.
+77 where one of the packages is not installed.
 """
 
 import contextlib
@@ -156,7 +156,7 @@ def main(arguments):
         results[name] = run(program, scratch, only) if is_installed() else SKIPPED
     print(results)
     codes = set(results.values())
-    return SKIPPED if codes == {SKIPPED} else max(codes - {SKIPPED})
+    return max(codes - {0, SKIPPED}, default=max(codes))
 
 
 if __name__ == "__main__":
