@@ -2,7 +2,7 @@
 
 #include <catch2/catch.hpp>
 
-using namespace conclave::replica;
+using namespace conclave;
 using namespace std::chrono_literals;
 
 TEST_CASE("auto_compaction: it is off by default", "[replica][keys]") {

@@ -18,7 +18,7 @@ etcd::lease_questions_message renewal(std::uint64_t number, kv::lease_id of = le
 
 /// Asks and confirms the barrier at once.
 std::vector<etcd::lease_registry::addressed_answers>
-ask(etcd::lease_registry& of, const etcd::lease_questions_message& what, session::time_point now) {
+ask(etcd::lease_registry& of, const etcd::lease_questions_message& what, time_point now) {
     of.receive(follower, what, now);
     of.assign_barrier(what.questions.front().number);
     return of.answer(what.questions.front().number, now);

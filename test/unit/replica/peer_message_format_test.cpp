@@ -3,6 +3,8 @@
 #include "test/support/peer_messages.hpp"
 #include "test/support/source_tree.hpp"
 
+#include <conclave/protocol.hpp>
+
 #include <catch2/catch.hpp>
 
 #include <fstream>

@@ -4,7 +4,6 @@
 #include <catch2/catch.hpp>
 
 using namespace conclave;
-using namespace conclave::replica;
 
 namespace {
 

@@ -218,7 +218,7 @@ TEST_CASE("write buffer: it equals a map under random use", "[rows][write_buffer
         test::memory_tables base;
         write_buffer rows{base, draw(1000)};
         contents model;
-        std::shared_ptr<const change_set> frozen;
+        std::shared_ptr<const rows::change_set> frozen;
         for (int step = 0; step < 400; ++step) {
             const bytes key = "k" + std::to_string(draw(30));
             const bytes value = std::to_string(step);
