@@ -208,9 +208,14 @@ int h2_session::callbacks::on_frame_sent(
     }
     session.has_sent_since_ping_ = true;
     const std::int32_t id = frame->hd.stream_id;
-    if ((frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0 &&
-        nghttp2_session_get_stream_remote_close(native, id) == 0) {
-        // The client need not send the rest of its request, and waits for no more.
+    if ((frame->hd.flags & NGHTTP2_FLAG_END_STREAM) == 0 ||
+        nghttp2_session_get_stream_remote_close(native, id) != 0) {
+        return 0;
+    }
+    // A gRPC client need not send the rest of its request. Other clients finish theirs, because
+    // curl 7.88 discards a whole response if a reset follows while it sends.
+    const h2_stream* const of = session.stream_of(id);
+    if (of == nullptr || of->exchange == nullptr) {
         nghttp2_submit_rst_stream(native, NGHTTP2_FLAG_NONE, id, NGHTTP2_NO_ERROR);
     }
     return 0;

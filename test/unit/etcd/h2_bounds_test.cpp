@@ -53,6 +53,20 @@ TEST_CASE("h2: a call may name its encoding in the content type but must use POS
     CHECK(pair.client.answer_to(stream).head.at(":status") == "405");
 }
 
+TEST_CASE("h2: a refusal that precedes the body of a plain request resets no stream", "[h2]") {
+    h2_pair pair;
+    const std::uint32_t stream = pair.client.request(web_head("POST", "/nowhere"), "{", false);
+    pair.run();
+    CHECK(pair.client.answer_to(stream).head.at(":status") == "404");
+    CHECK_FALSE(pair.client.answer_to(stream).is_closed);
+
+    pair.client.send(stream, bytes(4'000'000, ' ') + "}", true);
+    pair.run();
+    CHECK(pair.client.answer_to(stream).is_closed);
+    CHECK(pair.client.answer_to(stream).code == NGHTTP2_NO_ERROR);
+    CHECK(pair.server.input_size() == 0);
+}
+
 TEST_CASE("h2: unfinished JSON counts against the bound of the connection", "[h2]") {
     h2_pair pair{{.input_size_max = 100'000, .web = {}}};
     const std::string path = GENERATE("/v3/kv/put", "/v3/watch");
