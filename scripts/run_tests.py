@@ -3,7 +3,7 @@
 
     scripts/test.sh                the quick tier, with the build of scripts/start.sh
     scripts/test.sh --ci           also all tests of the server, ASan, lint, the areas that changed, and one heavy suite
-    scripts/test.sh --release      everything, with the preset release; --all is another name for it
+    scripts/test.sh --release      everything, fully optimized and with debug symbols; also: --all
 
     --only NAME[,NAME]    only these suites or tiers, such as a part of --release
     --base COMMIT         the changes are those after this commit; default: a day and 60 commits back, or the last release
@@ -52,6 +52,18 @@ def parse_arguments() -> Tuple[argparse.Namespace, List[str]]:
     return parser.parse_known_args()
 
 
+def check_ctest_arguments(words: Sequence[str]) -> None:
+    """ctest ignores an argument that it does not know, so a mistyped tier would pass as the quick one."""
+    if not words:
+        return
+    help_text = subprocess.run(["ctest", "--help"], check=True, stdout=subprocess.PIPE, text=True).stdout
+    known = set(re.findall(r"--[\w-]+", help_text))
+    for before, word in zip(["", *words], words):
+        is_unknown_option = word.startswith("--") and word.split("=")[0] not in known
+        if is_unknown_option or not (word.startswith("-") or before.startswith("-")):
+            raise Mistake(f"unknown argument {word}; --help lists the arguments")
+
+
 class Run:
     """The commands of one run, and their times."""
 
@@ -93,9 +105,10 @@ def choose_suites(arguments: argparse.Namespace, suites: Sequence[Suite], comman
     change = changes.find_change(ROOT)
     owners = change and tiers.owners_of_files(ROOT, suites, commands, change.files)
     if change is None:
-        print("The base of this change is unknown, so all areas run, and lint reads all files.")
+        base = arguments.base or "of this change"
+        print(f"The base {base} is unknown, so all areas run, and lint reads all files.")
     else:
-        print(f"{len(change.files)} files have changed since {change.base}.")
+        print(f"Files changed since {change.base}: {len(change.files)}.")
     if unknown := [path for path, each in (owners or {}).items() if not each]:
         print(f"All areas run, because no suite of {tiers.TABLE} has {unknown[0]}.")
     return tiers.leave_out_for_ci(suites, owners, int(changes.git(ROOT, "rev-parse", "HEAD") or "0", 16))
@@ -168,6 +181,7 @@ def main() -> int:
     if arguments.base:
         os.environ[changes.BASE_VARIABLE] = arguments.base
     try:
+        check_ctest_arguments(for_ctest)
         return test(arguments, for_ctest)
     except Mistake as mistake:
         print(textwrap.indent(str(mistake), "scripts/test.sh: "), file=sys.stderr)

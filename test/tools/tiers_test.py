@@ -12,6 +12,7 @@ from unittest import mock
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "scripts"))
 
+import run_tests  # noqa: E402
 from testing import changes, tiers  # noqa: E402
 
 SUITES = tiers.read_suites(ROOT)
@@ -69,6 +70,12 @@ class Selection(unittest.TestCase):
     def test_a_mistyped_part_is_refused(self):
         with self.assertRaisesRegex(tiers.Mistake, "no suite or tier 'tsn'"):
             tiers.leave_out_all_but(SUITES, ["asan", "tsn"])
+
+    def test_a_mistyped_tier_is_refused_and_the_arguments_of_ctest_are_not(self):
+        run_tests.check_ctest_arguments(["-R", "^unit-", "-j2", "--stop-on-failure", "--timeout", "9"])
+        for words in (["--relase"], ["release"], ["--bsae", "HEAD"], ["-R", "unit", "ci"]):
+            with self.subTest(words), self.assertRaisesRegex(tiers.Mistake, "unknown argument"):
+                run_tests.check_ctest_arguments(words)
 
 
 class Folder(unittest.TestCase):
