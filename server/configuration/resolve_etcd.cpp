@@ -12,6 +12,17 @@ namespace conclave::configuration {
 
 namespace {
 
+/// A browser sends a scheme and a host in lower case, and a port unless that is the scheme's own.
+bool can_be_origin(std::string_view text) {
+    const std::size_t scheme_end = text.find("://");
+    if (scheme_end == std::string_view::npos) {
+        return text == "*" || text == "null";
+    }
+    const bool has_usual_port = text.ends_with(text.starts_with("https:") ? ":443" : ":80");
+    return text.find_first_of("/* ", scheme_end + 3) == std::string_view::npos &&
+           conclave::text::lower_case(text) == text && !has_usual_port;
+}
+
 class etcd_resolution {
 public:
     etcd_resolution(draft& from, report& out)
@@ -21,10 +32,26 @@ public:
         settle_listeners();
         settle_compaction();
         settle_advertised_urls();
+        check_origins();
     }
 
 private:
     [[nodiscard]] const place& at(std::string_view key) const { return from_.given.of(key); }
+
+    void check_origins() {
+        for (const std::string& each : etcd_.cors_origins) {
+            if (!can_be_origin(each)) {
+                out_.warn(
+                    at("etcd.cors"),
+                    fmt::format(
+                        "the origin \"{}\" allows no web page, because no browser writes one so; "
+                        "write it like https://example.org or http://localhost:8080",
+                        printable(each)
+                    )
+                );
+            }
+        }
+    }
 
     void settle_listeners() {
         const std::string host =

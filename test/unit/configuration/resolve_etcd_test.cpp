@@ -30,6 +30,18 @@ TEST_CASE("etcd keys: a file that names no port opens none", "[etcd]") {
     CHECK(parse_keys("").values.core.keys.client_urls.empty());
 }
 
+TEST_CASE("etcd keys: an origin that no browser sends gets a warning", "[etcd]") {
+    CHECK(complaint_about("etcd.cors=*,null,https://a.example,http://[::1]:8080\n").empty());
+    const std::string wrong = GENERATE(
+        "a.example",
+        "https://a.example/",
+        "HTTP://a.example",
+        "https://a.example:443",
+        "https://*.example"
+    );
+    CHECK_THAT(complaint_about("etcd.cors=" + wrong + "\n"), Catch::Contains('"' + wrong + '"'));
+}
+
 TEST_CASE("etcd keys: a start without a file opens the port if it is free", "[etcd]") {
     const etcd_options options = without_file().values.etcd;
     CHECK(options.listeners == std::vector<endpoint>{{"127.0.0.1", 2379}});
