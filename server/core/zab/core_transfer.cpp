@@ -2,6 +2,7 @@
 #include "server/core/zab/core.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "conclave/log_line.hpp"
 
@@ -19,11 +20,15 @@ bool is_better_target(const progress& one, const progress& other) {
 } // namespace
 
 void core::set_impaired(bool impaired) {
-    is_impaired_ = impaired;
-    if (!impaired) {
-        for (auto& [id, peer] : leading_.followers) {
-            peer.missed_transfer_count = 0;
-        }
+    if (!std::exchange(is_impaired_, impaired) || impaired) {
+        return;
+    }
+    for (auto& [id, peer] : leading_.followers) {
+        peer.missed_transfer_count = 0;
+    }
+    // A target that is impaired too ignores the transfer, and writes would wait for its deadline.
+    if (leading_.transfer && may_lead(settings_.self)) {
+        abandon_transfer("recovered");
     }
 }
 

@@ -355,8 +355,8 @@ const zab::barrier_result* ensemble::barrier_of(std::uint64_t token) const {
     return found == barriers_.end() ? nullptr : &found->second;
 }
 
-void ensemble::impair(id server) {
-    at(server).core->set_impaired(true);
+void ensemble::impair(id server, bool is_impaired) {
+    at(server).core->set_impaired(is_impaired);
 }
 
 void ensemble::transfer(id from, id to) {

@@ -200,7 +200,7 @@ public:
     void transfer(id from, id to);
 
     /// It does not want to lead from now on.
-    void impair(id server);
+    void impair(id server, bool is_impaired = true);
 
     // ---- what is ----
 

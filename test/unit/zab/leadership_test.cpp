@@ -195,6 +195,18 @@ TEST_CASE(
     CHECK(servers.leader() == 3);
 }
 
+TEST_CASE("2.10: a leader that is no longer impaired proposes at once", "[zab][election]") {
+    ensemble servers{voters(3)};
+    servers.begin();
+    servers.impair(3);
+    servers.impair(2);
+    servers.impair(1);
+    servers.run_for(milliseconds{300});
+    REQUIRE_FALSE(servers[1].can_propose());
+    servers.impair(1, false);
+    CHECK(servers[1].can_propose());
+}
+
 TEST_CASE("2.10: a leader tries less often while all servers are impaired", "[zab][election]") {
     ensemble servers{voters(3)};
     servers.begin();
