@@ -82,7 +82,7 @@ std::optional<std::chrono::milliseconds> member_life::observe(const member_view&
     report_links(now);
     report_missing_leader(now);
     if (!is_ready_ && now.has_leader && now.is_published && !awaits_vote(now, record_.server) &&
-        now.members.version >= record_.version && record_.version != zxid{}) {
+        now.members.version >= record_.version && record_.version != zxid{} && is_record_kept()) {
         is_ready_ = true;
         log(log_level::info, "ready to serve client requests");
         notify_systemd_of_readiness();
@@ -149,6 +149,12 @@ void member_life::report_links(const member_view& now) {
         }
     }
     linked_ = {now.linked.begin(), now.linked.end()};
+}
+
+/// Without its record, a member that was killed and removed would not know its own id.
+bool member_life::is_record_kept() const {
+    return !writing_.valid() ||
+           writing_.wait_for(std::chrono::seconds{0}) == std::future_status::ready;
 }
 
 /// The core thread must not wait for the disk, and the later of two writes has to win.

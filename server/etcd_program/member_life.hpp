@@ -32,6 +32,7 @@ private:
     void report_links(const member_view& now);
     void report_missing_leader(const member_view& now);
     void keep_record();
+    [[nodiscard]] bool is_record_kept() const;
 
     const std::string data_directory_;
     member_record record_;

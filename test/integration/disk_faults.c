@@ -11,6 +11,7 @@
  *   changes_need_room  every write answers ENOSPC, as on a full disk whose file system writes each
  *                    change to new blocks
  *   reserving_is_slow  fallocate takes half a second longer
+ *   replacing_is_slow  fsync, which comes before a small file replaces another, does so too
  *   renames_are_plain  renameat2 answers EINVAL to any flag, as on NFS and FUSE; for all paths
  */
 #define _GNU_SOURCE
@@ -83,6 +84,13 @@ int fdatasync(int descriptor) {
         return -1;
     }
     return (int)syscall(SYS_fdatasync, descriptor);
+}
+
+int fsync(int descriptor) {
+    if (is_wanted("replacing_is_slow", descriptor)) {
+        be_slow();
+    }
+    return (int)syscall(SYS_fsync, descriptor);
 }
 
 int fallocate(int descriptor, int mode, off_t offset, off_t length) {

@@ -9,6 +9,7 @@ import shutil
 
 import harness
 from certificates import Authority
+from faults_test import FaultyDisk
 from harness import await_that
 from key_clients import Refused
 from named_members import READY, MemberCase, list_of
@@ -141,7 +142,11 @@ class Changes(MemberCase):
         self.assertEqual(list(last.members()), [last.peer_url])
 
     def test_a_dead_member_is_replaced_at_its_address_and_its_old_data_do_not_return(self):
-        *living, dead = self.start_all(self.founders())
+        *living, dead = members = self.founders()
+        disk = FaultyDisk(self.scratch)
+        disk.begin("replacing_is_slow", "conclave-member")  # its id must be on the disk before it reports that it is ready
+        dead.launch(variables=disk.environment)
+        self.start_all(members)
         old_number = dead.ids()[1]
         dead.kill()
         living[0].call_when_possible("cluster/member/remove", ID=old_number)
