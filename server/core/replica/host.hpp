@@ -21,6 +21,7 @@ namespace conclave::replica {
 /// The part that a server has in its ensemble at a moment.
 struct ensemble_place {
     bool has_started = false; ///< false while the log is replayed
+    bool has_served = false;  ///< since its start
     bool is_stopped = false;  ///< it takes part in nothing until it restarts
     bool is_leading = false;
     bool is_following = false;

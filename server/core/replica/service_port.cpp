@@ -43,6 +43,7 @@ ensemble_place service_port::place() const {
         told.is_stopped = core->current_role() == zab::role::stopped;
         told.is_leading = replica_.is_leading();
         told.is_following = replica_.is_following();
+        told.has_served = told.is_serving() || replica_.served_epoch_ != epoch{};
         told.leader = core->leader();
         told.current = core->current_epoch();
         told.newest = core->last().at;

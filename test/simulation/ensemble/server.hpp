@@ -72,6 +72,7 @@ struct server {
     zxid applied_seen;
     bool was_leading = false;
     bool was_serving = false;
+    bool has_served = false;                   ///< since its start
     nanoseconds not_serving_since{};           ///< its own clock
     nanoseconds leading_since{};               ///< its own clock
     std::map<session_id, nanoseconds> touched; ///< as leader: signs of life that reached it

@@ -80,6 +80,7 @@ void world::start(server& of) {
     of.armed_for = nanoseconds::max();
     of.was_leading = false;
     of.was_serving = false;
+    of.has_served = false;
     of.touched.clear();
     of.written.clear();
     recover(of);
@@ -338,7 +339,7 @@ void world::follow_history(server& of, zxid applied) {
             violated("I11: server {} applies another 0x{:x}", of.id.value, next->at.value);
         }
         of.applied_seen = next->at;
-        if (of.was_serving && of.running->is_serving()) {
+        if (of.has_served) {
             note_writes(of, *history_.find(next->at));
         }
     }
@@ -421,6 +422,7 @@ void world::note_role(server& of) {
     }
     of.was_leading = leads;
     of.was_serving = serves;
+    of.has_served = of.has_served || serves;
 }
 
 /// I32: a leader ends a session by itself only if it has not heard of it for its whole timeout.

@@ -1,5 +1,5 @@
 /// Servers whose wall clock is wrong, and set right while they run or when they do not.
-#include "test/support/replica_driver.hpp"
+#include "test/support/replica_ensemble.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -125,4 +125,30 @@ TEST_CASE("wall clock: a node gets older while no server runs", "[wall clock]") 
     here.advance(2s);
     CHECK(here.has("/long"));
     CHECK_FALSE(here.has("/short"));
+}
+
+TEST_CASE("wall clock: a node that is applied during an election has its time", "[wall clock]") {
+    core::settings configured;
+    configured.preparation.extended_types = true;
+    configured.reaper.check_interval = 1s;
+    replica_ensemble servers{3, configured};
+    for (const std::uint32_t id : {1U, 2U, 3U}) {
+        servers.start(id);
+    }
+    const std::uint32_t late = servers.elect();
+    const replica_driver::connection client = servers[late].connect();
+    servers[late].send(client, connect_frame(30'000));
+    servers.settle();
+    servers[late].set_wall_clock(-1h);
+    bytes frame = create_frame(1, "/a", {}, create_mode::persistent_ttl, opcode::create_ttl);
+    jute::writer{frame}(std::int64_t{5000});
+    servers[late].send(client, frame);
+    servers.deliver_once();
+    servers.crash(late);
+
+    const tree::tree& nodes = servers[servers.elect()].server().zookeeper().nodes();
+    servers.run_for(4s);
+    CHECK(nodes.find("/a"));
+    servers.run_for(3s);
+    CHECK_FALSE(nodes.find("/a"));
 }

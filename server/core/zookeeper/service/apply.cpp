@@ -155,9 +155,10 @@ void service::release_pending() {
     has_to_release_ = !preparation_.on_applied(last_applied(), steps);
 }
 
+/// A write that is applied during an election may be a moment old, whatever its mtime says.
 void service::set_time_of_nodes() {
     if (const replica::ensemble_place place = host_.place(); place.has_started) {
-        state_.set_time(steady_wall_ms(), place.is_serving());
+        state_.set_time(steady_wall_ms(), place.has_served);
     }
 }
 
