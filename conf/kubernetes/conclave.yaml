@@ -20,6 +20,9 @@ data:
     server.2=conclave-1.conclave-servers:2888:3888;2181
     server.3=conclave-2.conclave-servers:2888:3888;2181
     quorumListenOnAllIPs=true
+    # Pods with new volumes wait for the pod that has the data, and can join it also if it was the only one.
+    bootstrapNeedsAllMembers=true
+    standaloneEnabled=false
 
     # The admin endpoint (port 2180) shows data, so it stays on 127.0.0.1: use kubectl exec or kubectl port-forward. Other
     # pods get only the metrics.
@@ -91,7 +94,7 @@ metadata:
 spec:
   serviceName: conclave-servers
   replicas: 3
-  # A new ensemble begins when a majority runs, so the servers must not wait for each other.
+  # A new ensemble begins when all servers run, so no pod may wait until another one is ready.
   podManagementPolicy: Parallel
   selector:
     matchLabels: {app.kubernetes.io/name: conclave}

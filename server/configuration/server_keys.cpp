@@ -145,6 +145,11 @@ key_topic ensemble_keys(draft& into) {
         {custom("server.*", add_member_line)},
         {custom("group.*", add_member_line)},
         {custom("weight.*", add_member_line)},
+        {flag("bootstrapNeedsAllMembers", values.core.needs_all_members).set_in_sample("true"),
+         "Servers without data begin an ensemble only after all listed servers have reported that "
+         "they have no data and list the same servers. It can stay set for good. With false, the "
+         "default, a majority of empty servers begins after ten seconds, although a server that "
+         "does not answer may have the data."},
         {flag("standaloneEnabled", values.core.reconfiguration.standalone_enabled),
          "Run a single server standalone. With false, it is an ensemble of one to which servers "
          "can be added with reconfig."},

@@ -238,6 +238,7 @@ private:
                     now.linked.push_back(each.id);
                 }
             }
+            now.bootstrap_obstacles = admin::obstacles_to_bootstrap(replica_.election());
             const std::optional<std::chrono::milliseconds> next = observer(now);
             next ? show_members_after(*next, observer) : stop();
         });

@@ -21,6 +21,7 @@ struct member_view {
     bool is_dropped = false; ///< by --force-new-cluster on another member
     zab::storage_id storage; ///< of its data directory
     std::vector<server_id> linked{};
+    std::vector<bytes> bootstrap_obstacles{}; ///< sentences for the operator
 };
 
 /// Runs on the core thread. Returns the time until its next call, or nothing to stop the server.

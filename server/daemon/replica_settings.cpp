@@ -68,6 +68,7 @@ make_replica_settings(const configuration::settings& configured, std::int64_t wa
     made.boot = random_number();
     if (configuration::is_ensemble(configured)) {
         made.ensemble = replica::membership_of(configured.members);
+        made.empty_start_wait = made.needs_all_members ? time_to_be_dialed : made.empty_start_wait;
     }
     made.fresh_password_key = random_secret();
     made.fresh_hash_seed = random_number();

@@ -7,6 +7,9 @@
 
 namespace conclave {
 
+/// Running members dial a server within this time of its start, also those that it does not list.
+inline constexpr std::chrono::milliseconds time_to_be_dialed{1500};
+
 /// A ZooKeeper client needs an identity of one of these schemes; empty if it needs none.
 [[nodiscard]] std::vector<bytes> enforced_schemes(const configuration::settings& configured);
 

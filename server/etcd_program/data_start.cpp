@@ -1,6 +1,7 @@
 #include "server/etcd_program/data_start.hpp"
 
 #include "server/daemon/import_check.hpp"
+#include "server/daemon/replica_settings.hpp"
 #include "server/daemon/takeover_guard/takeover_record.hpp"
 #include "server/etcd_program/etcd_folder.hpp"
 #include "server/etcd_program/first_members.hpp"
@@ -210,7 +211,7 @@ private:
         // the others dial it within a second, and it must follow them instead of beginning an empty
         // cluster.
         if (record_->members.servers.size() == 1 && flags_.has("initial-advertise-peer-urls")) {
-            configured_.core.empty_start_wait = std::chrono::milliseconds{1500};
+            configured_.core.empty_start_wait = time_to_be_dialed;
         }
     }
 

@@ -31,6 +31,7 @@ constexpr flag_rule all_flags[] = {
     {"initial-cluster", text, honoured, "NAME=URL,... of all members; first start only"},
     {"initial-cluster-state", text, honoured, "new or existing; first start only"},
     {"initial-cluster-token", text, honoured, "keeps clusters apart; first start only"},
+    {"bootstrap-needs-all-members", toggle, honoured, "Conclave only: an empty cluster begins when all members are known to be empty", "bootstrapNeedsAllMembers"},
     {"force-new-cluster", toggle, honoured, "keep the data, and drop all other members"},
     {"election-timeout", number, honoured, "milliseconds without a leader before an election; 1000 or more count"},
     {"heartbeat-interval", number, honoured, "checked against the election timeout; heartbeats come every 100 ms"},

@@ -126,6 +126,9 @@ void member_life::report_missing_leader(const member_view& now) {
         complaint_due_ = now.has_leader ? decltype(time){} : time + 10s;
     } else if (time >= complaint_due_) {
         complaint_due_ = time + 60s;
+        for (const bytes& each : now.bootstrap_obstacles) {
+            log_line(log_level::warning, each);
+        }
         log(log_level::warning,
             "no leader: this member is connected to {} of the {} others, and an election needs a "
             "majority. Members that are down, refused or started without data do not count. Only "

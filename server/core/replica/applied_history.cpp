@@ -26,13 +26,12 @@ history_row read_history(const rows::write_buffer& rows) {
     return *std::move(read);
 }
 
-/// Precondition: `read_history` accepts the row. Earlier releases and tools write no versions.
-member_versions read_versions(const rows::write_buffer& rows) {
-    jute::reader in{rows.get(rows::table::meta, history_key).value_or(bytes_view{})};
-    history_row skipped;
-    member_versions read;
-    in(skipped, read);
-    return in.ok() ? read : member_versions{};
+/// Earlier releases and tools end the row before the parts that follow the history.
+template <class Part>
+Part read_if_present(jute::reader& in) {
+    Part read;
+    in(read);
+    return in.ok() ? read : Part{};
 }
 
 } // namespace
@@ -82,7 +81,12 @@ void diverged(zxid at, std::string_view what) {
 }
 
 applied_history::applied_history(rows::write_buffer& rows)
-    : rows_(rows), history_(read_history(rows)), versions_(read_versions(rows)) {}
+    : rows_(rows), history_(read_history(rows)) {
+    jute::reader in{rows.get(rows::table::meta, history_key).value_or(bytes_view{})};
+    read_if_present<history_row>(in);
+    versions_ = read_if_present<member_versions>(in);
+    began_ = read_if_present<beginning>(in);
+}
 
 /// The key in the first EpochStart that an ensemble ever commits becomes its secret.
 bool applied_history::advance_to(const zab::entry& next) {
@@ -100,6 +104,7 @@ bool applied_history::advance_to(const zab::entry& next) {
         }
         if (begin->founds) {
             versions_.note_founder(start->peer_version);
+            began_ = {next.time_ms, next.at.in_epoch(), next.previous != zxid{}};
         }
         if (history_.password_key.empty()) {
             history_.password_key.assign(start->password_key.begin(), start->password_key.end());
@@ -126,7 +131,7 @@ std::optional<secret> applied_history::password_key() const {
 
 void applied_history::save() {
     bytes encoded;
-    jute::writer{encoded}(history_, versions_);
+    jute::writer{encoded}(history_, versions_, began_);
     rows_.put(rows::table::meta, history_key, encoded);
 }
 

@@ -1,6 +1,7 @@
 /// The part of the replicated state that belongs to no service.
 #pragma once
 
+#include "server/core/replica/beginning.hpp"
 #include "server/core/replica/history_row.hpp"
 #include "server/core/replica/member_versions.hpp"
 #include "server/core/rows/write_buffer.hpp"
@@ -53,6 +54,8 @@ public:
 
     [[nodiscard]] const member_versions& versions() const { return versions_; }
 
+    [[nodiscard]] const beginning& began() const { return began_; }
+
     /// How far the history is applied, with the members at that place.
     [[nodiscard]] const zab::base_state& reached() const { return history_.applied; }
 
@@ -73,6 +76,7 @@ private:
     rows::write_buffer& rows_;
     history_row history_;
     member_versions versions_;
+    beginning began_;
 };
 
 } // namespace conclave::replica

@@ -69,6 +69,10 @@ void configured_members::forget(server_id gone) {
     lists_.erase(gone);
 }
 
+bool configured_members::agrees_with(const zab::membership& list) const {
+    return lists_same_servers(own(), list);
+}
+
 /// The line of the own file, with the addresses on which the files of the other servers agree.
 /// Where they do not agree, or there are none, `otherwise` stays.
 bytes configured_members::address_of(const zab::member& which, const bytes& otherwise) const {

@@ -24,6 +24,9 @@ public:
 
     [[nodiscard]] const zab::membership& own() const { return lists_.at(self_); }
 
+    /// True if `list` has the servers of the own one, in the same roles.
+    [[nodiscard]] bool agrees_with(const zab::membership& list) const;
+
     /// The own list, where each server has the address by which the others know it: its own line
     /// may name an address that is good for listening only, such as 0.0.0.0.
     [[nodiscard]] zab::membership founders() const;

@@ -13,6 +13,7 @@ namespace conclave::replica {
 void replica::on_link_up(server_id peer, instant now, std::uint16_t version) {
     now_ = now;
     link_versions_[peer] = version;
+    second_ensemble_.forget(peer);
     history_.versions().note_link(peer, version);
     if (version >= 2) {
         port_.send(peer, encode_message(configured_members_message{settings_.ensemble}));
@@ -34,6 +35,17 @@ void replica::on_link_down(server_id peer, zab::link_loss why, instant now) {
     core_->link_down(peer, why);
     note_disk_of(peer, std::nullopt);
     pump();
+}
+
+void replica::on_link_refused(server_id peer, link_refusal why, instant now) {
+    now_ = now;
+    if (!why.is_member) {
+        return why.may_have_data ? core_->postpone_empty_start(now.monotonic) : void();
+    }
+    core_->link_refused(peer, why.may_have_data);
+    if (why.is_other_ensemble && why.may_have_data) {
+        second_ensemble_.note(peer, std::move(why.sentence), now.monotonic);
+    }
 }
 
 bool replica::on_peer_frame(server_id from, bytes_view frame, instant now) {

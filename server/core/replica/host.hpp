@@ -25,8 +25,9 @@ struct ensemble_place {
     bool is_stopped = false;  ///< it takes part in nothing until it restarts
     bool is_leading = false;
     bool is_following = false;
-    bool is_alone = false; ///< standalone
-    bool is_new = false;   ///< see `catch_up::is_new`
+    bool is_alone = false;  ///< standalone
+    bool is_new = false;    ///< see `catch_up::is_new`
+    bool has_rival = false; ///< see `second_ensemble`
     server_id leader;
     epoch current;
     zxid newest; ///< the last entry of its log

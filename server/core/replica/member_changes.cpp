@@ -39,6 +39,7 @@ void member_changes::on_applied(const zab::entry& committed, zxid known) {
 }
 
 void member_changes::on_server_lines(server_id from, zab::membership listed) {
+    core_->note_server_lines(from, configured_.agrees_with(listed));
     configured_.learn(from, std::move(listed));
     core_->readdress_founders(configured_.founders());
 }

@@ -105,6 +105,7 @@ void replica::start(instant now) {
     core.seed = settings_.boot;
     core.may_found = settings_.may_found;
     core.may_begin_empty = settings_.may_begin_empty;
+    core.needs_all_members = settings_.needs_all_members;
     core.has_all_data = settings_.has_all_data;
     core.times.bootstrap = settings_.bootstraps_at_once ? time_point{} : settings_.bootstrap_wait;
     core.times.empty_start = settings_.empty_start_wait;

@@ -15,6 +15,7 @@
 #include "server/core/replica/member_changes.hpp"
 #include "server/core/replica/member_reports.hpp"
 #include "server/core/replica/outputs.hpp"
+#include "server/core/replica/second_ensemble.hpp"
 #include "server/core/replica/service_port.hpp"
 #include "server/core/replica/status.hpp"
 #include "server/core/replica/write_limits.hpp"
@@ -53,6 +54,7 @@ public:
     /// `version`: of the protocol between servers, as both sides speak it.
     void on_link_up(server_id peer, instant now, std::uint16_t version = peer_version_max);
     void on_link_down(server_id peer, zab::link_loss why, instant now);
+    void on_link_refused(server_id peer, link_refusal why, instant now);
 
     /// @return false if the frame is no message: the link is not worth keeping.
     [[nodiscard]] bool on_peer_frame(server_id from, bytes_view frame, instant now);
@@ -148,6 +150,8 @@ public:
 
     /// To which ensemble this server belongs: known once its first EpochStart is applied.
     [[nodiscard]] std::optional<cluster_id> cluster() const;
+
+    [[nodiscard]] const beginning& began() const { return history_.began(); }
 
     /// Returns the oldest known epoch, if the history reaches further back and has a later one.
     /// After a takeover, this is the last epoch of the old servers.
@@ -293,6 +297,7 @@ private:
 
     // For operators.
     input_stall input_stall_;
+    second_ensemble second_ensemble_;
     std::deque<election_note> elections_;
     member_reports reports_{port_, link_versions_};
 };

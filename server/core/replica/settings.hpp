@@ -70,9 +70,10 @@ struct settings {
     reconfig_rules reconfiguration;
     /// It has no data because it never had any: it may help to found an ensemble.
     bool may_found = true;
-    bool may_begin_empty = true; ///< see `zab::core_settings`
-    bool has_all_data = true;    ///< the same
-    bool was_new = false;        ///< when its last process ended; see `catch_up::is_new`
+    bool may_begin_empty = true;    ///< see `zab::core_settings`
+    bool needs_all_members = false; ///< the same
+    bool has_all_data = true;       ///< the same
+    bool was_new = false;           ///< when its last process ended; see `catch_up::is_new`
     /// Every quorum has the data that the ensemble begins with, so its first election need not wait
     /// for the other voters.
     bool bootstraps_at_once = false;

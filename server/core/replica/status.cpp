@@ -42,6 +42,8 @@ ensemble_status replica::current_ensemble_status() const {
     told.is_joint = core_->members().is_joint;
     told.membership_version = core_->members().version();
     told.quarantine = core_->quarantine();
+    told.second_ensemble = second_ensemble_.describe(now_.monotonic);
+    told.began = history_.began();
     if (leaderless_since_) {
         told.leaderless_ms = (now_.monotonic - *leaderless_since_) / std::chrono::milliseconds{1};
     }

@@ -1,6 +1,7 @@
 /// The read-only view of the replica: what four-letter words and the admin endpoint report.
 #pragma once
 
+#include "server/core/replica/beginning.hpp"
 #include "server/core/replica/digest_point.hpp"
 #include "server/core/replica/instant.hpp"
 #include "server/core/replica/latency_histogram.hpp"
@@ -104,7 +105,9 @@ struct ensemble_status {
     bool is_voter = true;
     bool is_joint = false; ///< a change of the membership is under way
     zxid membership_version;
-    bytes quarantine; ///< why it takes part in nothing any more; empty if it does
+    bytes quarantine;      ///< why it takes part in nothing any more; empty if it does
+    bytes second_ensemble; ///< a sentence about a member with other data; empty if there is none
+    beginning began;
     std::int64_t leaderless_ms = 0;
     std::size_t in_flight_count = 0; ///< writes of this server that are not applied yet
     std::size_t in_flight_size = 0;

@@ -31,9 +31,7 @@ void core::start(time_point now, std::int64_t wall_ms, bytes epoch_start_body) {
     now_ = now;
     wall_ms_ = wall_ms;
     epoch_start_body_ = std::move(epoch_start_body);
-    if (history_.last().at == zxid{}) {
-        next_campaign_ = now + settings_.times.empty_start;
-    }
+    postpone_empty_start(now);
     look("start");
 }
 

@@ -106,6 +106,8 @@ struct core_settings {
     bool may_found = true;
     /// If false, it helps to bootstrap an ensemble only with a candidate that has data.
     bool may_begin_empty = true;
+    /// An ensemble without data begins only after all members have reported empty logs.
+    bool needs_all_members = false;
     /// If false, its data may be incomplete, so it bootstraps only with voters that have data too.
     bool has_all_data = true;
     timing times;
@@ -193,6 +195,15 @@ public:
     void link_up(server_id peer);
     void link_down(server_id peer, link_loss why);
     void receive(server_id from, message what);
+
+    /// The peer has answered, but there is no link with it.
+    void link_refused(server_id peer, bool may_have_data);
+
+    /// An unknown server with data takes this one for a member: `timing::empty_start` begins again.
+    void postpone_empty_start(time_point now);
+
+    /// Tells whether the configuration file of the peer lists the same servers as the own one.
+    void note_server_lines(server_id peer, bool are_same);
 
     /// The records of this and all earlier operations are durable.
     void persisted(operation_id operation);
@@ -373,6 +384,10 @@ private:
     [[nodiscard]] bool all_voters_answered() const;
     [[nodiscard]] bool stands_aside() const;
 
+    // core_bootstrap.cpp
+    [[nodiscard]] bootstrap_obstacle obstacle_from(server_id member) const;
+    [[nodiscard]] bool may_begin_without_data() const;
+
     // core_election.cpp
     void on(server_id from, const campaign_message& what);
     void on(server_id from, const promise_message& what);
@@ -457,6 +472,12 @@ private:
         time_point at;
     };
 
+    /// The newest report of a peer. It outlasts the link: a server that stops keeps its data.
+    struct founder_facts {
+        bool may_have_data = false;
+        bool lists_other_servers = false;
+    };
+
     struct waiting_barrier {
         server_id from; ///< this server, or the follower that asked
         std::uint64_t number;
@@ -473,6 +494,7 @@ private:
     bool is_congested_ = false;
     std::set<server_id> links_;
     std::map<server_id, storage_id> linked_storages_; ///< from their statuses
+    std::map<server_id, founder_facts> founders_;
 
     role role_ = role::looking;
     epoch epoch_;      ///< led or followed

@@ -53,8 +53,8 @@ void core::campaign(std::string_view reason, bool is_transfer) {
     if (history_.last().at == zxid{} && !all_voters_answered()) {
         log(log_level::warning,
             "beginning an empty ensemble although a voter has not answered. If that server has "
-            "imported or restored data, stop all servers, move the data directories of the others "
-            "away, and start the filled server first");
+            "data, stop the others and follow docs/repair.md#two-ensembles. To wait for all "
+            "members, see docs/deploy.md#the-first-start");
     }
     if (is_leading(role_)) {
         // Barriers of this server are confirmed in the next epoch. Followers fail theirs
@@ -117,7 +117,7 @@ void core::announce_candidacy() {
 /// (2.4.4).
 bool core::may_vote_for(const campaign_message& what) const {
     const bool is_founding = what.members_version == zxid{} && settings_.may_found &&
-                             (settings_.may_begin_empty || what.last.at > zxid{});
+                             (what.last.at > zxid{} || may_begin_without_data());
     return history_.last().at > zxid{} || is_founding || what.voter_storage == settings_.storage;
 }
 

@@ -57,7 +57,10 @@ void core::broadcast_status() {
 void core::send_status(server_id to, bool wants_answer) {
     const follower_state state = own_state();
     status_message what;
-    what.in = stands_aside() ? role::stopped : role_;
+    // An empty candidate must not count on a vote that would be refused, again and again.
+    const bool refuses_vote = role_ == role::looking && history_.last().at == zxid{} &&
+                              !founders_[to].may_have_data && !may_begin_without_data();
+    what.in = stands_aside() || refuses_vote ? role::stopped : role_;
     what.storage = settings_.storage;
     what.promised = state.promised;
     what.last = state.last;
@@ -90,6 +93,7 @@ void core::on(server_id from, const status_message& what) {
     if (is_linked(from)) {
         linked_storages_[from] = what.storage;
     }
+    founders_[from].may_have_data = what.last.at > zxid{};
     if (what.wants_answer) {
         send_status(from, false);
     }
@@ -159,12 +163,7 @@ bool core::should_campaign() {
     if (now_ < next_campaign_ || stands_aside() || !may_lead(settings_.self)) {
         return false;
     }
-    // With an empty log it would be refused by a server with data, and only use up an epoch.
-    const bool others_have_data =
-        std::any_of(looking_.statuses.begin(), looking_.statuses.end(), [](const auto& each) {
-            return each.second.what.last.at > zxid{};
-        });
-    if (history_.last().at == zxid{} && (others_have_data || !settings_.may_begin_empty)) {
+    if (history_.last().at == zxid{} && !may_begin_without_data()) {
         return false;
     }
     const bool has_quorum = quorum_is_looking();
@@ -304,6 +303,7 @@ election_view core::election() const {
         peer_view& peer = view.peers.emplace_back();
         peer.id = id;
         peer.is_linked = is_linked(id);
+        peer.obstacle = history_.last().at == zxid{} ? obstacle_from(id) : bootstrap_obstacle::none;
         if (const auto heard = last_statuses_.find(id); heard != last_statuses_.end()) {
             const status_message& what = heard->second.what;
             const auto age = now_ - heard->second.at;

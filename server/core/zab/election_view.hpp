@@ -27,12 +27,21 @@ struct told_vote {
     std::chrono::nanoseconds age{};
 };
 
+/// The reason why a member keeps servers without data from beginning an ensemble.
+enum class bootstrap_obstacle : std::uint8_t {
+    none,
+    data,          ///< it has data, or refuses the link without saying that it has none
+    silence,       ///< only with `needs_all_members`
+    other_servers, ///< in its configuration file; only with `needs_all_members`
+};
+
 struct peer_view {
     server_id id;
     bool is_linked{};
     bool is_disk_new{}; ///< its vote does not count until it has followed a leader
     std::optional<told_status> status;
     std::optional<told_vote> vote;
+    bootstrap_obstacle obstacle{}; ///< none once this server has data
 };
 
 struct election_view {

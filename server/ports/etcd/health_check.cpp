@@ -21,6 +21,9 @@ constexpr bytes_view ready_path = "/readyz";
 /// Not one of the checks of /readyz, unlike in etcd: an observer serves all calls.
 constexpr bytes_view non_learner_path = "/readyz/non_learner";
 
+constexpr bytes_view rival_text =
+    "TWO CLUSTERS: a member holds other data; the log says which began first, and what to do";
+
 bool has_alarm(const health& found, alarm_type which) {
     return std::ranges::find(found.alarms, which) != found.alarms.end();
 }
@@ -34,6 +37,9 @@ bytes reason_of(const health& found, const std::vector<bytes_view>& excluded) {
         if (std::ranges::find(excluded, name) == excluded.end()) {
             return fmt::format("ALARM {}", name);
         }
+    }
+    if (found.has_rival) {
+        return bytes{rival_text};
     }
     if (found.reading == error::no_leader) {
         return "RAFT NO LEADER";
@@ -72,7 +78,7 @@ bytes failure_of_local_read(const health& found) {
 }
 
 bytes failure_of_read(const health& found) {
-    return bytes{kv::status_of(found.reading).text};
+    return bytes{found.has_rival ? rival_text : kv::status_of(found.reading).text};
 }
 
 constexpr std::array checks{
@@ -152,21 +158,22 @@ health_check::health_check(
         return;
     }
     const std::vector<bytes_view> asked = request_.parameters("serializable");
-    const bool is_local =
+    is_local_ =
         request_.path().starts_with(live_path) || (!asked.empty() && asked.front() == "true");
     kv::range_request read;
     read.key = "health";
     read.range_end = read.key; // an empty range: as in etcd, no check reads from the disk
     read.limit = 1;
-    read.serializable = is_local;
+    read.serializable = is_local_;
     read.keys_only = true;
     begin_call({alarm_stream(), kv::method::alarm, {}, false, {}, true}, into);
-    begin_call({stream, kv::method::range, kv::encode(read), !is_local, {}, true}, into);
+    begin_call({stream, kv::method::range, kv::encode(read), !is_local_, {}, true}, into);
 }
 
 void health_check::deliver(kv::call_output what, session_requests& /*into*/) {
     if (what.to.stream == alarm_stream()) {
         found_.takes_writes = what.end != error::not_capable;
+        found_.has_rival = what.end == error::unhealthy && !is_local_;
         if (const auto answer = kv::decode<kv::alarm_response>(what.message)) {
             std::ranges::transform(
                 answer->alarms, std::back_inserter(found_.alarms), &kv::alarm_member::alarm

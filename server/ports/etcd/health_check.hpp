@@ -12,6 +12,7 @@ struct health {
     kv::error reading = kv::error::none; ///< the outcome of a read of one key
     std::optional<bool> is_learner{};    ///< known only where the path asks for it
     bool takes_writes = true;            ///< false while a member may run a version without keys
+    bool has_rival = false;              ///< a member holds the data of another cluster
 };
 
 struct health_answer {
@@ -45,6 +46,7 @@ private:
     web_request request_;
     health_report report_;
     health found_;
+    bool is_local_ = false; ///< the other members do not count
 };
 
 } // namespace conclave::etcd

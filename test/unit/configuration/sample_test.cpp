@@ -50,9 +50,10 @@ TEST_CASE("sample: conclave.cfg is accepted without a remark", "[sample]") {
     CHECK(texts(outcome).empty());
 }
 
-/// The defaults, and the port for etcd clients, which only the sample opens.
+/// The defaults, with the port for etcd clients and the strict bootstrap of the sample.
 settings documented_settings() {
     settings made;
+    made.core.needs_all_members = true;
     made.etcd.listeners = {{"127.0.0.1", 2379}};
     made.core.keys.client_urls = {"http://127.0.0.1:2379"};
     return made;

@@ -185,6 +185,8 @@ public:
 
     void on_dial_refused(server_id peer) override { ++links[peer].refused_dials; }
 
+    void on_link_refused(server_id /*peer*/, const replica::link_refusal& /*why*/) override {}
+
     void on_writable(server_id peer, net::link_generation generation) override {
         CHECK(links[peer].generation == generation);
         ++links[peer].writables;

@@ -58,6 +58,8 @@ public:
 
     void on_dial_refused(server_id) override {}
 
+    void on_link_refused(server_id /*peer*/, const replica::link_refusal& /*why*/) override {}
+
     void on_writable(server_id, net::link_generation) override {}
 
 private:

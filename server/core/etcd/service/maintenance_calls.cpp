@@ -183,7 +183,9 @@ void key_calls::begin_alarm_call(const kv::call& what) {
             return asked->alarm != alarm_type::none && each.alarm != asked->alarm;
         });
         answer(what.id, kv::encode(raised));
-        if (what.user == kv::server_caller && owner_.awaits_upgrade()) {
+        if (what.user == kv::server_caller && host_.place().has_rival) {
+            output_.back().end = kv::error::unhealthy; // for /health and /readyz
+        } else if (what.user == kv::server_caller && owner_.awaits_upgrade()) {
             output_.back().end = kv::error::not_capable; // for /health
         }
         return;

@@ -66,6 +66,9 @@ json reasons_against(const health_facts& facts) {
     const auto add = [&](bytes_view what, bytes detail) {
         reasons.push_back({{"reason", what}, {"detail", std::move(detail)}});
     };
+    if (!facts.ensemble.second_ensemble.empty()) {
+        add("two_ensembles", facts.ensemble.second_ensemble);
+    }
     if (!facts.ensemble.quarantine.empty()) {
         add("quarantined", facts.ensemble.quarantine);
     } else if (!facts.status.serving) {

@@ -67,6 +67,9 @@ bytes objection_of(const replica::member_status& voter, const leadership_facts& 
             who
         );
     }
+    if (peer->status->in == zab::role::stopped && facts.ensemble.last_logged == zxid{}) {
+        return fmt::format("{} cannot vote for a server without data; its own log says why", who);
+    }
     if (peer->status->in == zab::role::stopped) {
         return fmt::format(
             "{} cannot vote: it has no data or is quarantined. It needs a leader to recover; if "
@@ -114,10 +117,14 @@ void add_bootstrap_reasons(std::vector<bytes>& to, const leadership_facts& facts
     const auto& members = facts.ensemble.members;
     const auto holder = std::ranges::max_element(members, {}, last_of);
     if (holder == members.end() || last_of(*holder) == zxid{}) {
-        to.emplace_back(
-            "this ensemble is not bootstrapped yet: it waits until all voters run, or a few "
-            "seconds after a majority does, because one of them may have the data"
-        );
+        const std::vector<bytes> obstacles = obstacles_to_bootstrap(facts.election);
+        to.insert(to.end(), obstacles.begin(), obstacles.end());
+        if (obstacles.empty()) {
+            to.emplace_back(
+                "this ensemble is not bootstrapped yet: it waits until all voters run, or a few "
+                "seconds after a majority does, because one of them may have the data"
+            );
+        }
     } else if (!holder->is_voter) {
         to.push_back(fmt::format(
             "this ensemble is not bootstrapped yet: its data is on server {}, which cannot lead "
@@ -247,9 +254,10 @@ bytes answer_of(const leadership_facts& facts, const std::vector<bytes>& reasons
     const replica::ensemble_status& known = facts.ensemble;
     if (known.leader != server_id{}) {
         return fmt::format(
-            "there is a leader: server {} in epoch {}",
+            "there is a leader: server {} in epoch {}{}",
             known.leader.value,
-            known.current_epoch.value
+            known.current_epoch.value,
+            known.second_ensemble.empty() ? bytes{} : "; but " + known.second_ensemble
         );
     }
     return fmt::format(
@@ -260,6 +268,35 @@ bytes answer_of(const leadership_facts& facts, const std::vector<bytes>& reasons
 }
 
 } // namespace
+
+std::vector<bytes> obstacles_to_bootstrap(const zab::election_view& election) {
+    std::vector<bytes> reasons;
+    for (const zab::peer_view& each : election.peers) {
+        const auto add = [&](bytes_view why) {
+            reasons.push_back(fmt::format(
+                "this server has no data, and begins no empty ensemble because server {} {}",
+                each.id.value,
+                why
+            ));
+        };
+        switch (each.obstacle) {
+        case zab::bootstrap_obstacle::none:
+            break;
+        case zab::bootstrap_obstacle::data:
+            add("has answered and is not known to be empty. Keep its data directory, which may be "
+                "the only copy, and see docs/deploy.md#the-first-start");
+            break;
+        case zab::bootstrap_obstacle::silence:
+            add("does not answer and may have the data. Start it: the configuration asks to wait "
+                "for all members (docs/deploy.md#the-first-start)");
+            break;
+        case zab::bootstrap_obstacle::other_servers:
+            add("lists other members. Restart the servers with the same server lines");
+            break;
+        }
+    }
+    return reasons;
+}
 
 leadership_facts leadership_of(const server_view& view, replica::instant now) {
     const core::server& server = view.server();

@@ -30,4 +30,7 @@ struct leadership_facts {
 
 [[nodiscard]] nlohmann::ordered_json leadership_json(const leadership_facts& facts);
 
+/// Names each member that keeps this server from beginning an ensemble without data.
+[[nodiscard]] std::vector<bytes> obstacles_to_bootstrap(const zab::election_view& election);
+
 } // namespace conclave::admin

@@ -230,6 +230,9 @@ std::size_t failures_survived(const zab::membership_state& members, std::vector<
 
 ensemble_health
 health_of(const ensemble_facts& facts, const std::vector<member_condition>& members) {
+    if (!facts.known.second_ensemble.empty()) {
+        return {health_level::failing, facts.known.second_ensemble, 0};
+    }
     if (!facts.known.quarantine.empty()) {
         return {health_level::failing, "this server is quarantined: " + facts.known.quarantine, 0};
     }

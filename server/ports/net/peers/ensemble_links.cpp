@@ -61,6 +61,7 @@ void ensemble_links::use_addresses() {
 
 /// A server without history belongs to no cluster, until it has applied the beginning of one.
 void ensemble_links::adopt_cluster() {
+    network_.set_beginning(replica_.began());
     if (is_cluster_known_) {
         return;
     }
@@ -107,6 +108,10 @@ void ensemble_links::on_dial_refused(server_id peer) {
     if (!links_.contains(peer)) {
         replica_.on_link_down(peer, zab::link_loss::refused, open_batch_());
     }
+}
+
+void ensemble_links::on_link_refused(server_id peer, const replica::link_refusal& why) {
+    replica_.on_link_refused(peer, why, open_batch_());
 }
 
 /// The replication core keeps what is in flight within its own window.

@@ -1,6 +1,8 @@
 /// What the transport between servers tells the core.
 #pragma once
 
+#include "server/core/replica/second_ensemble.hpp"
+
 #include <conclave/types.hpp>
 
 namespace conclave::net {
@@ -39,6 +41,10 @@ public:
     /// Every address of the server refuses connections: the host is up and the process is not.
     /// Reported once per round of dialing.
     virtual void on_dial_refused(server_id peer) = 0;
+
+    /// One side has refused the link with a server that was dialed as `peer`, or that claims to be
+    /// `peer`.
+    virtual void on_link_refused(server_id peer, const replica::link_refusal& why) = 0;
 
     /// The queue of the link had reached its soft size and has fallen to half of that.
     virtual void on_writable(server_id peer, link_generation generation) = 0;

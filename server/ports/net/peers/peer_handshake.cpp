@@ -1,6 +1,7 @@
 #include "server/ports/net/peers/peer_handshake.hpp"
 
 #include "server/ports/net/peers/provisional_cluster.hpp"
+#include "server/ports/net/peers/two_ensembles.hpp"
 
 #include <fmt/format.h>
 
@@ -47,7 +48,8 @@ peer_refusal other_mark(const cluster_mark& own, const cluster_mark& other) {
         return {
             own.lineage > other.lineage ? refusal_code::dropped : refusal_code::other_cluster,
             "one of the two members was started with --force-new-cluster, which has dropped the "
-            "other one: add the dropped member again, and start it on an empty data directory"};
+            "other one: if the forced member has the right data, add the dropped member again, "
+            "and start it on a new data directory"};
     }
     return {
         refusal_code::other_cluster,
@@ -65,10 +67,16 @@ peer_refusal other_mark(const cluster_mark& own, const cluster_mark& other) {
 /// What the hello alone says against a link. `expected` is whom the dialer means.
 std::optional<peer_refusal>
 objection_to_hello(const peer_hello& own, const peer_hello& from, server_id expected) {
+    const bool are_named = own.mark.number != 0 && from.mark.number != 0;
+    if (are_named && own.mark.number != from.mark.number && own.cluster && from.cluster) {
+        return peer_refusal{
+            refusal_code::other_cluster,
+            "cluster ID mismatch: check the addresses. " + describe_two_ensembles(own, from)};
+    }
     if (own.mark != from.mark) {
         return other_mark(own.mark, from.mark);
     }
-    if (std::optional<peer_refusal> why = objection_to_cluster(own.cluster, from)) {
+    if (std::optional<peer_refusal> why = objection_to_cluster(own, from)) {
         return why;
     }
     if (from.server == own.server) {
@@ -113,30 +121,25 @@ peer_refusal refusal_of_copy(server_id one, server_id other) {
         )};
 }
 
-std::optional<peer_refusal>
-objection_to_cluster(const std::optional<unique_id>& own, const peer_hello& from) {
-    if (!own || !from.cluster || *own == *from.cluster || epoch_of_copy(own) ||
-        epoch_of_copy(from.cluster)) {
+std::optional<peer_refusal> objection_to_cluster(const peer_hello& own, const peer_hello& from) {
+    if (!own.cluster || !from.cluster || own.cluster == from.cluster ||
+        epoch_of_copy(own.cluster) || epoch_of_copy(from.cluster)) {
         return std::nullopt;
     }
     if (from.mark != cluster_mark{}) {
         return peer_refusal{
             refusal_code::other_cluster,
-            "the two members have the same cluster id, but began with different data: restore the "
-            "same snapshot on all members, or start the one whose data you do not want on an empty "
-            "directory with --initial-cluster-state=existing"};
+            "the two members have the same cluster id, but began with different data. " +
+                describe_two_ensembles(own, from)};
     }
     return peer_refusal{
         refusal_code::other_cluster,
         fmt::format(
-            "server {} belongs to cluster {}, not to {}: check the addresses. The two hold "
-            "different data, so decide which to keep. If one side has imported or restored data "
-            "and the other began empty or is left from a rehearsal, stop all servers, move the "
-            "data directories of that second side away, and start the filled server first. "
-            "Otherwise move away the directory of the server that is to join, and keep it",
+            "server {} belongs to cluster {}, not to {}: check the addresses. {}",
             from.server.value,
             text_of(*from.cluster),
-            text_of(*own)
+            text_of(*own.cluster),
+            describe_two_ensembles(own, from)
         )};
 }
 
@@ -194,6 +197,7 @@ peer_handshake::outcome peer_handshake::on_hello(
     const bool is_dialer = side_ == peer_side::dialer;
     const peer_hello own = registry.introduction_to(hello.server);
     peer_ = hello;
+    is_empty_ = !own.cluster;
     std::optional<peer_refusal> why =
         objection_to_hello(own, hello, is_dialer ? dialed_ : hello.server);
     if (!why) {
@@ -238,6 +242,7 @@ peer_handshake::on_open(const peer_open& open, const peer_registry& registry) {
 peer_handshake::outcome
 peer_handshake::refuse(peer_refusal why, std::vector<peer_message>& replies) {
     refusal_ = why;
+    why.is_sender_empty = is_empty_;
     replies.assign(1, std::move(why));
     return outcome::refused_here;
 }

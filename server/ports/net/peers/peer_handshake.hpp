@@ -13,7 +13,7 @@ namespace conclave::net {
 /// Servers of two clusters have nothing to say to each other; one that belongs to none may talk to
 /// any. A provisional id counts as none here.
 [[nodiscard]] std::optional<peer_refusal>
-objection_to_cluster(const std::optional<unique_id>& own, const peer_hello& from);
+objection_to_cluster(const peer_hello& own, const peer_hello& from);
 
 /// Two servers with one storage: both would vote for what one of them has promised.
 [[nodiscard]] peer_refusal refusal_of_copy(server_id one, server_id other);
@@ -79,6 +79,11 @@ public:
     /// Precondition: the outcome was `refused_here` or `refused_there`.
     [[nodiscard]] const peer_refusal& refusal() const { return refusal_; }
 
+    /// True if the other side has said that it has no data.
+    [[nodiscard]] bool is_peer_empty() const {
+        return peer_ ? !peer_->cluster : refusal_.is_sender_empty;
+    }
+
     /// 0 until the outcome is `open`.
     [[nodiscard]] std::uint64_t link_number() const { return link_number_; }
 
@@ -99,6 +104,7 @@ private:
     waiting_for next_ = waiting_for::hello;
     std::optional<peer_hello> peer_;
     peer_refusal refusal_;
+    bool is_empty_ = false; ///< this server has no data
     std::uint64_t link_number_ = 0;
 };
 

@@ -38,6 +38,7 @@ peer_hello peer_links::introduction_to(server_id addressee) const {
     own.storage = storage_;
     own.boot = boot_;
     own.mark = roster_.mark;
+    own.began = began_;
     const auto lost = lost_.find(addressee);
     own.lost_link = lost == lost_.end() ? 0 : lost->second;
     return own;
@@ -58,7 +59,7 @@ std::optional<peer_refusal> peer_links::objection_to_data(const peer_hello& from
                 own_.value
             )};
     }
-    return objection_to_cluster(cluster_, from);
+    return objection_to_cluster(introduction_to(from.server), from);
 }
 
 std::optional<peer_refusal> peer_links::objection_to(const peer_hello& from) const {

@@ -34,6 +34,8 @@ public:
         origin_ = origin;
     }
 
+    void set_beginning(const replica::beginning& began) { began_ = began; }
+
     /// Refuses a server whose data does not belong to this cluster.
     [[nodiscard]] std::optional<peer_refusal> objection_to_data(const peer_hello& from) const;
 
@@ -85,6 +87,7 @@ private:
     std::size_t stranger_count_max_;
     std::optional<unique_id> cluster_;
     std::optional<epoch> origin_;
+    replica::beginning began_;
     peer_roster roster_;
     std::uint16_t version_min_ = peer_version_min;
     std::map<server_id, std::vector<std::string>> known_; ///< and their hosts

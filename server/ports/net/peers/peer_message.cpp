@@ -71,8 +71,13 @@ std::optional<peer_message> decode_hello(jute::reader in) {
         hello.cluster = cluster;
     }
     constexpr std::size_t mark_size = 16;
-    if (in.rest().size() >= mark_size) {
+    const bool has_mark = in.rest().size() >= mark_size;
+    if (has_mark) {
         in(hello.mark);
+    }
+    constexpr std::size_t beginning_size = 13;
+    if (has_mark && in.rest().size() >= beginning_size) {
+        in(hello.began);
     }
     // Octets that follow are for newer versions.
     return hello;
@@ -94,7 +99,7 @@ std::optional<peer_message> decode_refusal(jute::reader in) {
     if (!in.ok()) {
         return std::nullopt;
     }
-    return peer_refusal{refusal_code{code}, printable(sentence)};
+    return peer_refusal{refusal_code{code}, printable(sentence), in.rest().starts_with('\1')};
 }
 
 std::optional<peer_message> decode_roster(jute::reader in) {
@@ -113,7 +118,9 @@ public:
         archive_(hello.version_min, hello.version_max);
         const unique_id cluster = hello.cluster.value_or(unique_id{});
         transfer_body(archive_, hello, cluster);
-        if (hello.mark != cluster_mark{}) {
+        if (hello.began != replica::beginning{}) {
+            archive_(hello.mark, hello.began);
+        } else if (hello.mark != cluster_mark{}) {
             archive_(hello.mark);
         }
     }
@@ -142,6 +149,9 @@ public:
             static_cast<std::uint16_t>(refusal.code),
             bytes_view{refusal.sentence}.substr(0, sentence_size_max)
         );
+        if (refusal.is_sender_empty) {
+            archive_(true);
+        }
     }
 
 private:

@@ -1,6 +1,7 @@
 /// The messages with which two servers begin a connection (docs/formats/peer-transport.md).
 #pragma once
 
+#include "server/core/replica/beginning.hpp"
 #include "server/ports/net/peers/peer_settings.hpp"
 
 #include <optional>
@@ -27,6 +28,7 @@ struct peer_hello {
     std::uint64_t boot{};
     std::uint64_t lost_link{}; ///< number of the last link with the addressee that ended here, or 0
     cluster_mark mark{};
+    replica::beginning began{};
 
     friend bool operator==(const peer_hello&, const peer_hello&) = default;
 };
@@ -60,7 +62,8 @@ enum class refusal_code : std::uint16_t {
 /// The last message of a connection.
 struct peer_refusal {
     refusal_code code{};
-    std::string sentence; ///< for the operator
+    std::string sentence;         ///< for the operator
+    bool is_sender_empty = false; ///< it belongs to no cluster; earlier releases do not say so
 
     friend bool operator==(const peer_refusal&, const peer_refusal&) = default;
 };

@@ -69,6 +69,8 @@ public:
     /// @param origin  see `peer_links::set_cluster`
     void set_cluster(const unique_id& cluster, std::optional<epoch> origin = std::nullopt);
 
+    void set_beginning(const replica::beginning& began) { links_.set_beginning(began); }
+
     /// Queues a frame, whose pieces may be shared with other links; it leaves together with what
     /// else is sent before the executor comes round. False, and nothing is sent, if the link is
     /// gone, or is dropped now because the peer is too slow or the frame larger than
