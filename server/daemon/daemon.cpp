@@ -153,6 +153,9 @@ public:
         }
         open_endpoint(read);
         open_etcd_port(configured);
+        if (replica_.etcd().keys().is_active()) {
+            retire_etcd_data(configured);
+        }
         loop_.call_when_started([this] {
             // A checkpoint may be due at once, and without runs it takes a page of heap for each
             // replayed write. The next review acts on the result.

@@ -1,14 +1,19 @@
 #include "server/daemon/old_data.hpp"
 
+#include "server/daemon/etcd_guard.hpp"
 #include "server/daemon/takeover_guard/takeover_record.hpp"
 
+#include <conclave/log_line.hpp>
 #include <conclave/text.hpp>
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <fcntl.h>
 #include <filesystem>
 #include <set>
+#include <sys/file.h>
+#include <unistd.h>
 
 namespace conclave {
 
@@ -52,7 +57,9 @@ bool has_zookeeper_files(const std::filesystem::path& folder) {
 
 bool has_etcd_files(const std::filesystem::path& member) {
     std::error_code ignored;
-    return std::filesystem::exists(member / "snap" / "db", ignored) || is_closed(member / "snap");
+    return std::filesystem::exists(member / "snap" / "db", ignored) ||
+           std::filesystem::exists(member / etcd_guard::retired_name, ignored) ||
+           is_closed(member / "snap");
 }
 
 std::optional<std::filesystem::path> find_etcd_member(const std::filesystem::path& directory) {
@@ -69,6 +76,20 @@ std::optional<std::filesystem::path> find_etcd_member(const std::filesystem::pat
         }
     }
     return std::nullopt;
+}
+
+/// `found` is a result of `find_etcd_member`.
+std::filesystem::path member_in(const std::filesystem::path& found) {
+    return has_etcd_files(found) || found.filename() == "member" ? found : found / "member";
+}
+
+bool is_locked_by_etcd(const std::filesystem::path& database) {
+    const int opened = ::open(database.c_str(), O_RDONLY | O_CLOEXEC);
+    const bool is_locked = opened < 0 || ::flock(opened, LOCK_SH | LOCK_NB) != 0;
+    if (opened >= 0) {
+        ::close(opened);
+    }
+    return is_locked;
 }
 
 std::optional<found_data> find_in_directories(const configuration::settings& configured) {
@@ -109,6 +130,17 @@ std::optional<old_data_warning> find_old_data(const configuration::settings& con
         file.empty() ? configured.data_directory : file,
         configured.log_directory
     );
+    if (std::error_code ignored;
+        std::filesystem::is_directory(etcd_guard::database_in(member_in(found->path)), ignored)) {
+        text = fmt::format(
+            "{} shows that Conclave has served keys here, but this server has no data of its own. "
+            "If the program etcd has them, start that program. Otherwise let the server join a "
+            "member with data, or restore a backup. To begin without data, create the file "
+            "{}/initialize",
+            found->path.string(),
+            configured.log_directory
+        );
+    }
     return old_data_warning{std::move(text), is_alone};
 }
 
@@ -117,6 +149,35 @@ find_old_data_before_first_start(const configuration::settings& configured) {
     const fence::takeover_folder folder{configured.data_directory};
     const bool is_first_start = !folder.has_server_data() && !configured.takeover.has_source();
     return is_first_start ? find_old_data(configured) : std::nullopt;
+}
+
+void retire_etcd_data(const configuration::settings& configured) {
+    namespace fs = std::filesystem;
+    const auto found = find_etcd_member(configured.data_directory);
+    if (!found) {
+        return;
+    }
+    const fs::path member = member_in(*found);
+    const fs::path database = etcd_guard::database_in(member);
+    std::string obstacle = "etcd has run since this server got its data";
+    try {
+        if (!etcd_guard::has_database(member)) {
+            const bool is_complete = fs::exists(etcd_guard::mark_in(member));
+            return is_complete ? void() : etcd_guard::install(member, member / "wal");
+        }
+        if (!is_locked_by_etcd(database) &&
+            fs::last_write_time(database) <=
+                fs::last_write_time(configured.data_directory + "/conclave/identity")) {
+            return etcd_guard::install(member, member / "wal");
+        }
+    } catch (const std::runtime_error& problem) {
+        obstacle = problem.what();
+    }
+    log(log_level::warning,
+        "etcd can serve other keys than this server from {}, which was not set aside: {}. If this "
+        "server has the right keys, stop etcd and move that folder away",
+        member.string(),
+        obstacle);
 }
 
 } // namespace conclave

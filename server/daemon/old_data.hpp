@@ -24,4 +24,9 @@ find_old_data(const configuration::settings& configured);
 [[nodiscard]] std::optional<old_data_warning>
 find_old_data_before_first_start(const configuration::settings& configured);
 
+/// For a server that has keys: keeps etcd from starting again on its files in the data directory,
+/// which lack the writes from now on. Only warns if etcd has run since this server got its data, or
+/// if the files cannot be moved.
+void retire_etcd_data(const configuration::settings& configured);
+
 } // namespace conclave

@@ -1,11 +1,12 @@
 #include "server/etcd_program/data_start.hpp"
 
+#include "server/daemon/etcd_guard.hpp"
 #include "server/daemon/import_check.hpp"
 #include "server/daemon/replica_settings.hpp"
-#include "server/daemon/takeover_guard/takeover_record.hpp"
 #include "server/etcd_program/etcd_folder.hpp"
 #include "server/etcd_program/first_members.hpp"
 #include "server/etcd_program/joining.hpp"
+#include "server/etcd_program/member_folder.hpp"
 #include "server/etcd_program/private_files.hpp"
 #include "server/etcd_program/start_failure.hpp"
 #include "server/etcd_program/tls_flags.hpp"
@@ -30,22 +31,23 @@ public:
     member_record run() {
         inspect_directory();
         refuse_forgotten_force();
-        if (stays_removed()) {
+        if (is_removed()) {
             return *record_;
         }
-        if (!is_settled() && !has_etcd_data(directory_)) {
+        if (is_settled() && !is_forced()) {
+            check_owner(flags_, *record_, folder_.path());
+        }
+        if (!is_settled() && !etcd_guard::has_database(folder_.path())) {
             static_cast<void>(initial_members(flags_)); // it refuses before any file is written
         }
         prepare_certificates(flags_, configured_);
         if (is_settled() && record_->state == member_state::member && !is_forced() &&
             was_removed(*record_, configured_)) {
             record_->state = member_state::removed;
-        }
-        if (stays_removed()) {
             keep_record();
             return *record_;
         }
-        if (!is_settled() || record_->state == member_state::removed) {
+        if (!is_settled()) {
             begin_membership();
         }
         if (is_forced() && has_data_) {
@@ -54,7 +56,7 @@ public:
         check_schemes(flags_, *record_, configured_.quorum_uses_tls, false);
         keep_record();
         remember_force();
-        keep_member_folder(directory_);
+        folder_.guard();
         complete_settings();
         return *record_;
     }
@@ -62,10 +64,8 @@ public:
 private:
     [[nodiscard]] bool is_forced() const { return flags_.is_on("force-new-cluster"); }
 
-    /// Unless the operator has reset the member in etcd's way, by deleting the folder `member`.
-    [[nodiscard]] bool stays_removed() const {
-        return record_ && record_->state == member_state::removed &&
-               (!joins_ || has_member_folder(directory_));
+    [[nodiscard]] bool is_removed() const {
+        return record_ && record_->state == member_state::removed;
     }
 
     /// Otherwise the flags decide who this member is.
@@ -74,26 +74,31 @@ private:
                            record_->state != member_state::member);
     }
 
-    /// The descriptor stays open. The server's own lock comes too late to protect the record.
-    void lock_directory() {
-        const int opened =
-            is_locked_ ? -1 : ::open(directory_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-        if (opened >= 0 && ::flock(opened, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
-            refuse_start(
-                "the data directory {} is in use by another member; stop that one, or correct {}",
-                directory_,
-                flags_.origin("data-dir")
-            );
+    /// The descriptors stay open. The server's own lock comes too late to protect the record.
+    void lock_directories() {
+        for (const std::string& each : {directory_, configured_.log_directory}) {
+            const int opened = locked_.contains(each)
+                                   ? -1
+                                   : ::open(each.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+            if (opened < 0) {
+                continue;
+            }
+            if (::flock(opened, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
+                refuse_start(
+                    "the data directory {} is in use by another member; stop that one, or correct "
+                    "{}",
+                    each,
+                    flags_.origin(each == directory_ ? "data-dir" : "wal-dir")
+                );
+            }
+            locked_.insert(each);
         }
-        is_locked_ = is_locked_ || opened >= 0;
-    }
-
-    [[nodiscard]] std::set<std::string> own_folders() const {
-        return {directory_ + "/conclave", configured_.log_directory + "/conclave"};
     }
 
     void inspect_directory() {
-        lock_directory();
+        configured_.data_directory = folder_.path();
+        configured_.log_directory = folder_.log_directory();
+        lock_directories();
         if (std::error_code ignored; std::filesystem::exists(directory_ + "/myid", ignored)) {
             refuse_start(
                 "{} has a file myid, so it belongs to a server with a configuration file; start "
@@ -102,61 +107,28 @@ private:
                 flags_.origin("data-dir")
             );
         }
-        has_data_ = fence::takeover_folder{directory_}.has_server_data();
-        written_ = has_data_ ? read_record(directory_) : std::nullopt;
+        written_ = folder_.open(joins_);
         record_ = written_;
-        if (record_ && record_->state == member_state::importing) {
-            discard_import();
-        }
+        has_data_ = folder_.has_own_data();
         if (const auto bad = find_bad_import(configured_); bad && bad->prevents_start) {
             refuse_start("{}", bad->text);
         }
-        if (has_data_ && has_etcd_data(directory_)) {
-            check_imported(directory_, record_);
-        }
-    }
-
-    void discard_import() {
-        if (!has_etcd_data(directory_)) {
-            refuse_start(
-                "the import of {0}/member was interrupted, and that folder is gone; put it back, "
-                "or delete {0} to begin without data",
-                directory_
-            );
-        }
-        log(log_level::warning, "the last import was interrupted, and begins again");
-        for (const std::string& each : own_folders()) {
-            std::filesystem::remove_all(each);
-        }
-        has_data_ = false;
-        record_.reset();
-    }
-
-    void set_data_aside() {
-        const std::string suffix = fmt::format(".removed-{:x}", record_->identity().id);
-        for (const std::string& each : own_folders()) {
-            if (std::filesystem::exists(each)) {
-                std::filesystem::rename(each, each + suffix);
-                log(log_level::warning,
-                    "the data of the removed member are now in {}{}; you may delete them",
-                    each,
-                    suffix);
-            }
-        }
-        has_data_ = false;
     }
 
     void begin_membership() {
-        if (has_etcd_data(directory_)) {
-            record_ = import_etcd_data(flags_, configured_);
+        if (etcd_guard::has_database(folder_.path())) {
+            folder_.replace_data([this] { record_ = import_etcd_data(flags_, configured_); });
             written_ = record_;
-            return;
+            check_owner(flags_, *record_, folder_.path());
+            warn_of_running_cluster(*record_, configured_);
+        } else {
+            record_ = find_place(flags_, configured_);
+            if (joins_ || record_->version != zxid{}) {
+                folder_.replace_data([] {}); // the other members supply the data
+            } else {
+                folder_.check_empty_start();
+            }
         }
-        member_record place = find_place(flags_, configured_);
-        if (record_ && record_->state == member_state::removed) {
-            set_data_aside();
-        }
-        record_ = std::move(place);
     }
 
     /// A flag that was left in a unit would drop the members that have joined since, with the
@@ -194,9 +166,10 @@ private:
 
     void keep_record() {
         make_private_directory(directory_);
-        lock_directory();
+        make_private_directory(configured_.log_directory);
+        lock_directories();
         if (record_ != written_) {
-            write_record(directory_, *record_);
+            write_record(folder_.path(), *record_);
         }
     }
 
@@ -218,9 +191,10 @@ private:
     const given_flags& flags_;
     configuration::settings& configured_;
     const std::string directory_ = configured_.data_directory;
-    const std::string force_mark_ = directory_ + "/conclave-forced";
+    const member_folder folder_{directory_, configured_.log_directory};
+    const std::string force_mark_ = folder_.path() / "conclave-forced";
     const bool joins_ = joins_existing_cluster(flags_);
-    bool is_locked_ = false;
+    std::set<std::string> locked_;
     bool has_data_ = false; ///< of Conclave, from before this start
     std::optional<member_record> written_;
     std::optional<member_record> record_;
@@ -232,6 +206,13 @@ member_record prepare_start(const given_flags& flags, configuration::settings& c
     try {
         return data_start{flags, configured}.run();
     } catch (const std::filesystem::filesystem_error& problem) {
+        if (problem.code() == std::errc::cross_device_link) {
+            refuse_start(
+                "cannot rename {} to {}, which is on another mount; move it with mv",
+                problem.path1().string(),
+                problem.path2().string()
+            );
+        }
         if (problem.code() != std::errc::permission_denied) {
             throw;
         }

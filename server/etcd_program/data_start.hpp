@@ -8,8 +8,8 @@
 namespace conclave::as_etcd {
 
 /// Imports a folder `member` of etcd if that is safe, or finds the place of an empty member.
-/// Completes `configured`, unless the member was removed. Locks the directory until the program
-/// ends.
+/// Completes `configured`, unless the member was removed; its data directory becomes the folder
+/// `member`. Locks the directories until the program ends.
 /// @throws std::runtime_error with a sentence for the operator
 [[nodiscard]] member_record
 prepare_start(const given_flags& flags, configuration::settings& configured);

@@ -1,11 +1,12 @@
 #include "server/etcd_program/etcd_folder.hpp"
 
 #include "server/configuration/data_directory.hpp"
+#include "server/daemon/etcd_guard.hpp"
 #include "server/etcd_program/first_members.hpp"
 #include "server/etcd_program/joining.hpp"
-#include "server/etcd_program/private_files.hpp"
 #include "server/etcd_program/start_failure.hpp"
 #include "server/tools/from_etcd/etcd_membership.hpp"
+#include "server/tools/from_etcd/refusal.hpp"
 
 #include <conclave/log_line.hpp>
 #include <conclave/text.hpp>
@@ -19,10 +20,6 @@ namespace conclave::as_etcd {
 
 namespace {
 
-std::string database_in(const std::string& data_directory) {
-    return data_directory + "/member/snap/db";
-}
-
 /// 0 if there is no such file.
 std::int64_t time_of_change(const std::string& path) {
     struct ::stat found {};
@@ -34,9 +31,9 @@ std::int64_t time_of_change(const std::string& path) {
 }
 
 /// Each commit of etcd, and so each start, changes one of the first two pages of its database.
-imported_files describe_files(const std::string& data_directory) {
+imported_files describe_files(const std::string& member, const std::string& home) {
     constexpr std::size_t two_pages_size_max = std::size_t{128} << 10U;
-    const std::string database = database_in(data_directory);
+    const std::string database = etcd_guard::database_in(member);
     const auto beginning = configuration::read_file(database, two_pages_size_max);
     if (!beginning) {
         refuse_start("{} {}", database, beginning.error());
@@ -44,11 +41,37 @@ imported_files describe_files(const std::string& data_directory) {
     return {
         XXH3_64bits(beginning->data(), beginning->size()),
         time_of_change(database),
-        time_of_change(data_directory + "/conclave/identity")};
+        time_of_change(home + "/conclave/identity")};
+}
+
+bool is_fresh_from_restore(const migration::etcd_files& files) {
+    try {
+        return migration::read_etcd_membership(files).is_fresh_from_restore;
+    } catch (const migration::refusal&) {
+        return false; // etcd has left this log behind when it got --wal-dir
+    }
+}
+
+/// Most restores are run without --wal-dir, and then write their log into `member`. A log in
+/// --wal-dir belongs to the replaced database in that case.
+migration::etcd_files choose_files(const given_flags& flags, const std::string& member) {
+    migration::etcd_files files{etcd_guard::database_in(member), member + "/wal"};
+    if (flags.has("wal-dir") && !is_fresh_from_restore(files)) {
+        files.log = flags.text("wal-dir");
+    }
+    if (!etcd_guard::has_log(files.log)) {
+        refuse_start(
+            "{} has no write-ahead log of etcd, so {} may lack the last writes; set --wal-dir as "
+            "etcd had it, or restore the file with \"etcdutl snapshot restore --skip-hash-check\"",
+            files.log.string(),
+            files.database.string()
+        );
+    }
+    return files;
 }
 
 member_record members_of_etcd(
-    const given_flags& flags, const migration::etcd_files& files, const std::string& data_directory
+    const given_flags& flags, const migration::etcd_files& files, const std::string& member
 ) {
     const migration::etcd_membership found = migration::read_etcd_membership(files);
     const bool is_forced = flags.is_on("force-new-cluster");
@@ -65,12 +88,12 @@ member_record members_of_etcd(
         std::ranges::count(found.members, found.own_id, &migration::etcd_member::id) != 0;
     if (!is_member || (members.size() > 1 && !found.is_fresh_from_restore)) {
         refuse_start(
-            "{}/member is the data directory of one of several etcd members, or of a removed one, "
+            "{} is the data directory of one of several etcd members, or of a removed one, "
             "and Conclave cannot be their peer; run \"etcdctl snapshot save\", stop all members, "
             "and run \"etcdutl snapshot restore\" for each, or start one with --force-new-cluster "
             "and add the others again; if the others run Conclave already, start this one on an "
             "empty directory (docs/from-etcd.md)",
-            data_directory
+            member
         );
     }
     return record_of(std::move(members), found.own_id);
@@ -78,22 +101,16 @@ member_record members_of_etcd(
 
 } // namespace
 
-bool has_etcd_data(const std::string& data_directory) {
-    return std::filesystem::exists(database_in(data_directory));
-}
-
 member_record
 import_etcd_data(const given_flags& flags, const configuration::settings& configured) {
     const std::string& directory = configured.data_directory;
-    const migration::etcd_files files{
-        database_in(directory), flags.text("wal-dir", directory + "/member/wal")};
+    const migration::etcd_files files = choose_files(flags, directory);
     member_record record = members_of_etcd(flags, files, directory);
     check_schemes(flags, record, configured.quorum_uses_tls, true);
     // From here on, the next start knows that the folder `conclave` holds nothing but this import.
     record.state = member_state::importing;
     write_record(directory, record);
-    log(log_level::info, "importing the data of etcd in {}/member, which stay unchanged", directory
-    );
+    log(log_level::info, "importing the data of etcd in {}", directory);
     try {
         const std::string report =
             migration::import_etcd(files, {directory, configured.log_directory});
@@ -107,44 +124,31 @@ import_etcd_data(const given_flags& flags, const configuration::settings& config
         throw;
     }
     record.state = member_state::member;
-    record.imported = describe_files(directory);
+    record.imported = describe_files(directory, directory);
     write_record(directory, record);
     return record;
 }
 
 /// A second restore of one snapshot has the same content, and only the time tells. A copy changes
 /// the times in both folders.
-void check_imported(const std::string& data_directory, std::optional<member_record>& record) {
-    const imported_files now = describe_files(data_directory);
+void check_imported(
+    const std::string& member, const std::string& home, const std::optional<member_record>& record
+) {
+    if (!etcd_guard::has_database(member)) {
+        return;
+    }
+    const imported_files now = describe_files(member, home);
     const imported_files then = record ? record->imported : imported_files{};
     if (!record || now.hash != then.hash ||
         (now.database_time != then.database_time && now.identity_time == then.identity_time)) {
         refuse_start(
-            "{0} has two sets of data: {0}/member was written by etcd or by a restore, and is not "
-            "the source of {0}/conclave; move member away to keep the writes that Conclave has "
-            "taken, or conclave (also that in --wal-dir) to begin again from member",
-            data_directory
+            "{1} has two sets of data: {0}/snap/db was written by etcd or by a restore, and is not "
+            "the source of {1}/conclave. To keep the writes that Conclave has taken, move "
+            "{0}/snap away. To begin again from etcd's files, move {1}/conclave away",
+            member,
+            home
         );
     }
-    record->imported = now;
-}
-
-void keep_member_folder(const std::string& data_directory) {
-    if (!has_member_folder(data_directory)) {
-        write_private_file(
-            data_directory + "/member/README",
-            "The data of this member are in ../conclave.\n"
-            "To empty it, delete the whole data directory.\n"
-        );
-        write_private_file(
-            data_directory + "/member/snap",
-            "This file keeps etcd's own program from starting here with an empty store.\n"
-        );
-    }
-}
-
-bool has_member_folder(const std::string& data_directory) {
-    return std::filesystem::exists(data_directory + "/member");
 }
 
 } // namespace conclave::as_etcd

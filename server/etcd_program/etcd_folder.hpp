@@ -1,4 +1,4 @@
-/// The folder `member`, in which etcd keeps its data.
+/// Imports the files that etcd or a restore has left in the folder `member`.
 #pragma once
 
 #include "server/configuration/configuration.hpp"
@@ -7,23 +7,18 @@
 
 namespace conclave::as_etcd {
 
-/// True if it holds a database of etcd.
-[[nodiscard]] bool has_etcd_data(const std::string& data_directory);
-
 /// Imports the data with their members, and writes the record. After a crash it can be repeated.
+/// The data directory in `configured` is the folder `member`.
 /// @throws std::runtime_error if they are those of one among several members, or damaged
 [[nodiscard]] member_record
 import_etcd_data(const given_flags& flags, const configuration::settings& configured);
 
-/// With etcd's data beside Conclave's, serving the wrong ones would lose writes. So the folder must
-/// be the one that `record` has imported. After a copy of the whole directory, this updates
-/// `record`.
+/// With etcd's data beside Conclave's, serving the wrong ones would lose writes. So a database in
+/// `member` must be the one that `record` has imported.
+/// @param home  the directory with the folder `conclave`
 /// @throws start_failure
-void check_imported(const std::string& data_directory, std::optional<member_record>& record);
-
-/// Scripts tell a first start by the absence of the folder, and reset a member by deleting it. So
-/// it exists also without data of etcd.
-void keep_member_folder(const std::string& data_directory);
-[[nodiscard]] bool has_member_folder(const std::string& data_directory);
+void check_imported(
+    const std::string& member, const std::string& home, const std::optional<member_record>& record
+);
 
 } // namespace conclave::as_etcd

@@ -5,6 +5,8 @@
 #include "server/etcd_program/flag_settings.hpp"
 #include "server/etcd_program/start_failure.hpp"
 
+#include <conclave/log_line.hpp>
+
 #include <fmt/ranges.h>
 
 #include <algorithm>
@@ -138,15 +140,20 @@ member_record join_existing(
     }
 }
 
-} // namespace
-
-bool was_removed(const member_record& own, const configuration::settings& configured) {
+std::vector<peer_answer>
+ask_other_members(const member_record& own, const configuration::settings& configured) {
     std::vector<std::string> others;
     for (const auto& [id, line] : own.members.servers) {
         if (id != own.server) {
             others.push_back(etcd::identity_in(line).value().peer_urls.front());
         }
     }
+    return ask_peers(others, configured, std::chrono::milliseconds{500});
+}
+
+} // namespace
+
+bool was_removed(const member_record& own, const configuration::settings& configured) {
     const etcd::member_identity self = own.identity();
     const auto is_self = [&self](const auto& each) {
         return etcd::identity_in(each.second).value().id == self.id;
@@ -159,9 +166,48 @@ bool was_removed(const member_record& own, const configuration::settings& config
         const auto members = is_newer ? named_members_in(roster->lines) : std::nullopt;
         return members && std::ranges::none_of(members->servers, is_self);
     };
-    return std::ranges::any_of(
-        ask_peers(others, configured, std::chrono::milliseconds{500}), lacks_self
-    );
+    return std::ranges::any_of(ask_other_members(own, configured), lacks_self);
+}
+
+void warn_of_running_cluster(const member_record& own, const configuration::settings& configured) {
+    for (const auto& [url, result] : ask_other_members(own, configured)) {
+        if (result.roster && result.roster->mark.number == own.identity().cluster &&
+            result.roster->version != zxid{}) {
+            return log(
+                log_level::warning,
+                "this restore may be undone: the cluster already runs at {}. If that cluster began "
+                "with the same snapshot, the majority decides: a restored minority takes the later "
+                "writes, and a restored majority discards them. To go back to a snapshot, stop all "
+                "members before you restore any",
+                url
+            );
+        }
+    }
+}
+
+/// The URLs decide if they are given: names can change, and the record has only the first ones.
+void check_owner(const given_flags& flags, const member_record& record, const std::string& folder) {
+    const std::vector<std::string> urls = texts_of(flags.urls("initial-advertise-peer-urls", {}));
+    const auto is_described = [&](const etcd::member_identity& each) {
+        return urls.empty() ? flags.has("name") && each.name == flags.text("name")
+                            : std::ranges::is_permutation(each.peer_urls, urls);
+    };
+    const etcd::member_identity owner = record.identity();
+    for (const auto& [id, line] : record.members.servers) {
+        const etcd::member_identity each = etcd::identity_in(line).value();
+        if (is_described(each) && !is_described(owner)) {
+            refuse_start(
+                "{} belongs to the member {:x} at {}, but {} describes the member {:x}; correct "
+                "the flags, or move this copy away so that the member gets the data from the "
+                "others. If it is the only copy, start with --force-new-cluster",
+                folder,
+                owner.id,
+                owner.peer_urls.front(),
+                flags.origin(urls.empty() ? "name" : "initial-advertise-peer-urls"),
+                each.id
+            );
+        }
+    }
 }
 
 /// A single member may listen with TLS before MemberUpdate has changed its URL.

@@ -17,6 +17,15 @@ find_place(const given_flags& flags, const configuration::settings& configured);
 /// down, if its certificate has only host names.
 [[nodiscard]] bool was_removed(const member_record& own, const configuration::settings& configured);
 
+/// A restore of a minority has no effect, because it takes the data of the running members. That is
+/// right only for a member that is late for a restore of all.
+void warn_of_running_cluster(const member_record& own, const configuration::settings& configured);
+
+/// Refuses a copy of another member's directory, if the flags describe a different member of the
+/// same cluster.
+/// @throws start_failure
+void check_owner(const given_flags& flags, const member_record& record, const std::string& folder);
+
 /// The listener decides about TLS between members, so no peer URL may promise something else.
 /// @param of_all  false: only the URLs of this member count
 /// @throws start_failure

@@ -70,8 +70,8 @@ std::optional<member_record> read_record(const std::string& data_directory) {
     std::optional<member_record> found = parse_record(*content);
     if (!found) {
         refuse_start(
-            "{} is damaged, or a later release has written it; remove this file and the folder "
-            "member, and start with --initial-cluster-state=existing while other members run, or "
+            "{} is damaged, or a later release has written it; remove only this file, "
+            "and start with --initial-cluster-state=existing while other members run, or "
             "else with --force-new-cluster",
             path
         );

@@ -17,7 +17,7 @@ void make_private_directory(const std::filesystem::path& path) {
     make_private_directory(path.parent_path());
     if (::mkdir(path.c_str(), S_IRWXU) != 0 && errno != EEXIST) {
         refuse_start(
-            "cannot create the directory {}: {}; check --data-dir",
+            "cannot create the directory {}: {}; check --data-dir and --wal-dir",
             path.string(),
             std::strerror(errno)
         );

@@ -49,6 +49,10 @@ std::optional<maintenance::data_place> find_data(const std::string& given, std::
     if (directory.filename() == "conclave" && !fs::exists(directory / "conclave", failed)) {
         directory = directory.parent_path(); // the folder in dataDir was named
     }
+    if (!fs::exists(directory / "conclave", failed) &&
+        fs::exists(directory / "member" / "conclave", failed)) {
+        directory /= "member"; // the layout of the program etcd
+    }
     return maintenance::data_place{directory.empty() ? "." : directory.string(), std::move(log)};
 }
 

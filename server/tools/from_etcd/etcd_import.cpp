@@ -43,7 +43,7 @@ bool is_etcd_database(const fs::path& file) {
 std::optional<etcd_files> find_etcd_files(const fs::path& given) {
     std::error_code failed;
     for (const fs::path& member : {given / "member", given}) {
-        if (fs::is_regular_file(member / "snap" / "db", failed)) {
+        if (fs::exists(member / "snap" / "db", failed)) {
             return etcd_files{member / "snap" / "db", member / "wal"};
         }
     }
@@ -57,6 +57,13 @@ std::optional<etcd_files> find_etcd_files(const fs::path& given) {
 }
 
 std::string import_etcd(const etcd_files& from, const maintenance::data_place& into) {
+    if (fs::is_directory(from.database)) {
+        refuse(
+            "Conclave has served the data in {0}, so etcd's files lack writes. Import a file of "
+            "\"etcdctl snapshot save\"; or name {0}/before-conclave for the day of the move",
+            from.database.parent_path().parent_path().string()
+        );
+    }
     const mapped_file file{from.database};
     return reading(from.database, [&] {
         const etcd_database database{file.content()};
@@ -79,7 +86,8 @@ std::string import_etcd(const etcd_files& from, const maintenance::data_place& i
         }
         note_v2_keys(from, logged_v2_key, copy);
         if (const auto present = find_etcd_files(into.data_directory);
-            present && !fs::equivalent(present->database, from.database)) {
+            present && fs::is_regular_file(present->database) &&
+            !fs::equivalent(present->database, from.database)) {
             copy.note(fmt::format(
                 "{} may have newer writes than these. To keep them, remove the folder conclave "
                 "beside it and import {} instead",

@@ -38,7 +38,7 @@ etcd_membership read_etcd_membership(const etcd_files& from) {
             log.owner().cluster_id,
             log.owner().member_id,
             history.members(),
-            log.is_fresh_from_restore()};
+            log.is_fresh_from_restore() && database.applied_index() <= log.snapshot_index()};
     });
 }
 

@@ -15,7 +15,7 @@ std::set<fs::path>
 files_in(const fs::path& directory, std::string_view extension, std::error_code& failed) {
     std::set<fs::path> files;
     for (const fs::directory_entry& each : fs::directory_iterator{directory, failed}) {
-        if (each.path().extension() == extension) {
+        if (each.path().extension() == extension && !each.is_directory(failed)) {
             files.insert(each.path());
         }
     }
