@@ -53,11 +53,13 @@ void add_ensemble(exposition& to, const admin::measured_facts& from) {
         has_leader && ensemble.leader == ensemble.self
     );
     to.gauge("etcd_server_is_learner", "1 if the server has no vote", !ensemble.is_voter);
-    // Each epoch has one leader. The current epoch would fall to 0 during an election.
+    // Each epoch has one leader. The current epoch would fall to 0 during an election. An import
+    // or a restore skips epochs before the first leader.
+    const std::uint32_t skipped_count = std::max(ensemble.began.first_epoch.value, 1U) - 1;
     to.counter(
         "etcd_server_leader_changes_seen_total",
         "Leader changes that the server has seen",
-        from.server.status.last_applied.in_epoch().value
+        from.server.status.last_applied.in_epoch().value - skipped_count
     );
     to.gauge(
         "etcd_server_proposals_committed_total", "Entries of the log that are committed", commits

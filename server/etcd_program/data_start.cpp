@@ -10,6 +10,7 @@
 #include "server/etcd_program/private_files.hpp"
 #include "server/etcd_program/start_failure.hpp"
 #include "server/etcd_program/tls_flags.hpp"
+#include "server/tools/from_etcd/first_epoch.hpp"
 
 #include <conclave/log_line.hpp>
 
@@ -179,6 +180,9 @@ private:
         configured_.named.mark = {record_->identity().cluster, record_->lineage};
         configured_.database_autocreate = record_->version == zxid{};
         configured_.core.forces_members = record_->state == member_state::forcing;
+        if (is_forced() || configured_.core.forces_members) { // the others may have had later terms
+            configured_.core.epoch_floor = migration::epoch_by_clock();
+        }
         configured_.core.may_begin_empty = !joins_;
         // The first member of a cluster that has grown lists only itself. If it has lost its disk,
         // the others dial it within a second, and it must follow them instead of beginning an empty

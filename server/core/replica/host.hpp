@@ -30,7 +30,8 @@ struct ensemble_place {
     bool has_rival = false; ///< see `second_ensemble`
     server_id leader;
     epoch current;
-    zxid newest; ///< the last entry of its log
+    epoch promised; ///< the newest vote on disk; it does not fall at a restart
+    zxid newest;    ///< the last entry of its log
     std::optional<time_point> leaderless_since;
 
     [[nodiscard]] bool is_serving() const { return is_leading || is_following; }

@@ -107,6 +107,7 @@ void replica::start(instant now) {
     core.may_begin_empty = settings_.may_begin_empty;
     core.needs_all_members = settings_.needs_all_members;
     core.has_all_data = settings_.has_all_data;
+    core.epoch_floor = settings_.epoch_floor;
     core.times.bootstrap = settings_.bootstraps_at_once ? time_point{} : settings_.bootstrap_wait;
     core.times.empty_start = settings_.empty_start_wait;
     core.times.lease = settings_.election_timeout;

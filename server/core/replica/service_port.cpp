@@ -47,6 +47,7 @@ ensemble_place service_port::place() const {
         told.has_served = told.is_serving() || replica_.served_epoch_ != epoch{};
         told.leader = core->leader();
         told.current = core->current_epoch();
+        told.promised = core->durable_promise();
         told.newest = core->last().at;
     }
     return told;

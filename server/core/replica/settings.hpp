@@ -82,6 +82,7 @@ struct settings {
     std::chrono::milliseconds election_timeout{1000}; ///< the `lease` of `zab::timing`
     /// The data continue with the members of `ensemble`, whichever members the log names.
     bool forces_members = false;
+    epoch epoch_floor; ///< see `zab::core_settings`
     /// Its EpochStart names its version. Tests clear this to found an ensemble as earlier releases.
     bool tells_version = true;
     checkpoint_settings checkpoint;

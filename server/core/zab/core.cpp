@@ -25,7 +25,8 @@ core::core(core_settings settings, recovered_state recovered)
     , delivered_(committed_)
     , applied_(committed_)
     , hinted_(committed_)
-    , last_time_ms_(recovered.time_ms) {}
+    , last_time_ms_(recovered.time_ms)
+    , highest_seen_(settings_.epoch_floor) {}
 
 void core::start(time_point now, std::int64_t wall_ms, bytes epoch_start_body) {
     now_ = now;

@@ -110,6 +110,7 @@ struct core_settings {
     bool needs_all_members = false;
     /// If false, its data may be incomplete, so it bootstraps only with voters that have data too.
     bool has_all_data = true;
+    epoch epoch_floor; ///< its campaigns use higher epochs
     timing times;
     core_limits limits;
 };

@@ -96,13 +96,13 @@ void etcd_database::copy_users(key_copy& to) const {
     if (file_.find("auth", "authEnabled") == "\x01") {
         to.apply(kv::method::auth_enable, {}, "the authentication");
     }
+    to.raise_access_revision(auth_revision());
 }
 
 void etcd_database::copy_all(key_copy& to) const {
     copy_keys(to);
     to.add_leases(leases());
     copy_users(to);
-    to.raise_access_revision(auth_revision());
     for (const kv::alarm_member& each : alarms()) {
         const kv::alarm_request raised{kv::alarm_action::activate, each.member_id, each.alarm};
         to.apply(kv::method::set_alarm, kv::encode(raised), "an alarm");

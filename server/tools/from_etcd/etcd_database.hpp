@@ -19,11 +19,12 @@ public:
     /// Copies all revisions that can be read. Precondition: the copy is empty.
     void copy_keys(key_copy& to) const;
 
-    /// Copies users with the hashes of their passwords, roles, and whether they are in force.
+    /// Copies users with the hashes of their passwords, roles, their revision, and whether they are
+    /// in force.
     void copy_users(key_copy& to) const;
 
-    /// Copies keys, leases and users, and also what an import leaves out: the alarms and the
-    /// revision of users and roles. Precondition: the copy is empty.
+    /// Copies keys, leases and users, and also the alarms, which an import leaves out.
+    /// Precondition: the copy is empty.
     void copy_all(key_copy& to) const;
 
     [[nodiscard]] lease_times leases() const;

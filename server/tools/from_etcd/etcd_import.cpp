@@ -2,6 +2,7 @@
 
 #include "server/disk/archive/sha256.hpp"
 #include "server/tools/from_etcd/etcd_database.hpp"
+#include "server/tools/from_etcd/first_epoch.hpp"
 #include "server/tools/from_etcd/log_replay.hpp"
 #include "server/tools/from_etcd/mapped_file.hpp"
 #include "server/tools/from_etcd/member_directory.hpp"
@@ -77,10 +78,12 @@ std::string import_etcd(const etcd_files& from, const maintenance::data_place& i
                       "failure. Like etcd, the import has used the other one");
         }
         bytes logged_v2_key;
+        epoch used = epoch_by_clock();
         if (!from.log.empty()) {
             const etcd_log log = read_log(from.log, database.applied_index());
             reading(from.log, [&] { replay(log, database, copy); });
             logged_v2_key = log.v2_key();
+            used = log.is_fresh_from_restore() ? used : epoch_after(log.term(), log.last_index());
         } else if (!archive::has_checksum(file.content())) {
             copy.note("the write-ahead log was not read: the last writes may be missing");
         }
@@ -98,7 +101,7 @@ std::string import_etcd(const etcd_files& from, const maintenance::data_place& i
         if (!database.alarms().empty()) {
             copy.note("etcd had raised an alarm, which was not imported");
         }
-        return "imported " + directory.finish(secret_origin::content);
+        return "imported " + directory.finish(secret_origin::content, used);
     });
 }
 

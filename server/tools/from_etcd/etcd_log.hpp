@@ -46,6 +46,10 @@ public:
     /// A key that a client has written through the v2 API; empty if there is none.
     [[nodiscard]] const bytes& v2_key() const { return v2_key_; }
 
+    [[nodiscard]] std::uint64_t term() const { return term_; }
+
+    [[nodiscard]] std::uint64_t last_index() const { return applied_index_ + requests_.size(); }
+
     [[nodiscard]] const log_owner& owner() const { return owner_; }
 
     /// The entries that concern members by their index, also those that the database contains.
@@ -69,8 +73,6 @@ private:
     void take_hard_state(bytes_view encoded);
     void take_snapshot_mark(bytes_view encoded);
     void expect_entries_up_to(std::uint64_t index) const;
-
-    [[nodiscard]] std::uint64_t last_index() const { return applied_index_ + requests_.size(); }
 
     std::uint64_t applied_index_;
     std::uint64_t committed_index_ = 0;

@@ -2,6 +2,7 @@
 
 #include "server/disk/archive/key_snapshot.hpp"
 #include "server/tools/from_etcd/etcd_database.hpp"
+#include "server/tools/from_etcd/first_epoch.hpp"
 #include "server/tools/from_etcd/mapped_file.hpp"
 #include "server/tools/from_etcd/new_directory.hpp"
 #include "server/tools/maintenance/progress.hpp"
@@ -63,7 +64,7 @@ std::string restore_key_snapshot(
         copy.compact(revision + skipped_count);
     }
     copy.note(fmt::format("the snapshot is of revision {}, and holds no znodes", revision));
-    return "restored " + directory.finish(secret_origin::content);
+    return "restored " + directory.finish(secret_origin::content, epoch_by_clock());
 }
 
 } // namespace conclave::migration

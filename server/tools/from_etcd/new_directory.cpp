@@ -85,7 +85,7 @@ void new_directory::flush() {
     or_refuse(checkpoint_->save());
 }
 
-std::string new_directory::finish(secret_origin origin) {
+std::string new_directory::finish(secret_origin origin, epoch used) {
     keys().compact(keys().state().compacted()); // removes the rows that it has left
     keys().state().save();
     keys().note_large_values();
@@ -106,7 +106,7 @@ std::string new_directory::finish(secret_origin origin) {
     flush();
     keys_.reset();
     checkpoint_.reset();
-    or_refuse(founding_->finish(last, last.in_epoch()));
+    or_refuse(founding_->finish(last, std::max(used, last.in_epoch())));
     return report;
 }
 

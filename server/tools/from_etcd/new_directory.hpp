@@ -40,8 +40,9 @@ public:
     void flush();
 
     /// Makes the directory durable and complete, with a tree that has no znodes of clients.
+    /// @param used  the first leader gets a higher epoch
     /// @return lines that describe its content; the first one continues a verb such as "imported"
-    [[nodiscard]] std::string finish(secret_origin origin);
+    [[nodiscard]] std::string finish(secret_origin origin, epoch used = {});
 
 private:
     void after_change();

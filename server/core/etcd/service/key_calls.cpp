@@ -174,8 +174,14 @@ void key_calls::close_stream(kv::call_id which) {
 
 kv::response_header key_calls::header() const {
     // Without a leader there is no current epoch, but etcd keeps its term.
-    const epoch term =
-        std::max(host_.place().current, host_.history().last_applied().at.in_epoch());
+    const replica::ensemble_place place = host_.place();
+    epoch term = std::max(place.current, place.newest.in_epoch());
+    // Imported data have no term before their first election, and clients ignore a 0. The vote of
+    // one restored member among several could make clients take the running ones for stale.
+    if (const zab::membership_state& members = host_.history().members();
+        place.current == epoch{} && members.version() == zxid{}) {
+        term = members.voter_count() == 1 ? place.promised : epoch{};
+    }
     return {cluster_, number_of(server_.self), keys_.revision(), term.value};
 }
 
