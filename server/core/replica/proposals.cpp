@@ -110,7 +110,8 @@ bool replica::can_prepare() const {
 /// While the ensemble admits a new disk, a change of the members waits for a moment. Refusing it
 /// with "another change is in progress" would be hard to understand for the client.
 bool replica::can_take(const service& by, const forwarded_request& request) const {
-    return can_prepare() && !(core_->is_admitting() && by.changes_members(request));
+    return can_prepare() && by.can_decide(request) &&
+           !(core_->is_admitting() && by.changes_members(request));
 }
 
 bool replica::may_propose_own() const {

@@ -48,6 +48,12 @@ public:
 
     [[nodiscard]] virtual bool changes_members(const forwarded_request& request) const = 0;
 
+    /// False while the decision about the write depends on an entry that is not applied here. All
+    /// later writes wait too. `request` may lack its body.
+    [[nodiscard]] virtual bool can_decide(const forwarded_request& /*request*/) const {
+        return true;
+    }
+
     /// Validates the write, and calls `host::propose` or `host::propose_members` once for it.
     /// @return false if `turn_schedule::preparing_steps` did not suffice. The next call is for the
     /// same write, unless this server's epoch as the leader ends.

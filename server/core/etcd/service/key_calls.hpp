@@ -100,7 +100,7 @@ public:
     void end(kv::call_id which, kv::error why);
 
     /// The entry is applied that ends the alarm about the quota for this call.
-    void answer_disarming(kv::call_id to);
+    void answer_disarming(kv::call_id to, bool had_alarm);
 
     // ---- what happens in the ensemble ----
 

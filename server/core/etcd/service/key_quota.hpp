@@ -59,6 +59,9 @@ public:
 
     [[nodiscard]] bool has_alarm() const;
 
+    /// True if there is an alarm that ends as soon as enough keys are deleted.
+    [[nodiscard]] bool may_end_by_deletion() const { return usage_.is_exempt() && has_alarm(); }
+
 private:
     /// The space of an order that is proposed and not finished.
     struct promise {

@@ -161,9 +161,9 @@ bool key_calls::disarms_quota_alarm(bytes_view request) const {
                0;
 }
 
-void key_calls::answer_disarming(kv::call_id to) {
+void key_calls::answer_disarming(kv::call_id to, bool had_alarm) {
     const kv::alarm_member ended{number_of(host_.place().leader), kv::alarm_type::no_space};
-    answer(to, kv::encode(kv::alarm_response{{}, {ended}}));
+    answer(to, had_alarm ? kv::encode(kv::alarm_response{{}, {ended}}) : bytes{});
 }
 
 void key_calls::begin_alarm_call(const kv::call& what) {

@@ -114,9 +114,29 @@ bool service::changes_members(const replica::forwarded_request& request) const {
     return is_member_change(method_of(request)) && !host_.place().is_alone;
 }
 
+/// A follower can apply an entry, and answer its client, before the leader has applied the entry.
+/// `decide` reads the alarms, so it waits for the earlier entries that may change them.
+bool service::can_decide(const replica::forwarded_request& request) const {
+    const method what = method_of(request);
+    const bool reads_alarms = what == method::put || what == method::txn ||
+                              what == method::lease_grant || what == method::set_alarm;
+    return !reads_alarms || (alarm_proposal_ <= host_.history().last_applied().at &&
+                             alarm_order_ <= orders_finished_up_to());
+}
+
+bool service::may_change_alarms(const decision& next) const {
+    if (const auto* order = std::get_if<kv::order>(&next)) {
+        return order->what == method::set_alarm || quota_.may_end_by_deletion();
+    }
+    const verdict given = std::get<verdict>(next);
+    return given == (quota_.has_alarm() ? verdict::alarm_disarmed : verdict::exceeds_quota);
+}
+
 bool service::prepare(const replica::write_request& asked) {
     if (!changes_members(asked.request)) {
-        host_.propose(asked, encode_decision(decide(asked)));
+        const decision next = decide(asked);
+        host_.propose(asked, encode_decision(next));
+        alarm_proposal_ = may_change_alarms(next) ? host_.place().newest : alarm_proposal_;
     } else if (auto next = plan_members(asked)) {
         host_.propose_members(asked, *std::move(next));
         member_change change;
@@ -325,13 +345,14 @@ void service::apply(const zab::entry& committed, replica::own_write* own) {
         return apply_order(committed, *order, own == nullptr ? kv::call_id{} : call_of(*own));
     }
     const verdict given = std::get<verdict>(*decided);
+    const bool had_alarm = quota_.has_alarm();
     if (given == verdict::exceeds_quota) {
         quota_.on_refusal();
     } else if (given == verdict::alarm_disarmed) {
         quota_.on_disarmed();
     }
     if (own != nullptr) {
-        given == verdict::alarm_disarmed ? calls_.answer_disarming(call_of(*own))
+        given == verdict::alarm_disarmed ? calls_.answer_disarming(call_of(*own), had_alarm)
                                          : calls_.end(call_of(*own), error_of(given));
     }
 }
@@ -346,6 +367,7 @@ void service::apply_order(const zab::entry& committed, const kv::order& what, kv
     if (what.what == method::lease_revoke && committed.from.sequence != 0) {
         proposed_revocations_.extract(lease_revoked_by(what.request));
     }
+    alarm_order_ = what.what == method::set_alarm ? committed.at : alarm_order_;
     quota_.on_order(what);
     if (what.request.size() > small_order_size_max) {
         exclude_small_logs();

@@ -175,6 +175,8 @@ private:
     [[nodiscard]] bool refuses_order(kv::method what, bytes_view request) const;
     [[nodiscard]] bool takes(const replica::forwarded_request& request) const override;
     [[nodiscard]] bool changes_members(const replica::forwarded_request& request) const override;
+    [[nodiscard]] bool can_decide(const replica::forwarded_request& request) const override;
+    [[nodiscard]] bool may_change_alarms(const decision& next) const;
     [[nodiscard]] bool prepare(const replica::write_request& asked) override;
     [[nodiscard]] decision decide(const replica::write_request& asked);
     [[nodiscard]] bool escapes_alarm(kv::method what, bytes_view request) const;
@@ -217,6 +219,8 @@ private:
     std::multiset<kv::lease_id> revocations_;          ///< among those
     std::multiset<kv::lease_id> proposed_revocations_; ///< by this leader, and not applied
     epoch keys_begun_in_; ///< in which this leader has proposed the first order
+    zxid alarm_proposal_; ///< the newest entry of this leader that may raise or end an alarm
+    zxid alarm_order_;    ///< the newest committed order about an alarm
 
     // See `key_settings::sweep_pause`.
     time_point last_call_{}; ///< or the last order
