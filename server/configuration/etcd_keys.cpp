@@ -109,6 +109,9 @@ key_topic etcd_keys(draft& into) {
          "Maximum size in bytes of all keys and values with their history. A write that would "
          "exceed it raises the alarm NOSPACE: then only reads, deletions and compactions are "
          "possible. 0: the default; -1: no limit."},
+        {flag("etcd.quotaAlwaysCountsHistory", service.quota_always_counts_history),
+         "Count the history also in a store to which release 0.2.0 has written keys. With false, "
+         "only the newest values of such a store count, as in that release."},
         {number("etcd.maxRequestBytes", service.request_size_max, 1'024, kv::write_size_ceiling),
          "Maximum size in bytes of a request that changes keys. At most 33554432. Other clients "
          "wait while a large one is written. After the first one above 2088960, release 0.2.0 "

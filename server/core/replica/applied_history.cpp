@@ -102,6 +102,7 @@ bool applied_history::advance_to(const zab::entry& next) {
         if (!start) {
             return false;
         }
+        is_epoch_of_early_release_ = start->peer_version == 0;
         if (begin->founds) {
             versions_.note_founder(start->peer_version);
             began_ = {next.time_ms, next.at.in_epoch(), next.previous != zxid{}};

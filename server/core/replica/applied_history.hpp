@@ -56,6 +56,9 @@ public:
 
     [[nodiscard]] const beginning& began() const { return began_; }
 
+    /// True if the last EpochStart that was applied since the start is of a release up to 0.2.0.
+    [[nodiscard]] bool is_epoch_of_early_release() const { return is_epoch_of_early_release_; }
+
     /// How far the history is applied, with the members at that place.
     [[nodiscard]] const zab::base_state& reached() const { return history_.applied; }
 
@@ -77,6 +80,7 @@ private:
     history_row history_;
     member_versions versions_;
     beginning began_;
+    bool is_epoch_of_early_release_ = false;
 };
 
 } // namespace conclave::replica

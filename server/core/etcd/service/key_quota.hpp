@@ -4,6 +4,7 @@
 #include "server/core/etcd/kv/state/state.hpp"
 #include "server/core/etcd/kv/state/usage.hpp"
 #include "server/core/etcd/service/leases/lease_registry.hpp"
+#include "server/core/etcd/service/settings.hpp"
 
 #include <cstdint>
 #include <deque>
@@ -17,15 +18,18 @@ namespace conclave::etcd {
 /// alarm NOSPACE on every member. As in etcd, all writes that need space are refused while the
 /// alarm is raised. It ends when a client disarms it, or when a compaction frees space.
 ///
-/// Earlier versions counted only the newest value of each key. A store that they have written keeps
-/// that rule until its history is small enough, so that an upgrade stops no writes.
+/// Release 0.2.0 counted only the newest value of each key. A store that it has written is exempt:
+/// it keeps that rule until the operator chooses otherwise, so that an upgrade stops no writes.
 ///
 /// Owner: the service; core thread only.
 class key_quota {
 public:
-    /// `size_max`: bytes. The others must outlive this.
+    /// All but `configured` must outlive this.
     key_quota(
-        const kv::state& keys, kv::usage& used, const lease_registry& leases, std::int64_t size_max
+        const kv::state& keys,
+        kv::usage& used,
+        const lease_registry& leases,
+        const key_settings& configured
     );
 
     /// A write that the leader is about to propose.
@@ -53,14 +57,10 @@ public:
 
     void on_disarmed() { usage_.end_alarm(); }
 
-    /// Ends the exemption of an earlier version's store if possible, and warns if it is needed.
-    /// @return true if it has ended; a checkpoint should then save that
-    [[nodiscard]] bool review_exemption(bool is_leading);
+    /// Logs one warning if the store is exempt.
+    void warn_of_exemption();
 
     [[nodiscard]] bool has_alarm() const;
-
-    /// True if there is an alarm that ends as soon as enough keys are deleted.
-    [[nodiscard]] bool may_end_by_deletion() const { return usage_.is_exempt() && has_alarm(); }
 
 private:
     /// The space of an order that is proposed and not finished.
@@ -69,13 +69,15 @@ private:
         std::int64_t size{};
     };
 
+    [[nodiscard]] bool is_exempt() const { return usage_.is_exempt() && !always_counts_history_; }
+
     [[nodiscard]] std::int64_t used_size() const;
 
     const kv::state& keys_;
     kv::usage& usage_;
     const lease_registry& leases_;
     const std::int64_t size_max_;
-    const std::int64_t compacted_at_start_;
+    const bool always_counts_history_;
     std::deque<promise> promises_;
     std::int64_t promised_size_ = 0;
     bool has_warned_ = false;

@@ -126,7 +126,7 @@ bool service::can_decide(const replica::forwarded_request& request) const {
 
 bool service::may_change_alarms(const decision& next) const {
     if (const auto* order = std::get_if<kv::order>(&next)) {
-        return order->what == method::set_alarm || quota_.may_end_by_deletion();
+        return order->what == method::set_alarm;
     }
     const verdict given = std::get<verdict>(next);
     return given == (quota_.has_alarm() ? verdict::alarm_disarmed : verdict::exceeds_quota);
@@ -368,6 +368,9 @@ void service::apply_order(const zab::entry& committed, const kv::order& what, kv
         proposed_revocations_.extract(lease_revoked_by(what.request));
     }
     alarm_order_ = what.what == method::set_alarm ? committed.at : alarm_order_;
+    if (host_.history().is_epoch_of_early_release()) { // also on a member without its checkpoints
+        keys_.used().exempt();
+    }
     quota_.on_order(what);
     if (what.request.size() > small_order_size_max) {
         exclude_small_logs();

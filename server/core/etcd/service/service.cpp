@@ -238,9 +238,7 @@ void service::end_batch() {
     }
     calls_.begin_gathered_reads();
     stall_of_orders_.note(keys_.order_awaits_disk(), now_.monotonic);
-    if (quota_.review_exemption(host_.place().is_leading)) {
-        host_.request_checkpoint();
-    }
+    quota_.warn_of_exemption();
     if (!host_.is_checkpoint_running() && calls_.try_assign_checkpoint()) {
         const bool is_empty = host_.history().last_applied().at == zxid{};
         is_empty ? calls_.on_checkpoint(true) : host_.request_shrinking();

@@ -214,7 +214,7 @@ private:
     const rows::write_buffer& rows_;
     kv::state keys_;
     key_calls calls_;
-    key_quota quota_{keys_, keys_.used(), calls_.leases(), settings_.quota};
+    key_quota quota_{keys_, keys_.used(), calls_.leases(), settings_};
     std::deque<unfinished_order> unfinished_orders_;
     std::multiset<kv::lease_id> revocations_;          ///< among those
     std::multiset<kv::lease_id> proposed_revocations_; ///< by this leader, and not applied

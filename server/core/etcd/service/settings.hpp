@@ -27,6 +27,7 @@ struct key_settings {
     bytes peer_scheme = "http";               ///< of the peer URLs that follow from server lines
     bytes announced_version{default_version}; ///< MAJOR.MINOR.PATCH
     std::int64_t quota = std::int64_t{2} << 30U;       ///< bytes of the keys with their history
+    bool quota_always_counts_history = false;          ///< also in a store of release 0.2.0
     std::size_t request_size_max = kv::write_size_max; ///< bytes
     std::size_t txn_operation_count_max = kv::operation_count_max; ///< on each branch
     /// Old revisions are removed when they are older than this; 0: never.

@@ -55,7 +55,7 @@ public:
     /// True if the history has grown under a version whose quota did not count it.
     [[nodiscard]] bool is_exempt() const { return kept_.is_exempt; }
 
-    void end_exemption() { kept_.is_exempt = false; }
+    void exempt() { kept_.is_exempt = true; }
 
     /// The quota that a refused write has exceeded; 0 if there is no such alarm.
     [[nodiscard]] std::int64_t alarm_quota() const { return kept_.alarm_quota; }
