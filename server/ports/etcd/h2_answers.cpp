@@ -163,9 +163,7 @@ void h2_session::submit_end(h2_stream& of, bool is_alone) {
 /// Sends what there is of a response that is not gRPC's.
 void h2_session::send_web(h2_stream& of) {
     recount(of);
-    if (of.exchange->wants_body()) {
-        open_window(of);
-    }
+    open_window(of);
     const auto id = static_cast<std::int32_t>(of.id);
     if (of.has_begun) {
         nghttp2_session_resume_data(native_.get(), id);
@@ -213,9 +211,7 @@ void h2_session::on_sent(h2_stream& of, std::size_t size) {
     if (is_paced && completed > 0) {
         sent_.emplace_back(of.id, completed);
     }
-    if (of.is != role::web || of.exchange->wants_body()) {
-        open_window(of);
-    }
+    open_window(of);
 }
 
 } // namespace conclave::etcd

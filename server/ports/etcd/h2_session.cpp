@@ -283,18 +283,18 @@ void h2_session::set_cost(h2_stream& of, const h2_stream::cost& now) {
     total_.unfinished_count += now.unfinished_count - before.unfinished_count;
 }
 
-/// Lets the client send as much again as was read of this request, unless it must first read its
-/// answers. Unanswered renewals stop only their own stream: the client is not to blame for them.
+/// Lets the client send as much again as was read of this request. Unread answers and unanswered
+/// renewals stop only their own stream: the client may need another call to continue.
 void h2_session::open_window(h2_stream& of) {
-    const bool is_streaming = of.is == role::streaming;
-    if (is_streaming && of.output.size() > stream_output_size_max) {
-        return;
-    }
+    const bool has_backlog =
+        of.output.size() > stream_output_size_max || of.unanswered >= unanswered_count_max;
+    const bool must_wait =
+        of.is == role::web ? !of.exchange->wants_body() : of.is == role::streaming && has_backlog;
     if (of.unread_size > 0) {
         nghttp2_session_consume_connection(native_.get(), of.unread_size);
         of.withheld_size += std::exchange(of.unread_size, 0);
     }
-    if (of.withheld_size > 0 && (!is_streaming || of.unanswered < unanswered_count_max)) {
+    if (of.withheld_size > 0 && !must_wait) {
         nghttp2_session_consume_stream(
             native_.get(), static_cast<std::int32_t>(of.id), std::exchange(of.withheld_size, 0)
         );
