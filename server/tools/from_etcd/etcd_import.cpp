@@ -87,6 +87,10 @@ std::string import_etcd(const etcd_files& from, const maintenance::data_place& i
         } else if (!archive::has_checksum(file.content())) {
             copy.note("the write-ahead log was not read: the last writes may be missing");
         }
+        if (!archive::has_checksum(file.content())) {
+            copy.note("the values were not checked for damage, because only a snapshot file has a "
+                      "checksum for them");
+        }
         note_v2_keys(from, logged_v2_key, copy);
         if (const auto present = find_etcd_files(into.data_directory);
             present && fs::is_regular_file(present->database) &&

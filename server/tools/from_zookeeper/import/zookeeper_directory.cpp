@@ -193,6 +193,8 @@ private:
         ++found_.replayed_count;
         if (digest) {
             digest_ = zookeeper_digest_point{next.at, *digest};
+        } else if (digest_ && digest_->at == last && is_refused_write(next)) {
+            digest_->at = next.at;
         }
         return {};
     }
@@ -272,10 +274,21 @@ private:
         }
     }
 
+    [[nodiscard]] std::string_view obstacle_to_comparison() const {
+        if (!digest_ || digest_->at == zxid{}) {
+            return "the files have none, as before version 3.6 or with digest.enabled=false";
+        }
+        if (digest_->sum.version != known_digest_version) {
+            return "its version is unknown";
+        }
+        return digest_->at != found_.state->last() ? "the files have none for the last zxid" : "";
+    }
+
     void compare_digest() {
-        const bool is_known = digest_ && digest_->at == found_.state->last() &&
-                              digest_->sum.version == known_digest_version;
-        if (!is_known) {
+        if (const std::string_view why = obstacle_to_comparison(); !why.empty()) {
+            found_.notes.push_back(
+                fmt::format("the tree was not compared with ZooKeeper's digest, because {}", why)
+            );
             return;
         }
         found_.is_digest_proved = found_.state->zookeeper_digest() == digest_->sum.value;
@@ -285,6 +298,11 @@ private:
                 "0x{:x}: its servers may have diverged. Compare with an import from another server",
                 digest_->at.value
             ));
+        } else if (!found_.is_digest_proved) {
+            found_.notes.emplace_back(
+                "the digest of the tree differs from the one in the snapshot. Without the "
+                "transaction log, that is expected if clients wrote while the snapshot was taken"
+            );
         }
     }
 

@@ -32,6 +32,12 @@ decode_zookeeper_transaction(bytes_view record) {
     return in.ok() ? std::optional{found} : std::nullopt;
 }
 
+/// ZooKeeper logs a refused write without a digest. The digest before it stays valid.
+[[nodiscard]] inline bool is_refused_write(const zookeeper_transaction& which) {
+    constexpr std::int32_t error_type = -1;
+    return which.type == error_type;
+}
+
 /// Within an epoch the counter has no gaps, and each epoch begins with 1.
 [[nodiscard]] inline bool is_next_zxid(zxid last, zxid next) {
     return next.in_epoch() == last.in_epoch() ? next == last.next() : next.counter() == 1;

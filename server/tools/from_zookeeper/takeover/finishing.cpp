@@ -19,8 +19,14 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// Checks that the log is whole and belongs to the history of the copy. @return its last zxid
-zxid examine_old_log(const maintenance::data_place& place, const stored_copy& copy, bool verifies) {
+struct old_log {
+    zxid end;
+    bool is_compared = false; ///< it has a digest for the place of the copy
+};
+
+/// Checks that the log is whole and belongs to the history of the copy.
+old_log
+examine_old_log(const maintenance::data_place& place, const stored_copy& copy, bool verifies) {
     const maintenance::zookeeper_listing files = list_files(place);
     const std::string folders = fmt::format("{}", fmt::join(files.folders, " and "));
     if (is_log_in_use(files).value_or(false)) {
@@ -30,15 +36,22 @@ zxid examine_old_log(const maintenance::data_place& place, const stored_copy& co
     const auto own_digest = static_cast<std::int64_t>(copy.nodes().totals().zookeeper_digest);
     zxid end;
     bool shares_an_epoch = false;
-    bool differs = false;
+    zxid shared_end; // the last transaction that the copy has too
+    std::optional<maintenance::zookeeper_digest> expected;
     or_refuse(log_tail{place, last}.read([&](const auto& next, auto digest) {
         end = next.at;
         const epoch in = next.at.in_epoch();
         shares_an_epoch = shares_an_epoch || in == last.in_epoch() || next.at <= last ||
                           in == copy.position().followed;
-        differs = differs || (verifies && next.at == last && digest && digest->value != own_digest);
+        if (next.at <= last) {
+            shared_end = next.at;
+            expected = maintenance::is_refused_write(next) ? expected : digest;
+        }
         return true;
     }));
+    const bool is_compared = verifies && shared_end == last && expected &&
+                             expected->version == maintenance::known_digest_version;
+    const bool differs = is_compared && expected->value != own_digest;
     const zxid snapshot = files.snapshots.empty() ? zxid{} : files.snapshots.back().at;
     if (end == zxid{} || (snapshot.counter() != 0 && snapshot > std::max(end, last))) {
         refuse(
@@ -57,7 +70,7 @@ zxid examine_old_log(const maintenance::data_place& place, const stored_copy& co
             last.value
         );
     }
-    return end;
+    return {end, is_compared};
 }
 
 /// The ids in the files myid of the directories.
@@ -167,7 +180,14 @@ apply_old_logs(stored_copy& copy, const follower_settings& settings, const finis
     zxid newest_end = before;
     std::string notes;
     for (const maintenance::data_place& each : order.old_data) {
-        const zxid end = examine_old_log(each, copy, verifies);
+        const auto [end, is_compared] = examine_old_log(each, copy, verifies);
+        if (!is_compared) {
+            notes += fmt::format(
+                "note: the copy was not compared with the log of {}, because {}\n",
+                each.data_directory,
+                verifies ? "the log has no digest for the zxid of the copy" : "digests are ignored"
+            );
+        }
         if (end < before) {
             notes += fmt::format(
                 "note: the log of {} ends before this copy, so it cannot have the last writes. "
