@@ -150,7 +150,7 @@ class WholeEnsemble(WithConsoles):
         self.page.type("#filter", "no-such-host")
         self.page.await_text("No session matches.")
         self.page.run("location.hash = '#/locks/locks/deploy'")
-        self.page.await_text(f"Held by deploy-host-1 lock-0000000000 at {address} for ")
+        self.page.await_text(f"Held by deploy-host-1 lock-0000000000 at {address} (in the queue for ")
         self.keep("ensemble-lock")
 
 

@@ -241,7 +241,9 @@ void print_lock(shell& in, const json& told) {
             member_of(told, "waiters").size()
         ),
         {}});
-    answer::table rows{{"who", "host", "state", "for", "session", "node"}, {}};
+    // The time includes the wait of a holder. Scripts know the column by its released name.
+    const char* const time = in.output().is_terminal() ? "in the queue" : "for";
+    answer::table rows{{"who", "host", "state", time, "session", "node"}, {}};
     for (const auto& [list, state] :
          {std::pair{"holders", "holds it"}, std::pair{"waiters", "waits"}}) {
         for (const json& each : member_of(told, list)) {

@@ -36,7 +36,8 @@ struct ended_session {
     std::int64_t wall_ms = 0;
     zxid at;
     std::chrono::milliseconds timeout{};
-    std::chrono::milliseconds silent{};    ///< at least so long; exact to a tick at the leader
+    /// At least so long; exact to a tick at the leader. Only the client's server knows it too.
+    std::optional<std::chrono::milliseconds> silent;
     bytes peer;                            ///< where its client was, if that was here; else empty
     std::int64_t disconnected_wall_ms = 0; ///< 0: it was connected to the end, or elsewhere
     std::size_t ephemeral_count = 0;

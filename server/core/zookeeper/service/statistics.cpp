@@ -129,9 +129,12 @@ void service::note_session_end(const transaction& what, zxid at) {
     ended.wall_ms = now_.wall_ms;
     ended.at = at;
     ended.timeout = state->timeout;
-    ended.silent = std::chrono::duration_cast<std::chrono::milliseconds>(
-        std::max(time_point{}, now_.monotonic - (state->deadline - state->timeout))
-    );
+    // Other followers do not receive the client's messages, so they never move the deadline.
+    if (host_.place().is_leading || clients_.of_session(close->id) != nullptr) {
+        ended.silent = std::chrono::duration_cast<std::chrono::milliseconds>(
+            std::max(time_point{}, now_.monotonic - (state->deadline - state->timeout))
+        );
+    }
     const std::set<bytes>& ephemerals = nodes().ephemerals_of(close->id);
     ended.ephemeral_count = ephemerals.size();
     for (const bytes& path : ephemerals) {

@@ -1,4 +1,4 @@
-/// /v1/locks and /v1/why/lock: who holds what, who waits, and since when.
+/// /v1/locks and /v1/why/lock: who holds what, who waits, and since when each is in the queue.
 #include "server/ports/admin/api/lock_queue.hpp"
 #include "server/ports/admin/routing/api_json.hpp"
 #include "server/ports/admin/routing/route_context.hpp"
@@ -221,7 +221,7 @@ bytes answer_of(const lock_facts& facts) {
         const std::optional<bytes> identifier = identifier_in(first.node->data);
         const auto place = facts.places.find(first.node->about.ephemeral_owner);
         who += fmt::format(
-            " ({}{}session {}, for {:.1f} s)",
+            " ({}{}session {}, in the queue for {:.1f} s)",
             identifier ? *identifier + ", " : bytes{},
             place == facts.places.end() ? bytes{} : "client " + place->second.address + ", ",
             hex(first.node->about.ephemeral_owner.value),

@@ -39,26 +39,47 @@ void why_no_leader(const route_context& context, const routed_request& asked) {
 
 // ---- sessions that ended ----
 
-bytes answer_of(const zookeeper::ended_session& ended) {
+/// The end of a session, with the last report of another server about its client.
+struct session_ending : zookeeper::ended_session {
+    std::optional<client_place> elsewhere;
+};
+
+bytes client_text(const session_ending& ended) {
+    if (ended.elsewhere) {
+        return fmt::format(
+            "its client {} was last seen at server {}",
+            ended.elsewhere->address,
+            ended.elsewhere->server.value
+        );
+    }
+    if (ended.peer.empty()) {
+        return "this server has not seen its client";
+    }
+    return fmt::format(
+        "its client {} {}",
+        ended.peer,
+        ended.disconnected_wall_ms == 0 ? "was still connected" : "had disconnected"
+    );
+}
+
+bytes answer_of(const session_ending& ended) {
     const bytes id = hex(ended.id.value);
     if (ended.how == zookeeper::session_end::closed) {
-        return fmt::format("session {} was closed by its client", id);
+        // The log has the same entry for both.
+        return fmt::format("session {} was closed by its client, or by an operator", id);
     }
-    const bytes where = ended.peer.empty() ? bytes{"its client was connected to another server"}
-                        : ended.disconnected_wall_ms == 0
-                            ? fmt::format("its client {} was still connected", ended.peer)
-                            : fmt::format("its client {} had disconnected", ended.peer);
     return fmt::format(
         "session {} expired: its client sent nothing for at least {} ms, and the session timeout "
         "is {} ms; {}",
         id,
-        ended.silent.count(),
+        ended.silent.value_or(ended.timeout).count(),
         ended.timeout.count(),
-        where
+        client_text(ended)
     );
 }
 
-json ended_json(const zookeeper::ended_session& ended) {
+json ended_json(const session_ending& ended) {
+    const bytes& address = ended.elsewhere ? ended.elsewhere->address : ended.peer;
     return {
         {"answer", answer_of(ended)},
         {"session_id", hex(ended.id.value)},
@@ -66,25 +87,35 @@ json ended_json(const zookeeper::ended_session& ended) {
         {"at_ms", ended.wall_ms},
         {"zxid", hex(ended.at.value)},
         {"timeout_ms", ended.timeout.count()},
-        {"silent_ms", ended.silent.count()},
-        {"address", ended.peer.empty() ? json(nullptr) : json(ended.peer)},
-        {"disconnected_at_ms", time_json(ended.disconnected_wall_ms)},
+        {"silent_ms", ended.silent ? json(ended.silent->count()) : json(nullptr)},
+        {"address", address.empty() ? json(nullptr) : json(address)},
+        {"disconnected_at_ms", time_json(ended.elsewhere ? 0 : ended.disconnected_wall_ms)},
         {"ephemeral_count", ended.ephemeral_count},
         {"ephemerals", ended.ephemerals}};
 }
 
-std::vector<zookeeper::ended_session> ended_sessions(server_view& view, replica::instant) {
-    const auto& ended = view.server().zookeeper().observed().ended();
-    return {ended.rbegin(), ended.rend()};
+/// Returns the newest first.
+std::vector<session_ending> ended_sessions(server_view& view, replica::instant now) {
+    std::vector<session_ending> all;
+    for (const zookeeper::ended_session& each : view.server().zookeeper().observed().ended()) {
+        const client_place* const reported = view.others().last_place_of(each.id);
+        const std::chrono::milliseconds absence{now.wall_ms - each.disconnected_wall_ms};
+        const bool was_here_at_end = !each.peer.empty() && each.disconnected_wall_ms == 0;
+        const bool is_report_newer =
+            reported != nullptr && !was_here_at_end && now.monotonic - reported->heard < absence;
+        all.push_back({each, is_report_newer ? std::optional{*reported} : std::nullopt});
+    }
+    std::ranges::reverse(all);
+    return all;
 }
 
 void why_sessions(const route_context& context, const routed_request& asked) {
     const bool are_all = asked.asked().has_flag("closed");
     context.core.ask(
         [](server_view& view, replica::instant now) { return ended_sessions(view, now); },
-        [asked, are_all](const std::vector<zookeeper::ended_session>& ended) {
+        [asked, are_all](const std::vector<session_ending>& ended) {
             json told = json::array();
-            for (const zookeeper::ended_session& each : ended) {
+            for (const session_ending& each : ended) {
                 if (are_all || each.how == zookeeper::session_end::expired) {
                     told.push_back(ended_json(each));
                 }
@@ -103,7 +134,7 @@ void why_sessions(const route_context& context, const routed_request& asked) {
 
 struct session_fate {
     bool lives = false;
-    std::optional<zookeeper::ended_session> ended;
+    std::optional<session_ending> ended;
 };
 
 void why_session(const route_context& context, const routed_request& asked) {

@@ -66,7 +66,7 @@ function sessions() {
 function endedTable(ended, verb) {
   return table(['Session', 'Reason', 'Ended', 'Silent for', 'Timeout', 'Address', 'Ephemeral nodes'], ended.map(each => [
     mono(each.session_id), h('span', {class: each.how === 'expired' ? 'warn' : 'soft'}, each.how), ago(each.at_ms),
-    [duration(each.silent_ms), 'number'], [duration(each.timeout_ms), 'number'], mono(each.address || '-'),
+    [each.silent_ms === null ? '-' : duration(each.silent_ms), 'number'], [duration(each.timeout_ms), 'number'], mono(each.address || '-'),
     each.ephemeral_count ? h('details', {}, h('summary', {}, count.format(each.ephemeral_count)),
       each.ephemerals.map(path => h('div', {class: 'mono'}, path))) : 'none']), 'No session has ' + verb + ' since this server started.');
 }
@@ -133,9 +133,9 @@ async function lockCard(path) {
     const waits = index => known.is_lock ? 'waits, place ' + (index + 1) : 'place ' + (index + known.holders.length + 1);
     const first = known.holders[0];
     const answer = !first ? sentence(known.answer) : !known.is_lock ? 'A group or a queue: its names are not those of a lock or an election.'
-      : ['Held by ', contenderName(first.name, first.identifier), first.address ? ' at ' + first.address : '', first.readable ? ' for ' + duration(first.age_ms) : '',
+      : ['Held by ', contenderName(first.name, first.identifier), first.address ? ' at ' + first.address : '', first.readable ? ' (in the queue for ' + duration(first.age_ms) + ')' : '',
         known.holders.length > 1 ? ' and ' + (known.holders.length - 1) + ' more readers' : '', '. Waiting: ' + known.waiters.length + '.'];
-    return panel(h('span', {class: 'mono'}, path), h('p', {}, answer), table(['', 'Contender', 'Client', 'Server', 'Age', 'Session', ''],
+    return panel(h('span', {class: 'mono'}, path), h('p', {}, answer), table(['', 'Contender', 'Client', 'Server', 'In the queue', 'Session', ''],
       [...known.holders.map(each => row(each, h('span', {class: 'good'}, holds))),
         ...known.waiters.map((each, index) => row(each, waits(index)))], 'No contenders.'));
   } catch (problem) {

@@ -12,6 +12,11 @@ void ensemble_watch::collect(replica::instant now) {
         others_.learn(each);
     }
     others_.follow(links_ ? links_() : std::vector<link_facts>{}, now);
+    others_.forget_old_clients(now.monotonic, [this](session_id id) { // /v1/why/sessions names them
+        const auto& ended = server_.zookeeper().observed().ended();
+        return server_.zookeeper().sessions().find(id) != nullptr ||
+               std::ranges::find(ended, id, &zookeeper::ended_session::id) != ended.end();
+    });
 }
 
 /// A few clients for each report; all of them within half a minute.

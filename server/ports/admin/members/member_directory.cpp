@@ -46,16 +46,20 @@ void member_directory::follow(const std::vector<link_facts>& links, replica::ins
     std::erase_if(members_, [&](const auto& known) {
         return std::ranges::find(links, known.first, &link_facts::id) == links.end();
     });
-    forget_old_clients(now.monotonic);
 }
 
-void member_directory::forget_old_clients(replica::time_point now) {
+void member_directory::forget_old_clients(
+    replica::time_point now, function_ref<bool(session_id)> matters
+) {
     if (now < forget_due_) {
         return;
     }
     forget_due_ = now + client_memory / 3;
+    for (auto& [session, place] : clients_) {
+        place.is_outdated = now - place.heard > client_memory;
+    }
     std::erase_if(clients_, [&](const auto& each) {
-        return now - each.second.heard > client_memory;
+        return each.second.is_outdated && !matters(each.first);
     });
 }
 
@@ -65,6 +69,11 @@ const member_contact* member_directory::find(server_id id) const {
 }
 
 const client_place* member_directory::place_of(session_id session) const {
+    const client_place* const last = last_place_of(session);
+    return last != nullptr && !last->is_outdated ? last : nullptr;
+}
+
+const client_place* member_directory::last_place_of(session_id session) const {
     const auto found = clients_.find(session);
     return found == clients_.end() ? nullptr : &found->second;
 }

@@ -4,6 +4,8 @@
 #include "server/ports/admin/facts/facts.hpp"
 #include "server/ports/admin/members/member_report.hpp"
 
+#include <conclave/function_ref.hpp>
+
 #include <deque>
 #include <map>
 #include <optional>
@@ -26,6 +28,7 @@ struct client_place {
     server_id server;
     bytes address;
     replica::time_point heard{};
+    bool is_outdated = false; ///< no recent report has named the client
 };
 
 /// A link to another member has ended, or is there again.
@@ -54,6 +57,12 @@ public:
     /// How the links are now. Members without a link are those that are missing, too.
     void follow(const std::vector<link_facts>& links, replica::instant now);
 
+    /// Forgets the clients that no recent report has named. The last place stays while `matters`.
+    void forget_old_clients(replica::time_point now, function_ref<bool(session_id)> matters);
+
+    /// Also returns an outdated place; null if there is none.
+    [[nodiscard]] const client_place* last_place_of(session_id session) const;
+
     /// Null if there has never been a link.
     [[nodiscard]] const member_contact* find(server_id id) const;
 
@@ -63,8 +72,6 @@ public:
     [[nodiscard]] const std::deque<contact_change>& changes() const { return changes_; }
 
 private:
-    void forget_old_clients(replica::time_point now);
-
     std::map<server_id, member_contact> members_;
     std::unordered_map<session_id, client_place> clients_;
     std::deque<contact_change> changes_;
