@@ -167,10 +167,10 @@ void state::for_each_change(change_place from, function_ref<bool(const change& e
     });
 }
 
-std::optional<key_value> state::before(const change& which) const {
+std::optional<key_value> state::before(const change& which, const std::int64_t* kept) const {
     const std::int64_t revision = which.at.revision;
     const bool is_creation = which.type == event_type::put && which.now.create_revision == revision;
-    if (is_creation || revision <= compacted()) {
+    if (is_creation || (revision <= compacted() && (kept == nullptr || revision <= *kept))) {
         return std::nullopt;
     }
     const event_table& events = content_->keys().events();

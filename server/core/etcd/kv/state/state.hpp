@@ -163,8 +163,10 @@ public:
     void for_each_change(change_place from, function_ref<bool(const change& each)> visit) const;
 
     /// The key as it was at the revision before the change. Nothing if it did not exist, if the
-    /// change created it, or if that revision is compacted. Views are valid until the next write.
-    [[nodiscard]] std::optional<key_value> before(const change& which) const;
+    /// change created it, or if that revision is compacted and below `kept`, a result of `keep`.
+    /// Views are valid until the next write.
+    [[nodiscard]] std::optional<key_value>
+    before(const change& which, const std::int64_t* kept = nullptr) const;
 
     /// Keeps everything that can be read at that revision while the result lives, also after a
     /// compaction. Precondition: the revision is not below `compacted()`.

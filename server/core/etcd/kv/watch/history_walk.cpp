@@ -231,7 +231,7 @@ void history_walk::gather(const change& what, std::size_t& steps) {
 bytes_view history_walk::encoded(const change& what, bool with_previous) {
     bytes& into = encoded_[with_previous ? 1 : 0];
     if (into.empty()) {
-        const auto previous = with_previous ? keys_.before(what) : std::nullopt;
+        const auto previous = with_previous ? keys_.before(what, kept_.get()) : std::nullopt;
         append_field(into, events_field, event{what.type, what.now, previous});
     }
     return into;
