@@ -300,6 +300,13 @@ bytes etcd_metrics_text(
     add_label(
         made, "etcd_server_version", "Version of etcd's API", {"server_version", port.web().version}
     );
+    const bytes_view version = port.web().version;
+    add_label(
+        made,
+        "etcd_cluster_version",
+        "Major and minor version of etcd's API",
+        {"cluster_version", version.substr(0, version.rfind('.'))}
+    );
     add_label(made, "conclave_build_info", "Version of the server", {"version", program_version});
     add_label(made, "etcd_server_id", "Id of the server among the members", {"server_id", id});
     add_ensemble(made, measured);

@@ -234,6 +234,14 @@ private:
         if (flags_.is_on("enable-v2")) {
             warn("enable-v2", "the v2 API is not served; clients must use v3");
         }
+        constexpr std::string_view whole_leases =
+            "leases have no checkpoints; each gets its whole time again under a new leader";
+        if (flags_.is_on("enable-lease-checkpoint")) {
+            warn("enable-lease-checkpoint", whole_leases);
+        }
+        if (flags_.text("feature-gates").find("LeaseCheckpoint=true") != std::string::npos) {
+            warn("feature-gates", whole_leases);
+        }
         if (flags_.is_on("enable-log-rotation")) {
             warn(
                 "enable-log-rotation", "log files are not rotated; use logrotate with copytruncate"

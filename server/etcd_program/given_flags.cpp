@@ -131,7 +131,9 @@ void read_variable(std::string_view variable, std::string_view value, given_flag
 
 void given_flags::set(const flag_rule& rule, std::string value, std::string origin, int exit_code) {
     // An empty value of a protection must not pass for "off".
-    if (value.empty() && (rule.kind == value_kind::text || rule.kind == value_kind::urls)) {
+    const bool allows_no_origin = origin == "--cors"; // etcd's sample files have an empty `cors`
+    if (value.empty() && !allows_no_origin &&
+        (rule.kind == value_kind::text || rule.kind == value_kind::urls)) {
         values_.erase(rule.name);
         return;
     }

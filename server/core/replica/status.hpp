@@ -112,6 +112,7 @@ struct ensemble_status {
     std::size_t in_flight_count = 0; ///< writes of this server that are not applied yet
     std::size_t in_flight_size = 0;
     std::size_t forwarded_count = 0; ///< of other servers, while it leads
+    std::size_t barrier_count = 0;   ///< that wait for a quorum, while it leads
     std::size_t unsaved_size = 0;    ///< octets that are in no checkpoint yet
     std::vector<member_status> members;
     bytes other_lines; ///< how the server lines of the configuration differ; empty if they do not

@@ -333,6 +333,9 @@ public:
         return leading_.followers;
     }
 
+    /// The barriers of all servers that this leader has not confirmed yet.
+    [[nodiscard]] std::size_t barrier_count() const { return barriers_.size(); }
+
     /// A snapshot is installed and its base record durable: the server must restart from it.
     [[nodiscard]] bool needs_restart() const { return needs_restart_; }
 

@@ -128,7 +128,8 @@ void key_calls::on_checkpoint(bool succeeded) {
     }
     for (const defragmentation& each : std::exchange(in_checkpoint_, {})) {
         if (each.id != kv::call_id{}) {
-            succeeded ? answer(each.id, {}) : end(each.id, kv::error::no_space);
+            // As in etcd, the answer has no header.
+            end(each.id, succeeded ? kv::error::none : kv::error::no_space);
         }
     }
 }

@@ -55,6 +55,11 @@ void member_list::add(const zab::member& which, const std::optional<kv::member>&
     if (!published) {
         listed.name = kept(named ? named->name : default_name_of(which.id));
     }
+    if (line.addresses.empty(
+        )) { // a standalone server; scripts expect a URL, and this is etcd's default
+        listed.peer_urls.assign(1, kept("http://localhost:2380"));
+        return;
+    }
     if (!named && are_urls_of(line, listed.peer_urls)) {
         return;
     }

@@ -113,6 +113,7 @@ void add_ensemble(list& out, const replica::ensemble_status& ensemble) {
         out.push_back({"synced_followers", followers});
         out.push_back({"synced_non_voting_followers", std::int64_t{0}});
         out.push_back({"synced_observers", observers});
+        out.push_back({"pending_syncs", static_cast<std::int64_t>(ensemble.barrier_count)});
     }
 }
 
