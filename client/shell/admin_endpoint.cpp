@@ -1,5 +1,6 @@
 #include "client/shell/admin_endpoint.hpp"
 
+#include "client/shell/local_token.hpp"
 #include "client/shell/stat_json.hpp"
 #include "client/shell/text_input.hpp"
 #include "client/shell/word_probe.hpp"
@@ -26,8 +27,7 @@ std::vector<client::server_address> named_servers(const shell& in) {
 /// The result of asking all servers for their endpoints.
 struct search {
     std::vector<http_address> found;
-    std::string obstacle; ///< why the first server's cannot be used
-    bool was_answered = false;
+    std::vector<std::string> obstacles; ///< one for each server whose endpoint cannot be used
 };
 
 /// Whether the endpoint is best reached under the name that the user has given for its server. That
@@ -49,13 +49,12 @@ void take_endpoint(
     if (said.failed || identity.id.empty()) {
         return;
     }
-    to.was_answered = true;
     auto endpoint = parse_admin_endpoint(identity.admin);
     std::string obstacle;
     if (identity.admin == "none" || !endpoint) {
         obstacle = fmt::format(
             "{} has no admin endpoint (admin.enableServer=false, or its port was taken)",
-            server.host
+            host_and_port(server)
         );
     } else if (wants_tls && !said.is_encrypted && !endpoint->is_encrypted) {
         obstacle = fmt::format(
@@ -75,8 +74,8 @@ void take_endpoint(
     }
     if (obstacle.empty()) {
         to.found.push_back(*endpoint);
-    } else if (to.obstacle.empty()) {
-        to.obstacle = std::move(obstacle);
+    } else {
+        to.obstacles.push_back(std::move(obstacle));
     }
 }
 
@@ -86,13 +85,17 @@ search search_endpoints(shell& in) {
     const std::vector<whole_answer> said = ask_client_ports(in, servers, "admn", identity_limit);
     for (std::size_t at = 0; at < servers.size(); ++at) {
         take_endpoint(result, servers[at], said[at], in.chosen().session.tls != nullptr);
-        if (said[at].failed && result.obstacle.empty() && !result.was_answered) {
-            result.obstacle = fmt::format(
+        if (said[at].failed) {
+            result.obstacles.push_back(fmt::format(
                 "cannot reach {}: {}", host_and_port(servers[at]), said[at].failed.message()
-            );
+            ));
         }
     }
     return result;
+}
+
+std::string bearer_field(std::string_view token) {
+    return fmt::format("Authorization: Bearer {}\r\n", token);
 }
 
 outcome<std::string> proof_in(const std::string& token_file) {
@@ -108,7 +111,7 @@ outcome<std::string> proof_in(const std::string& token_file) {
     if (token.empty()) {
         return failed_because(fmt::format("{} has no token in its first line", token_file));
     }
-    return fmt::format("Authorization: Bearer {}\r\n", token);
+    return bearer_field(token);
 }
 
 outcome<json> body_of(const http_response& response) {
@@ -187,9 +190,12 @@ outcome<http_address> find_admin_endpoint(shell& in) {
     if (!all.found.empty()) {
         return all.found.front();
     }
-    if (!all.obstacle.empty()) {
+    if (!all.obstacles.empty()) {
         return failed_as(
-            exit_code::not_connected, all.obstacle + "; --admin HOST:PORT names another endpoint"
+            exit_code::not_connected,
+            fmt::format(
+                "{}; --admin HOST:PORT names another endpoint", fmt::join(all.obstacles, "; ")
+            )
         );
     }
     const std::vector<client::server_address> servers = named_servers(in);
@@ -213,12 +219,23 @@ outcome<json> ask_admin(
     }
     const client::settings& chosen = in.chosen().session;
     const client::settings security = at.is_encrypted ? security_for_https(chosen) : chosen;
-    const whole_answer said =
-        send_http(in.loop(), at, security, {"GET", std::string{target}, *proof}, reading::whole)
+    const auto get = [&](const http_address& from, const std::string& fields) {
+        return send_http(
+                   in.loop(), from, security, {"GET", std::string{target}, fields}, reading::whole
+        )
             .take_answer(
                 {clock::now() +
                  std::min<std::chrono::milliseconds>(answer_limit, in.chosen().operation_limit)}
             );
+    };
+    whole_answer said = get(at, *proof);
+    const bool is_local =
+        at.at.host == "127.0.0.1" || (at.at.host == "localhost" && !at.is_encrypted);
+    if (is_local && proof->empty() && split_response(said.text).status == "401") {
+        if (const std::optional<std::string> token = local_token(said.text, at.at.port)) {
+            said = get({{"127.0.0.1", at.at.port}, at.is_encrypted}, bearer_field(*token));
+        }
+    }
     if (said.failed) {
         return failed_as(
             said.failed == std::errc::interrupted ? exit_code::interrupted
