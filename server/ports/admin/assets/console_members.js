@@ -45,13 +45,15 @@ function stateOf(member) {
 
 function memberItem(member) {
   const [text, level] = stateOf(member);
+  const release = member.version?.match(/conclave-([0-9.]*)/)?.[1];
   const url = member.is_self ? null : consoleOf(member);
   const why = member.is_self || url ? plainAddress(member.address)
     : plainAddress(member.address) + '; its console cannot be reached from here (admin.serverAddress)';
   const content = [h('span', {class: 'dot ' + level, 'aria-hidden': 'true'}), h('b', {}, String(member.server_id)), ' ',
     ['down', 'looking'].includes(member.state) ? null : roleOf(member) + ' ',
     member.is_leader && level === 'good' ? null : h('span', {class: level === 'good' ? 'soft' : level}, text),
-    member.is_self ? h('span', {class: 'soft'}, ' (this server)') : null];
+    member.is_self ? h('span', {class: 'soft'}, ' (this server)') : null,
+    release ? h('span', {class: 'soft'}, ' \u00b7 ' + release) : null];
   const item = url ? h('a', {href: url + location.hash, title: 'Console of server ' + member.server_id + ', ' + why, 'data-key': 'member-' + member.server_id}, content)
     : h('span', {title: why, 'aria-current': member.is_self ? 'true' : null}, content);
   return h('li', {class: level}, item);
