@@ -70,7 +70,9 @@ void follower::describe_copy(status& to) {
     to.session_count = static_cast<std::int64_t>(copy_->nodes().sessions().size());
     to.verified_count = copy_->verified_count();
     findings found = review_new_server();
-    review_network(proof_, settings_, found);
+    if (proof_.are_all_voters_probed()) {
+        review_network(proof_, settings_, found);
+    }
     if (const std::int64_t id = hints_.running_new_server; id >= 0 && proof_.may_have_quorum()) {
         found.objections.push_back(early_server_text(id));
     }
@@ -125,7 +127,8 @@ void follower::describe_state(status& to) const {
     } else if (proof_.is_linked()) {
         to.state = "following";
         to.summary = "following ZooKeeper " + name_of_old_server(to, proof_.leader().value);
-        to.is_ready = to.objections.empty() && to.lag_ms <= ready_lag_ms_max;
+        to.is_ready = proof_.are_all_voters_probed() && to.objections.empty() &&
+                      to.lag_ms <= ready_lag_ms_max;
         if (!to.is_ready) {
             to.next_step = "not ready for the switch";
         } else if (proof_.may_have_quorum()) {

@@ -69,6 +69,12 @@ member_state switch_proof::state_of(server_id id) const {
     return known == states_.end() ? member_state::unreachable : known->second;
 }
 
+bool switch_proof::are_all_voters_probed() const {
+    return std::ranges::all_of(members_.servers, [&](const auto& each) {
+        return !is_voter(each.second) || states_.contains(each.first);
+    });
+}
+
 bool switch_proof::are_all_voters_stopped() const {
     return std::all_of(members_.servers.begin(), members_.servers.end(), [&](const auto& each) {
         return !is_voter(each.second) || state_of(each.first) == member_state::stopped;

@@ -61,6 +61,9 @@ public:
 
     [[nodiscard]] bool are_all_voters_stopped() const;
 
+    /// Until then, a state of `unreachable` says nothing about the network.
+    [[nodiscard]] bool are_all_voters_probed() const;
+
     /// True if the leader is not one of the members, or has a quorum that cannot be seen from here.
     [[nodiscard]] bool is_view_wrong() const;
 
