@@ -246,6 +246,15 @@ private:
             about.checkpoint_time_ms = row->time_ms;
         }
         report_.log = examine_log(files_, about);
+        const bool is_read = report_.checkpoint && report_.checkpoint->damage.empty();
+        if (!row && !is_read && !report_.checkpoint_path.empty()) {
+            report_.log->wanted = report_.log->whole;
+            report_.add(
+                severity::note,
+                "it was not checked whether the log reaches back to the checkpoint, whose zxid is "
+                "unknown"
+            );
+        }
         if (!report_.is_in_use) {
             judge_log(*report_.log, row.has_value());
         }
