@@ -38,7 +38,9 @@ configuration::loaded load_configuration(const arguments& given) {
         return configuration::without_file();
     }
     if (words.size() == 1) {
-        return configuration::load(given.positional.front(), {given.check_only, given.properties});
+        return configuration::load(
+            given.positional.front(), {given.check_only, given.properties, given.checks_machine}
+        );
     }
     return configuration::from_arguments(words);
 }
@@ -59,20 +61,22 @@ void print_warning(log_level, std::string_view line) {
     fmt::print(stderr, "warning: {}\n", text::without_controls(line));
 }
 
-int check(const configuration::loaded& read) {
+int check(const configuration::loaded& read, bool checks_machine) {
     for (const configuration::diagnostic& each : read.diagnostics) {
         fmt::print(stderr, "{}\n", to_string(each));
     }
     std::vector<std::string> problems;
     if (read.usable()) {
         set_log_sink(&print_warning, log_level::warning);
-        problems = problems_in_files(read);
+        if (checks_machine) {
+            problems = problems_in_files(read);
+        }
         std::ranges::move(port_conflicts(read.values), std::back_inserter(problems));
     }
     const std::string& file = read.values.configuration_file;
     for (const auto& old :
          {find_bad_import(read.values), find_old_data_before_first_start(read.values)}) {
-        if (!old || !read.usable()) {
+        if (!old || !read.usable() || !checks_machine) {
             continue;
         }
         if (old->prevents_start) {
@@ -154,7 +158,7 @@ int main(int count, char** values) {
         }
         const configuration::loaded read = load_configuration(*given);
         sasl::select_kerberos_file(read.values.sasl);
-        return given->check_only ? check(read) : serve(read, *given);
+        return given->check_only ? check(read, given->checks_machine) : serve(read, *given);
     } catch (const std::exception& problem) {
         print_log_lines(log_level::info);
         log(log_level::error, "not serving: {}", problem.what());

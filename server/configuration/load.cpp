@@ -98,6 +98,23 @@ loaded finish(draft from, report& out) {
     return {std::move(values), out.entries()};
 }
 
+/// Without `myid`, a file is usable if it suits one of the servers that it lists.
+loaded finish_as_any_server(const draft& from, const report& so_far) {
+    const auto finish_as = [&](std::optional<server_id> id) {
+        draft own = from;
+        report out = so_far;
+        own.my_id = id;
+        return finish(std::move(own), out);
+    };
+    loaded outcome = finish_as(std::nullopt);
+    for (const auto& [id, line] : from.values.members.servers) {
+        if (!outcome.usable()) {
+            outcome = finish_as(id);
+        }
+    }
+    return outcome;
+}
+
 } // namespace
 
 bool loaded::usable() const {
@@ -124,6 +141,9 @@ loaded load(const std::string& path, load_options options) {
     }
     into.values.configuration_file = path;
     read_entries(*text, path, into, out, options);
+    if (!options.reads_other_files) {
+        return finish_as_any_server(into, out);
+    }
     read_dynamic_file(into, out, options);
     inspect_data_directories(into, out);
     return finish(std::move(into), out);

@@ -17,6 +17,7 @@ struct load_options {
     bool strict = false; ///< an unknown key is an error: for checking a file without starting
     /// `KEY=VALUE` from the command line. Lines of the file replace them, as in ZooKeeper.
     std::span<const std::string> properties{};
+    bool reads_other_files = true; ///< false: the file is meant for another machine
 };
 
 /// The outcome: always complete, and to be used only if `usable`.

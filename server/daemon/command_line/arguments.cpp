@@ -31,7 +31,7 @@ data in ./conclave-data.
 
 Options:
   --check     check the configuration, print every problem and the resulting settings, and exit
-              without starting a server
+              without starting a server. --check=syntax reads only FILE, for another machine
   -DKEY=VALUE set a key that FILE does not set
   --version   print the version
   -h, --help  print this help
@@ -101,7 +101,7 @@ std::string unknown_option(std::string_view word) {
 
 std::optional<arguments> parse_arguments(int count, char** values, int& exit_code) {
     constexpr option known[] = {
-        {"check", no_argument, nullptr, 'c'},
+        {"check", optional_argument, nullptr, 'c'},
         {"version", no_argument, nullptr, 'v'},
         {"help", no_argument, nullptr, 'h'},
         {}};
@@ -110,7 +110,12 @@ std::optional<arguments> parse_arguments(int count, char** values, int& exit_cod
     for (int found = 0; (found = ::getopt_long(count, values, ":hD:", known, nullptr)) != -1;) {
         switch (found) {
         case 'c':
+            if (::optarg != nullptr && std::string_view{::optarg} != "syntax") {
+                exit_code = usage_error("--check takes no other value than syntax");
+                return std::nullopt;
+            }
             parsed.check_only = true;
+            parsed.checks_machine = ::optarg == nullptr;
             break;
         case 'D':
             parsed.properties.emplace_back(::optarg);

@@ -9,6 +9,7 @@ namespace conclave {
 
 struct arguments {
     bool check_only = false;
+    bool checks_machine = true; ///< also the directories and other files that the keys name
     /// Nothing, a configuration file, or `port datadir [ticktime] [maxcnxns]`.
     std::vector<std::string> positional;
     std::vector<std::string> properties; ///< the values of -D
