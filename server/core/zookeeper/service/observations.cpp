@@ -56,6 +56,10 @@ void observations::note_request(opcode type, bytes_view body, bool is_write) {
     }
     if (const bytes_view path = path_of_request(type, body); !path.empty()) {
         talkers_.add(path, is_write, body.size());
+        const std::size_t second = std::min(path.find('/', 1), path.size());
+        if (const std::size_t third = path.find('/', second + 1); third != bytes_view::npos) {
+            subtrees_.add_named(path.substr(0, third), is_write, body.size());
+        }
     }
 }
 

@@ -86,6 +86,7 @@ public:
     void reset() {
         operations_ = {};
         talkers_ = {};
+        subtrees_ = {};
     }
 
     // ---- queries ----
@@ -93,6 +94,9 @@ public:
     [[nodiscard]] std::vector<operation_count> operations() const;
 
     [[nodiscard]] const replica::top_talkers& talkers() const { return talkers_; }
+
+    /// Counts by the first two components: under a chroot, the first one is always the same.
+    [[nodiscard]] const replica::top_talkers& subtrees() const { return subtrees_; }
 
     [[nodiscard]] const std::deque<slow_request>& slow() const { return slow_; }
 
@@ -118,6 +122,7 @@ private:
     std::chrono::milliseconds slow_threshold_;
     std::array<counted, opcode_count> operations_{};
     replica::top_talkers talkers_;
+    replica::top_talkers subtrees_;
     std::deque<slow_request> slow_; ///< the newest at the end
     std::uint64_t slow_count_ = 0;
     std::int64_t line_second_ = 0; ///< in which `line_count_` lines were logged

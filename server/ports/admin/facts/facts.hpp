@@ -92,6 +92,7 @@ struct talk_facts {
     std::vector<zookeeper::operation_count> operations;
     std::vector<replica::top_talkers::talker> prefixes; ///< the most talkative first
     std::uint64_t slow_count = 0;
+    std::vector<replica::top_talkers::talker> subtrees{}; ///< shown only with `prefixes`
 };
 
 /// Many measurements in five numbers.

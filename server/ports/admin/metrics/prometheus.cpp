@@ -203,13 +203,21 @@ void add_talk(prometheus::exposition& out, const talk_facts& talk) {
     out.head(
         top,
         "gauge",
-        "Requests to the busiest subtrees, by first path component; may be slightly too high"
+        "Requests to the busiest subtrees, by first path component, and below the busiest one by "
+        "the second too; may be slightly too high"
     );
     for (const auto& each : talk.prefixes) {
         if (&each - talk.prefixes.data() == prefix_count_max) {
             break;
         }
         out.sample(top, {{"prefix", each.name}}, each.count);
+    }
+    const bytes busiest = talk.prefixes.front().name + '/';
+    std::size_t count = 0;
+    for (const auto& each : talk.subtrees) {
+        if (each.name.starts_with(busiest) && ++count <= prefix_count_max) {
+            out.sample(top, {{"prefix", each.name}}, each.count);
+        }
     }
 }
 

@@ -155,7 +155,7 @@ std::vector<link_facts> server_view::links() const {
 
 talk_facts server_view::talk_now() const {
     const zookeeper::observations& seen = replica_.zookeeper().observed();
-    return {seen.operations(), seen.talkers().list(), seen.slow_count()};
+    return {seen.operations(), seen.talkers().list(), seen.slow_count(), seen.subtrees().list()};
 }
 
 configuration_facts server_view::configuration_now() const {
