@@ -5,10 +5,12 @@
 #include <algorithm>
 #include <array>
 #include <csignal>
+#include <cstdlib>
 #include <iostream>
 #include <poll.h>
 #include <sstream>
 #include <stdexcept>
+#include <string_view>
 #include <sys/wait.h>
 #include <unistd.h>
 #include <vector>
@@ -229,6 +231,29 @@ run_summary run_seeds(
     std::size_t failures_max
 ) {
     return runner{seeds, jobs, run, failures_max}.finish();
+}
+
+int run_program(int count, char** arguments, const std::function<void(std::uint64_t)>& trial) {
+    seed_range seeds{1, 100};
+    for (int index = 1; index < count; index += 2) {
+        const std::string_view name = arguments[index];
+        if (index + 1 == count || (name != "--seeds" && name != "--from")) {
+            fmt::print(stderr, "usage: {} [--seeds N] [--from S]\n", arguments[0]);
+            return 2;
+        }
+        (name == "--seeds" ? seeds.count : seeds.first) =
+            std::strtoull(arguments[index + 1], nullptr, 10);
+    }
+    const run_summary summary = run_seeds(seeds, 1, [&](std::uint64_t seed) {
+        try {
+            trial(seed);
+        } catch (const std::exception& found) {
+            return seed_report{found.what(), {}};
+        }
+        return seed_report{};
+    });
+    fmt::print("{} seeds, {} failed\n", seeds.count, summary.failures.size());
+    return summary.failures.empty() ? 0 : 1;
 }
 
 } // namespace conclave::simulation

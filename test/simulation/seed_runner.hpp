@@ -33,4 +33,8 @@ struct run_summary {
     std::size_t failures_max = SIZE_MAX
 );
 
+/// The `main` of a simulator whose trial throws its finding. It takes --seeds and --from.
+[[nodiscard]] int
+run_program(int count, char** arguments, const std::function<void(std::uint64_t)>& trial);
+
 } // namespace conclave::simulation

@@ -48,7 +48,7 @@ void replica_disk::settle_incoming() {
 
 replica_driver::replica_driver(replica_disk& disk, core::settings configured, replica::instant now)
     : disk_(disk), now_(now) {
-    configured.boot = next_boot();
+    configured.boot = configured.boot != 0 ? configured.boot : next_boot();
     configured.started_wall_ms = now.wall_ms;
     if (configured.first_session == core::settings{}.first_session) {
         configured.first_session = session_id{

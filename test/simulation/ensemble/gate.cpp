@@ -3,6 +3,7 @@
 /// (zab 7.8). Prints the table. A quick run leaves out the rare ones.
 #include "test/simulation/ensemble/world.hpp"
 #include "test/simulation/fairness/trial.hpp"
+#include "test/simulation/operator/trials.hpp"
 #include "test/simulation/seed_runner.hpp"
 
 #include <fmt/format.h>
@@ -40,6 +41,8 @@ simulation::seed_report try_seed(std::uint64_t seed, std::uint64_t events) {
     try {
         if (simulation::active_mutant.starts_with("fairness:")) {
             fairness::run_trial(seed);
+        } else if (simulation::active_mutant.starts_with("operator:")) {
+            operating::run_trials(seed);
         } else {
             static_cast<void>(world{{seed, events, false}}.run());
         }
