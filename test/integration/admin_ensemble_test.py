@@ -7,8 +7,10 @@ Answers that need several servers: why there is no leader, whose disk is slow, w
 import http.client
 import json
 import os
+import re
 import shutil
 import unittest
+import urllib.request
 
 import harness
 from ensembles import Ensemble
@@ -211,6 +213,26 @@ class WholeEnsemble(WithEnsemble):
             self.assertLessEqual(known["expires_in_ms"], known["timeout_ms"])
         for text, count in ((address, 1), (f"{session.session_id:#x}", 1), ("10.255.255.255", 0)):
             self.assertEqual(len(ask(here.admin_port, "/v1/sessions?match=" + text)[1]["sessions"]), count, text)
+
+    def test_a_follower_without_the_client_names_its_server_and_invents_no_silence(self):
+        here, there = self.ensemble.followers()
+        session = self.session(there, timeout_ms=6000)
+        target, why = (f"/v1/{route}/{session.session_id:#x}" for route in ("sessions", "why/session"))
+        address = await_that(lambda: session.must("exists", path="/") and ask(here.admin_port, target)[1].get("address"),
+                             "its address is known")
+        await_that(lambda: all(ask(each.admin_port, why)[0] == 200 for each in (here, there)), "it has ended")
+        told = ask(here.admin_port, why)[1]
+        self.assertEqual((told["silent_ms"], told["address"]), (None, address))
+        self.assertRegex(told["answer"], f"at least 6000 ms.* last seen at server {self.id_of(there)}")
+        self.assertIsNotNone(ask(there.admin_port, why)[1]["silent_ms"])
+
+    def test_the_metrics_of_the_leader_have_pending_syncs_and_the_subtrees_of_a_chroot(self):
+        leader = self.ensemble.leader()
+        self.session(leader).call("exists", path="/chroot/app/node")
+        with urllib.request.urlopen(f"http://{LOOPBACK}:{leader.admin_port}/metrics") as metrics:
+            text = metrics.read().decode()
+        self.assertEqual(re.findall(r'conclave_top_prefix_requests{prefix="(.*)"} 1', text), ["/chroot", "/chroot/app"])
+        self.assertIn("\npending_syncs 0", text)
 
     def test_connected_followers_state_their_present_role(self):
         leader = self.ensemble.leader()

@@ -560,6 +560,7 @@ class Answers(WithEndpoint):
         self.assertEqual(known["holders"][0]["address"], f"127.0.0.1:{holder.socket.getsockname()[1]}")
         self.assertEqual(known["holders"][0]["data"]["value"], "host-1")
         self.assertIn(f"/lock is held by {first}", known["answer"])
+        self.assertRegex(known["answer"], r", in the queue for [0-9.]+ s\)")
         self.assertEqual(self.get("/v1/locks")["locks"], [
             {"path": "/lock", "holder": first, "session_id": hex(holder.session_id), "waiter_count": 1}])
         holder.must("closeSession")

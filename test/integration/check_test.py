@@ -69,6 +69,14 @@ class Check(harness.TestCase):
         self.assertEqual(self.check({"audit.enable": "true", "audit.logFile": f"{self.scratch}/data/audit"})[0], 0)
         self.assertEqual(os.listdir(self.scratch), ["checked.cfg"])
 
+    def test_a_file_for_another_machine_is_checked_without_its_places(self):
+        file = Path(self.scratch, "other.cfg")
+        for line, code in ((f"audit.logFile={self.scratch}/missing/audit", 0), ("tickTme=1", 2)):
+            file.write_text(f"dataDir=/dev/null\nclientPort=2181\naudit.enable=true\n{line}\n"
+                            "server.1=a:2888:3888\nserver.2=b:2888:3888\nserver.3=c:2888:3888\n", encoding="utf-8")
+            done = subprocess.run([harness.PROGRAM, "--check=syntax", file], capture_output=True, text=True, check=False)
+            self.assertEqual(done.returncode, code, done.stderr)
+
     def test_a_jaas_file_without_the_section_of_servers_is_a_warning(self):
         jaas = Path(self.scratch, "jaas.conf")
         jaas.write_text('Client { a.DigestLoginModule required username="a" password="b"; };', encoding="utf-8")

@@ -86,7 +86,7 @@ class NewCluster(MemberCase):
         member = self.member("one").start()
         member.put(b"key")
         member.stop()
-        os.remove(os.path.join(member.directory, "conclave-member"))
+        os.remove(os.path.join(member.directory, "member", "conclave-member"))
         member.flags["initial-cluster-token"] = "other"
         self.assert_refused(member, 1, "--force-new-cluster")
         member.flags["force-new-cluster"] = "true"

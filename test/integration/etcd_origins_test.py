@@ -84,9 +84,10 @@ class Origins(MemberCase):
 
     def test_the_program_etcd_allows_all_origins_unless_it_has_a_list(self):
         self.assertEqual(statuses(self.member("open").start().url, OTHER), SERVED)
-        listing = self.member("listing")
-        listing.flags["cors"] = NAMED
-        self.assertEqual(statuses(listing.start().url, OTHER), REFUSED)
+        for name, origins in (("listing", NAMED), ("closed", "")):
+            listing = self.member(name)
+            listing.flags["cors"] = origins
+            self.assertEqual(statuses(listing.start().url, OTHER), REFUSED)
 
     def test_the_program_etcd_refuses_pages_where_it_demands_a_certificate(self):
         member = self.member("closed", scheme="https")

@@ -520,6 +520,15 @@ class MissingFiles(TestCase):
         os.remove(log_files.segments(node)[0])
         self.assert_says(self.assert_refused_or_complete(node), "missing")
 
+    def test_doctor_misses_no_purged_segment_beside_an_unreadable_checkpoint(self):
+        node = self.copied_node()
+        os.truncate(os.path.join(node.own_directory, "checkpoint", "data.mdb"), 100)
+        os.remove(log_files.segments(node)[0])
+        said = subprocess.run([harness.PROGRAM, "doctor", node.data_directory], capture_output=True, text=True,
+                              check=False).stdout
+        self.assert_says(said, "damage: the checkpoint", "not checked whether the log reaches back")
+        self.assertNotIn("missing", said)
+
     def test_data_without_its_identity_is_refused(self):
         node = self.copied_node()
         os.remove(os.path.join(node.own_directory, "identity"))

@@ -57,11 +57,19 @@ class Https(ProtectionsTest):
 
     def test_each_missing_proof_is_named_with_its_option(self):
         server = self.node({**self.https(), "admin.needClientAuth": "true", "admin.requireAuthorization": "true"}).start()
+        self.assertIn("there is a leader", self.must(server, "why", "no-leader", options=self.identity))
+        Path(server.data_directory, "admin-token").unlink()  # the shell has found it there
         for options, code, advice in (((), 3, "verify failed.*--tls-ca"), (self.trust, 3, "--tls-certificate"),
                                       (self.identity, 1, "--token-file")):
             done = shells.run(server, "why", "no-leader", options=options)
             self.assertEqual(done.code, code, done)
             self.assertRegex(done.errors, advice)
+
+    def test_the_obstacle_of_each_server_is_named(self):
+        servers = [f"{LOOPBACK}:{self.node().start().port}" for _ in range(2)]
+        errors = shells.run(",".join(servers), "why", "no-leader").errors
+        for each in servers:
+            self.assertIn(f"{each} has no admin endpoint", errors)
 
     def test_options_for_tls_send_no_token_to_a_server_without_tls(self):
         server = self.node({"admin.enableServer": "true", "admin.serverPort": "0"}).start()

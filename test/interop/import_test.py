@@ -123,6 +123,7 @@ class ImportTest(harness.TestCase):
         gone = self.session(zookeeper)
         gone.must("create", path="/gone", data=b"", flags=EPHEMERAL)
         gone.call("closeSession")
+        owner.call("delete", path="/gone")  # ZooKeeper logs a refused write without a digest
         zookeeper.kill()
         node, text = self.imported(zookeeper)
         self.assert_says(text, "the tree has the digest that ZooKeeper wrote down", r"[0-9]+ transactions behind it")

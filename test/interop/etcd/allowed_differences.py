@@ -26,9 +26,9 @@ def refused(text):
 
 DIFFERENCES = {
     "member-list": Allowed(
-        "ids, names and URLs are those of the server; conclaved tells no URLs for peers, and the revision",
+        "ids, names and URLs are those of the server; conclaved also tells the revision",
         etcd=[{"status": 200}, {"header": {"revision": ABSENT}, "members": [MEMBER]}],
-        conclave=[{"status": 200}, {"members": [{**MEMBER, "peerURLs": ANYTHING}]}],
+        conclave=[{"status": 200}, {"members": [{**MEMBER, "peerURLs": ["http://localhost:2380"]}]}],
     ),
     "status": Allowed(
         "conclaved announces the release of etcd whose API it serves, and has sizes and log positions of its own",

@@ -10,7 +10,6 @@ import shutil
 import signal
 import socket
 import subprocess
-import time
 import urllib.request
 from pathlib import Path
 
@@ -47,6 +46,11 @@ class FlagsCase(ExchangeCase):
             self.assertFalse(each.is_running())
             each.binary = program or self.program
 
+    def files_of_etcd(self, member, folder=""):
+        """The hashes by the paths that the files had under etcd, in `member` and in --wal-dir."""
+        roots = Path(member.data_directory, "member", folder), self.scratch / "wal" / folder
+        return [{path.relative_to(root): digest for path, digest in hashes_of(root).items()} for root in roots]
+
     def assert_refused(self, member, *parts):
         """The last line of the log has the parts, and nothing is written."""
         directory = Path(member.data_directory)
@@ -59,11 +63,6 @@ class FlagsCase(ExchangeCase):
 
 
 class OneMember(FlagsCase):
-    def files_of_etcd(self, member):
-        """Conclave keeps its own log in a folder of --wal-dir."""
-        found = {**hashes_of(Path(member.data_directory, "member")), **hashes_of(self.scratch / "wal")}
-        return {path: digest for path, digest in found.items() if not path.is_relative_to(self.scratch / "wal/conclave")}
-
     def check_import(self, end, *options, logged_only=0):
         """`logged_only` is the least count of revisions that etcd's database lacks."""
         member, = self.make_etcd(("default",), *options).nodes
@@ -86,9 +85,9 @@ class OneMember(FlagsCase):
         end(member)
         self.assert_serves(member.start(), seen)
         member.stop()
-        self.assertEqual(self.files_of_etcd(member), before)
+        self.assertEqual(self.files_of_etcd(member, "before-conclave"), before)
 
-    def test_the_directory_of_a_stopped_etcd_is_imported_and_stays_unchanged(self):
+    def test_the_directory_of_a_stopped_etcd_is_imported_and_its_files_are_kept(self):
         self.check_import(Etcd.stop)
 
     def test_writes_that_a_killed_etcd_has_only_in_its_log_are_imported(self):
@@ -100,7 +99,7 @@ class OneMember(FlagsCase):
 
 class AfterTheImport(FlagsCase):
     def setUp(self):
-        """Conclave has imported a directory that was restored an hour ago, and is stopped."""
+        """Conclave has imported a directory that was restored, and is stopped."""
         super().setUp()
         self.member, = self.make_etcd().nodes
         self.directory = Path(self.member.data_directory)
@@ -108,7 +107,6 @@ class AfterTheImport(FlagsCase):
         self.file = self.save(self.member, AS_ROOT)
         self.member.kill()
         self.restore(self.file, [self.member])
-        os.utime(self.directory / "member/snap/db", (time.time() - 3600,) * 2)
         self.exchange(self.member)
         self.member.start().stop()
 
@@ -120,24 +118,35 @@ class AfterTheImport(FlagsCase):
         self.member.stop()
         return seen
 
+    def put_files_of_etcd_back(self):
+        for name in ("snap", "wal"):
+            shutil.rmtree(self.directory / "member" / name)
+            shutil.move(self.directory / "member/before-conclave" / name, self.directory / "member")
+
+    def test_etcd_does_not_start_and_harms_nothing(self):
+        seen = self.write_more()
+        self.exchange(self.member, program=ETCD)
+        self.member.launch()
+        self.assertNotEqual(self.member.process.wait(START_TIMEOUT_S), 0)
+        self.exchange(self.member)
+        self.assert_serves(self.member.start(), seen)
+
     def test_data_that_etcd_has_used_again_are_refused_until_conclave_is_moved_away(self):
         self.write_more()
+        self.put_files_of_etcd_back()
         self.exchange(self.member, program=ETCD)
         seen = self.write_more()
         self.exchange(self.member)
-        self.assert_refused(self.member, "two sets of data", "move member away")
-        shutil.move(self.directory / "conclave", self.scratch)
+        self.assert_refused(self.member, "two sets of data", "member/conclave away")
+        shutil.move(self.directory / "member/conclave", self.scratch)
         self.assert_serves(self.member.start(), seen)
 
-    def test_a_second_restore_is_refused_until_member_is_moved_away(self):
-        seen = self.write_more()
-        again = self.scratch / "again"  # etcdutl demands an empty directory
-        self.succeeds(run(ETCDUTL, "snapshot", "restore", self.file, *self.member.restore_options(), f"--data-dir={again}"))
+    def test_a_second_restore_into_the_same_directory_is_served(self):
+        self.write_more()
         shutil.rmtree(self.directory / "member")
-        shutil.move(again / "member", self.directory)
-        self.assert_refused(self.member, "two sets of data", "move member away")
-        shutil.move(self.directory / "member", self.scratch)
-        self.assert_serves(self.member.start(), seen)
+        self.succeeds(run(ETCDUTL, "snapshot", "restore", self.file, *self.member.restore_options(),
+                          f"--data-dir={self.directory}"))
+        self.assert_serves(self.member.start(), self.seen)
 
     def test_a_plain_copy_of_the_whole_directory_starts(self):
         seen = self.write_more()
@@ -146,11 +155,12 @@ class AfterTheImport(FlagsCase):
         self.assert_serves(self.member.start(), seen)
 
     def test_an_interrupted_import_is_repeated(self):
-        record = self.directory / "conclave-member"
+        self.put_files_of_etcd_back()
+        record = self.directory / "member/conclave-member"
         text, count = re.subn(r"(?m)^state=member$", "state=importing", record.read_text())
         self.assertEqual(count, 1)
         record.write_text(text)
-        for each in filter(Path.is_file, (self.directory / "conclave").rglob("*")):
+        for each in filter(Path.is_file, (self.directory / "member/conclave").rglob("*")):
             os.truncate(each, each.stat().st_size // 2)
         self.assert_serves(self.member.start(), self.seen)
         self.assertIn("\nstate=member\n", record.read_text())
@@ -205,14 +215,14 @@ class SeveralMembers(FlagsCase):
         self.exchange(member)
         self.assert_refused(member, "one of several etcd members", "etcdutl snapshot restore", "--force-new-cluster")
 
-        before, options = hashes_of(Path(member.data_directory, "member")), member.options
+        before, options = self.files_of_etcd(member), member.options
         member.options += ("--force-new-cluster",)
         self.assert_serves(member.start(), seen)
         member.stop()
         member.options = options
         self.assertEqual(Client(member.start(), "app").put(b"/app/alone"), seen["revision"] + 1)
         self.assertEqual([each["ID"] for each in Client(member, "root").must("cluster/member/list")["members"]], [ids[1]])
-        self.assertEqual(hashes_of(Path(member.data_directory, "member")), before)
+        self.assertEqual(self.files_of_etcd(member, "before-conclave"), before)
 
     def test_a_running_etcd_among_the_peers_is_refused(self):
         *others, member = self.make_etcd(THREE).nodes

@@ -134,7 +134,24 @@ TEST_CASE("h2: unanswered renewals stop their own stream only", "[h2]") {
     CHECK(pair.asked.messages.size() == 20'000);
 }
 
-TEST_CASE("h2: unanswered renewals in JSON stop their client", "[h2]") {
+TEST_CASE("h2: a watch that is not read stops its own stream only", "[h2]") {
+    h2_pair pair{{}, 100};
+    const std::uint32_t stream =
+        pair.client.call("/etcdserverpb.Watch/Watch", as_message(""), {}, false);
+    pair.run();
+    pair.answer(stream, bytes(100'000, 'x'), std::nullopt);
+    for (int count = 0; count < 2'000; ++count) {
+        pair.client.send(stream, as_message(bytes(995, 'x')));
+    }
+    pair.run();
+    CHECK(pair.asked.messages.size() < 1'500);
+
+    pair.client.call(put, as_message("key"));
+    pair.run();
+    CHECK(pair.asked.calls.size() == 2);
+}
+
+TEST_CASE("h2: unanswered renewals in JSON stop their own stream only", "[h2]") {
     h2_pair pair;
     bytes renewals;
     for (int count = 0; count < 20'000; ++count) {
@@ -144,6 +161,10 @@ TEST_CASE("h2: unanswered renewals in JSON stop their client", "[h2]") {
     pair.run();
     CHECK(pair.asked.messages.size() < 15'000);
     CHECK(pair.server.input_size() > pair.asked.messages.size() * etcd::renewal_size);
+
+    pair.client.call(put, as_message("key"));
+    pair.run();
+    CHECK(pair.asked.calls.size() == 2);
 }
 
 TEST_CASE("h2: unread JSON holds back calls and metrics", "[h2]") {

@@ -440,6 +440,27 @@ TEST_CASE("watches: a compaction does not overtake a watch that is served", "[kv
     CHECK(server.take(client) == texts{"0@3 PUT a=2@2 PUT b=2@2 PUT c=2@2 PUT a=3@3"});
 }
 
+TEST_CASE("watches: a compaction takes no previous value from a begun revision", "[kv][watches]") {
+    watch_settings settings;
+    settings.reading.steps_per_turn = 1;
+    const auto events = [&](bool is_compacted) {
+        watch_driver server{settings};
+        server.txn({test::put_op({"a", "1"}), test::put_op({"b", "1"}), test::put_op({"c", "1"})});
+        const call_id client = server.open();
+        watch_create_request request = watching("a", to_the_end);
+        request.prev_kv = true;
+        server.create(client, request);
+        server.take(client);
+        server.txn({test::put_op({"a", "2"}), test::put_op({"b", "2"}), test::put_op({"c", "2"})});
+        if (is_compacted) {
+            server.compact(3);
+        }
+        REQUIRE(server.streams().has_work());
+        return server.take(client);
+    };
+    CHECK(events(true) == events(false));
+}
+
 // ---- large revisions ----
 
 TEST_CASE("watches: a large revision is cut if the watch allows it", "[kv][watches]") {

@@ -96,6 +96,21 @@ TEST_CASE("peer handshake: two servers agree whoever dials", "[net][peer]") {
     CHECK(acceptor.handshake.peer()->server == server_id{dialing});
 }
 
+TEST_CASE("peer handshake: a refusal says whether its sender is empty", "[net][peer]") {
+    registry_of one{1};
+    registry_of two{2};
+    two.links.set_roster({{7, 0}, {}, {}});
+    const bool is_empty = GENERATE(true, false);
+    if (!is_empty) {
+        two.links.set_cluster(id_of(0xbb));
+    }
+    end dialer{side::dialer, 1, 2, one.links};
+    end acceptor{side::acceptor, 2, 0, two.links};
+    converse(dialer, acceptor);
+    REQUIRE(dialer.result == outcome::refused_there);
+    CHECK(dialer.handshake.is_peer_empty() == is_empty);
+}
+
 TEST_CASE("peer handshake: clusters must not differ", "[net][peer]") {
     registry_of one{1};
     registry_of two{2};
@@ -110,7 +125,8 @@ TEST_CASE("peer handshake: clusters must not differ", "[net][peer]") {
         CHECK(dialer.handshake.refusal().code == net::refusal_code::other_cluster);
         CHECK_THAT(
             dialer.handshake.refusal().sentence,
-            Catch::Contains("server 1 belongs to cluster " + std::string(32, 'a'))
+            Catch::Contains("server 1 belongs to cluster " + std::string(32, 'a')) &&
+                Catch::Contains("which began first is unknown") && Catch::EndsWith("#two-ensembles")
         );
     }
     SECTION("the same cluster is fine") {

@@ -82,8 +82,10 @@ struct upgraded_server {
         server.reset();
     }
 
-    void start() {
-        server.emplace(disk, with_quota(small_quota));
+    void start(bool always_counts_history = false) {
+        core::settings configured = with_quota(small_quota);
+        configured.keys.quota_always_counts_history = always_counts_history;
+        server.emplace(disk, configured);
         server->settle();
     }
 
@@ -206,8 +208,8 @@ TEST_CASE("quota: the alarm survives a restart unless the quota is raised", "[qu
     CHECK(servers.fill() == 9);
 }
 
-TEST_CASE("quota: a large history of an earlier version stops no writes", "[quota][upgrade]") {
-    upgraded_server upgraded{GENERATE(9, 30)};
+TEST_CASE("quota: the history of release 0.2.0 counts only by a key", "[quota][upgrade]") {
+    upgraded_server upgraded{GENERATE(2, 9, 30)};
     CHECK(upgraded.server->server().etcd().keys().stored_size() == upgraded.stored_size);
     CHECK_FALSE(upgraded.refuses_puts());
     upgraded.stop();
@@ -216,11 +218,24 @@ TEST_CASE("quota: a large history of an earlier version stops no writes", "[quot
 
     const kv::compaction_request all{upgraded.server->server().etcd().keys().revision(), true};
     upgraded.server->ask<kv::header_response>(method::compact, all);
+    CHECK_FALSE(upgraded.refuses_puts());
+    upgraded.stop();
+    upgraded.start(true);
     CHECK(upgraded.refuses_puts());
 }
 
-TEST_CASE("quota: a small history of an earlier version counts at once", "[quota][upgrade]") {
-    CHECK(upgraded_server{2}.refuses_puts());
+TEST_CASE(
+    "quota: a member that has only the log of release 0.2.0 counts as before", "[quota][upgrade]"
+) {
+    test::replica_disk disk;
+    const bytes value(small_quota / 3, 'x');
+    for (const bool is_upgraded : {false, true, true, true}) {
+        core::settings configured = with_quota(small_quota);
+        configured.tells_version = is_upgraded;
+        test::replica_driver server{disk, configured};
+        server.hold_checkpoints = true;
+        CHECK(server.ask_in_vain(method::put, kv::put_request{"a", value}) == kv::error::none);
+    }
 }
 
 TEST_CASE("quota: the size is counted again after an earlier version has written", "[quota]") {

@@ -1,0 +1,243 @@
+#!/usr/bin/python3
+"""Scripts and clients that know etcd's directory and term, beside Debian's etcd: etcd_directory_test.py CONCLAVED"""
+
+import shutil
+import subprocess
+import tarfile
+import urllib.request
+from pathlib import Path
+
+from backup_test import conclaved
+from harness import main
+from key_clients import keys_of, open_port
+from make_earlier_data import archive_of
+from named_members import MemberCase, as_words, program
+
+ETCD = "/usr/bin/etcd"
+RESTORE_FLAGS = ("name", "initial-cluster", "initial-advertise-peer-urls")
+
+
+class DirectoryCase(MemberCase):
+    def setUp(self):
+        super().setUp()
+        self.one, = self.founders(1, {"election-timeout": 500})
+        self.data, self.wal = Path(self.one.directory), Path(self.scratch, "wal")
+        self.folder = self.data / "member"
+
+    def run_command(self, *words):
+        subprocess.run(words, check=True, capture_output=True, cwd=self.scratch)
+
+    def back_up_and_spoil(self):
+        self.one.start().put(b"state", b"good")
+        self.run_command("etcdctl", "--endpoints", self.one.url, "snapshot", "save", "backup.db")
+        self.one.put(b"state", b"spoilt")
+        self.one.stop()
+
+    def restored_folder(self, member=None):
+        flags, restored = (member or self.one).flags, Path(self.scratch, "restored")
+        shutil.rmtree(restored, ignore_errors=True)
+        self.run_command("etcdctl", "snapshot", "restore", "backup.db", "--data-dir", restored,
+                         *as_words({name: flags[name] for name in RESTORE_FLAGS}))
+        return restored / "member"
+
+    def restore(self, member=None):
+        folder = Path((member or self.one).directory, "member")
+        shutil.rmtree(folder, ignore_errors=True)
+        folder.parent.mkdir(exist_ok=True)
+        self.restored_folder(member).rename(folder)
+
+    def assert_serves(self, state):
+        self.assertEqual(self.one.start().get(b"state"), state)
+        self.one.kill()
+
+    def fill_with_etcd(self):
+        self.one.program = ETCD
+        self.one.start().put(b"state", b"of etcd")
+        self.one.kill()
+        self.one.program = program()
+
+    def assert_etcd_does_not_start(self):
+        self.one.program = ETCD
+        self.assertNotEqual(self.one.launch().await_exit(), 0)
+        self.assertIn("is a directory", self.one.log())
+        self.one.program = program()
+
+
+class Scripts(DirectoryCase):
+    def test_deleting_the_folder_leaves_nothing_and_a_copy_of_it_is_a_backup(self):
+        self.back_up_and_spoil()
+        self.assertEqual(conclaved("doctor", self.data)[0], 0)
+        copy = shutil.copytree(self.folder, Path(self.scratch, "copy"))
+        shutil.rmtree(self.folder)
+        self.assertEqual(list(self.data.iterdir()), [])
+        self.assert_serves(None)
+        shutil.rmtree(self.folder)
+        copy.rename(self.folder)
+        self.assert_serves(b"spoilt")
+
+    def test_a_restored_folder_replaces_the_data_and_the_log_in_wal_dir(self):
+        self.one.flags["wal-dir"] = self.wal
+        self.back_up_and_spoil()
+        self.restore()
+        self.assert_serves(b"good")
+        self.assertTrue((self.wal / "conclave.old-1").is_dir())
+
+    def test_a_refused_import_leaves_the_log_of_the_earlier_data(self):
+        self.one.flags["wal-dir"] = self.wal
+        self.back_up_and_spoil()
+        away = self.folder.rename(Path(self.scratch, "away"))
+        self.restore()
+        shutil.rmtree(self.folder / "wal")
+        self.assert_refused(self.one, 1, "has no write-ahead log of etcd", "set --wal-dir")
+        shutil.rmtree(self.folder)
+        away.rename(self.folder)
+        self.assert_serves(b"spoilt")
+
+    def test_a_restore_gets_no_entries_from_the_old_log_of_etcd_in_wal_dir(self):
+        self.back_up_and_spoil()
+        shutil.rmtree(self.folder)
+        self.one.flags["wal-dir"] = self.wal
+        self.fill_with_etcd()
+        self.restore()
+        self.assert_serves(b"good")
+
+    def test_a_log_without_its_data_ends_the_start(self):
+        self.one.flags["wal-dir"] = self.wal
+        for fill in (self.fill_with_etcd, self.back_up_and_spoil):
+            fill()
+            shutil.rmtree(self.folder)
+            self.assert_refused(self.one, 1, "move the log away to begin without data")
+            shutil.rmtree(self.wal)
+        self.assert_serves(None)
+
+    def test_steps_on_parts_of_the_folder_end_the_start(self):
+        self.back_up_and_spoil()
+        restored = self.restored_folder()
+        for step in ("rm -r snap wal", "rm -r snap/*", "rm wal/*", f"cp {restored}/snap/db snap/db", f"cp {restored}/wal/* wal"):
+            with self.subTest(step):
+                subprocess.run(step, shell=True, check=True, cwd=self.folder)
+                self.assert_refused(self.one, 1, "move the whole folder", "member/README")
+                subprocess.run("rm -f snap/db/db wal/*.wal README", shell=True, check=True, cwd=self.folder)
+                self.assert_serves(b"spoilt")
+        shutil.rmtree(self.folder / "conclave")
+        self.assert_refused(self.one, 1, "has had data")
+        (self.folder / "conclave-member").unlink()  # as in a copy of snap and wal alone
+        self.assert_refused(self.one, 1, "has had data")
+
+    def test_the_folder_is_refused_as_a_data_directory(self):
+        self.one.start().stop()
+        self.one.flags["data-dir"] = self.folder
+        self.assert_refused(self.one, 1, "the directory above it")
+
+    def test_a_copy_of_another_member_is_refused(self):
+        first, second = self.start_all(self.founders(2))
+        first.kill()
+        second.kill()
+        shutil.rmtree(second.directory)
+        shutil.copytree(first.directory, second.directory)
+        self.assert_refused(second, 1, "belongs to the member", first.peer_url)
+
+    def test_a_restore_beside_the_running_cluster_warns_that_it_may_be_undone(self):
+        self.back_up_and_spoil()
+        members = self.founders()
+        for each in members:
+            self.restore(each)
+        first = self.start_all(members)[0]
+        first.put(b"state", b"spoilt")
+        first.stop()
+        self.restore(first)
+        self.assertIn("this restore may be undone", first.start().log())
+
+
+class StaleFiles(DirectoryCase):
+    def test_etcd_starts_after_the_move_only_if_its_files_are_put_back(self):
+        self.fill_with_etcd()
+        self.back_up_and_spoil()
+        self.assert_etcd_does_not_start()
+        self.assert_serves(b"spoilt")
+        (self.folder.rename(Path(self.scratch, "away")) / "before-conclave").rename(self.folder)
+        self.one.program = ETCD
+        self.assert_serves(b"of etcd")
+
+    def test_etcd_neither_reads_nor_empties_wal_dir_after_the_move(self):
+        self.one.flags["wal-dir"] = self.wal
+        self.fill_with_etcd()
+        self.assert_serves(b"of etcd")
+        self.assert_etcd_does_not_start()
+        shutil.rmtree(self.folder)
+        self.one.program = ETCD
+        self.assertNotEqual(self.one.launch().await_exit(), 0)
+        self.assertEqual(sorted(each.name for each in self.wal.iterdir()), ["before-conclave", "conclave", "conclave.wal"])
+
+    def test_conclaved_guards_the_directory_into_which_it_has_imported(self):
+        self.fill_with_etcd()
+        self.assertEqual(conclaved("import", self.data, self.data)[0], 0)
+        node = self.node({"dataDir": self.data})
+        open_port(node)
+        self.assertEqual(keys_of(self, node.start()).values(), {b"state": b"of etcd"})
+        self.assert_etcd_does_not_start()
+        self.assert_refused(self.one, 1, "is in use by process")
+        node.stop()
+        self.assert_refused(self.one, 1, "start that one with conclaved")
+        self.assertIn("etcd's files lack writes", conclaved("import", self.data, Path(self.scratch, "again"))[1])
+
+    def test_a_directory_of_release_0_3_0_moves_into_the_folder_unless_that_was_deleted(self):
+        with tarfile.open(archive_of("0.3.0")) as archive:
+            archive.extractall(Path(self.scratch, "released"))
+        Path(self.scratch, "released/kept/named").rename(self.data)
+        away = self.folder.rename(Path(self.scratch, "away"))
+        self.assert_refused(self.one, 1, "member was removed", "mkdir")
+        away.rename(self.folder)
+        self.assertGreater(int(self.one.start().header()["revision"]), 1)
+        self.assertEqual(list(self.data.iterdir()), [self.folder])
+
+
+class Terms(DirectoryCase):
+    def restart_often(self):
+        """Returns the last status."""
+        for _ in range(3):
+            status = self.one.start().call("maintenance/status")
+            self.one.kill()
+        return status
+
+    def assert_continues(self, before):
+        now = self.one.start().call("maintenance/status")
+        self.assertEqual(now["header"]["cluster_id"], before["header"]["cluster_id"])
+        for field in ("raftTerm", "raftIndex", "raftAppliedIndex"):
+            self.assertGreater(int(now[field]), int(before[field]), field)
+        with urllib.request.urlopen(self.one.url + "/metrics") as metrics:
+            self.assertIn(b"\netcd_server_leader_changes_seen_total 1\n", metrics.read())
+
+    def test_an_import_continues_the_term_and_the_revision_of_users(self):
+        self.one.program = ETCD
+        self.one.start()
+        for call, field in (("add", "name"), ("delete", "role")) * 3:
+            self.one.call(f"auth/role/{call}", **{field: "passing"})
+        self.one.kill()
+        before = self.restart_often()
+        self.one.program = program()
+        self.assert_continues(before)
+        self.assertEqual(self.one.call("auth/status")["authRevision"], "7")
+
+    def test_a_restore_continues_after_the_terms_that_followed_its_snapshot(self):
+        self.back_up_and_spoil()
+        before = self.restart_often()
+        self.restore()
+        self.assert_continues(before)
+
+    def test_a_restored_member_tells_no_term_before_its_first_election(self):
+        self.back_up_and_spoil()
+        lone = self.founders()[0]
+        self.restore(lone)
+        self.assertNotIn("raft_term", lone.launch().await_log("server not reached").header())
+
+    def test_a_forced_member_continues_after_the_terms_that_it_has_missed(self):
+        self.back_up_and_spoil()
+        early = shutil.copytree(self.data, Path(self.scratch, "early"))
+        before = self.restart_often()
+        self.one.flags.update({"data-dir": early, "force-new-cluster": "true"})
+        self.assert_continues(before)
+
+
+if __name__ == "__main__":
+    main()

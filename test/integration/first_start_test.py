@@ -1,0 +1,110 @@
+#!/usr/bin/python3
+"""Empty servers beside a member that has data: first_start_test.py CONCLAVED"""
+
+import shutil
+
+from admin_ensemble_test import ask
+from ensembles import Ensemble, names
+from etcd_program_test import status_of
+from harness import TestCase, await_that, free_port, main
+from named_members import READY, MemberCase
+
+
+class WithFiles(TestCase):
+    def servers(self, settings):
+        nodes = Ensemble(self, {"admin.enableServer": "true", **settings}).nodes
+        for each in nodes:
+            each.settings["admin.serverPort"] = each.admin_port = free_port()
+        return nodes
+
+    def fill_standalone(self, node):
+        """It keeps running without a port for servers; its next start has the server lines."""
+        lines = {key: node.settings.pop(key) for key in list(node.settings) if key.startswith("server.")}
+        self.session(node.start()).must("create", path="/written", data=b"")
+        node.settings.update(lines)
+
+    @staticmethod
+    def reasons(node):
+        return {each["reason"]: each["detail"] for each in ask(node.admin_port, "/readyz")[1]["reasons"]}
+
+    def test_strict_servers_wait_for_a_silent_member_and_take_its_data(self):
+        first, *others = self.servers({"bootstrapNeedsAllMembers": "true"})
+        self.fill_standalone(first)
+        for each in others:
+            each.launch()
+        others[0].await_log("because server 1 does not answer and may have the data")
+        await_that(lambda: ask(others[0].admin_port, "/v1/why/no-leader")[1]["leaderless_ms"] > 12_000, "the usual wait ends")
+        first.stop()
+        first.launch()
+        for each in others:
+            each.await_serving()
+            self.assertIn("written", names(self.session(each), "/"))
+
+    def test_two_ensembles_are_not_ready_until_one_side_stops(self):
+        first, *others = self.servers({})
+        self.fill_standalone(first)
+        for each in others:
+            each.launch()
+        for each in others:
+            each.await_serving()
+        first.stop()
+        first.start()
+        for each in (first, *others):
+            detail = await_that(lambda: self.reasons(each).get("two_ensembles"), "it finds the other ensemble")
+            self.assertRegex(detail, r"server 1 began first \(20.*Z, as a new store\), server [23] later .*#two-ensembles$")
+        for each in others:
+            each.stop()
+        await_that(lambda: not self.reasons(first), "the remaining side is ready")
+
+
+class WithFlags(MemberCase):
+    def start_alone(self, member):
+        """As after a restore without --initial-cluster, it has another cluster id, and dials no other member."""
+        del member.flags["initial-cluster"]
+        member.start().put(b"key")
+
+    def test_empty_members_wait_beside_one_that_refuses_their_links(self):
+        filled, second, third = self.founders()
+        self.start_alone(filled)
+        filled.stop()
+        second.launch().await_log("server not reached")
+        filled.start()
+        second.await_log("refused by server")
+        filled.stop()
+        third.launch().await_log("no leader: this member is connected to 1")
+        second.await_log("is not known to be empty")
+        self.assertNotIn(READY, second.log() + third.log())
+        self.assertNotIn("beginning an empty ensemble", third.log())
+
+    def test_a_member_that_lists_only_itself_waits_while_members_with_data_dial_it(self):
+        emptied, *others = self.start_all(self.founders())
+        emptied.stop()
+        shutil.rmtree(emptied.directory)
+        del emptied.flags["initial-cluster"]
+        self.assertNotIn(READY, emptied.launch().await_log("no leader: this member").log())
+        self.assertEqual(status_of(others[0].url + "/readyz"), 200)
+
+    def test_strict_members_with_new_disks_wait_for_the_one_with_the_data(self):
+        members = self.start_all(self.founders(flags={"bootstrap-needs-all-members": "true"}))
+        for each in members:
+            each.kill()
+        for each in members[1:]:
+            shutil.rmtree(each.directory)
+            each.launch()
+        for each in members[1:]:
+            self.assertNotIn(READY, each.await_log("does not answer and may have the data").log())
+
+    def test_members_beside_a_second_cluster_are_live_but_not_ready(self):
+        filled, *others = self.founders()
+        self.start_alone(filled)
+        number = int(filled.ids()[0])
+        filled.stop()
+        url = self.start_all(others)[0].url
+        for each in (filled.start(), *others):
+            each.await_log(f"cluster {number:x} began first")
+        self.assertEqual([status_of(url + path) for path in ("/readyz", "/health", "/livez", "/health?serializable=true")],
+                         [503, 503, 200, 200])
+
+
+if __name__ == "__main__":
+    main()
