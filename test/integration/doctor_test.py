@@ -164,6 +164,7 @@ class DoctorTest(harness.TestCase):
         self.assertIsNone(report["checkpoint"])
         self.assertIn("a server works on it now", self.worst(report, "warning"))
         self.assertEqual(code, WHOLE)
+        self.assertEqual(doctor(node.data_directory)[1].splitlines()[-1], "not verified")
         self.session(node).must("create", path="/b", data=b"")
 
     def test_states_that_were_set_aside_are_told(self):

@@ -161,7 +161,8 @@ std::string to_text(const directory_report& report) {
         text += fmt::format("{}: {}\n", name(each.level), each.what);
         text += each.advice.empty() ? std::string{} : fmt::format("    {}\n", each.advice);
     }
-    text += report.is_usable() ? "whole\n" : "not usable as it is\n";
+    const char* const without_damage = report.is_in_use ? "not verified\n" : "whole\n";
+    text += report.is_usable() ? without_damage : "not usable as it is\n";
     return text;
 }
 

@@ -268,7 +268,8 @@ void answer_log(backup_desk& desk, const routed_request& asked) {
                 return asked.exchange->respond(problem(
                     409,
                     fmt::format(
-                        "this server has not applied {} yet, only up to {}; retry later",
+                        "this server has not applied {} yet, only up to {}; retry later if it "
+                        "lags, or check that it belongs to the ensemble of the backup",
                         hex(behind.value),
                         hex(applied.value)
                     )
