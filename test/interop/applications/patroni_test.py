@@ -4,7 +4,7 @@ patroni_test.py PROGRAM SCRATCH [TEST...]
 
 PROGRAM is the path of conclaved, or, to check a test against the real server, the word `zookeeper`, or `etcd` for the test
 Patroni.test_three_servers_with_the_api_of_etcd. Takes seven minutes.
-PostgreSQL refuses to run as root: for root, everything of it runs as the user `postgres`, who has to reach SCRATCH. Exits
+PostgreSQL refuses to run as root: for root, everything of it runs as the user `postgres`. Its logs go to SCRATCH. Exits
 with 77 where patroni or postgresql is not installed.
 """
 
@@ -15,6 +15,7 @@ import pwd
 import signal
 import subprocess
 import sys
+import tempfile
 import unittest
 
 INTEROP = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
@@ -77,7 +78,7 @@ class Node:
         self.process = None
 
     def start(self):
-        with open(os.path.join(self.directory, "log"), "ab") as log:
+        with open(os.path.join(SCRATCH, f"{self.name}-{self.port}.log"), "ab") as log:
             self.process = subprocess.Popen(["/usr/bin/patroni", self.configuration], stdout=log, stderr=log,
                                             cwd=self.directory, preexec_fn=become_postgres)
 
@@ -102,8 +103,7 @@ class Node:
 class Cluster:
     """The three nodes, and a client that writes numbers to whichever leads."""
 
-    def __init__(self, service):
-        directory = os.path.join(SCRATCH, f"patroni-{os.getpid()}-{free_ports(1)[0]}")
+    def __init__(self, service, directory):
         self.nodes = {name: Node(name, os.path.join(directory, name), service) for name in NAMES}
         self.acknowledged = []
 
@@ -165,7 +165,10 @@ class Patroni(unittest.TestCase):
     """What a cluster goes through, in one test for each kind of service below it: starting one takes half a minute."""
 
     def run_cluster(self, hosts, service="zookeeper", **login):
-        self.cluster = Cluster({service: {"hosts": hosts, **login}})
+        # Not in the checkout: its path may be too long for a Unix socket, or closed to the user postgres.
+        directory = self.enterContext(tempfile.TemporaryDirectory(prefix="patroni-", ignore_cleanup_errors=True))
+        os.chmod(directory, 0o755)
+        self.cluster = Cluster({service: {"hosts": hosts, **login}}, directory)
         self.addCleanup(self.cluster.kill)
         self.cluster.start()
         leader = self.cluster.await_whole()
