@@ -300,7 +300,7 @@ class ThreeMembersWithFlagsTest(WithHosts):
 
     def check_slips(self, host):
         for command, message in (
-            ("etcd.distrib --data-dir /var/lib/etcd/production", "not a directory"),
+            ("etcd.distrib --data-dir /var/lib/etcd/production", "is a directory"),
             ("install -d -m 0700 /srv/root; runuser -u etcd -- etcd --data-dir /srv/root", "chown -R"),
         ):
             code, printed = host.try_run(f"timeout 60 sh -c '{command}'")
