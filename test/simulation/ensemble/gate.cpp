@@ -27,10 +27,10 @@ std::uint64_t first_seed_of(std::string_view mutant) {
         {"moved session asks again under the next leader", 41},
         {"session not applied here is over", 22},
         {"resumption leaves no entry in the history", 35},
-        {"one checkpoint for each zxid", 196},
+        {"one checkpoint for each zxid", 217},
         {"deletion at the compacted revision removed", 17},
-        {"listing not corrected before its cursor", 196},
-        {"read sees a part of an entry", 174},
+        {"listing not corrected before its cursor", 206},
+        {"read sees a part of an entry", 217},
         {"fairness: batch never full", 17}};
     const auto found = last_found.find(mutant);
     // The world of seed 1 takes half a minute, and most faults would repeat it.

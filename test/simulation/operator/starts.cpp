@@ -40,7 +40,6 @@ private:
     void stop_some() {
         const double share = random_.fraction() * 1.5;
         for (auto& [id, each] : machines_.all()) {
-            each.is_cut_off = random_.chance(0.1);
             if (random_.chance(share)) {
                 random_.chance(0.6) ? replace_disk(id) : machines_.kill(id);
             }
@@ -49,9 +48,12 @@ private:
 
     void start_some() {
         const std::uint32_t usual_count = any_id();
+        const bool has_old_first_file = random_.chance(0.3); // from the time with one server
+        const bool is_at_once = random_.chance(0.5);
         for (std::uint32_t tried = 0; tried < 3 * machine_count; ++tried) {
             const std::uint32_t id = any_id();
-            const std::uint32_t count = random_.chance(0.8) ? usual_count : any_id();
+            const std::uint32_t drawn_count = random_.chance(0.9) ? usual_count : any_id();
+            const std::uint32_t count = id == 1 && has_old_first_file ? 1 : drawn_count;
             machine& at = machines_.all().at(id);
             if (at.running || id > count) {
                 continue;
@@ -59,7 +61,7 @@ private:
             const bool may_stand_alone = count == 1 && (at.listed_count == 0 || !at.has_entries());
             at.listed_count = may_stand_alone && random_.chance(0.5) ? 0 : count;
             machines_.start(id);
-            wait(random_.chance(0.7) ? random_.below(5) : random_.below(150));
+            wait(random_.below(is_at_once ? 3 : 100));
         }
         wait(random_.below(200));
     }
@@ -74,6 +76,7 @@ private:
         for (std::uint64_t step = 0; step < step_count; ++step) {
             machines_.step();
             for (auto& [id, each] : machines_.all()) {
+                each.is_cut_off = random_.chance(each.is_cut_off ? 0.98 : 0.005);
                 if (each.running) {
                     check_founder(id, each);
                     write_and_check(id, *each.running);
@@ -128,7 +131,6 @@ private:
         const std::uint32_t count = any_id();
         for (auto& [id, each] : machines_.all()) {
             replace_disk(id);
-            each.is_cut_off = false;
             each.listed_count = count;
             if (id <= count) {
                 machines_.start(id);
