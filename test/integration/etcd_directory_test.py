@@ -1,15 +1,19 @@
 #!/usr/bin/python3
 """Scripts and clients that know etcd's directory and term, beside Debian's etcd: etcd_directory_test.py CONCLAVED"""
 
+import contextlib
+import http.client
 import shutil
 import subprocess
 import tarfile
+import threading
 import urllib.request
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from backup_test import conclaved
-from harness import main
-from key_clients import keys_of, open_port
+from harness import await_that, main
+from key_clients import Refused, keys_of, open_port
 from make_earlier_data import archive_of
 from named_members import MemberCase, as_words, program
 
@@ -224,6 +228,32 @@ class Terms(DirectoryCase):
         before = self.restart_often()
         self.restore()
         self.assert_continues(before)
+
+    def test_a_client_that_runs_through_a_move_and_a_restore_sees_no_term_fall(self):
+        terms, ended = [], threading.Event()
+
+        def poll():
+            while not ended.wait(0.002):
+                with contextlib.suppress(OSError, http.client.HTTPException, Refused):
+                    terms.append(int(self.one.header()["raft_term"]))
+
+        def serve_the_client():
+            term = int(self.one.start().header()["raft_term"])
+            await_that(lambda: term in terms[-1:], "the client has seen the term")
+            self.one.kill()
+
+        self.one.program = ETCD
+        self.restart_often()
+        with ThreadPoolExecutor() as pool, contextlib.ExitStack() as stack:
+            stack.callback(ended.set)
+            polling = pool.submit(poll)
+            serve_the_client()
+            self.one.program = program()
+            self.back_up_and_spoil()
+            self.restore()
+            serve_the_client()
+        polling.result()
+        self.assertEqual(terms, sorted(terms))
 
     def test_a_restored_member_tells_no_term_before_its_first_election(self):
         self.back_up_and_spoil()
