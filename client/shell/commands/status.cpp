@@ -43,17 +43,15 @@ std::pair<std::string, std::string> versions_in(std::string_view text) {
         at == std::string_view::npos ? "" : std::string{whole.substr(at + mark.size())}};
 }
 
-/// For programs, `version` is one word that begins with ZooKeeper's version. JSON has Conclave's in
-/// a column of its own.
+/// Programs find ZooKeeper's version in `version`, and with JSON Conclave's in a column of its own.
 void add_version(table_row& to, std::string_view text, const screen& output) {
     const auto [zookeeper, conclave] = versions_in(text);
     if (output.chosen_look() == look::json) {
         to.push_back(zookeeper);
         to.push_back(conclave);
-    } else if (conclave.empty()) {
-        to.push_back(zookeeper);
     } else {
-        to.push_back((output.is_terminal() ? "Conclave " : zookeeper + "-conclave-") + conclave);
+        const bool names_conclave = output.is_terminal() && !conclave.empty();
+        to.push_back(names_conclave ? "Conclave " + conclave : zookeeper);
     }
 }
 
