@@ -79,15 +79,17 @@ std::string import_etcd(const etcd_files& from, const maintenance::data_place& i
         }
         bytes logged_v2_key;
         epoch used = epoch_by_clock();
+        bool are_values_checked = archive::has_checksum(file.content());
         if (!from.log.empty()) {
             const etcd_log log = read_log(from.log, database.applied_index());
             reading(from.log, [&] { replay(log, database, copy); });
             logged_v2_key = log.v2_key();
             used = log.is_fresh_from_restore() ? used : epoch_after(log.term(), log.last_index());
+            are_values_checked = are_values_checked || log.is_fresh_from_restore(); // by etcdutl
         } else if (!archive::has_checksum(file.content())) {
             copy.note("the write-ahead log was not read: the last writes may be missing");
         }
-        if (!archive::has_checksum(file.content())) {
+        if (!are_values_checked) {
             copy.note("the values were not checked for damage, because only a snapshot file has a "
                       "checksum for them");
         }

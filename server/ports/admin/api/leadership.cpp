@@ -68,7 +68,9 @@ bytes objection_of(const replica::member_status& voter, const leadership_facts& 
         );
     }
     if (peer->status->in == zab::role::stopped && facts.ensemble.last_logged == zxid{}) {
-        return fmt::format("{} cannot vote for a server without data; its own log says why", who);
+        return fmt::format(
+            "{} cannot vote: it has no data or is quarantined. Its own log has the reason", who
+        );
     }
     if (peer->status->in == zab::role::stopped) {
         return fmt::format(
