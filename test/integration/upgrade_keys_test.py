@@ -22,6 +22,9 @@ from named_members import MemberCase
 from releases import RELEASES, program_of, since
 from steady_writers import KeyWriters, ZnodeWriter
 
+# The command of docs/upgrade.md.
+TO_FIRST_LAYOUT = "mv member/conclave* . && rm -r member/snap/db && rmdir member/snap && touch member/snap"
+
 EPHEMERAL = 1
 RELEASE = os.environ.get("CONCLAVE_RELEASE", RELEASES[-1])
 
@@ -109,8 +112,13 @@ class OneServer(Versions):
         for _ in range(30):
             keys.put(b"key", b"x" * 50_000)
         node.stop()
-        self.start_with(self.present, node).await_log("the keys with their history exceed the quota")
-        self.assertEqual(keys_of(self, node).put(b"key", b"x" * 50_000), 32)
+        self.start_with(self.present, node).await_log("does not count the history of keys")
+        keys = keys_of(self, node)
+        for _ in range(2):  # whole cycles from one compaction to the next
+            keys.call("kv/compaction", revision=keys.revision(), physical=True)
+            for _ in range(30):
+                keys.put(b"key", b"x" * 50_000)
+        self.assertEqual(keys.revision(), 91)
 
 
 class Files(Versions, BackupTest):
@@ -252,6 +260,9 @@ class NamedMembers(MemberCase):
                 each.put(written[-1])
                 each.stop()
                 each.program = program
+                if program == earlier and RELEASE == "0.3.0":
+                    self.assert_refused(each, 1, "member/snap/db")
+                    subprocess.run(TO_FIRST_LAYOUT, shell=True, check=True, cwd=each.directory)
                 each.start()
                 self.assertEqual([each.get(key) for key in written], [b"x"] * len(written))
         self.assertEqual([each.ids() for each in members], ids)

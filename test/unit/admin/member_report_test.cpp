@@ -87,9 +87,11 @@ TEST_CASE(
     const std::vector links{link_to(2, true)};
     others.follow(links, {0s, 0});
     others.learn(heard(leader_report(), 1s));
-    others.follow(links, {60s, 60'000});
+    const bool matters = GENERATE(false, true);
+    others.forget_old_clients(60s, [&](session_id) { return matters; });
     CHECK(others.place_of(session_id{0x1f}) != nullptr);
-    others.follow(links, {121s, 121'000});
+    others.forget_old_clients(121s, [&](session_id) { return matters; });
+    CHECK((others.last_place_of(session_id{0x1f}) != nullptr) == matters);
     CHECK(others.place_of(session_id{0x1f}) == nullptr);
 }
 

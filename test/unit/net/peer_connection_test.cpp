@@ -232,7 +232,8 @@ TEST_CASE("peer connection: a certificate for another host is refused", "[net][p
         server.take(1000) == on_the_wire(net::encode(net::peer_refusal{
                                  net::refusal_code::wrong_certificate,
                                  "the certificate of server 2 is not for " +
-                                     server.connection->remote().address().to_string()}))
+                                     server.connection->remote().address().to_string(),
+                                 true}))
     );
     REQUIRE(server.owner.failures.size() == 1);
     CHECK(server.owner.failures.front().what == net::peer_failure::kind::refused_here);

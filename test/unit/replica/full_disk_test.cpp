@@ -65,7 +65,9 @@ TEST_CASE("full disk: etcd clients see an alarm and free space", "[full-disk]") 
     full.must(method::delete_range, kv::delete_range_request{"a"});
     full.must(method::lease_revoke, kv::lease_request{server_with_data::lease_id});
     full.must(method::compact, kv::compaction_request{full.server().etcd().keys().revision()});
-    full.must(method::defragment, kv::empty_request{});
+    const test::call_log& defragmented = full.call(method::defragment, kv::empty_request{});
+    CHECK(defragmented.end == kv::error::none);
+    CHECK(defragmented.messages.empty()); // as in etcd, the answer has no header
     full.server().refuse_writes(false);
     CHECK(full.must<kv::alarm_response>(method::alarm, kv::alarm_request{})->alarms.empty());
 }
