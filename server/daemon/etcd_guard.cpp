@@ -108,8 +108,8 @@ void install(const fs::path& member, const fs::path& log) {
     }
     retire_log(member / "wal", retired / "wal");
     retire_log(log, log / retired_name);
-    if (log !=
-        member / "wal") { // etcd deletes a directory without such a name, and begins a new log
+    // etcd deletes a directory without such a name, and begins a new log.
+    if (log != member / "wal") {
         explain_in(log / "conclave.wal");
     }
     explain_in(member / "wal");

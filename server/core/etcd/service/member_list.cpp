@@ -55,8 +55,8 @@ void member_list::add(const zab::member& which, const std::optional<kv::member>&
     if (!published) {
         listed.name = kept(named ? named->name : default_name_of(which.id));
     }
-    if (line.addresses.empty(
-        )) { // a standalone server; scripts expect a URL, and this is etcd's default
+    // Scripts expect a URL also of a standalone server, so it gets etcd's default.
+    if (line.addresses.empty()) {
         listed.peer_urls.assign(1, kept("http://localhost:2380"));
         return;
     }
