@@ -108,6 +108,15 @@ TEST_CASE("proof: a firewall that rejects connections does not look like a stopp
     CHECK_FALSE(old.holds());
 }
 
+TEST_CASE("proof: voters count as unreachable only after a probe of each") {
+    switch_proof proof;
+    proof.on_members(ensemble_of(2, "server.3=zk3:2888:3888:observer\n"), at_ms(0));
+    proof.on_member_state(server_id{1}, member_state::running, at_ms(0));
+    CHECK_FALSE(proof.are_all_voters_probed());
+    proof.on_member_state(server_id{2}, member_state::unreachable, at_ms(10));
+    CHECK(proof.are_all_voters_probed());
+}
+
 TEST_CASE("proof: the leader is stopped right after the follower that ends the quorum") {
     watched_ensemble old{ensemble_of(5, "server.6=zk6:2888:3888:observer\n")};
     std::string order;
