@@ -77,7 +77,8 @@ void request_quarantine(
     if (number > quarantine_count_max) {
         throw data_directory_error{fmt::format(
             "{} holds {} damaged states that were set aside already: the disk should be looked at. "
-            "Remove the files and directories with \"{}\" in their names, then start again. The "
+            "Move the files and directories with \"{}\" in their names to another place, and keep "
+            "them until the ensemble serves all of its data. Then start again. The "
             "current state cannot be used either: {}",
             folder,
             quarantine_count_max,

@@ -71,6 +71,14 @@ void mirror_control::answer(const finish_answer& what) {
 finish_answer request_finish(const std::filesystem::path& data_directory, finish_mode how) {
     const auto socket =
         fence::open_local(data_directory / control_folder, "socket", SOCK_STREAM, ::connect);
+    if (std::error_code ignored;
+        !socket && std::filesystem::exists(data_directory / "conclave" / "checkpoint", ignored)) {
+        return unexpected{fmt::format(
+            "cannot reach a mirror in {}, which holds complete data: the mirror has finished, or "
+            "the data are those of a server. conclaved doctor shows them",
+            data_directory.string()
+        )};
+    }
     if (!socket || ::send(socket->get(), &how, 1, MSG_NOSIGNAL) != 1) {
         return unexpected{fmt::format(
             "cannot reach a mirror in {}: {}. Start conclaved mirror ENDPOINTS DATADIR first, as "

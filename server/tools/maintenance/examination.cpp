@@ -100,7 +100,8 @@ private:
                 severity::note,
                 fmt::format("{} were set aside as damaged", fmt::join(report_.set_aside, ", ")),
                 fmt::format(
-                    "check the disk, then delete them: after {} damaged states, the server does "
+                    "check the disk. Delete them only once the ensemble serves all of its data. "
+                    "After {} damaged states, the server does "
                     "not replace another one",
                     txnlog::quarantine_count_max
                 )

@@ -141,6 +141,7 @@ class Mirror(ServerCase):
         self.start_mirror(server.url)
         source.put(b"/followed", lease=8)
         self.assertEqual(observe(Client(self.finish()), compacted), observe(source, compacted))
+        self.fails(self.run_mirror("--finish"), "holds complete data")
 
     def test_mistakes_are_explained(self):
         self.fails(self.run_mirror(f"{LOOPBACK}:{free_port()}"), "Check the client URL")

@@ -45,8 +45,9 @@ std::string objection_to_running_source(const follower_settings& settings) {
                ? running
                : fmt::format(
                      "the data is that of an earlier takeover, but ZooKeeper still serves at {}. "
-                     "To follow it, remove the folders conclave and takeover from the dataDir. If "
-                     "the clients have moved already, stop ZooKeeper and mask its units",
+                     "If the clients have moved already, stop ZooKeeper and mask its units. "
+                     "Otherwise, to follow it, move the folders conclave and takeover out of the "
+                     "dataDir",
                      running
                  );
 }
