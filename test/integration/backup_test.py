@@ -5,6 +5,7 @@ import http.client
 import http.server
 import json
 import os
+import pathlib
 import shutil
 import socket
 import subprocess
@@ -265,6 +266,57 @@ class OfOneServer(BackupTest):
         self.assertEqual(set(os.listdir(self.backup)), before)
         os.rename(manifest + ".aside", manifest)
         self.assertIn("nothing new", self.take(node))
+
+    def write_manifest(self, content):
+        with open(os.path.join(self.backup, "backup.json"), "w", encoding="utf-8") as file:
+            json.dump(content, file)
+
+    def take_two_snapshots(self):
+        """Returns the stats of /a, which both have, and of /b, which only the second one has."""
+        node = self.server()
+        session = self.session(node)
+        session.must("create", path="/a")
+        self.take(node)
+        await_that(lambda: time.time() * 1000 >= self.manifest()["series"][0]["snapshot"]["time_ms"] + 2, "a later time")
+        session.must("create", path="/b")
+        self.take(node, "--full")
+        return [session.must("exists", path=each)["stat"] for each in ("/a", "/b")]
+
+    def test_an_old_copy_of_the_manifest_is_noticed_and_costs_no_file(self):
+        self.take_two_snapshots()
+        manifest = self.manifest()
+        newest = manifest["series"].pop()["snapshot"]["file"]
+        self.write_manifest(manifest)
+        for command in (["backup", "--admin", f"{LOOPBACK}:{free_port()}", self.backup], ["backup", "--verify", self.backup],
+                        ["restore", self.backup, os.path.join(self.scratch, "into")]):
+            self.assertIn(f"does not list {newest}", conclaved(*command)[1])
+        self.assertIn(newest, os.listdir(self.backup))
+
+    def test_a_later_snapshot_of_a_lagging_server_does_not_hide_the_newest_state(self):
+        _, second = self.take_two_snapshots()
+        manifest = self.manifest()
+        newest = manifest["series"][1]["snapshot"]
+        manifest["series"].reverse()
+        self.write_manifest(manifest)
+        for options in ([], ["--to-zxid", newest["zxid"]], ["--to-time", second["mtime"] + 3600_000]):
+            self.assertIn(newest["digest"], self.restored(*options)[1])
+
+    def test_a_time_between_two_series_is_not_called_the_end(self):
+        _, second = self.take_two_snapshots()
+        self.assert_says(self.restored("--to-time", second["mtime"] - 1)[1], "until its next snapshot")
+
+    def test_a_damaged_time_in_the_manifest_is_found(self):
+        self.take_two_snapshots()
+        manifest = self.manifest()
+        manifest["series"][1]["snapshot"]["time_ms"] -= 1000
+        self.write_manifest(manifest)
+        self.assert_says(conclaved("backup", "--verify", self.backup)[1], "(?m)^damaged$", "time or digest differs")
+
+    def test_a_mistyped_configuration_file_does_not_become_a_directory(self):
+        self.take(self.server())
+        mistyped = os.path.join(self.scratch, "conclave.conf")
+        code, text = conclaved("restore", self.backup, mistyped)
+        self.assertEqual((code, os.path.exists(mistyped)), (2, False), text)
 
     def test_a_server_that_falls_silent_is_not_waited_for_forever(self):
         for answer in (b"", b"HTTP/1.1 200 OK\r\n", b"HTTP/1.1 200 OK\r\nContent-Length: 1000\r\n\r\nCONC"):
@@ -612,6 +664,19 @@ class OfAnEnsemble(BackupTest):
         for node in second.nodes:
             self.assertNotIn("quarantine", node.log())
 
+    def test_a_backup_of_a_server_without_a_leader_says_so(self):
+        ensemble = Ensemble(self, self.settings())
+        for node in ensemble.nodes:
+            node.settings["admin.serverPort"] = free_port()
+        ensemble.start()
+        survivor, other = ensemble.followers()
+        self.assertNotIn("no leader", self.take(survivor))
+        ensemble.leader().kill()
+        other.kill()
+        await_that(lambda: self.ask(survivor, "/readyz")[0] != 200, "the survivor has no leader")
+        for options in ([], ["--full"]):
+            self.assertIn("has no leader", self.take(survivor, *options))
+
     def test_a_server_that_was_not_restored_follows_what_was(self):
         first = Ensemble(self, self.settings(**{"admin.serverPort": 0}))
         for node in first.nodes:
@@ -713,6 +778,17 @@ class OfASubtree(BackupTest):
         self.assertIn("behind the target", text)
         _, text = self.extract("/none", expect=1)
         self.assertIn("the backup holds no node /none", text)
+
+    def test_the_file_is_replaced_only_once_the_node_is_found(self):
+        node = self.server()
+        self.session(node).must("create", path="/app")
+        self.take(node)
+        file = pathlib.Path(self.extract("/app")[0])
+        content = file.read_bytes()
+        self.extract("/mistyped", expect=1)
+        self.assertEqual(file.read_bytes(), content)
+        self.extract("/app")
+        self.assertEqual(file.read_bytes(), content)
 
     def test_a_pipe_will_do(self):
         node = self.server()

@@ -147,6 +147,8 @@ private:
         const std::string value{text::trim(line.substr(std::min(colon + 1, line.size())))};
         if (name == "conclave-cluster") {
             outcome_.cluster = value;
+        } else if (name == "conclave-has-leader") {
+            outcome_.lacks_leader = value == "false";
         } else if (name == "conclave-token-file" && status() == http_unauthorized) {
             outcome_.token_file = percent_decoded(value);
         }

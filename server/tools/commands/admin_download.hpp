@@ -37,9 +37,10 @@ struct admin_address {
 
 struct download_outcome {
     unsigned status = 0;
-    std::string problem;    ///< the error message of the server, unless the status is 200
-    std::string cluster;    ///< hexadecimal id of the ensemble, if the server sent one
-    std::string token_file; ///< with status 401: where the token is, if the server has named it
+    std::string problem;       ///< the error message of the server, unless the status is 200
+    std::string cluster;       ///< hexadecimal id of the ensemble, if the server sent one
+    std::string token_file;    ///< with status 401: where the token is, if the server has named it
+    bool lacks_leader = false; ///< the server has said so; releases before 0.4.0 do not
     /// With `token_file`: the user whose process has answered, if it runs on this machine.
     std::optional<uid_t> answered_by;
 };

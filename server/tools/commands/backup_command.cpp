@@ -6,6 +6,7 @@
 #include "server/tools/maintenance/times.hpp"
 
 #include <conclave/output.hpp>
+#include <conclave/text.hpp>
 
 #include <fmt/format.h>
 
@@ -69,6 +70,13 @@ result<fetched, std::string> fetch(
     if (!size && got.outcome.status != status_gone) {
         return unexpected{size.error()};
     }
+    if (got.outcome.lacks_leader) {
+        fmt::print(
+            stderr,
+            "the server has no leader, so this backup may lack newer writes. If the other servers "
+            "have a leader, back up one of them\n"
+        );
+    }
     got.size = size ? *size : 0;
     return got;
 }
@@ -94,9 +102,9 @@ answer take_snapshot(backup_directory& into, admin_client& from) {
 }
 
 /// Takes the transactions since the last backup.
-/// @return nothing if the log of the server no longer holds them
+/// @return nothing if the server cannot send them; `obstacle` then has its reason
 result<std::optional<std::string>, std::string>
-take_increment(backup_directory& into, admin_client& from) {
+take_increment(backup_directory& into, admin_client& from, std::string& obstacle) {
     const zxid end = into.manifest().series.back().end().at;
     const std::string target = "/v1/backup/log?from=" + to_string(end);
     auto got = fetch(into, from, target, "log-" + stamp());
@@ -108,6 +116,7 @@ take_increment(backup_directory& into, admin_client& from) {
         return unexpected{got.error()};
     }
     if (got->outcome.status == status_gone) {
+        obstacle = got->outcome.problem;
         return std::optional<std::string>{};
     }
     if (got->outcome.cluster != into.manifest().cluster) {
@@ -145,7 +154,8 @@ result<std::string, std::string> take_backup(const backup_order& order) {
     admin_client from{order.from};
     std::string told;
     if (!opened->manifest().series.empty() && !order.is_whole) {
-        auto increment = take_increment(*opened, from);
+        std::string obstacle;
+        auto increment = take_increment(*opened, from, obstacle);
         if (!increment) {
             return unexpected{increment.error()};
         }
@@ -154,9 +164,19 @@ result<std::string, std::string> take_backup(const backup_order& order) {
         }
         told =
             "the server's log does not reach back to the last backup: a new snapshot is needed\n";
+        if (!obstacle.empty()) {
+            told += fmt::format("the server says: {}\n", text::without_controls(obstacle));
+        }
     }
     const answer snapshot = take_snapshot(*opened, from);
     return snapshot ? answer{told + *snapshot} : snapshot;
+}
+
+void warn_of_unlisted_files(const std::filesystem::path& backup) {
+    const auto opened = backup_directory::open(backup, backup_directory::purpose::reading);
+    if (const std::string text = opened ? opened->describe_unlisted_files() : ""; !text.empty()) {
+        fmt::print(stderr, "{}\n", text);
+    }
 }
 
 } // namespace conclave

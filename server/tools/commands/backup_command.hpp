@@ -24,4 +24,7 @@ struct backup_order {
 /// @return a report for the operator; on failure a sentence that says what is wrong and what to do
 [[nodiscard]] result<std::string, std::string> take_backup(const backup_order& order);
 
+/// Prints a line to standard error if the directory has files that no restore would use.
+void warn_of_unlisted_files(const std::filesystem::path& backup);
+
 } // namespace conclave

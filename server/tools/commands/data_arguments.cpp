@@ -58,6 +58,17 @@ std::optional<maintenance::data_place> find_data(const std::string& given, std::
 
 std::optional<maintenance::data_place> find_place(const std::string& given, std::string log) {
     std::error_code failed;
+    const fs::path ending = fs::path{given}.extension();
+    if ((ending == ".cfg" || ending == ".conf" || ending == ".properties") &&
+        !fs::exists(given, failed)) {
+        fmt::print(
+            stderr,
+            "there is no configuration file {}: correct the name. If it names a directory, create "
+            "the directory first\n",
+            given
+        );
+        return std::nullopt;
+    }
     if (!fs::is_regular_file(given, failed) || maintenance::is_zookeeper_snapshot(given)) {
         return maintenance::data_place{given, std::move(log)};
     }

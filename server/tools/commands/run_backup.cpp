@@ -191,6 +191,7 @@ int run_backup(int count, char** values) {
     if (const auto done = parse(command, "[OPTIONS] DIRECTORY", count, values)) {
         return *done;
     }
+    warn_of_unlisted_files(given.directory);
     if (given.verifies) {
         return verify_backup(given.directory);
     }

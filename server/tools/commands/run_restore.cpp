@@ -1,5 +1,6 @@
 #include "server/disk/log/posix_file_system.hpp"
 #include "server/tools/commands/all_commands.hpp"
+#include "server/tools/commands/backup_command.hpp"
 #include "server/tools/commands/command_parser.hpp"
 #include "server/tools/commands/data_arguments.hpp"
 #include "server/tools/commands/progress_display.hpp"
@@ -70,13 +71,20 @@ int extract_subtree(const restore_order& order) {
     std::ofstream file;
     const bool is_file = order.file != "-";
     if (is_file) {
-        file.open(order.file, std::ios::binary);
+        file.open(order.file, std::ios::binary | std::ios::app);
     }
     if (!file) {
         return failure(fmt::format("cannot write {}: {}", order.file, std::strerror(errno)));
     }
-    std::ostream& to = is_file ? file : std::cout;
-    const auto report = maintenance::extract_subtree(order.backup, order.target, order.subtree, to);
+    // The file may hold an earlier extraction, which a mistyped argument must not destroy.
+    const auto open = [&]() -> std::ostream& {
+        if (is_file && std::filesystem::is_regular_file(order.file)) {
+            std::filesystem::resize_file(order.file, 0);
+        }
+        return is_file ? file : std::cout;
+    };
+    const auto report =
+        maintenance::extract_subtree(order.backup, order.target, order.subtree, open);
     if (!report) {
         return failure(report.error());
     }
@@ -220,6 +228,7 @@ int run_restore(int count, char** values) {
     if (const std::string problem = check_kind(order); !problem.empty()) {
         return usage_error(problem);
     }
+    warn_of_unlisted_files(order.backup);
     if (!order.subtree.empty()) {
         return extract_subtree(order);
     }

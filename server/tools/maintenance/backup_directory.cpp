@@ -1,5 +1,6 @@
 #include "server/tools/maintenance/backup_directory.hpp"
 
+#include "server/disk/log/posix_file_system.hpp"
 #include "server/system/ownership/inherited_owner.hpp"
 #include "server/tools/maintenance/durable_file.hpp"
 #include "server/tools/maintenance/history_archive.hpp"
@@ -58,8 +59,16 @@ bool is_finished(const fs::path& each) {
 }
 
 bool is_part(const fs::path& each) {
+    const fs::path stem = each.stem();
     return each.extension() == ".part" &&
-           (is_name_of_file(each.stem().string()) || each.stem() == manifest_name);
+           (is_name_of_file(stem.string()) || stem == manifest_name || is_part(stem));
+}
+
+bool lists(const backup_manifest& manifest, const std::string& file) {
+    return std::ranges::any_of(manifest.series, [&](const backup_series& each) {
+        return each.snapshot.file == file ||
+               std::ranges::count(each.logs, file, &backup_log::file) > 0;
+    });
 }
 
 std::vector<fs::path> list(const fs::path& directory, std::error_code& failed) {
@@ -97,7 +106,6 @@ prove_log(const fs::path& file, const zab::position& behind, std::string_view ad
         return unexpected{failure_to_open(file, source.error())};
     }
     backup_log found;
-    found.file = file.filename().string();
     found.behind = behind.at;
     found.last = behind;
     zxid broken;
@@ -124,6 +132,11 @@ prove_log(const fs::path& file, const zab::position& behind, std::string_view ad
         )}};
     }
     return found;
+}
+
+bool is_as_listed(const snapshot_facts& proved, const backup_snapshot& listed) {
+    return proved.digest == listed.digest && proved.history.applied.at == listed.at &&
+           proved.history.time_ms == listed.time_ms;
 }
 
 } // namespace
@@ -183,8 +196,15 @@ result<backup_directory, std::string> backup_directory::open_locked(const fs::pa
     struct ::stat named {};
 
     // A process that ends without a backup removes the lock file, and another one may be there.
-    if (::flock(opened.lock_.get(), LOCK_EX | LOCK_NB) != 0 ||
-        ::fstat(opened.lock_.get(), &held) != 0 ||
+    const int obstacle = ::flock(opened.lock_.get(), LOCK_EX | LOCK_NB) == 0 ? 0 : errno;
+    if (obstacle != 0 && obstacle != EWOULDBLOCK) {
+        return unexpected{fmt::format(
+            "cannot lock {}: {}. Use a file system with locks",
+            (path / lock_name).string(),
+            std::strerror(obstacle)
+        )};
+    }
+    if (obstacle != 0 || ::fstat(opened.lock_.get(), &held) != 0 ||
         ::stat((path / lock_name).c_str(), &named) != 0 || held.st_ino != named.st_ino) {
         return unexpected{fmt::format(
             "another process is writing a backup to {}: wait until it has finished", path.string()
@@ -273,32 +293,61 @@ result<void, std::string> backup_directory::prepare() {
 
 /// Removes files that an interrupted backup has left. Other files are never touched.
 void backup_directory::remove_leftovers(const std::vector<fs::path>& found) const {
-    std::set<std::string> known;
-    for (const backup_series& each : manifest_.series) {
-        known.insert(each.snapshot.file);
-        for (const backup_log& log : each.logs) {
-            known.insert(log.file);
-        }
-    }
     std::error_code ignored; // they do no harm, and the next backup tries again
     for (const fs::path& each : found) {
         if (each.filename() == scratch_name) {
             fs::remove_all(each, ignored);
-        } else if (is_part(each) || (is_finished(each) && !known.contains(each.filename()))) {
+        } else if (is_part(each)) {
             fs::remove(each, ignored);
         }
     }
 }
 
+std::string backup_directory::describe_unlisted_files() const {
+    std::error_code failed;
+    std::set<std::string> names;
+    for (const fs::path& each : list(path_, failed)) {
+        if (is_finished(each) && !lists(manifest_, each.filename())) {
+            names.insert(each.filename());
+        }
+    }
+    if (names.empty()) {
+        return {};
+    }
+    return fmt::format(
+        "{} does not list {}{}, so no restore uses such a file. If that list is an old copy, put "
+        "the newest one back; otherwise move the unlisted files away",
+        (path_ / manifest_name).string(),
+        *names.begin(),
+        names.size() == 1 ? "" : fmt::format(" and {} more", names.size() - 1)
+    );
+}
+
 result<std::int64_t, std::string> backup_directory::write_new(
     const std::string& file, function_ref<result<void, std::string>(octet_sink)> fetch
 ) {
-    return write_durably(path_ / file, fetch);
+    return write_durably(unverified(file), fetch);
+}
+
+/// Gives a verified file its name, and writes the manifest, which must have the file.
+result<void, std::string> backup_directory::publish(const std::string& file) {
+    std::error_code failed;
+    fs::rename(unverified(file), path_ / file, failed);
+    failed = failed ? failed : txnlog::posix_file_system{}.sync_directory(path_);
+    result<void, std::string> written =
+        failed ? unexpected{fmt::format(
+                     "cannot write {}: {}", (path_ / file).string(), failed.message()
+                 )}
+               : write_manifest();
+    if (!written && read_manifest() && !lists(manifest_, file)) {
+        fs::remove(path_ / file, failed); // otherwise `describe_unlisted_files` names it
+    }
+    return written;
 }
 
 result<backup_snapshot, std::string>
 backup_directory::add_snapshot(const std::string& file, std::int64_t size) {
-    const auto proved = prove_snapshot(path_ / file, path_ / scratch_name);
+    const auto proved = prove_snapshot(unverified(file), path_ / scratch_name);
     if (!proved) {
         return unexpected{proved.error().text};
     }
@@ -319,7 +368,7 @@ backup_directory::add_snapshot(const std::string& file, std::int64_t size) {
         proved->node_count,
         proved->key_count};
     manifest_.series.push_back(added);
-    if (auto written = write_manifest(); !written) {
+    if (auto written = publish(file); !written) {
         return unexpected{written.error()};
     }
     return added.snapshot;
@@ -328,7 +377,7 @@ backup_directory::add_snapshot(const std::string& file, std::int64_t size) {
 result<backup_log, std::string>
 backup_directory::add_log(const std::string& file, std::int64_t size) {
     auto proved = prove_log(
-        path_ / file,
+        unverified(file),
         manifest_.series.back().end(),
         ": the server has a different history. Use another directory for its backups"
     );
@@ -336,13 +385,12 @@ backup_directory::add_log(const std::string& file, std::int64_t size) {
         return unexpected{proved.error().text};
     }
     if (proved->transaction_count == 0) {
-        std::error_code ignored; // it is removed as a leftover next time
-        fs::remove(path_ / file, ignored);
-        return *proved;
+        return *proved; // the file is a leftover
     }
+    proved->file = file;
     proved->size_bytes = size;
     manifest_.series.back().logs.push_back(*proved);
-    if (auto written = write_manifest(); !written) {
+    if (auto written = publish(file); !written) {
         return unexpected{written.error()};
     }
     return *proved;
@@ -359,9 +407,9 @@ std::vector<verification_failure> backup_directory::verify() const {
             prove_snapshot(path_ / each.snapshot.file, scratch->path() / scratch_name);
         if (!proved) {
             wrong.push_back(proved.error());
-        } else if (proved->digest != each.snapshot.digest || proved->history.applied.at != each.snapshot.at) {
+        } else if (!is_as_listed(*proved, each.snapshot)) {
             wrong.push_back({fmt::format(
-                "{}: its zxid or digest differs from the one in {}",
+                "{}: its zxid, time or digest differs from the one in {}",
                 each.snapshot.file,
                 manifest_name
             )});
@@ -371,7 +419,7 @@ std::vector<verification_failure> backup_directory::verify() const {
             const auto read = prove_log(path_ / log.file, end);
             if (!read) {
                 wrong.push_back(read.error());
-            } else if (read->last != log.last) {
+            } else if (read->last != log.last || read->time_ms != log.time_ms) {
                 wrong.push_back({fmt::format(
                     "{}: its last transaction differs from the one in {}", log.file, manifest_name
                 )});

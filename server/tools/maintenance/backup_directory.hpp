@@ -61,8 +61,9 @@ using octet_sink = function_ref<bool(bytes_view)>;
 ///
 /// A file is valid if the manifest lists it; it is complete, verified and durable by then. The
 /// manifest is replaced atomically. Opening the directory for writing removes the files that an
-/// interrupted backup has left, unless the manifest is missing: then it was lost, and all files
-/// stay. A directory in which no backup was ever completed is left as it was found.
+/// interrupted backup has left, which end in ".part". Finished files always stay, because the
+/// manifest may be lost or an old copy. A directory in which no backup was ever completed is left
+/// as it was found.
 class backup_directory {
 public:
     enum class purpose { reading, writing };
@@ -92,6 +93,9 @@ public:
     [[nodiscard]] result<backup_log, std::string>
     add_log(const std::string& file, std::int64_t size);
 
+    /// Returns a sentence about the finished files that the manifest lacks; empty if it has all.
+    [[nodiscard]] std::string describe_unlisted_files() const;
+
     /// Verifies every file again. @return the files that are damaged or could not be verified
     [[nodiscard]] std::vector<verification_failure> verify() const;
 
@@ -104,13 +108,18 @@ private:
     [[nodiscard]] result<void, std::string> read_manifest();
     [[nodiscard]] result<void, std::string> write_manifest();
     [[nodiscard]] result<void, std::string> prepare();
+    [[nodiscard]] result<void, std::string> publish(const std::string& file);
     void remove_leftovers(const std::vector<std::filesystem::path>& found) const;
     void end_writing();
+
+    [[nodiscard]] std::filesystem::path unverified(const std::string& file) const {
+        return path_ / (file + ".part");
+    }
 
     std::filesystem::path path_;
     fence::descriptor lock_;
     bool is_begun_ = false;    ///< there is a manifest
-    bool is_prepared_ = false; ///< for writing: all files but those in the manifest are leftovers
+    bool is_prepared_ = false; ///< for writing: it has a manifest, and no leftovers
     /// The lock file and directories that did not exist, innermost first.
     std::vector<std::filesystem::path> created_;
     backup_manifest manifest_;

@@ -23,13 +23,23 @@ std::optional<zxid> end_of(const backup_directory& from, const backup_target& ta
     return by_time ? std::optional{std::min(*by_time, target.at.value_or(newest))} : std::nullopt;
 }
 
-/// The newest series that does not begin behind `end`.
+/// Returns the series that comes closest to `end` without beginning after it. A later series may
+/// end earlier, if its server lagged.
 const backup_series* choose(const backup_manifest& from, std::optional<zxid> end) {
-    const auto found =
-        std::find_if(from.series.rbegin(), from.series.rend(), [&](const backup_series& each) {
-            return end && each.snapshot.at.at <= *end;
-        });
-    return found == from.series.rend() ? nullptr : &*found;
+    const backup_series* best = nullptr;
+    for (const backup_series& each : from.series) {
+        if (end && each.snapshot.at.at <= *end &&
+            (best == nullptr || each.end().at >= std::min(best->end().at, *end))) {
+            best = &each;
+        }
+    }
+    return best;
+}
+
+bool reaches_furthest(const backup_manifest& in, const backup_series& which) {
+    return std::ranges::none_of(in.series, [&](const backup_series& each) {
+        return each.end().at > which.end().at;
+    });
 }
 
 std::int64_t end_time(const backup_series& of) {
@@ -61,7 +71,7 @@ result<void, std::string> load(
 result<void, std::string> holds(const backup_directory& from, const backup_target& target) {
     const backup_series* const series = choose(from.manifest(), end_of(from, target));
     if (series != nullptr && target.at && *target.at > series->end().at) {
-        const bool is_newest = series == &from.manifest().series.back();
+        const bool is_newest = reaches_furthest(from.manifest(), *series);
         return unexpected{fmt::format(
             "{} {} zxid 0x{:x} ({}){}: it does not hold the target 0x{:x}",
             from.path().string(),
@@ -107,7 +117,7 @@ result<std::unique_ptr<backup_state>, std::string> backup_state::build(
     }
     std::unique_ptr<backup_state> state{new backup_state{*std::move(opened)}};
     state->snapshot_file_ = series.snapshot.file;
-    if (auto done = state->replay(from.path(), series, end, target.time_ms); !done) {
+    if (auto done = state->replay(from, series, end, target.time_ms); !done) {
         return unexpected{done.error()};
     }
     return state;
@@ -133,7 +143,7 @@ result<std::unique_ptr<backup_state>, std::string> backup_state::load_file(
 
 /// Applies the logs up to `end`.
 result<void, std::string> backup_state::replay(
-    const std::filesystem::path& backup,
+    const backup_directory& from,
     const backup_series& of,
     zxid end,
     std::optional<std::int64_t> wanted_time_ms
@@ -145,7 +155,7 @@ result<void, std::string> backup_state::replay(
     }
     progress::current().begin("applying transactions", known_count, progress::unit::transactions);
     for (const backup_log& each : of.logs) {
-        auto source = open_source((backup / each.file).string());
+        auto source = open_source((from.path() / each.file).string());
         if (!source) {
             return unexpected{source.error()};
         }
@@ -180,8 +190,13 @@ result<void, std::string> backup_state::replay(
     }
     if (wanted_time_ms && end >= of.end().at && *wanted_time_ms > end_time(of)) {
         note_ += fmt::format(
-            "the backup ends at zxid 0x{:x} ({}), before the target: it does not hold later "
-            "changes\n",
+            fmt::runtime(
+                reaches_furthest(from.manifest(), of)
+                    ? "the backup ends at zxid 0x{:x} ({}), before the target: it does not hold "
+                      "later changes\n"
+                    : "the backup holds no transactions after zxid 0x{:x} ({}) until its next "
+                      "snapshot, which is after the target\n"
+            ),
             of.end().at.value,
             iso_time(end_time(of))
         );

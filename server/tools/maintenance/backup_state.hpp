@@ -65,7 +65,7 @@ private:
     explicit backup_state(std::unique_ptr<checkpoint_builder> opened);
 
     [[nodiscard]] result<void, std::string> replay(
-        const std::filesystem::path& backup,
+        const backup_directory& from,
         const backup_series& of,
         zxid end,
         std::optional<std::int64_t> wanted_time_ms

@@ -99,13 +99,14 @@ private:
 };
 
 result<extraction_report, std::string>
-write_subtree(const backup_state& from, const bytes& root, std::ostream& to) {
+write_subtree(const backup_state& from, const bytes& root, function_ref<std::ostream&()> open) {
     const core::applied_state& state = from.state();
     if (!state.nodes().find(root)) {
         return unexpected{fmt::format(
             "the backup holds no node {} as of zxid 0x{:x}", root, state.last_applied().at.value
         )};
     }
+    std::ostream& to = open();
     subtree_file_writer file{to, root};
     const subtree_walk written{state.nodes(), root, file};
     file.finish();
@@ -127,7 +128,7 @@ result<extraction_report, std::string> extract_subtree(
     const std::filesystem::path& backup,
     const backup_target& target,
     const bytes& root,
-    std::ostream& to
+    function_ref<std::ostream&()> open
 ) {
     if (!path::is_valid(root)) {
         return unexpected{fmt::format("\"{}\" is no path of a node", root)};
@@ -145,7 +146,7 @@ result<extraction_report, std::string> extract_subtree(
             return unexpected{scratch.error()};
         }
         const auto state = backup_state::build(*opened, target, scratch->path() / "state");
-        return state ? write_subtree(**state, root, to)
+        return state ? write_subtree(**state, root, open)
                      : result<extraction_report, std::string>{unexpected{state.error()}};
     } catch (const rows::corrupt_state& problem) {
         return unexpected{std::string{problem.what()}};

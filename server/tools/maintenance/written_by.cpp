@@ -59,13 +59,11 @@ last_in(const std::filesystem::path& backup, const backup_series& of, std::int64
 } // namespace
 
 std::optional<zxid> last_written_by(const backup_directory& from, std::int64_t time_ms) {
-    const std::vector<backup_series>& all = from.manifest().series;
-    for (auto series = all.rbegin(); series != all.rend(); ++series) {
-        if (const std::optional<zxid> last = last_in(from.path(), *series, time_ms)) {
-            return last;
-        }
+    std::optional<zxid> last;
+    for (const backup_series& each : from.manifest().series) {
+        last = std::max(last, last_in(from.path(), each, time_ms));
     }
-    return std::nullopt;
+    return last;
 }
 
 } // namespace conclave::maintenance

@@ -37,7 +37,7 @@ TEST_CASE("backup directory: without a completed backup nothing is left", "[back
         const auto opened = backup_directory::open(at, purpose::writing);
         REQUIRE(opened);
         CHECK(fs::exists(at / "backup.json"));
-        put(at / "snapshot-1"); // received, but its verification has failed
+        put(at / "snapshot-1.part"); // received, but its verification has failed
     }
     CHECK_FALSE(fs::exists(at.parent_path()));
     put(at / "of-the-user");
@@ -61,8 +61,7 @@ TEST_CASE("backup directory: files left by an interrupted backup are removed", "
     put(at / "backup.json", manifest_with("snapshot-1"));
     for (const char* const name :
          {"snapshot-1",
-          "snapshot-2",
-          "log-3",
+          "snapshot-2.part.part",
           "snapshot-4.part",
           "log-5.part",
           "backup.json.part"}) {
@@ -72,8 +71,7 @@ TEST_CASE("backup directory: files left by an interrupted backup are removed", "
     REQUIRE(backup_directory::open(at, purpose::writing));
     CHECK(fs::exists(at / "snapshot-1"));
     for (const char* const name :
-         {"snapshot-2",
-          "log-3",
+         {"snapshot-2.part.part",
           "snapshot-4.part",
           "log-5.part",
           "backup.json.part",
@@ -81,6 +79,22 @@ TEST_CASE("backup directory: files left by an interrupted backup are removed", "
         INFO(name);
         CHECK_FALSE(fs::exists(at / name));
     }
+}
+
+TEST_CASE("backup directory: files that an old manifest lacks stay and are named", "[backup]") {
+    const test::temporary_directory scratch;
+    const fs::path at = fs::path{scratch / "backup"};
+    put(at / "backup.json", manifest_with("snapshot-1"));
+    put(at / "snapshot-1");
+    CHECK(backup_directory::open(at, purpose::writing)->describe_unlisted_files().empty());
+    put(at / "log-2");
+    put(at / "snapshot-3");
+    CHECK_THAT(
+        backup_directory::open(at, purpose::writing)->describe_unlisted_files(),
+        Contains("does not list log-2 and 1 more")
+    );
+    CHECK(fs::exists(at / "log-2"));
+    CHECK(fs::exists(at / "snapshot-3"));
 }
 
 TEST_CASE("backup directory: files that do not belong to a backup stay", "[backup]") {

@@ -45,6 +45,7 @@ struct permission_facts {
     bool is_allowed = false;
     bool may_have_keys = false;
     bool is_new = false; ///< the server waits for its first data
+    bool has_leader = false;
     zxid applied;
     bool has_keys = false; ///< an etcd client has written
     bytes cluster;         ///< the id of the ensemble, hexadecimal
@@ -79,6 +80,7 @@ public:
                     root && may_back_up(by, root->acl, access),
                     may_see_keys(view, by),
                     view.server().is_new(),
+                    view.server().is_serving(),
                     view.server().last_applied(),
                     view.server().etcd().keys().is_active(),
                     text_of(view.server().cluster()),
@@ -92,6 +94,7 @@ public:
                     return self->asked_.exchange->respond(refusal_of_new_member());
                 }
                 self->cluster_ = facts.cluster;
+                self->has_leader_ = facts.has_leader;
                 self->has_keys_ = facts.has_keys;
                 self->permitted_at_ = facts.now;
                 facts.is_allowed ? then(facts.applied)
@@ -153,7 +156,9 @@ public:
             200,
             "application/octet-stream",
             "",
-            {{"Conclave-Zxid", hex(at.value)}, {"Conclave-Cluster", cluster_}}};
+            {{"Conclave-Zxid", hex(at.value)},
+             {"Conclave-Cluster", cluster_},
+             {"Conclave-Has-Leader", has_leader_ ? "true" : "false"}}};
     }
 
     void send(std::shared_ptr<backup_source> source, http_response head) {
@@ -213,6 +218,7 @@ private:
     std::shared_ptr<backup_source> source_; ///< none once it is over
     bytes piece_;
     bytes cluster_;
+    bool has_leader_ = false;
     bool has_keys_ = false;
     replica::time_point permitted_at_{};
     std::chrono::milliseconds waited_{};
@@ -242,10 +248,7 @@ void answer_backup(backup_desk& desk, const routed_request& asked) {
     }
     transfer->when_permitted(backup_format::conclave, [transfer](zxid applied) {
         transfer->open(backup_format::conclave, applied, [transfer](opened_backup opened) {
-            transfer->send(
-                std::move(opened.source),
-                {200, "application/octet-stream", "", {{"Conclave-Zxid", hex(opened.at.value)}}}
-            );
+            transfer->send(std::move(opened.source), transfer->head_of_backup(opened.at));
         });
     });
 }
