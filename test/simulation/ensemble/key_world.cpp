@@ -88,6 +88,7 @@ void key_world::configure(core::settings& of) const {
     of.keys.client_urls = {fmt::format("http://host-{}:2379", of.self.value)};
     of.keys.compaction_period = std::chrono::duration_cast<milliseconds>(plan_.compaction_period);
     of.keys.quota = plan_.quota > 0 ? plan_.quota : of.keys.quota;
+    of.keys.quota_always_counts_history = true; // `check_size` counts it also after an upgrade
     of.keys.watches.progress_interval =
         std::chrono::duration_cast<milliseconds>(plan_.progress_interval);
     if (plan_.uncommitted_size_max > 0) {
