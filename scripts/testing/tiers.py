@@ -88,7 +88,10 @@ def leave_out_for_ci(suites: Sequence[Suite], owners: Optional[Dict[str, List[Su
     candidates = [name for name in heavy if prefers_changed and name in changed] or heavy + [ALL_AREAS] * bool(unchanged_areas)
     turn = candidates[number % len(candidates)]
     left_out = {name: "none of its files has changed" for name in unchanged_areas if turn != ALL_AREAS}
-    left_out.update({name: f"the hash of the commit has chosen {turn} instead" for name in heavy if name != turn})
+    for name in heavy:
+        advice = f"; its files have changed, so run --only {name}" if name in changed else ""
+        if name != turn:
+            left_out[name] = f"the hash of the commit has chosen {turn} instead{advice}"
     left_out.update({suite.name: "it runs with --release" for suite in suites if suite.tier == "release"})
     return left_out
 

@@ -67,6 +67,12 @@ class Selection(unittest.TestCase):
         self.assertGreater(sum("go" in run for run in runs), len(runs) / 2)
         self.assertLessEqual(names_in("turn"), set.union(*runs))
 
+    def test_a_changed_heavy_suite_that_is_left_out_says_how_to_run_it(self):
+        owners = {"go.mod": [suite for suite in SUITES if suite.name == "go"]}
+        left_out = tiers.leave_out_for_ci(SUITES, owners, 0)
+        self.assertIn("run --only go", left_out["go"])
+        self.assertNotIn("--only", left_out["upgrade"])
+
     def test_a_mistyped_part_is_refused(self):
         with self.assertRaisesRegex(tiers.Mistake, "no suite or tier 'tsn'"):
             tiers.leave_out_all_but(SUITES, ["asan", "tsn"])
