@@ -301,6 +301,27 @@ class OfOneServer(BackupTest):
         for options in ([], ["--to-zxid", newest["zxid"]], ["--to-time", second["mtime"] + 3600_000]):
             self.assertIn(newest["digest"], self.restored(*options)[1])
 
+    def test_after_an_undone_restore_the_data_that_were_put_back_are_the_newest(self):
+        node = self.server()
+        self.session(node).must("create", path="/a")
+        self.take(node)
+        node.terminate()
+        abandoned, _ = self.restored()
+        self.take(abandoned.start(), "--full")
+        abandoned.terminate()
+        self.session(node.start()).must("setData", path="/a", data=b"current")
+        self.take(node, "--full")
+        current = self.manifest()["series"][-1]["snapshot"]
+        for options in ([], ["--to-time", current["time_ms"]]):
+            self.assertIn(current["digest"], self.restored(*options)[1])
+
+    def test_a_series_that_has_lost_a_file_is_not_continued(self):
+        node = self.server()
+        self.take(node)
+        os.remove(os.path.join(self.backup, self.manifest()["series"][0]["snapshot"]["file"]))
+        self.assert_says(self.take(node), "is missing", "snapshot .* verified")
+        self.restored()
+
     def test_a_time_between_two_series_is_not_called_the_end(self):
         _, second = self.take_two_snapshots()
         self.assert_says(self.restored("--to-time", second["mtime"] - 1)[1], "until its next snapshot")
@@ -804,7 +825,9 @@ class OfASubtree(BackupTest):
 
     def test_what_makes_no_sense_is_refused(self):
         self.take(self.server())
-        for words in (["--subtree", "/app"], ["--to-file", "x"], [], ["--subtree", "/app", "--to-file", "x", "directory"]):
+        for words in (["--subtree", "/app"], ["--to-file", "x"], [], ["--subtree", "/app", "--to-file", "x", "directory"],
+                      ["--to-zxid", "", self.scratch], ["--to-time", "", self.scratch],
+                      ["--subtree", "/", "--to-file", os.path.join(self.backup, "backup.json")]):
             code, text = conclaved("restore", self.backup, *words)
             self.assertEqual(code, 2, text)
         self.assertEqual(self.extract("app/", expect=1)[1], '"app/" is no path of a node\n')

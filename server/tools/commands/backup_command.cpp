@@ -153,7 +153,15 @@ result<std::string, std::string> take_backup(const backup_order& order) {
     }
     admin_client from{order.from};
     std::string told;
-    if (!opened->manifest().series.empty() && !order.is_whole) {
+    const bool may_continue = !opened->manifest().series.empty() && !order.is_whole;
+    if (const std::string lost = may_continue ? opened->find_lost_file() : ""; !lost.empty()) {
+        fmt::print(
+            stderr,
+            "{} is missing or has another size, so later transactions could not be restored: this "
+            "backup takes a new snapshot\n",
+            (opened->path() / lost).string()
+        );
+    } else if (may_continue) {
         std::string obstacle;
         auto increment = take_increment(*opened, from, obstacle);
         if (!increment) {

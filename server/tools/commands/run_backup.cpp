@@ -33,13 +33,12 @@ int verify_backup(const std::string& directory) {
         is_damaged = is_damaged || each.is_damage;
     }
     for (const maintenance::backup_series& each : opened->manifest().series) {
-        const auto& end = each.logs.empty() ? each.snapshot.time_ms : each.logs.back().time_ms;
         fmt::print(
             "zxid 0x{:x} ({}) to 0x{:x} ({})\n",
             each.snapshot.at.at.value,
             maintenance::iso_time(each.snapshot.time_ms),
             each.end().at.value,
-            maintenance::iso_time(end)
+            maintenance::iso_time(each.end_time_ms())
         );
     }
     fmt::print("{}\n", wrong.empty() ? "whole" : is_damaged ? "damaged" : "not verified");

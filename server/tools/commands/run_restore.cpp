@@ -167,15 +167,15 @@ void add_options(CLI::App& to, restore_order& order) {
 }
 
 /// @return an error message if the zxid or the time cannot be parsed; else an empty string
-std::string parse_target(restore_order& order) {
+std::string parse_target(const CLI::App& given, restore_order& order) {
     order.target.at = text::parse_zxid(order.to_zxid);
     order.target.time_ms = maintenance::parse_time(order.to_time);
-    if (!order.to_zxid.empty() && !order.target.at) {
+    if (given.count("--to-zxid") > 0 && !order.target.at) {
         return fmt::format(
             "invalid --to-zxid \"{}\": expected a number such as 0x100000001", order.to_zxid
         );
     }
-    if (!order.to_time.empty() && !order.target.time_ms) {
+    if (given.count("--to-time") > 0 && !order.target.time_ms) {
         return fmt::format(
             "invalid --to-time \"{}\": expected a UTC time such as 2026-11-27T20:15:03Z, or "
             "milliseconds since 1970",
@@ -191,6 +191,11 @@ std::string check_kind(const restore_order& order) {
     std::error_code failed;
     if (selects && std::filesystem::is_regular_file(order.backup, failed)) {
         return "--to-zxid, --to-time and --subtree need the directory of a backup, not a file";
+    }
+    if (std::filesystem::equivalent(
+            order.file, std::filesystem::path{order.backup} / "backup.json", failed
+        )) {
+        return "--to-file names the list of the backup's files: choose another name";
     }
     if (is_of_keys(order) ? order.target.epochs_passed_over.has_value()
                           : order.skipped_revision_count.has_value()) {
@@ -222,7 +227,7 @@ int run_restore(int count, char** values) {
     if (const auto done = parse(command, usage, count, values)) {
         return *done;
     }
-    if (const std::string problem = parse_target(order); !problem.empty()) {
+    if (const std::string problem = parse_target(command, order); !problem.empty()) {
         return usage_error(problem);
     }
     if (const std::string problem = check_kind(order); !problem.empty()) {

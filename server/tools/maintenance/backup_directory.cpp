@@ -22,6 +22,7 @@
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include <utility>
 
 namespace conclave::maintenance {
 
@@ -316,11 +317,22 @@ std::string backup_directory::describe_unlisted_files() const {
     }
     return fmt::format(
         "{} does not list {}{}, so no restore uses such a file. If that list is an old copy, put "
-        "the newest one back; otherwise move the unlisted files away",
+        "the newest one back. Otherwise, as after a backup that was killed, move the unlisted "
+        "files away",
         (path_ / manifest_name).string(),
         *names.begin(),
         names.size() == 1 ? "" : fmt::format(" and {} more", names.size() - 1)
     );
+}
+
+std::string backup_directory::find_lost_file() const {
+    const auto is_lost = [this](const auto& listed) {
+        std::error_code failed;
+        return std::cmp_not_equal(fs::file_size(path_ / listed.file, failed), listed.size_bytes);
+    };
+    const backup_series& last = manifest_.series.back();
+    const auto log = std::ranges::find_if(last.logs, is_lost);
+    return is_lost(last.snapshot) ? last.snapshot.file : log != last.logs.end() ? log->file : "";
 }
 
 result<std::int64_t, std::string> backup_directory::write_new(

@@ -47,6 +47,16 @@ struct backup_series {
     [[nodiscard]] const zab::position& end() const {
         return logs.empty() ? snapshot.at : logs.back().last;
     }
+
+    [[nodiscard]] std::int64_t end_time_ms() const {
+        return logs.empty() ? snapshot.time_ms : logs.back().time_ms;
+    }
+
+    /// True if the server of this series had not reached the end of the earlier one. A lower zxid
+    /// with a later time belongs to data that an operator has put back after a restore.
+    [[nodiscard]] bool lags_behind(const backup_series& earlier) const {
+        return end().at < earlier.end().at && end_time_ms() <= earlier.end_time_ms();
+    }
 };
 
 struct backup_manifest {
@@ -95,6 +105,10 @@ public:
 
     /// Returns a sentence about the finished files that the manifest lacks; empty if it has all.
     [[nodiscard]] std::string describe_unlisted_files() const;
+
+    /// Returns a file of the last series that is missing or has another size; empty if there is
+    /// none.
+    [[nodiscard]] std::string find_lost_file() const;
 
     /// Verifies every file again. @return the files that are damaged or could not be verified
     [[nodiscard]] std::vector<verification_failure> verify() const;

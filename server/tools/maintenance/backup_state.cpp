@@ -9,18 +9,26 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <limits>
 
 namespace conclave::maintenance {
 
 namespace {
 
+const backup_series& newest_series(const backup_manifest& in) {
+    const backup_series* newest = &in.series.front();
+    for (const backup_series& each : in.series) {
+        newest = each.lags_behind(*newest) ? newest : &each;
+    }
+    return *newest;
+}
+
 /// The last zxid that the target allows; nothing if all in the backup is later.
 std::optional<zxid> end_of(const backup_directory& from, const backup_target& target) {
-    constexpr zxid newest{std::numeric_limits<std::int64_t>::max()};
-    const std::optional<zxid> by_time =
-        target.time_ms ? last_written_by(from, *target.time_ms) : std::optional{newest};
-    return by_time ? std::optional{std::min(*by_time, target.at.value_or(newest))} : std::nullopt;
+    if (!target.time_ms) {
+        return target.at.value_or(newest_series(from.manifest()).end().at);
+    }
+    const std::optional<zxid> by_time = last_written_by(from, *target.time_ms);
+    return by_time && target.at ? std::min(by_time, target.at) : by_time;
 }
 
 /// Returns the series that comes closest to `end` without beginning after it. A later series may
@@ -34,16 +42,6 @@ const backup_series* choose(const backup_manifest& from, std::optional<zxid> end
         }
     }
     return best;
-}
-
-bool reaches_furthest(const backup_manifest& in, const backup_series& which) {
-    return std::ranges::none_of(in.series, [&](const backup_series& each) {
-        return each.end().at > which.end().at;
-    });
-}
-
-std::int64_t end_time(const backup_series& of) {
-    return of.logs.empty() ? of.snapshot.time_ms : of.logs.back().time_ms;
 }
 
 /// Builds the checkpoint that a snapshot holds, and looks whether it is what was taken.
@@ -71,13 +69,13 @@ result<void, std::string> load(
 result<void, std::string> holds(const backup_directory& from, const backup_target& target) {
     const backup_series* const series = choose(from.manifest(), end_of(from, target));
     if (series != nullptr && target.at && *target.at > series->end().at) {
-        const bool is_newest = reaches_furthest(from.manifest(), *series);
+        const bool is_newest = series == &newest_series(from.manifest());
         return unexpected{fmt::format(
             "{} {} zxid 0x{:x} ({}){}: it does not hold the target 0x{:x}",
             from.path().string(),
             is_newest ? "ends at" : "holds no transactions after",
             series->end().at.value,
-            iso_time(end_time(*series)),
+            iso_time(series->end_time_ms()),
             is_newest ? "" : " until its next snapshot",
             target.at->value
         )};
@@ -188,17 +186,17 @@ result<void, std::string> backup_state::replay(
             later_count
         );
     }
-    if (wanted_time_ms && end >= of.end().at && *wanted_time_ms > end_time(of)) {
+    if (wanted_time_ms && end >= of.end().at && *wanted_time_ms > of.end_time_ms()) {
         note_ += fmt::format(
             fmt::runtime(
-                reaches_furthest(from.manifest(), of)
+                &of == &newest_series(from.manifest())
                     ? "the backup ends at zxid 0x{:x} ({}), before the target: it does not hold "
                       "later changes\n"
                     : "the backup holds no transactions after zxid 0x{:x} ({}) until its next "
                       "snapshot, which is after the target\n"
             ),
             of.end().at.value,
-            iso_time(end_time(of))
+            iso_time(of.end_time_ms())
         );
     }
     return {};

@@ -60,8 +60,13 @@ last_in(const std::filesystem::path& backup, const backup_series& of, std::int64
 
 std::optional<zxid> last_written_by(const backup_directory& from, std::int64_t time_ms) {
     std::optional<zxid> last;
+    const backup_series* source = nullptr; // of `last`
     for (const backup_series& each : from.manifest().series) {
-        last = std::max(last, last_in(from.path(), each, time_ms));
+        const std::optional<zxid> found = last_in(from.path(), each, time_ms);
+        if (found && (found > last || !each.lags_behind(*source))) {
+            last = found;
+            source = &each;
+        }
     }
     return last;
 }
