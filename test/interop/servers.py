@@ -4,12 +4,10 @@ Both read the same zoo.cfg. Each server has its own directory and a free port of
 its own process object, and dies with the thread that started it (so start servers on the main thread).
 """
 
-import ctypes
 import os
 import random
 import re
 import shutil
-import signal
 import socket
 import subprocess
 import tempfile
@@ -103,8 +101,9 @@ def without_connection_event(printed):
     return re.sub(r"\n(WATCHER::|WatchedEvent state:SyncConnected type:None path:null)\n", "", printed)
 
 
-def _die_with_parent():
-    ctypes.CDLL(None, use_errno=True).prctl(1, signal.SIGKILL)
+def dying_with_parent(command):
+    """A `preexec_fn` would make Python fork, and gRPC's handlers for a fork can wait forever for its threads."""
+    return ["/usr/bin/setpriv", "--pdeathsig=KILL", *command]
 
 
 def await_that(condition, what, timeout_s=WAIT_S):
@@ -170,12 +169,11 @@ class Server:
             file.writelines(f"{key}={value}\n" for key, value in self.settings.items() if value is not None)
         with open(self.log_path, "ab") as log:
             self.process = subprocess.Popen(
-                self.command(configuration),
+                dying_with_parent(self.command(configuration)),
                 stdin=subprocess.DEVNULL,
                 stdout=log,
                 stderr=log,
                 cwd=self.directory,
-                preexec_fn=_die_with_parent,
             )
 
     def await_serving(self):

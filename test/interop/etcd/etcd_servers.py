@@ -73,13 +73,12 @@ class Etcd(servers.Server):
         command, variables = self.invocation()
         with open(self.log_path, "ab") as log:
             self.process = subprocess.Popen(
-                command,
+                servers.dying_with_parent(command),
                 env={**os.environ, **variables},
                 stdin=subprocess.DEVNULL,
                 stdout=log,
                 stderr=log,
                 cwd=self.directory,
-                preexec_fn=servers._die_with_parent,
             )
 
     await_serving = await_health
