@@ -69,8 +69,9 @@ progress session::shake_hands() {
     ERR_clear_error();
     errno = 0;
     const progress is = outcome_of(SSL_do_handshake(native_.get()));
-    // What was sent right behind the handshake may have been read with it.
-    holds_input_ = is == progress::done && SSL_has_pending(native_.get()) == 1;
+    // Input right after the handshake may have been read with it, and `SSL_has_pending` does not
+    // see all that OpenSSL holds after a change of keys.
+    holds_input_ = is == progress::done;
     const X509* const certificate = SSL_get0_peer_certificate(native_.get());
     if (is == progress::done && certificate != nullptr) {
         peer_subject_ = subject_text(X509_get_subject_name(certificate));
@@ -89,16 +90,21 @@ transfer session::read_some(std::span<char> into) {
     }
     std::size_t size = 0;
     progress is = progress::done;
+    bool has_socket_blocked = false;
     while (is == progress::done && size < into.size()) {
         ERR_clear_error();
         errno = 0;
         std::size_t more = 0;
         const int returned =
             SSL_read_ex(native_.get(), into.data() + size, into.size() - size, &more);
+        has_socket_blocked = errno == EAGAIN;
         is = outcome_of(returned);
         size += more;
     }
-    holds_input_ = is != progress::wants_read && is != progress::wants_write;
+    // After a key update, OpenSSL 3.5 asks for input although it holds the next records.
+    const bool must_wait =
+        is == progress::wants_write || (is == progress::wants_read && has_socket_blocked);
+    holds_input_ = !must_wait;
     // What came after these octets is met again by the next call.
     return {size == 0 ? is : progress::done, size};
 }
