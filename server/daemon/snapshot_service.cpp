@@ -132,7 +132,7 @@ result<void, store::store_error> snapshot_service::fill(outgoing& from) {
     while (from.stream != nullptr && from.buffer.size() <= piece_size) {
         auto more = from.stream->next(from.buffer);
         if (!more) {
-            return unexpected{std::move(more.error())};
+            return unexpected{more.error()};
         }
         if (!*more) {
             from.stream.reset(); // the pages that it held are free again
@@ -163,7 +163,7 @@ void snapshot_service::carry_out(const zab::snapshot_read_request& request) {
 // ---- receiving ----
 
 result<void, store::store_error> snapshot_service::begin(const zab::snapshot_piece& first) {
-    incoming_.reset(); // and with it what it has built
+    // This also removes what an earlier snapshot has built.
     incoming_.emplace(incoming_snapshot{first.number, nullptr});
     log(log_level::info, "snapshot arrives zxid=0x{:x}", first.of.at.at.value);
     store::snapshot_target target;
@@ -172,7 +172,7 @@ result<void, store::store_error> snapshot_service::begin(const zab::snapshot_pie
     target.remembered_row = bytes{replica::history_key};
     auto begun = store::snapshot_loader::begin(target);
     if (!begun) {
-        return unexpected{std::move(begun.error())};
+        return unexpected{begun.error()};
     }
     incoming_->loader = *std::move(begun);
     return {};
@@ -191,7 +191,7 @@ result<void, store::store_error> snapshot_service::take(const zab::snapshot_piec
         return unexpected{is_not("does not match its announcement")};
     }
     if (auto whole = incoming_->loader->finish(); !whole) {
-        return unexpected{std::move(whole.error())};
+        return unexpected{whole.error()};
     }
     return {};
 }

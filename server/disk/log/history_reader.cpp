@@ -58,7 +58,7 @@ result<history_reader, history_error> history_reader::open(
             break;
         }
         if (!opened) {
-            return unexpected{std::move(opened.error())};
+            return unexpected{opened.error()};
         }
         first = *std::move(opened);
         if (first->head.base <= after) {
@@ -116,7 +116,7 @@ history_reader::read(zxid after, std::size_t size_max, entry_visitor visit) {
     while (const std::optional<history_map::stretch> next = map_.behind(done)) {
         result<segment_pointer, history_error> in = find(next->from.segment);
         if (!in) {
-            return unexpected{std::move(in.error())};
+            return unexpected{in.error()};
         }
         read_in_ = *std::move(in);
         bool is_at_end = false;
@@ -194,8 +194,7 @@ history_reader::go_on_in_next(batch_place& at, segment_pointer& in) const {
     }
     result<segment_pointer, history_error> next = find(at.sequence);
     if (!next) {
-        return unexpected{
-            next.error().of == kind::gone ? missing_behind(at) : std::move(next.error())};
+        return unexpected{next.error().of == kind::gone ? missing_behind(at) : next.error()};
     }
     in = *std::move(next);
     at = {at.sequence, batches_offset, at.sequence};

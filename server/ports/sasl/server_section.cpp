@@ -20,7 +20,8 @@ result<server_section, jaas::problem> interpret_kerberos(const jaas::login_modul
 
 result<server_section, jaas::problem> interpret(const std::vector<jaas::login_module>& modules) {
     constexpr std::string_view user_prefix = "user_";
-    password_table passwords;
+    result<server_section, jaas::problem> found{server_section{}};
+    auto& passwords = std::get<password_table>(*found);
     for (const jaas::login_module& each : modules) {
         if (each.uses_kerberos()) {
             return interpret_kerberos(each);
@@ -31,7 +32,7 @@ result<server_section, jaas::problem> interpret(const std::vector<jaas::login_mo
             }
         }
     }
-    return server_section{std::move(passwords)};
+    return found;
 }
 
 } // namespace conclave::sasl
