@@ -17,20 +17,27 @@ std::uint64_t memory_limit(const std::filesystem::path& root) {
     };
     std::ifstream groups{root / "proc/self/cgroup"};
     for (std::string line; std::getline(groups, line);) {
-        const bool is_unified = line.starts_with("0::");
-        const std::size_t path_at = line.find(":/");
+        // A line is NUMBER:CONTROLLERS:PATH. Version 2 names no controllers.
+        const std::size_t names_at = line.find(':') + 1;
+        const std::size_t path_at = line.find(":/", names_at);
+        const std::string names = line.substr(names_at, path_at - names_at);
+        const bool is_unified = names.empty();
         if (path_at == std::string::npos ||
-            (!is_unified && line.find(":memory:") == std::string::npos)) {
+            (!is_unified && (',' + names + ',').find(",memory,") == std::string::npos)) {
             continue;
         }
+        // Above memory.high, the kernel reclaims pages and slows the process down.
+        const auto lower_to_limits_of = [&](const std::filesystem::path& group) {
+            for (const char* name : {"memory.max", "memory.high", "memory.limit_in_bytes"}) {
+                lower_to(group / name);
+            }
+        };
         // A container sees its own group at the top, whatever the line says.
-        std::filesystem::path group =
-            root / (is_unified ? "sys/fs/cgroup" : "sys/fs/cgroup/memory");
-        const char* const name = is_unified ? "memory.max" : "memory.limit_in_bytes";
-        lower_to(group / name);
+        std::filesystem::path group = root / "sys/fs/cgroup" / names;
+        lower_to_limits_of(group);
         for (const auto& part : std::filesystem::path{line.substr(path_at + 2)}) {
             group /= part;
-            lower_to(group / name);
+            lower_to_limits_of(group);
         }
     }
     return limit;

@@ -314,6 +314,11 @@ TEST_CASE("memory limit: the lowest one of the control groups counts", "[store]"
     CHECK(memory_limit(root.path()) == 2000);
     write("sys/fs/cgroup/memory/memory.limit_in_bytes", "1000\n");
     CHECK(memory_limit(root.path()) == 1000);
+    write("sys/fs/cgroup/a/b/memory.high", "900\n");
+    CHECK(memory_limit(root.path()) == 900);
+    write("proc/self/cgroup", "4:cpu,memory:/a\n");
+    write("sys/fs/cgroup/cpu,memory/a/memory.limit_in_bytes", "800\n");
+    CHECK(memory_limit(root.path()) == 800);
 }
 
 } // namespace conclave::store::testing::prefetch_test
