@@ -7,6 +7,7 @@
 #include "server/daemon/log_output.hpp"
 #include "server/daemon/old_data.hpp"
 #include "server/daemon/port_list.hpp"
+#include "server/daemon/service_manager.hpp"
 #include "server/daemon/standard_streams.hpp"
 #include "server/daemon/takeover_guard.hpp"
 #include "server/daemon/takeover_guard/old_server_guard.hpp"
@@ -100,6 +101,7 @@ int check(const configuration::loaded& read, bool checks_machine) {
 
 int serve(const configuration::loaded& read, const arguments& given) {
     std::signal(SIGPIPE, SIG_IGN); // whoever reads the log may end before the server
+    std::signal(SIGHUP, SIG_IGN);  // hooks of logrotate and of certificate tools send it
     // Process 1 of a container gets what others leave behind, such as probes that timed out. The
     // server itself starts no processes, so nobody waits for one: the kernel removes those that
     // end.
@@ -119,6 +121,9 @@ int serve(const configuration::loaded& read, const arguments& given) {
     const fence::takeover_folder takeover{read.values.data_directory};
     if (takeover.must_follow(read.values.takeover.has_source()) ||
         takeover.needs_review(takeover_source_text(read.values.takeover))) {
+        if (takeover.must_follow(read.values.takeover.has_source())) {
+            notify_systemd("STATUS=following ZooKeeper\nREADY=1"); // it serves after the switch
+        }
         return follow_zookeeper(read.values.configuration_file, given.properties);
     }
     if (const std::string refusal =

@@ -1,5 +1,6 @@
 #include "server/daemon/daemon.hpp"
 
+#include "server/core/replica/membership_text.hpp"
 #include "server/core/rows/corrupt_state.hpp"
 #include "server/core/server.hpp"
 #include "server/daemon/admin_facts.hpp"
@@ -20,6 +21,7 @@
 #include "server/daemon/port_list.hpp"
 #include "server/daemon/process_memory.hpp"
 #include "server/daemon/replica_settings.hpp"
+#include "server/daemon/service_manager.hpp"
 #include "server/daemon/storage.hpp"
 #include "server/daemon/storage_upkeep.hpp"
 #include "server/daemon/takeover_guard/takeover_record.hpp"
@@ -235,7 +237,7 @@ private:
                 replica_.etcd().is_published(),
                 replica_.is_serving(),
                 ensemble_->network().is_dropped(),
-                settings_.storage};
+                awaits_vote()};
             for (const net::peer_status& each : ensemble_->network().status()) {
                 if (each.link) {
                     now.linked.push_back(each.id);
@@ -245,6 +247,13 @@ private:
             const std::optional<std::chrono::milliseconds> next = observer(now);
             next ? show_members_after(*next, observer) : stop();
         });
+    }
+
+    /// Scripts stop the next server as soon as this one is ready, so its vote must count by then.
+    [[nodiscard]] bool awaits_vote() const {
+        const zab::member* const own = replica_.members_in_force().find(settings_.self);
+        return ensemble_ != nullptr && own != nullptr &&
+               (own->is_voter ? own->storage != settings_.storage : replica::awaits_vote(*own));
     }
 
     void report_old_data(const configuration::settings& configured) const {
@@ -423,7 +432,9 @@ private:
                 }
                 upkeep_.review();
                 view_.look_around(loop_.begin_input());
-                report_missing_leader();
+                if (!configured_.named.is_set()) { // its observer reports in etcd's words
+                    report_state();
+                }
                 if (replica_.last_applied() > zxid{}) {
                     storage_.end_initialization();
                 }
@@ -433,13 +444,17 @@ private:
         });
     }
 
-    void report_missing_leader() {
-        const replica::instant now{
-            std::chrono::steady_clock::now().time_since_epoch(), wall_clock_ms()};
-        // The observer of a named member reports it in the words of etcd's users.
-        if (!replica_.is_serving() && !configured_.named.is_set()) {
-            leadership_log_.look(admin::leadership_of(view_, now));
+    void report_state() {
+        using enum start_report::state;
+        const auto time = std::chrono::steady_clock::now();
+        start_report::state state = awaits_vote() ? waiting : serving;
+        if (!replica_.is_serving()) {
+            const admin::leadership_facts facts =
+                admin::leadership_of(view_, {time.time_since_epoch(), wall_clock_ms()});
+            leadership_log_.look(facts);
+            state = facts.ensemble.leader == server_id{} ? waiting : catching_up;
         }
+        notify_systemd(start_report_.update(state, time));
     }
 
     const configuration::settings& configured_;
@@ -450,6 +465,7 @@ private:
     core::server replica_;
     admin::server_view view_;
     admin::leadership_log leadership_log_;
+    start_report start_report_;
     admin::four_letter_words words_;
     net::core_loop loop_;
     storage_upkeep upkeep_{storage_, replica_, view_, loop_};

@@ -19,7 +19,8 @@ struct member_view {
     bool is_published = false;      ///< the replicated state has its name and client URLs
     bool has_leader = false;
     bool is_dropped = false; ///< by --force-new-cluster on another member
-    zab::storage_id storage; ///< of its data directory
+    bool awaits_vote =
+        false; ///< it is to vote, but the members do not count its data directory yet
     std::vector<server_id> linked{};
     std::vector<bytes> bootstrap_obstacles{}; ///< sentences for the operator
 };

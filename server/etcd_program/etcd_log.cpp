@@ -50,12 +50,6 @@ std::string formatted_line(std::string_view level, std::string_view message) {
     );
 }
 
-/// One call for each line keeps the lines of threads apart. A log that fails stops no server.
-void write_line(int descriptor, std::string_view line) {
-    while (::write(descriptor, line.data(), line.size()) < 0 && errno == EINTR) {
-    }
-}
-
 void write_to_targets(log_level level, std::string_view message) {
     constexpr std::string_view names[] = {"debug", "info", "warn", "error"};
     if (current_target().is_silent) {
@@ -63,7 +57,7 @@ void write_to_targets(log_level level, std::string_view message) {
     }
     const std::string line = formatted_line(names[static_cast<std::size_t>(level)], message);
     for (const int each : current_target().descriptors) {
-        write_line(each, line);
+        write_log_line(each, level, line);
     }
 }
 
@@ -129,10 +123,10 @@ void start_log(const given_flags& flags) {
 
 void log_last_line(std::string_view reason) {
     const std::string line = formatted_line("fatal", reason);
-    write_line(STDERR_FILENO, line);
+    write_log_line(STDERR_FILENO, log_level::error, line);
     for (const int each : current_target().descriptors) {
         if (each > STDERR_FILENO) {
-            write_line(each, line);
+            write_log_line(each, log_level::error, line);
         }
     }
 }

@@ -1,56 +1,14 @@
 #include "server/etcd_program/member_life.hpp"
 
 #include "server/core/replica/membership_text.hpp"
+#include "server/daemon/service_manager.hpp"
 #include "server/etcd_program/start_failure.hpp"
 
 #include <conclave/log_line.hpp>
 
 #include <algorithm>
-#include <cerrno>
-#include <cstdlib>
-#include <cstring>
-#include <sys/socket.h>
-#include <sys/un.h>
-#include <unistd.h>
 
 namespace conclave::as_etcd {
-
-namespace {
-
-/// The protocol of sd_notify: one datagram to the socket that systemd names.
-void notify_systemd_of_readiness() {
-    const char* const named = std::getenv("NOTIFY_SOCKET");
-    const std::string_view path = named != nullptr ? named : "";
-    sockaddr_un address{};
-    if (path.empty() || path.size() > sizeof address.sun_path) {
-        return;
-    }
-    address.sun_family = AF_UNIX;
-    path.copy(address.sun_path, path.size());
-    if (path.starts_with('@')) {
-        address.sun_path[0] = '\0'; // the abstract namespace
-    }
-    constexpr std::string_view message = "READY=1";
-    const auto size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + path.size());
-    const auto* const to = reinterpret_cast<const sockaddr*>(&address);
-    const int sender = ::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    if (::sendto(sender, message.data(), message.size(), MSG_NOSIGNAL, to, size) < 0) {
-        log(log_level::error,
-            "cannot notify systemd at NOTIFY_SOCKET={}: {}",
-            path,
-            std::strerror(errno));
-    }
-    ::close(sender);
-}
-
-/// Scripts stop the next member as soon as this one is ready, so its vote must count by then.
-bool awaits_vote(const member_view& now, server_id self) {
-    const zab::member* const own = now.members.find(self);
-    return own != nullptr &&
-           (own->is_voter ? own->storage != now.storage : replica::awaits_vote(*own));
-}
-
-} // namespace
 
 void log_members(const member_record& of) {
     for (const auto& [id, line] : of.members.servers) {
@@ -81,11 +39,11 @@ std::optional<std::chrono::milliseconds> member_life::observe(const member_view&
     }
     report_links(now);
     report_missing_leader(now);
-    if (!is_ready_ && now.has_leader && now.is_published && !awaits_vote(now, record_.server) &&
+    if (!is_ready_ && now.has_leader && now.is_published && !now.awaits_vote &&
         now.members.version >= record_.version && record_.version != zxid{} && is_record_kept()) {
         is_ready_ = true;
         log(log_level::info, "ready to serve client requests");
-        notify_systemd_of_readiness();
+        notify_systemd("READY=1");
     }
     return std::chrono::milliseconds{is_ready_ ? 250 : 20};
 }

@@ -1,5 +1,5 @@
 /// Logging. The library formats each line and passes it to one sink. The server sets a sink that
-/// writes to spdlog, and tests set one that collects the lines. Without a sink, as in a program
+/// prints the lines, and tests set one that collects the lines. Without a sink, as in a program
 /// that only links the client library, nothing is printed.
 ///
 /// A line reports an event in the past tense, with fields: `session expired id=0x1f idle_ms=30012`.

@@ -46,6 +46,7 @@ void print_help() {
 
 void serve(const given_flags& flags) {
     std::signal(SIGPIPE, SIG_IGN); // the reader of the log may end before the server
+    std::signal(SIGHUP, SIG_IGN);  // hooks of logrotate and of certificate tools send it
     std::signal(SIGCHLD, SIG_IGN); // process 1 of a container inherits the probes that time out
     configuration::loaded read = settings_of(flags);
     start_log(flags);

@@ -118,8 +118,11 @@ void catch_stop_signals() {
 
     action.sa_handler = on_signal;
     action.sa_flags = SA_RESTART;
-    for (const int each : {SIGINT, SIGTERM, SIGHUP}) {
-        ::sigaction(each, &action, nullptr);
+    ::sigaction(SIGINT, &action, nullptr);
+    ::sigaction(SIGTERM, &action, nullptr);
+    // nohup ignores SIGHUP, and so does a server that follows ZooKeeper.
+    if (std::signal(SIGHUP, SIG_IGN) != SIG_IGN) {
+        ::sigaction(SIGHUP, &action, nullptr);
     }
 }
 

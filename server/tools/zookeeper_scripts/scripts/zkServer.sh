@@ -68,7 +68,7 @@ running() {
 # Succeeds if the server still runs a second after its start. A configuration that cannot be used ends it at once.
 launch() {
     if is_service; then
-        systemctl start conclave && sleep 1 && running >/dev/null
+        systemctl start --no-block conclave && sleep 1 && running >/dev/null
         return
     fi
     mkdir -p "$data_directory" "$(dirname "$pid_file")" "$ZOO_LOG_DIR" && : >>"$output" || return

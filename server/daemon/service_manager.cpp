@@ -1,0 +1,71 @@
+#include "server/daemon/service_manager.hpp"
+
+#include <fmt/format.h>
+
+#include <array>
+#include <cerrno>
+#include <cstdlib>
+#include <cstring>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+namespace conclave {
+
+void notify_systemd(std::string_view message) {
+    const char* const named = std::getenv("NOTIFY_SOCKET");
+    const std::string_view path = named != nullptr ? named : "";
+    sockaddr_un address{};
+    if (message.empty() || path.empty() || path.size() > sizeof address.sun_path) {
+        return;
+    }
+    address.sun_family = AF_UNIX;
+    path.copy(address.sun_path, path.size());
+    if (path.starts_with('@')) {
+        address.sun_path[0] = '\0'; // the abstract namespace
+    }
+    const auto size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + path.size());
+    const auto* const to = reinterpret_cast<const sockaddr*>(&address);
+    const int sender = ::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    if (::sendto(sender, message.data(), message.size(), MSG_NOSIGNAL, to, size) < 0) {
+        log(log_level::error,
+            "cannot notify systemd at NOTIFY_SOCKET={}: {}",
+            path,
+            std::strerror(errno));
+    }
+    ::close(sender);
+}
+
+/// Child processes inherit the variable, so it counts only for the stream that it describes.
+std::string_view journal_priority(int descriptor, log_level level) {
+    constexpr std::array<std::string_view, 4> priorities{"<7>", "<6>", "<4>", "<3>"};
+    static const char* const journal = std::getenv("JOURNAL_STREAM");
+
+    struct ::stat found {};
+
+    const bool is_journal = journal != nullptr && ::fstat(descriptor, &found) == 0 &&
+                            fmt::format("{}:{}", found.st_dev, found.st_ino) == journal;
+    return is_journal ? priorities.at(static_cast<std::size_t>(level)) : "";
+}
+
+std::string start_report::update(state now, std::chrono::steady_clock::time_point time) {
+    constexpr std::array<std::string_view, 3> texts{
+        "waiting for the other servers; see conclave why no-leader",
+        "catching up with the leader",
+        "serving"};
+    waited_ += reported_ == state::waiting ? time - updated_at_ : decltype(waited_){};
+    updated_at_ = time;
+    std::string message;
+    if (now != reported_) {
+        reported_ = now;
+        message = fmt::format("STATUS={}\n", texts.at(static_cast<std::size_t>(now)));
+    }
+    if (!is_complete_ && (now == state::serving || waited_ >= waiting_time_max)) {
+        is_complete_ = true;
+        message += "READY=1\n";
+    }
+    return message;
+}
+
+} // namespace conclave
