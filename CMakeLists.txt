@@ -10,6 +10,7 @@ option(CONCLAVE_EXAMPLES "Build the example programs of the client library" ${PR
 option(CONCLAVE_INSTALL "Make rules for cmake --install" ${PROJECT_IS_TOP_LEVEL})
 option(CONCLAVE_KERBEROS "Support Kerberos logins, if the headers of MIT Kerberos are found" ON)
 option(CONCLAVE_QUICK_BUILD "Compile code that is not on the path of requests for size, which takes less time" OFF)
+option(CONCLAVE_PORTABLE "Link all libraries but glibc into the programs, for the archive" OFF)
 option(CONCLAVE_WARNINGS_AS_ERRORS "Treat compiler warnings as errors" OFF)
 cmake_dependent_option(CONCLAVE_TESTS "Build the unit, simulation and integration tests"
     ${PROJECT_IS_TOP_LEVEL} CONCLAVE_SERVER OFF)
@@ -24,6 +25,7 @@ set(CONCLAVE_OWN ON)
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
 if(PROJECT_IS_TOP_LEVEL)
     set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
@@ -40,6 +42,7 @@ endif()
 
 include(cmake/ConclaveTargets.cmake)
 include(cmake/ConclaveDependencies.cmake)
+include(cmake/ConclavePrograms.cmake)
 include(cmake/ConclavePackage.cmake)
 include(cmake/ConclaveVersion.cmake)
 

@@ -1,6 +1,12 @@
 # Third-party libraries, all of them Debian packages (scripts/install-dependencies.sh installs them). Each is looked for
 # only if something that uses it is built.
 
+if(CONCLAVE_PORTABLE)
+    set(CMAKE_FIND_LIBRARY_SUFFIXES .a)
+    set(OPENSSL_USE_STATIC_LIBS ON)
+    set(ZLIB_USE_STATIC_LIBS ON)
+endif()
+
 function(conclave_find_library target header library)
     find_path(${target}_INCLUDE_DIR ${header} REQUIRED)
     find_library(${target}_LIBRARY ${library} REQUIRED)
@@ -16,6 +22,9 @@ if(NOT TARGET fmt::fmt) # the project that adds this one may bring its own
     find_package(fmt REQUIRED)
 endif()
 find_package(OpenSSL REQUIRED)
+if(POLICY CMP0167)
+    cmake_policy(SET CMP0167 NEW) # Boost's own description, instead of CMake's module
+endif()
 find_package(Boost 1.81 REQUIRED)
 conclave_find_library(XXHASH xxhash.h xxhash)
 
@@ -35,7 +44,6 @@ endif()
 # -- the server -----------------------------------------------------------------------------------
 
 if(CONCLAVE_SERVER)
-    find_package(spdlog REQUIRED)
     find_package(ZLIB REQUIRED)
     conclave_find_library(LMDB lmdb.h lmdb)
     conclave_find_library(SNAPPY snappy.h snappy)
@@ -43,13 +51,19 @@ if(CONCLAVE_SERVER)
     conclave_find_library(URING liburing.h uring)
     conclave_find_library(CRYPT crypt.h crypt)
     conclave_find_library(YAML yaml.h yaml)
+    set(jemalloc_name jemalloc)
+    if(CONCLAVE_PORTABLE)
+        set(jemalloc_name jemalloc_pic)
+    endif()
     # The allocator of programs that live on small allocations (docs/decisions/0008).
-    conclave_find_library(JEMALLOC jemalloc/jemalloc.h jemalloc)
+    conclave_find_library(JEMALLOC jemalloc/jemalloc.h ${jemalloc_name})
 endif()
 
 # A sanitizer brings its own allocator.
 function(conclave_use_jemalloc target)
-    if(NOT CMAKE_CXX_FLAGS_DEBUG MATCHES "-fsanitize")
+    if(CONCLAVE_PORTABLE) # all of it, or the operators new of libstdc++ would come first
+        target_link_libraries(${target} PRIVATE -Wl,--whole-archive ${JEMALLOC_LIBRARY} -Wl,--no-whole-archive)
+    elseif(NOT CMAKE_CXX_FLAGS_DEBUG MATCHES "-fsanitize")
         target_link_libraries(${target} PRIVATE -Wl,--no-as-needed JEMALLOC -Wl,--as-needed)
     endif()
 endfunction()
@@ -59,6 +73,12 @@ endfunction()
 if(CONCLAVE_SHELL)
     find_package(CLI11 REQUIRED)
     conclave_find_library(LIBEDIT histedit.h edit)
+    if(CONCLAVE_PORTABLE) # a static library does not name those that it needs
+        foreach(name IN ITEMS tinfo bsd md)
+            find_library(${name}_LIBRARY ${name} REQUIRED)
+            target_link_libraries(LIBEDIT INTERFACE ${${name}_LIBRARY})
+        endforeach()
+    endif()
 endif()
 
 # -- header-only libraries whose code is compiled once --------------------------------------------

@@ -73,20 +73,21 @@ MODULES = {
         "common rows replica tree session log archive ownership sockets tls takeover-guard maintenance "
         "zookeeper-import prometheus",
         "fmt json xxhash os threads"),
-    "server/tools/from_etcd": ("from-etcd", "common replica kv core log archive sockets maintenance zookeeper-import",
-                               "fmt json crypt curl os threads"),
+    "server/tools/remote": ("remote", "common sockets tls maintenance", "fmt openssl os"),
+    "server/tools/from_etcd": ("from-etcd", "common replica kv core log archive sockets maintenance remote zookeeper-import",
+                               "fmt json crypt nghttp2 os threads"),
     "server/tools/zookeeper_scripts": ("zookeeper-scripts", "common maintenance zookeeper-import", "fmt json zlib os"),
     "server/tools/commands": (
         "commands",
         "common version configuration log sockets tls admin daemon takeover-guard maintenance zookeeper-import "
-        "takeover from-etcd",
-        "fmt curl json cli11 os threads"),
+        "takeover from-etcd remote",
+        "fmt boost json cli11 os threads"),
     "server/daemon/takeover_guard": ("takeover-guard", "common sockets", "fmt os threads"),
     "server/daemon/command_line": ("command-line", "common version configuration", "fmt os"),
     "server/daemon": (
         "daemon",
         f"{CORE} files version configuration log store archive ownership tls net etcd admin sasl takeover-guard",
-        "fmt boost spdlog os threads"),
+        "fmt boost os threads"),
     "server/etcd_program": (
         "etcd-program",
         "common replica etcd-service files version configuration tls net daemon takeover-guard from-etcd",
@@ -139,9 +140,7 @@ LIBRARY_HEADERS = [
     ("snappy", r"snappy\.h$"),
     ("yaml", r"yaml\.h$"),
     ("json", r"nlohmann/"),
-    ("spdlog", r"spdlog/"),
     ("cli11", r"CLI/"),
-    ("curl", r"curl/"),
     ("libedit", r"histedit\.h$"),
     ("threads", r"(thread|mutex|shared_mutex|condition_variable|future|semaphore|latch|barrier|stop_token"
                 r"|pthread\.h|sched\.h)$"),

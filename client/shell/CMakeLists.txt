@@ -18,8 +18,8 @@ set_target_properties(conclave-shell PROPERTIES UNITY_BUILD_CODE_BEFORE_INCLUDE 
 target_compile_options(conclave-shell PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
 conclave_stamp_version(version.cpp)
 
-add_executable(conclave program/main.cpp)
-target_link_libraries(conclave PRIVATE conclave-shell conclave-warnings)
+conclave_program(conclave program/main.cpp)
+target_link_libraries(conclave PRIVATE conclave-shell)
 if(TARGET conclaved-tools)
     add_dependencies(conclave conclaved-tools) # `conclave backup` and others run it
 endif()

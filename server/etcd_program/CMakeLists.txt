@@ -3,8 +3,8 @@ conclave_library(conclave-etcd-program
     PRIVATE_USES conclave-files conclave-from-etcd conclave-tls nlohmann_json::nlohmann_json OpenSSL::Crypto XXHASH YAML)
 conclave_optimize_for_size(conclave-etcd-program)
 
-add_executable(etcd program/main.cpp)
-target_link_libraries(etcd PRIVATE conclave-etcd-program conclave-version conclave-warnings)
+conclave_program(etcd program/main.cpp)
+target_link_libraries(etcd PRIVATE conclave-etcd-program conclave-version)
 conclave_make_server(etcd)
 # Only on request: /usr/local/bin/etcd would take the place of an etcd on that machine.
 install(TARGETS etcd RUNTIME COMPONENT etcd EXCLUDE_FROM_ALL)

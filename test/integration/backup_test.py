@@ -857,7 +857,9 @@ class OverTls(BackupTest):
                                  (self.admin(node), ())):                                         # no TLS
             code, text = take(refused, *options)
             self.assertEqual(code, 1, text)
-        code, text = take(address, "--ca", authority.certificate, *keys)
+        self.assert_says(take(address, "--ca", os.path.join(self.scratch, "none"))[1], "none: No such file")
+        without_tls = f"https://{LOOPBACK}:{node.port}"
+        code, text = take(f"{without_tls},{address}", "--ca", authority.certificate, *keys)
         self.assertEqual(code, 0, text)
         self.assertIn("verified", text)
 

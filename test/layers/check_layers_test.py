@@ -130,7 +130,7 @@ class Libraries(Tree):
         allowed = {name for name, row in check_layers.ROOMS.items() if "boost" in row.libraries}
         self.assertEqual(allowed, {"server/daemon", "server/ports/net", "server/ports/etcd", "server/ports/admin",
                                    "server/system/tls", "server/testing", "client", "client/recipes",
-                                   "client/examples", "client/shell"})
+                                   "client/examples", "client/shell", "server/tools/commands"})  # for Beast's parser
 
     def test_lmdb_stays_in_the_store(self):
         allowed = {name for name, row in check_layers.ROOMS.items() if "lmdb" in row.libraries}
@@ -186,7 +186,7 @@ class Links(Tree):
     def test_the_daemon_joins_all_modules(self):
         self.expect_clean("server/daemon/CMakeLists.txt",
                           "target_link_libraries(conclave-daemon PRIVATE conclave-net conclave-log conclave-store "
-                          "conclave-configuration spdlog::spdlog conclave-warnings)\n")
+                          "conclave-configuration fmt::fmt conclave-warnings)\n")
 
     def test_offline_commands_cannot_reach_the_network(self):
         self.expect_one("server/tools/commands/CMakeLists.txt",

@@ -17,7 +17,6 @@ namespace conclave::fence {
 
 namespace {
 
-constexpr std::chrono::seconds dial_timeout{2};
 constexpr int keep_alive_s = 2;
 
 struct socket_address {
@@ -62,12 +61,14 @@ void set_option(const descriptor& socket, int level, int name, int value) {
 }
 
 /// @return 0, or the number of the error
-int connect_to(const descriptor& socket, const socket_address& address) {
+int connect_to(
+    const descriptor& socket, const socket_address& address, std::chrono::milliseconds timeout
+) {
     if (!socket.is_open() ||
         (::connect(socket.get(), address.get(), address.size) != 0 && errno != EINPROGRESS)) {
         return errno;
     }
-    if (!socket.await(POLLOUT, dial_timeout)) {
+    if (!socket.await(POLLOUT, timeout)) {
         return ETIMEDOUT;
     }
     int error = 0;
@@ -92,12 +93,11 @@ bool descriptor::await(short events, std::chrono::milliseconds timeout) const {
     return ::poll(&wanted, 1, static_cast<int>(timeout.count())) > 0;
 }
 
-result<descriptor, dial_error> dial(const endpoint& to) {
+result<descriptor, dial_error> dial(const endpoint& to, std::chrono::milliseconds timeout) {
     dial_error failed{"unknown host"};
-    bool has_timed_out = false;
     for (const socket_address& each : resolve(to)) {
         descriptor socket = open_socket(each);
-        const int error = connect_to(socket, each);
+        const int error = connect_to(socket, each, timeout);
         if (error == 0) {
             set_option(socket, IPPROTO_TCP, TCP_NODELAY, 1);
             set_option(socket, SOL_SOCKET, SO_KEEPALIVE, 1);
@@ -106,9 +106,9 @@ result<descriptor, dial_error> dial(const endpoint& to) {
             return socket;
         }
         // A refusal outweighs an address without a route, but not one that may hide a listener.
-        if (error == ETIMEDOUT || (!failed.is_refused && !has_timed_out)) {
-            failed = {std::generic_category().message(error), error == ECONNREFUSED};
-            has_timed_out = error == ETIMEDOUT;
+        if (error == ETIMEDOUT || (!failed.is_refused && !failed.has_timed_out)) {
+            failed = {
+                std::generic_category().message(error), error == ECONNREFUSED, error == ETIMEDOUT};
         }
     }
     return unexpected{std::move(failed)};

@@ -43,10 +43,12 @@ private:
 struct dial_error {
     std::string text;
     bool is_refused = false; ///< the host answered, and no program listens on the port
+    bool has_timed_out = false;
 };
 
-/// Tries each address of the host for two seconds. The returned socket does not block.
-[[nodiscard]] result<descriptor, dial_error> dial(const endpoint& to);
+/// Tries each address of the host for `timeout`. The returned socket does not block.
+[[nodiscard]] result<descriptor, dial_error>
+dial(const endpoint& to, std::chrono::milliseconds timeout = std::chrono::seconds{2});
 
 /// Binds a port without listening on it: connections are refused, and no other program can listen.
 [[nodiscard]] result<descriptor, std::errc> hold_port(const endpoint& address);

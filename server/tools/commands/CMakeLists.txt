@@ -1,13 +1,12 @@
 find_package(CLI11 REQUIRED)
-find_package(CURL REQUIRED)
 
 conclave_library(conclave-commands
     FOLDERS takeover
-    PRIVATE_USES conclave-configuration conclave-log conclave-maintenance conclave-version CLI11::CLI11 CURL::libcurl
+    PRIVATE_USES conclave-configuration conclave-log conclave-maintenance conclave-version CLI11::CLI11 conclave-remote
         conclave-admin conclave-daemon conclave-from-etcd conclave-takeover nlohmann_json::nlohmann_json)
 
 # The program that conclaved runs for these commands. A server needs it neither to be built nor to run.
-add_executable(conclaved-tools program/main.cpp)
-target_link_libraries(conclaved-tools PRIVATE conclave-commands conclave-maintenance conclave-warnings)
+conclave_program(conclaved-tools program/main.cpp)
+target_link_libraries(conclaved-tools PRIVATE conclave-commands conclave-maintenance)
 conclave_use_jemalloc(conclaved-tools)
 install(TARGETS conclaved-tools RUNTIME DESTINATION ${CMAKE_INSTALL_LIBEXECDIR}/conclave COMPONENT server OPTIONAL)

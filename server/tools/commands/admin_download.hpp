@@ -1,6 +1,8 @@
 /// Fetches something large from the admin endpoint of a server.
 #pragma once
 
+#include "server/tools/remote/stream.hpp"
+
 #include <conclave/function_ref.hpp>
 #include <conclave/result.hpp>
 #include <conclave/types.hpp>
@@ -12,19 +14,12 @@
 
 namespace conclave {
 
-/// Files in PEM.
-struct download_keys {
-    std::string trusted;     ///< trusted CA certificates; empty: those of the system
-    std::string certificate; ///< client certificate with its chain; empty: none
-    std::string private_key; ///< of the client certificate
-};
-
 struct admin_address {
     std::string host;
     std::string port;
     std::string authorization; ///< value of the Authorization header; empty: no header
     bool is_secure = false;    ///< use TLS; the certificate must be for `host`
-    download_keys keys;
+    remote::tls_files keys;
     std::chrono::seconds patience{180}; ///< longest wait for a connection, or for the next bytes
 };
 

@@ -60,11 +60,11 @@ struct backup_arguments {
     std::string credentials_file;
     bool verifies = false;
     bool is_whole = false;
-    download_keys keys;
+    remote::tls_files keys;
     std::int64_t timeout_s = admin_address{}.patience.count();
 };
 
-void add_tls_options(CLI::App& to, download_keys& keys) {
+void add_tls_options(CLI::App& to, remote::tls_files& keys) {
     add_option(
         to,
         "--ca",

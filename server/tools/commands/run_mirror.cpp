@@ -22,7 +22,7 @@ struct mirror_order {
     std::vector<std::string> places;
     std::string log_directory;
     std::string credentials_file;
-    migration::tls_files tls;
+    remote::tls_files tls;
     bool finishes = false;
     bool is_rehearsal = false;
 };

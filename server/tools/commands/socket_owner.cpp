@@ -6,6 +6,7 @@
 
 #include <arpa/inet.h>
 #include <array>
+#include <bit>
 #include <cstring>
 #include <fstream>
 #include <sstream>
@@ -14,19 +15,31 @@ namespace conclave {
 
 namespace {
 
-/// "0100007F:0885", as /proc/net/tcp writes 127.0.0.1:2181: 32-bit words in the order of this
-/// machine.
-std::string proc_text(const std::string& address, std::uint16_t port) {
-    std::array<std::uint32_t, 4> words{};
-    const bool is_v6 = address.find(':') != std::string::npos;
-    if (::inet_pton(is_v6 ? AF_INET6 : AF_INET, address.c_str(), words.data()) != 1) {
-        return {};
+/// One end of a connection, as /proc/net/tcp writes it: 127.0.0.1:2181 is "0100007F" and ":0885".
+/// The address consists of 32-bit words in the order of this machine.
+struct proc_endpoint {
+    std::string address;
+    std::string port;
+    bool is_v6 = false;
+};
+
+std::optional<proc_endpoint> end_of(int connection, int (*get)(int, sockaddr*, socklen_t*)) {
+    sockaddr_in6 v6{};
+    socklen_t size = sizeof v6;
+    if (get(connection, reinterpret_cast<sockaddr*>(&v6), &size) != 0) {
+        return std::nullopt;
     }
-    std::string text;
-    for (std::size_t index = 0; index < (is_v6 ? words.size() : 1); ++index) {
-        text += fmt::format("{:08X}", words[index]);
+    if (v6.sin6_family == AF_INET6) {
+        const auto words = std::bit_cast<std::array<std::uint32_t, 4>>(v6.sin6_addr);
+        return proc_endpoint{
+            fmt::format("{:08X}", fmt::join(words, "")),
+            fmt::format(":{:04X}", ntohs(v6.sin6_port)),
+            true};
     }
-    return fmt::format("{}:{:04X}", text, port);
+    sockaddr_in v4{};
+    std::memcpy(&v4, &v6, sizeof v4);
+    return proc_endpoint{
+        fmt::format("{:08X}", v4.sin_addr.s_addr), fmt::format(":{:04X}", ntohs(v4.sin_port))};
 }
 
 /// A server that listens on all addresses of both families has its connections of IPv4 in the table
@@ -59,20 +72,19 @@ find_in(const char* table, const std::string& local, const std::string& remote_p
 
 } // namespace
 
-std::optional<uid_t>
-socket_owner(const std::string& address, std::uint16_t port, std::uint16_t own_port) {
-    const std::string local = proc_text(address, port);
-    if (local.empty()) {
+std::optional<uid_t> socket_owner(int connection) {
+    const std::optional<proc_endpoint> own = end_of(connection, ::getsockname);
+    const std::optional<proc_endpoint> other = end_of(connection, ::getpeername);
+    if (!own || !other) {
         return std::nullopt;
     }
-    const std::string remote_port = fmt::format(":{:04X}", own_port);
-    const bool is_v6 = address.find(':') != std::string::npos;
-    if (!is_v6) {
-        if (const auto found = find_in("/proc/net/tcp", local, remote_port)) {
+    const std::string local = other->address + other->port;
+    if (!other->is_v6) {
+        if (const auto found = find_in("/proc/net/tcp", local, own->port)) {
             return found;
         }
     }
-    return find_in("/proc/net/tcp6", is_v6 ? local : mapped(local), remote_port);
+    return find_in("/proc/net/tcp6", other->is_v6 ? local : mapped(local), own->port);
 }
 
 } // namespace conclave

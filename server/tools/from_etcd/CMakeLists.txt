@@ -1,5 +1,3 @@
-find_package(CURL REQUIRED)
-
 conclave_library(conclave-from-etcd
-    USES conclave-common conclave-sockets conclave-kv conclave-maintenance
-    PRIVATE_USES conclave-archive conclave-log conclave-core conclave-zookeeper-import nlohmann_json::nlohmann_json CRYPT CURL::libcurl)
+    USES conclave-common conclave-sockets conclave-kv conclave-maintenance conclave-remote
+    PRIVATE_USES conclave-archive conclave-log conclave-core conclave-zookeeper-import nlohmann_json::nlohmann_json CRYPT NGHTTP2)

@@ -16,7 +16,7 @@ namespace conclave::migration {
 
 struct source_settings {
     std::vector<std::string> urls; ///< of members of one cluster; at least one
-    tls_files tls;
+    remote::tls_files tls;
     std::string user; ///< empty: none, or the common name of the certificate
     std::string password;
 };

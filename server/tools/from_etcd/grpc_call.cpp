@@ -2,12 +2,13 @@
 
 #include "server/tools/maintenance/progress.hpp"
 
+#include <conclave/endpoint_text.hpp>
 #include <conclave/jute.hpp>
 #include <conclave/text.hpp>
 
 #include <algorithm>
-#include <array>
-#include <curl/curl.h>
+#include <nghttp2/nghttp2.h>
+#include <vector>
 
 namespace conclave::migration {
 
@@ -18,35 +19,58 @@ using std::chrono::steady_clock;
 constexpr std::chrono::seconds connect_time_max{10};
 constexpr std::chrono::seconds silence_max{30};
 
+/// Keeps a fast link with a long round trip busy. TCP stops the server while the caller is busy.
+constexpr std::int32_t window_size = 32 << 20;
+
+bytes_view view_of(const std::uint8_t* data, std::size_t size) {
+    return {reinterpret_cast<const char*>(data), size};
+}
+
+/// nghttp2 copies both texts, and changes neither.
+nghttp2_nv field_of(bytes_view name, bytes_view value) {
+    const auto pointer_to = [](bytes_view text) {
+        return reinterpret_cast<std::uint8_t*>(const_cast<char*>(text.data()));
+    };
+    return {pointer_to(name), pointer_to(value), name.size(), value.size(), NGHTTP2_NV_FLAG_NONE};
+}
+
 } // namespace
 
 class grpc_call::transfer {
 public:
     transfer(const grpc_target& to, const std::string& method, bytes_view request)
         : subject_(fmt::format("the call {} at {}", method, to.url)) {
-        if (!easy_ || !multi_) {
-            refuse("libcurl cannot be initialized: out of memory");
-        }
         jute::writer{body_}(false, static_cast<std::uint32_t>(request.size())); // not compressed
         body_ += request;
-        set_request(to, method);
-        set_tls(to.tls);
-        ::curl_multi_add_handle(multi_.get(), easy_.get());
+        const bool is_secure = to.url.starts_with("https://");
+        const std::string authority = to.url.substr(to.url.find("://") + 3);
+        open_session();
+        submit(is_secure ? "https" : "http", authority, method, text::without_controls(to.token));
+        const auto address = parse_endpoint(authority, 0);
+        if (!address) {
+            fail(address.error());
+        }
+        with_server([&] {
+            server_.emplace(*address, connect_time_max);
+            if (is_secure) {
+                server_->secure(to.tls, "h2");
+            }
+            send_output();
+        });
     }
 
-    ~transfer() { ::curl_multi_remove_handle(multi_.get(), easy_.get()); }
-
+    ~transfer() = default;
     transfer(const transfer&) = delete;
     transfer& operator=(const transfer&) = delete;
 
     std::optional<bytes> try_next(std::chrono::milliseconds wait) {
         maintenance::progress::current().stop_if_interrupted();
         std::optional<bytes> message = take_message();
-        if (!message && !result_) {
-            receive(wait);
+        if (!message && !end_) {
+            with_server([&] { receive(wait); });
             message = take_message();
         }
-        if (!message && result_) {
+        if (!message && end_) {
             check_end();
             has_ended_ = true;
         }
@@ -62,81 +86,137 @@ public:
     [[nodiscard]] bool has_ended() const { return has_ended_; }
 
 private:
-    template <class Value>
-    void set(CURLoption which, Value value) {
-        static_cast<void>(::curl_easy_setopt(easy_.get(), which, value)); // known to be supported
-    }
+    static transfer& of(void* self) { return *static_cast<transfer*>(self); }
 
-    void add_field(const std::string& line) {
-        fields_.reset(::curl_slist_append(fields_.release(), line.c_str()));
-    }
-
-    void set_request(const grpc_target& to, const std::string& method) {
-        add_field("content-type: application/grpc");
-        add_field("te: trailers");
-        add_field("hasleader: true"); // a member that is cut off must end the call
-        if (!to.token.empty()) {
-            add_field("token: " + text::without_controls(to.token));
-        }
-        set(CURLOPT_URL, fmt::format("{}/etcdserverpb.{}", to.url, method).c_str());
-        set(CURLOPT_HTTP_VERSION, static_cast<long>(CURL_HTTP_VERSION_2_PRIOR_KNOWLEDGE));
-        set(CURLOPT_HTTPHEADER, fields_.get());
-        set(CURLOPT_POSTFIELDS, body_.data());
-        set(CURLOPT_POSTFIELDSIZE, static_cast<long>(body_.size()));
-        set(CURLOPT_PROXY, ""); // the proxy of the environment is for the web
-        set(CURLOPT_NOSIGNAL, 1L);
-        set(CURLOPT_ERRORBUFFER, error_text_.data());
-        set(CURLOPT_CONNECTTIMEOUT, static_cast<long>(connect_time_max.count()));
-        set(CURLOPT_WRITEFUNCTION, &transfer::on_body);
-        set(CURLOPT_WRITEDATA, this);
-        set(CURLOPT_HEADERFUNCTION, &transfer::on_field);
-        set(CURLOPT_HEADERDATA, this);
-    }
-
-    void set_tls(const tls_files& files) {
-        set(CURLOPT_SSLVERSION, static_cast<long>(CURL_SSLVERSION_TLSv1_2));
-        if (!files.trusted.empty()) {
-            set(CURLOPT_CAINFO, files.trusted.c_str());
-            set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
-        }
-        if (!files.certificate.empty()) {
-            set(CURLOPT_SSLCERT, files.certificate.c_str());
-        }
-        if (!files.private_key.empty()) {
-            set(CURLOPT_SSLKEY, files.private_key.c_str());
+    void with_server(function_ref<void()> use) const {
+        try {
+            use();
+        } catch (const remote::stream_failure& failed) {
+            fail(failed.what());
         }
     }
 
-    static std::size_t on_body(const char* data, std::size_t, std::size_t size, void* self) {
-        static_cast<transfer*>(self)->received_.append(data, size);
-        static_cast<transfer*>(self)->last_heard_ = steady_clock::now();
-        return size;
-    }
-
-    static std::size_t on_field(const char* data, std::size_t, std::size_t size, void* self) {
-        static_cast<transfer*>(self)->take_field({data, size});
-        return size;
-    }
-
-    void take_field(std::string_view line) {
-        line = line.substr(0, line.find_first_of("\r\n"));
-        const std::string_view value = text::trim(line.substr(line.find(':') + 1));
-        if (line.starts_with("grpc-status:")) {
-            status_ = text::to_number<std::uint8_t>(value);
-        } else if (line.starts_with("grpc-message:")) {
-            status_text_ = text::without_controls(value);
+    void check(std::ptrdiff_t returned) const {
+        if (returned < 0) {
+            fail(::nghttp2_strerror(static_cast<int>(returned)));
         }
     }
 
+    void open_session() {
+        nghttp2_session_callbacks* callbacks = nullptr;
+        check(::nghttp2_session_callbacks_new(&callbacks));
+        ::nghttp2_session_callbacks_set_on_header_callback(callbacks, &on_field);
+        ::nghttp2_session_callbacks_set_on_data_chunk_recv_callback(callbacks, &on_body);
+        ::nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, &on_close);
+        nghttp2_session* opened = nullptr;
+        const int returned = ::nghttp2_session_client_new(&opened, callbacks, this);
+        ::nghttp2_session_callbacks_del(callbacks);
+        check(returned);
+        session_.reset(opened);
+        const nghttp2_settings_entry window{NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, window_size};
+        check(::nghttp2_submit_settings(opened, NGHTTP2_FLAG_NONE, &window, 1));
+        check(::nghttp2_session_set_local_window_size(opened, NGHTTP2_FLAG_NONE, 0, window_size));
+    }
+
+    void
+    submit(bytes_view scheme, bytes_view authority, const std::string& method, bytes_view token) {
+        const std::string path = "/etcdserverpb." + method;
+        std::vector<nghttp2_nv> fields{
+            field_of(":method", "POST"),
+            field_of(":scheme", scheme),
+            field_of(":authority", authority),
+            field_of(":path", path),
+            field_of("content-type", "application/grpc"),
+            field_of("te", "trailers"),
+            field_of("hasleader", "true")}; // a member that is cut off must end the call
+        if (!token.empty()) {
+            fields.push_back(field_of("token", token));
+        }
+        const nghttp2_data_provider body{{}, &on_request_body};
+        check(::nghttp2_submit_request(
+            session_.get(), nullptr, fields.data(), fields.size(), &body, nullptr
+        ));
+    }
+
+    static ssize_t on_request_body(
+        nghttp2_session*,
+        std::int32_t,
+        std::uint8_t* into,
+        std::size_t room,
+        std::uint32_t* flags,
+        nghttp2_data_source*,
+        void* self
+    ) {
+        bytes& body = of(self).body_;
+        const std::size_t size = body.copy(reinterpret_cast<char*>(into), room);
+        body.erase(0, size);
+        *flags |= body.empty() ? NGHTTP2_DATA_FLAG_EOF : NGHTTP2_DATA_FLAG_NONE;
+        return static_cast<ssize_t>(size);
+    }
+
+    static int on_body(
+        nghttp2_session*,
+        std::uint8_t,
+        std::int32_t,
+        const std::uint8_t* data,
+        std::size_t size,
+        void* self
+    ) {
+        of(self).received_ += view_of(data, size);
+        of(self).last_heard_ = steady_clock::now();
+        return 0;
+    }
+
+    static int on_field(
+        nghttp2_session*,
+        const nghttp2_frame*,
+        const std::uint8_t* name,
+        std::size_t name_size,
+        const std::uint8_t* value,
+        std::size_t value_size,
+        std::uint8_t,
+        void* self
+    ) {
+        if (view_of(name, name_size) == "grpc-status") {
+            of(self).status_ = text::to_number<std::uint8_t>(view_of(value, value_size));
+        } else if (view_of(name, name_size) == "grpc-message") {
+            of(self).status_text_ = text::without_controls(view_of(value, value_size));
+        }
+        return 0;
+    }
+
+    static int on_close(nghttp2_session*, std::int32_t, std::uint32_t code, void* self) {
+        of(self).end_ =
+            code == NGHTTP2_NO_ERROR
+                ? "the answer is incomplete"
+                : fmt::format("the stream was reset: {}", ::nghttp2_http2_strerror(code));
+        return 0;
+    }
+
+    void send_output() {
+        bytes output;
+        const std::uint8_t* data = nullptr;
+        while (const ssize_t size = ::nghttp2_session_mem_send(session_.get(), &data)) {
+            check(size);
+            output += view_of(data, static_cast<std::size_t>(size));
+        }
+        server_->send(output);
+    }
+
+    /// Sends first, so that a failure to send cannot hide the messages that have arrived.
     void receive(std::chrono::milliseconds wait) {
         received_.erase(0, std::exchange(taken_size_, 0));
-        int count = 0;
-        ::curl_multi_poll(multi_.get(), nullptr, 0, static_cast<int>(wait.count()), nullptr);
-        if (const CURLMcode failed = ::curl_multi_perform(multi_.get(), &count)) {
-            fail(::curl_multi_strerror(failed));
+        send_output();
+        if (::nghttp2_session_want_read(session_.get()) == 0) {
+            fail("the server has ended the connection, or does not speak gRPC");
         }
-        if (const CURLMsg* const done = ::curl_multi_info_read(multi_.get(), &count)) {
-            result_ = done->data.result;
+        const std::optional<bytes_view> input = server_->try_receive(wait);
+        if (input && input->empty()) {
+            fail("the server has closed the connection");
+        }
+        if (input) {
+            const auto* const data = reinterpret_cast<const std::uint8_t*>(input->data());
+            check(::nghttp2_session_mem_recv(session_.get(), data, input->size()));
         }
     }
 
@@ -159,11 +239,8 @@ private:
         if (status_.value_or(0) != 0) {
             fail(status_text_, static_cast<kv::grpc_code>(*status_));
         }
-        if (!status_ && result_ != CURLE_OK) {
-            fail(error_text_[0] == '\0' ? ::curl_easy_strerror(*result_) : error_text_.data());
-        }
         if (!status_ || taken_size_ != received_.size()) {
-            fail("the answer is incomplete");
+            fail(*end_);
         }
     }
 
@@ -174,20 +251,16 @@ private:
 
     std::string subject_;
     bytes body_;
-    std::array<char, CURL_ERROR_SIZE> error_text_{};
     bytes received_;
     std::size_t taken_size_ = 0; ///< of `received_`
     steady_clock::time_point last_heard_;
-    std::optional<CURLcode> result_;
+    std::optional<std::string>
+        end_; ///< the stream is closed; the reason if the answer lacks a part
     std::optional<std::uint8_t> status_;
     std::string status_text_;
     bool has_ended_ = false;
-    std::unique_ptr<curl_slist, decltype(&::curl_slist_free_all)> fields_{
-        nullptr, &::curl_slist_free_all};
-    std::unique_ptr<CURLM, decltype(&::curl_multi_cleanup)> multi_{
-        ::curl_multi_init(), &::curl_multi_cleanup};
-    std::unique_ptr<CURL, decltype(&::curl_easy_cleanup)> easy_{
-        ::curl_easy_init(), &::curl_easy_cleanup};
+    std::optional<remote::stream> server_;
+    std::unique_ptr<nghttp2_session, tls::freed_by<::nghttp2_session_del>> session_;
 };
 
 grpc_call::grpc_call(const grpc_target& to, const std::string& method, bytes_view request)

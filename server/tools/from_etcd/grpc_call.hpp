@@ -3,6 +3,7 @@
 
 #include "server/core/etcd/kv/messages/error.hpp"
 #include "server/tools/from_etcd/refusal.hpp"
+#include "server/tools/remote/stream.hpp"
 
 #include <conclave/types.hpp>
 
@@ -13,16 +14,9 @@
 
 namespace conclave::migration {
 
-/// Files in PEM; each may be empty.
-struct tls_files {
-    std::string trusted;
-    std::string certificate;
-    std::string private_key;
-};
-
 struct grpc_target {
     std::string url; ///< http://HOST:PORT or https://HOST:PORT
-    tls_files tls;
+    remote::tls_files tls;
     bytes token; ///< empty: no user
 };
 
@@ -42,6 +36,7 @@ private:
 class grpc_call {
 public:
     /// @param method  such as "KV/Range"
+    /// @throws call_failure, maintenance::interruption
     grpc_call(const grpc_target& to, const std::string& method, bytes_view request);
     ~grpc_call();
     grpc_call(const grpc_call&) = delete;

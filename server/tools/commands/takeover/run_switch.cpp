@@ -70,7 +70,7 @@ int run_switch(int count, char** values) {
     std::vector<std::string> names;
     takeover::switch_order order;
     std::string token_file;
-    download_keys keys;
+    remote::tls_files keys;
     CLI::App command{
         "Move the clients from ZooKeeper to the servers that follow it. The command checks that "
         "the "

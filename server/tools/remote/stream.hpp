@@ -1,0 +1,70 @@
+/// Connects a tool to a server, with or without TLS.
+#pragma once
+
+#include "server/system/sockets/sockets.hpp"
+#include "server/system/tls/openssl.hpp"
+
+#include <conclave/function_ref.hpp>
+#include <conclave/types.hpp>
+
+#include <chrono>
+#include <optional>
+#include <stdexcept>
+#include <string>
+
+namespace conclave::remote {
+
+/// Files in PEM; each may be empty.
+struct tls_files {
+    std::string trusted;     ///< certificates of authorities; empty: those of the system
+    std::string certificate; ///< of this client, with its chain
+    std::string private_key; ///< empty: it is in `certificate`
+};
+
+class stream_failure : public std::runtime_error {
+public:
+    enum class kind { unreached, unusable_file, no_tls, untrusted, silent, broken };
+
+    stream_failure(kind which, const std::string& reason) : runtime_error(reason), which_(which) {}
+
+    [[nodiscard]] kind which() const { return which_; }
+
+private:
+    kind which_;
+};
+
+/// A TCP connection with blocking calls, for one thread. All calls throw `stream_failure`, or
+/// `maintenance::interruption` after a signal.
+class stream {
+public:
+    /// @param patience  the longest wait for the connection, and for any later progress
+    stream(const endpoint& to, std::chrono::seconds patience);
+
+    /// Starts TLS. The certificate of the server must be for the host that was dialed.
+    /// @param protocol  the name for ALPN, such as "h2"
+    void secure(const tls_files& files, std::string_view protocol);
+
+    void send(bytes_view data);
+
+    /// Returns the next bytes, which are valid until the next call; none at the end of the stream.
+    [[nodiscard]] bytes_view receive();
+
+    /// The same, but returns nothing if the server is silent for `wait`.
+    [[nodiscard]] std::optional<bytes_view> try_receive(std::chrono::milliseconds wait);
+
+    [[nodiscard]] const fence::descriptor& socket() const { return socket_; }
+
+private:
+    /// Repeats a call of OpenSSL while the socket is busy.
+    /// @return its result, or 0 at the end of the stream; nothing after `wait`
+    std::optional<int> try_complete(std::chrono::milliseconds wait, function_ref<int()> call);
+    [[noreturn]] void fail_for_silence() const;
+
+    std::string host_;
+    std::chrono::seconds patience_;
+    fence::descriptor socket_;
+    tls::bio_pointer layers_; ///< the socket, below TLS once that has started
+    bytes input_;
+};
+
+} // namespace conclave::remote
