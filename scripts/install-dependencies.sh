@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Installs the Debian packages that Conclave needs, and nothing if they are all there. It starts and enables none of their
 # services: the tests run their own etcd, Prometheus and KDC, and an etcd of the machine would take port 2379.
+# On a system without apt, it names the compilers and libraries that are missing.
 #
 #   scripts/install-dependencies.sh            build and test
 #   scripts/install-dependencies.sh build      what compiles the server and the benchmark program
@@ -14,18 +15,37 @@
 #   scripts/install-dependencies.sh bench      what scripts/measure.sh needs in addition to build and test
 #   scripts/install-dependencies.sh browser    a browser for the tests of the console, 300 MB
 #   scripts/install-dependencies.sh go         conda-forge's Go for etcd's programs, if there is micromamba and no Go
+#   scripts/install-dependencies.sh systems    what makes and boots the roots of other systems
 #   scripts/install-dependencies.sh applications  Patroni, ClickHouse, npm, and the test suites of other clients
 set -euo pipefail
 
+# Each package has a program or a header, by which other distributions are checked.
+declare -A proof_of=(
+    [g++]=c++ [cmake]=cmake [ninja-build]=ninja [ccache]=ccache
+    [libcli11-dev]=CLI/CLI.hpp [libcrypt-dev]=crypt.h [libedit-dev]=histedit.h [libfmt-dev]=fmt/format.h
+    [libjemalloc-dev]=jemalloc/jemalloc.h [liblmdb-dev]=lmdb.h [libnghttp2-dev]=nghttp2/nghttp2.h
+    [libprotozero-dev]=protozero/pbf_reader.hpp [libsnappy-dev]=snappy.h [libssl-dev]=openssl/ssl.h [liburing-dev]=liburing.h
+    [libxxhash-dev]=xxhash.h [libyaml-dev]=yaml.h [nlohmann-json3-dev]=nlohmann/json.hpp [zlib1g-dev]=zlib.h
+)
+
+# Debian 12's default Boost is too old, and Catch2 has had another name since. An installed Boost stays, as versions conflict.
+boost=libboost-dev
+catch=libcatch2-dev
+if grep -qsx VERSION_CODENAME=bookworm /etc/os-release; then
+    boost=libboost1.81-dev
+    catch=catch2
+fi
+boost=$(dpkg-query --show --showformat='${Package} ${db:Status-Status}\n' 'libboost1.[89]?-dev' 2>/dev/null |
+    awk '$2 == "installed" && $1 != "libboost1.80-dev" { print $1 }' | grep . || echo "$boost")
+proof_of[$boost]=boost/asio/any_completion_handler.hpp # since 1.81
+
 build_packages=(
-    g++ cmake ninja-build ccache
+    "${!proof_of[@]}"
     libkrb5-dev
-    libboost1.81-dev libcli11-dev libcrypt-dev libcurl4-openssl-dev libedit-dev libfmt-dev libjemalloc-dev liblmdb-dev libnghttp2-dev libprotozero-dev
-    libsnappy-dev libspdlog-dev libssl-dev liburing-dev libxxhash-dev libyaml-dev nlohmann-json3-dev zlib1g-dev
 )
 package_packages=(debhelper python3)
 container_packages=(mmdebstrap python3)
-quick_packages=(catch2 openssl python3 python3-etcd3 python3-kazoo python3-lmdb)
+quick_packages=("$catch" openssl python3 python3-etcd3 python3-kazoo python3-lmdb)
 test_packages=(
     btrfs-progs
     clang-14 libclang-rt-14-dev llvm-14
@@ -36,6 +56,7 @@ test_packages=(
     curl git iproute2 libzookeeper-mt-dev pkg-config prometheus python3-etcd3gw
     python3-kubernetes python3-tooz python3-websocket python3-yaml
     krb5-admin-server krb5-kdc krb5-user python3-gssapi python3-kerberos python3-pure-sasl
+    libcurl4-openssl-dev libspdlog-dev # for the earlier releases
     mold
     spin
     tmux
@@ -66,6 +87,7 @@ for group in "$@"; do
     build) wanted+=("${build_packages[@]}") ;;
     package) wanted+=("${package_packages[@]}") ;;
     container) wanted+=("${container_packages[@]}") ;;
+    systems) wanted+=(mmdebstrap systemd-container) ;;
     quick) wanted+=("${quick_packages[@]}") ;;
     applications) wanted+=("${application_packages[@]}") ;;
     go) install_go ;;
@@ -73,14 +95,36 @@ for group in "$@"; do
     bench) wanted+=("${bench_packages[@]}") ;;
     browser) wanted+=("${browser_packages[@]}") ;;
     *)
-        echo "$0: unknown group '$group', expected build, package, container, quick, test, bench, browser, go or applications" >&2
+        echo "$0: unknown group '$group', expected build, package, container, quick, test, bench, browser, go, systems or applications" >&2
         exit 2
         ;;
     esac
 done
 
-if ! command -v dpkg-query >/dev/null; then
-    echo "$0: this is no Debian system; install these yourself: ${wanted[*]}" >&2
+suggest_archive() {
+    echo "Or take the archive conclave-VERSION-linux-ARCH.tar.gz, which needs no compiler and only glibc:" \
+        "scripts/package.sh makes it on Debian 12, also in a container (docs/install.md)." >&2
+}
+
+is_present() {
+    if [[ $1 == *.h* ]]; then
+        printf '#if !__has_include(<%s>)\n#error\n#endif\n' "$1" | "${CXX:-c++}" -E -x c++ - >/dev/null 2>&1
+    else
+        command -v "$1" >/dev/null
+    fi
+}
+
+# Other distributions have other names for their packages, so the script only looks. A test names what else it lacks.
+if ! command -v dpkg-query >/dev/null || ! command -v apt-get >/dev/null; then
+    lacking=
+    for package in "${wanted[@]}"; do
+        proof=${proof_of[$package]:-}
+        [ -z "$proof" ] || is_present "$proof" || lacking+="  $proof (on Debian: $package)"$'\n'
+    done
+    [ -n "$lacking" ] || exit 0
+    echo "$0: cannot build, because these programs or headers are missing. Install them with your package manager:" >&2
+    printf %s "$lacking" | sort >&2
+    suggest_archive
     exit 1
 fi
 
@@ -149,4 +193,9 @@ echo "installing: ${missing[*]}"
 trap finish EXIT
 forbid_starts
 "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive CONCLAVE_STARTS_NO_SERVICE=1 \
-    apt-get install --yes --no-install-recommends --no-remove "${missing[@]}"
+    apt-get install --yes --no-install-recommends --no-remove "${missing[@]}" || {
+    code=$?
+    echo "$0: apt cannot install these packages. They exist on Debian 12, and those of the groups build and quick also on 13." >&2
+    suggest_archive
+    exit "$code"
+}

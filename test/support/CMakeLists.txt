@@ -1,5 +1,12 @@
 # Catch2's main is compiled once, without debug information: it is the slowest file of the tree.
-add_library(conclave-test-main STATIC test_main.cpp source_tree.cpp)
+add_library(conclave-test-main STATIC source_tree.cpp)
+find_package(Catch2 3 QUIET)
+if(Catch2_FOUND)
+    target_include_directories(conclave-test-main SYSTEM PUBLIC catch2_3)
+    target_link_libraries(conclave-test-main PUBLIC Catch2::Catch2WithMain)
+else()
+    target_sources(conclave-test-main PRIVATE test_main.cpp)
+endif()
 target_compile_options(conclave-test-main PRIVATE -g0)
 # Without a handler around each assertion, tests compile a tenth sooner. An exception still fails its test case, and ends it.
 target_compile_definitions(conclave-test-main PUBLIC CATCH_CONFIG_FAST_COMPILE)
