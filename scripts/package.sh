@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
 # Builds Debian packages of this checkout: conclave-server, conclave-cli, conclave-etcd, conclave-zookeeper and
-# libconclave-dev, and the debug symbols of the first four in packages -dbgsym.
+# libconclave-dev, and the debug symbols of the first four in packages -dbgsym. On Debian 12 it also builds the archive for any
+# Linux, conclave-VERSION-linux-ARCH.tar.gz.
 #
 #   scripts/package.sh                     builds the release, packs it, and prints the paths of the packages
-#   scripts/package.sh --build DIR [TO]    packs what was built in DIR; writes the packages to TO (build/packages)
+#   scripts/package.sh --build DIR [TO]    makes only packages, of what was built in DIR, in TO (build/packages)
 #
 # apt installs them with all that they need: sudo apt install ./build/packages/conclave-{server,cli}_*.deb
 # conclave-zookeeper removes Debian's ZooKeeper: install it only when the move is final (docs/install.md).
@@ -31,6 +32,15 @@ if [ -z "$build" ]; then
     cmake --preset release >/dev/null
     cmake --build --preset release --target conclaved conclaved-tools conclave etcd client-package zookeeper-files
     build=$root/build/release
+    # Newer releases of glibc give functions new names, which older systems lack.
+    if grep -qsx VERSION_CODENAME=bookworm /etc/os-release; then
+        cmake --preset portable >/dev/null
+        cmake --build --preset portable --target conclaved conclaved-tools conclave etcd zookeeper-files
+        archive=$(conf/archive/build.sh build/portable "$output")
+        echo "The archive for any Linux is $archive" >&2
+    else
+        echo "The archive for any Linux is left out: it can be built only on Debian 12" >&2
+    fi
 fi
 
 # Later commits have higher versions, so that apt upgrades from one build to the next.

@@ -28,6 +28,7 @@ PACKAGES = None
 NOT_RUN = {
     ("README", "scripts/test.sh"): "it runs this test",
     ("install", "scripts/package.sh"): "the test `packages` runs it, and leaves its packages for this one",
+    ("install", "tar -xzf"): "the test `archive` unpacks and runs it",
     ("install", "cmake --install"): "it would compile everything again; the test `install` installs these components",
     ("install", "docker run"): "it needs a container engine",
     **{("migration", each): "it needs an ensemble of ZooKeeper; the tests interop-takeover-* have one"
