@@ -23,6 +23,7 @@ set_target_properties(unit-admin PROPERTIES UNITY_BUILD_CODE_BEFORE_INCLUDE "#in
 conclave_unit_test(configuration USES conclave-configuration)
 # After a file with `using namespace conclave`, the name `stat` would be ambiguous in this header.
 set_target_properties(unit-configuration PROPERTIES UNITY_BUILD_CODE_BEFORE_INCLUDE "#include <sys/stat.h>")
+conclave_unit_test(daemon USES conclave-daemon)
 conclave_unit_test(etcd_program USES conclave-etcd-program)
 conclave_unit_test(sasl USES conclave-sasl conclave-test-support)
 conclave_unit_test(from_etcd USES conclave-from-etcd conclave-archive conclave-test-support nlohmann_json::nlohmann_json)

@@ -1,0 +1,110 @@
+#!/usr/bin/python3
+"""The packages and three servers run under a real systemd: systemd_test.py PACKAGES
+
+The machine is a container with a network of its own. Needs root and Debian's mirror; exits with 77, which ctest calls skipped,
+for another user.
+"""
+
+import os
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "interop"))
+
+from servers import await_that  # noqa: E402
+
+PACKAGES = None
+# Three copies of the unit, each with a file and a directory of its own.
+CONFIGURE = """systemctl disable --now conclave
+for n in 1 2 3; do
+    sed "s|conclave.cfg|s$n.cfg|; s|^StateDirectory=.*|StateDirectory=s$n|" /lib/systemd/system/conclave.service \\
+        >/etc/systemd/system/s$n.service
+    install -d -o conclave -g conclave /var/lib/s$n
+    echo $n >/var/lib/s$n/myid
+    printf '%s\\n' dataDir=/var/lib/s$n clientPort=218$n admin.enableServer=false misspeltKey=1 electionTimeout=10000 \\
+        server.1=127.0.0.1:2881:3881 server.2=127.0.0.1:2882:3882 server.3=127.0.0.1:2883:3883 >/etc/conclave/s$n.cfg
+done
+systemctl daemon-reload
+"""
+# Right after each start, the next server stops, and a write needs the vote of the one that has just started.
+RESTART = """previous=3
+for n in 1 2 3 1 2 3; do
+    systemctl stop s$n
+    conclave -s 127.0.0.1:218$previous create -s /written-
+    systemctl start s$n
+    exec 3<>/dev/tcp/127.0.0.1/218$n; echo srvr >&3; grep '^Mode: ' <&3
+    previous=$n
+done
+"""
+
+
+def own_control_groups():
+    """The groups of this process in the hierarchies that systemd manages."""
+    for line in Path("/proc/self/cgroup").read_text().splitlines():
+        _, names, path = line.split(":", 2)
+        top = Path("/sys/fs/cgroup", {"name=systemd": "systemd", "": "unified"}.get(names, names))
+        if names in ("name=systemd", ""):
+            yield (top if top.exists() else top.parent) / path[1:]
+
+
+def remove_group(group):
+    for folder, _, _ in os.walk(group, topdown=False):
+        os.rmdir(folder)
+
+
+class SystemdTest(unittest.TestCase):
+
+    def setUp(self):
+        scratch = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        packages = [next(Path(PACKAGES).glob(f"conclave-{name}_*.deb")) for name in ("server", "cli")]
+        needed = {each.split()[0] for file in packages for each in subprocess.run(
+            ["dpkg-deb", "--field", file, "Depends"], stdout=subprocess.PIPE, text=True, check=True).stdout.split(",")}
+        subprocess.run(["mmdebstrap", "--quiet", "--variant=essential", f"--include=systemd,systemd-sysv,{','.join(needed)}",
+                        "bookworm", scratch / "root"], check=True)
+        (scratch / "root/etc/hosts").write_text("127.0.0.1 localhost\n")
+        groups = [each / scratch.name for each in own_control_groups()]
+        for each in groups:
+            each.mkdir()
+            self.addCleanup(remove_group, each)
+        enter = "".join(f"echo $$ >{each}/cgroup.procs; " for each in groups)
+        self.machine = self.enterContext(subprocess.Popen(
+            ["bash", "-ec", enter + 'exec "$@"', "bash", "systemd-nspawn", "--boot", f"--directory={scratch}/root",
+             f"--machine={scratch.name.replace('_', 'x')}", "--register=no", "--keep-unit", "--private-network",
+             "--resolv-conf=off", "--link-journal=no", "--console=passive", f"--bind-ro={PACKAGES}:/mnt", "--quiet"],
+            stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL))
+        self.addCleanup(self.machine.terminate)
+        await_that(lambda: self.try_run("systemctl is-system-running").stdout.strip() in ("running", "degraded"), "it has booted")
+
+    def try_run(self, script):
+        self.assertIsNone(self.machine.poll(), "the machine has ended")
+        children = Path(f"/proc/{self.machine.pid}/task/{self.machine.pid}/children").read_text().split()
+        booted = [each for each in children if Path(f"/proc/{each}/comm").read_text() == "systemd\n"]
+        command = ["nsenter", "--target", *booted, "-m", "-u", "-i", "-n", "-p", "-C", "-r", "-w", "bash", "-ec", script]
+        return subprocess.run(command if booted else ["false"], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                              stderr=subprocess.STDOUT, text=True, env={"PATH": "/usr/sbin:/usr/bin"}, check=False)
+
+    def must(self, script):
+        done = self.try_run(script)
+        self.assertEqual(done.returncode, 0, f"{script}\n{done.stdout}{self.try_run('journalctl -n 40').stdout}")
+        return done.stdout
+
+    def test_the_package_serves_and_a_loop_of_restarts_fails_no_write(self):
+        self.must("dpkg --install /mnt/conclave-{server,cli}_*.deb")
+        self.assertIn("serving", self.must("systemctl show --property=StatusText conclave"))
+        self.must("systemctl kill --signal=HUP conclave; conclave create /after-sighup")
+        self.must(CONFIGURE + "systemctl start s1 s2 s3")
+        self.assertEqual(self.must(RESTART).count("Mode: "), 6)
+        warnings = self.must("journalctl --priority=warning --unit=s1")
+        self.assertIn("misspeltKey", warnings)
+        self.assertNotIn(" info ", warnings)
+
+
+if __name__ == "__main__":
+    if os.geteuid() != 0:
+        print("skipped: only root can boot a container")
+        sys.exit(77)
+    PACKAGES = sys.argv[1]
+    unittest.main(argv=sys.argv[:1])
