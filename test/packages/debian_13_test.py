@@ -42,6 +42,7 @@ class Debian13Test(unittest.TestCase):
     def setUpClass(cls):
         cls.root = Path(cls.enterClassContext(tempfile.TemporaryDirectory())) / "root"
         subprocess.run(["mmdebstrap", "--quiet", "--variant=apt", "--include=git,iproute2", "trixie", cls.root], check=True)
+        (cls.root / "etc/hosts").write_text("127.0.0.1 localhost\n")
         for each in (CACHE, cls.root / "root/.cache", cls.root / "conclave"):
             each.mkdir(parents=True, exist_ok=True)
         subprocess.run(["bash", "-ec", 'git ls-files -z --cached --others --exclude-standard | '
