@@ -308,8 +308,14 @@ std::string backup_directory::describe_unlisted_files() const {
     std::error_code failed;
     std::set<std::string> names;
     for (const fs::path& each : list(path_, failed)) {
-        if (is_finished(each) && !lists(manifest_, each.filename())) {
+        if (is_finished(each)) {
             names.insert(each.filename());
+        }
+    }
+    for (const backup_series& each : manifest_.series) {
+        names.erase(each.snapshot.file);
+        for (const backup_log& log : each.logs) {
+            names.erase(log.file);
         }
     }
     if (names.empty()) {
