@@ -230,6 +230,15 @@ class ServerScriptTest(ScriptsTest):
         self.assertEqual(self.transcript(self.scripts, configuration, ["status"]), [
             ("status", 0, f"Client port found: PORT. Client address: {LOOPBACK}. Client SSL: false.\nMode: standalone\n")])
 
+    def test_an_unpacked_archive_has_its_configuration_in_conf_and_its_log_in_logs(self):
+        prefix = shutil.copytree(SCRATCH / "prefix", SCRATCH / "unpacked archive", copy_function=os.link)
+        self.configure("ours").parent.rename(prefix / "conf")
+        script = prefix / "share/zookeeper/bin/zkServer.sh"
+        self.assertEqual(run(script, "print-cmd")[2], f"Using config: {prefix}/conf/zoo.cfg\n")
+        self.addCleanup(run, script, "stop")
+        self.assertEqual(run(script, "start")[:2], (0, "Starting zookeeper ... STARTED\n"))
+        self.assertEqual(os.listdir(prefix / "logs"), ["zookeeper-test-server-host.out"])
+
     def test_a_configuration_may_be_saved_by_windows(self):
         configuration = self.configure("ours")
         text = configuration.read_text(encoding="utf-8")

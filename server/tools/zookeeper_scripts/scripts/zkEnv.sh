@@ -16,10 +16,14 @@ shell=$prefix/bin/conclave
 files=$prefix/libexec/conclave/zookeeper-files
 service_configuration=/etc/conclave/conclave.cfg
 unlinked_configuration=
+log_directory=/var/log/conclave
 
 # Without a zoo.cfg, the configuration is that of the service `conclave`.
 if [ -z "${ZOOCFGDIR:-}" ]; then
-    if [ -e /etc/zookeeper/conf/zoo.cfg ]; then
+    if [ -e "$prefix/conf/${ZOOCFG:-zoo.cfg}" ]; then # as in ZooKeeper's archive
+        ZOOCFGDIR=$prefix/conf
+        log_directory=$prefix/logs
+    elif [ -e /etc/zookeeper/conf/zoo.cfg ]; then
         ZOOCFGDIR=/etc/zookeeper/conf
     else
         ZOOCFGDIR=$(dirname "$service_configuration")
@@ -51,7 +55,7 @@ for environment_file in zookeeper-env.sh java.env; do
     fi
 done
 ZOOCFG=$ZOOCFGDIR/${ZOOCFG:-zoo.cfg}
-ZOO_LOG_DIR=${ZOO_LOG_DIR:-/var/log/conclave}
+ZOO_LOG_DIR=${ZOO_LOG_DIR:-$log_directory}
 
 # The text of a configuration file. As for the server, it may be UTF-8 or UTF-16 with a byte-order mark.
 text_of() {
