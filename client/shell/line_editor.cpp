@@ -7,13 +7,16 @@
 #include <fmt/format.h>
 
 #include <cerrno>
+#include <clocale>
 #include <cstdio>
 #include <cstdlib>
 #include <cwchar>
 #include <filesystem>
 #include <histedit.h>
+#include <langinfo.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include <utility>
 
 namespace conclave::shell {
 
@@ -42,6 +45,15 @@ std::size_t visible_width(const std::string& prompt) {
     return width_of(visible);
 }
 
+/// Containers have no locale, and ssh passes on names that this machine may lack. Both mean ASCII
+/// to the C library, but their terminals send UTF-8.
+EditLine* open_editor() {
+    if (std::string_view{nl_langinfo(CODESET)} == "ANSI_X3.4-1968") {
+        std::setlocale(LC_CTYPE, "C.UTF-8");
+    }
+    return el_init("conclave", stdin, stdout, stderr);
+}
+
 } // namespace
 
 class line_editor::state {
@@ -52,7 +64,7 @@ public:
         , callbacks_(std::move(callbacks))
         , history_file_(std::move(history_file))
         , input_(loop)
-        , editor_(el_init("conclave", stdin, stdout, stderr))
+        , editor_(open_editor())
         , history_(history_init()) {
         set_up_history();
         set_up_editor();
@@ -79,8 +91,18 @@ public:
             is_editing_ = true;
             const char* const line = el_gets(editor_, &count);
             is_editing_ = false;
+            const bool had_invalid_input = std::exchange(has_invalid_input_, false);
             if (line != nullptr && count > 0) {
-                return taken({line, static_cast<std::size_t>(count)});
+                std::string text{line, static_cast<std::size_t>(count)};
+                if (!had_invalid_input || text.find('?') == std::string::npos) {
+                    return taken(std::move(text));
+                }
+                output_.remark(fmt::format(
+                    "the line was not run: ? replaces input that is not valid {}. Set LANG to the "
+                    "encoding of your terminal",
+                    nl_langinfo(CODESET)
+                ));
+                continue;
             }
             // A search leaves text to the right of the cursor.
             std::fputs(loop_.is_interrupted() ? "^C\033[K\n" : "\n", stdout);
@@ -161,7 +183,7 @@ private:
             }
             const std::size_t taken = std::mbrtowc(letter, &octet, 1, &partial);
             if (taken == static_cast<std::size_t>(-1)) {
-                partial = {};
+                has_invalid_input_ = true;
                 *letter = L'?';
                 return 1;
             }
@@ -262,6 +284,7 @@ private:
     History* history_;
     std::string prompt_;
     bool is_editing_ = false;
+    bool has_invalid_input_ = false; ///< in the line that is being edited
 };
 
 line_editor::line_editor(

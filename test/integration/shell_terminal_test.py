@@ -36,6 +36,22 @@ class ShellTerminal(harness.TestCase):
         self.assertEqual(lines[-5:], [f"{self.prompt} create /a hello", "created /a", f"{self.prompt} get /a", "hello",
                                       self.prompt])
 
+    def test_utf_8_arrives_unchanged_without_a_locale(self):
+        for number, locale in enumerate(("", "C", "not_INSTALLED.UTF-8", "C.UTF-8")):
+            with self.subTest(locale):
+                terminal = self.terminal(environment={"LC_ALL": "", "LC_CTYPE": "", "LANG": locale})
+                terminal.enter(f"create /größe-{number} grün語?")
+                terminal.await_line(f"created /größe-{number}")
+                self.assertEqual(shells.run(self.server, "get", f"/größe-{number}").output, "grün語?\n")
+
+    def test_a_line_in_another_encoding_is_not_run(self):
+        terminal = self.terminal(width=160, environment={"LC_ALL": "C.UTF-8"})
+        terminal.press("-H", *"create /grün".encode("latin-1").hex(" ").split(), "0d")
+        terminal.await_screen(lambda lines: any("the line was not run" in line for line in lines), "the refusal")
+        terminal.enter("create /next?")
+        terminal.await_line("created /next?")
+        self.assertEqual(shells.run(self.server, "ls", "/").output.split(), ["next?", "zookeeper"])
+
     def test_tab_completes_commands_and_paths(self):
         self.make("/first", "/first/alpha", "/first/beta", "/second")
         terminal = self.terminal()
