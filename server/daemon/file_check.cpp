@@ -40,6 +40,9 @@ bool belongs_to_service(const std::string& path) {
 
 /// The server writes to its own folder in it. Missing directories pass: it or systemd creates them.
 void check_directory(std::string_view key, const std::string& path) {
+    if (path.empty()) { // `follow --check` needs no directory
+        return;
+    }
     if (::access(path.c_str(), W_OK | X_OK) != 0 && belongs_to_service(path)) {
         log(log_level::warning, "{}={} is not checked: run this as the user conclave", key, path);
         return;

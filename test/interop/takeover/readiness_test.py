@@ -5,6 +5,7 @@ import os
 import shutil
 import socket
 import struct
+import subprocess
 import tarfile
 import threading
 from pathlib import Path
@@ -197,6 +198,13 @@ class SettingsTest(StandaloneCase):
         self.start_old()
         self.old.kill()
         self.check(1, {}, "note: ZooKeeper's Java flags were not compared")
+
+    def test_the_check_without_a_target_needs_no_privileges(self):
+        self.start_old()
+        as_nobody = ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"] if os.geteuid() == 0 else []
+        done = subprocess.run([*as_nobody, f"{harness.PROGRAM}-tools", "follow", "--check", self.old.connect_string],
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
+        self.assert_says(done.stdout, "standalone.*--files")
 
     def test_the_certificate_for_other_servers_is_tried_before_the_switch(self):
         self.start_old()
