@@ -4,6 +4,7 @@
 #include "server/daemon/takeover_guard/takeover_record.hpp"
 
 #include <conclave/log_line.hpp>
+#include <conclave/shell_word.hpp>
 #include <conclave/text.hpp>
 
 #include <fmt/format.h>
@@ -22,7 +23,7 @@ namespace {
 struct found_data {
     std::string_view system;
     std::filesystem::path path;
-    std::string import_source; ///< the first arguments of `conclaved import`
+    std::string import_source; ///< the first arguments of `conclaved import`, quoted
 };
 
 /// Returns nothing for a directory that cannot be read: ZooKeeper or etcd may own it.
@@ -99,11 +100,11 @@ std::optional<found_data> find_in_directories(const configuration::settings& con
         const bool is_version_folder = (each / "").parent_path().filename() == "version-2";
         const std::filesystem::path folder = is_version_folder ? each : each / "version-2";
         if (has_zookeeper_files(folder)) {
-            return found_data{
-                "ZooKeeper", folder, data == log ? data : fmt::format("{} {}", data, log)};
+            const std::string second = data == log ? "" : ' ' + shell_word(log);
+            return found_data{"ZooKeeper", folder, shell_word(data) + second};
         }
         if (const auto member = find_etcd_member(each)) {
-            return found_data{"etcd", *member, member->string()};
+            return found_data{"etcd", *member, shell_word(member->string())};
         }
     }
     return std::nullopt;
@@ -127,7 +128,7 @@ std::optional<old_data_warning> find_old_data(const configuration::settings& con
         found->system,
         is_alone ? "" : ", so it waits for a member that has data",
         found->import_source,
-        file.empty() ? configured.data_directory : file,
+        shell_word(file.empty() ? configured.data_directory : file),
         configured.log_directory
     );
     if (std::error_code ignored;

@@ -5,6 +5,8 @@ import gzip
 import io
 import os
 import random
+import re
+import shlex
 import socket
 import subprocess
 import tarfile
@@ -60,6 +62,13 @@ class OldDataTest(harness.TestCase):
                 self.assert_says(text, *says)
         self.import_into(node)
         node.start()
+
+    def test_the_suggested_import_quotes_its_paths(self):
+        data = Path(self.scratch, "someone's data; *")
+        put_file(data, "version-2/log.1")
+        node = self.node({"dataDir": data, "dataLogDir": data / "its log"})
+        command = re.search('"(conclaved import .*)" while', node.refuses_to_start())[1]
+        self.assertEqual(shlex.split(command)[2:], [str(data), f"{data}/its log", f"{node.directory}/zoo.cfg"])
 
     def test_a_zookeeper_that_never_had_data_does_not_count(self):
         node = self.node()

@@ -3,6 +3,7 @@
 #include "server/daemon/takeover_guard/old_logs.hpp"
 
 #include <conclave/endpoint_text.hpp>
+#include <conclave/shell_word.hpp>
 #include <conclave/text.hpp>
 
 #include <fmt/format.h>
@@ -105,10 +106,11 @@ bool takeover_folder::must_follow(bool is_configured) const {
     if (!is_configured && is_unfinished()) {
         throw std::runtime_error{fmt::format(
             "{0} holds an unfinished copy of a ZooKeeper ensemble. Complete the move with "
-            "\"conclaved switch {0}\", or after a crash of ZooKeeper with \"conclaved follow "
-            "--finish {0} --old-data ...\". Or remove {1} to start without data",
+            "\"conclaved switch {2}\", or after a crash of ZooKeeper with \"conclaved follow "
+            "--finish {2} --old-data ...\". Or remove {1} to start without data",
             data_directory.string(),
-            path().string()
+            path().string(),
+            shell_word(data_directory.string())
         )};
     }
     return is_configured && !record;
