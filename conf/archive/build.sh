@@ -31,7 +31,7 @@ if [ -n "$libraries" ] || dpkg --compare-versions "$glibc" gt "$glibc_max"; then
     exit 1
 fi
 
-mkdir "$tree/licenses"
+mkdir "$tree/licenses" # zkEnv.sh recognizes the archive by this folder
 cp "$root/LICENSE" "$tree"
 # A library for another processor has the licence of this machine's package.
 mapfile -t linked < <(grep -oP '/usr/lib/[^/ ]+/\K\S+\.a\b' "$build/build.ninja" | sort -u)

@@ -234,6 +234,8 @@ class ServerScriptTest(ScriptsTest):
         prefix = shutil.copytree(SCRATCH / "prefix", SCRATCH / "unpacked archive", copy_function=os.link)
         self.configure("ours").parent.rename(prefix / "conf")
         script = prefix / "share/zookeeper/bin/zkServer.sh"
+        self.assertNotIn(f"{prefix}/conf", run(script, "print-cmd")[2], "an installation ignores that folder")
+        (prefix / "licenses").mkdir()
         self.assertEqual(run(script, "print-cmd")[2], f"Using config: {prefix}/conf/zoo.cfg\n")
         self.addCleanup(run, script, "stop")
         self.assertEqual(run(script, "start")[:2], (0, "Starting zookeeper ... STARTED\n"))

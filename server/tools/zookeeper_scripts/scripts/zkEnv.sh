@@ -20,7 +20,8 @@ log_directory=/var/log/conclave
 
 # Without a zoo.cfg, the configuration is that of the service `conclave`.
 if [ -z "${ZOOCFGDIR:-}" ]; then
-    if [ -e "$prefix/conf/${ZOOCFG:-zoo.cfg}" ]; then # as in ZooKeeper's archive
+    # Only the archive has `licenses`. The `conf` of an installation's prefix may belong to another program.
+    if [ -d "$prefix/licenses" ] && [ -e "$prefix/conf/${ZOOCFG:-zoo.cfg}" ]; then
         ZOOCFGDIR=$prefix/conf
         log_directory=$prefix/logs
     elif [ -e /etc/zookeeper/conf/zoo.cfg ]; then
