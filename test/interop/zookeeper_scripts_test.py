@@ -237,8 +237,11 @@ class ServerScriptTest(ScriptsTest):
         self.assertNotIn(f"{prefix}/conf", run(script, "print-cmd")[2], "an installation ignores that folder")
         (prefix / "licenses").mkdir()
         self.assertEqual(run(script, "print-cmd")[2], f"Using config: {prefix}/conf/zoo.cfg\n")
-        self.addCleanup(run, script, "stop")
-        self.assertEqual(run(script, "start")[:2], (0, "Starting zookeeper ... STARTED\n"))
+        (prefix / "conf/zoo.cfg").rename(prefix / "conf/zoo1.cfg")
+        self.addCleanup(run, script, "stop", "zoo1.cfg")
+        self.assertEqual(run(script, "print-cmd", "zoo1.cfg")[2], f"Using config: {prefix}/conf/zoo1.cfg\n")
+        started = run(script, "--config", prefix / "conf", "start", "zoo1.cfg")
+        self.assertEqual(started[:2], (0, "Starting zookeeper ... STARTED\n"))
         self.assertEqual(os.listdir(prefix / "logs"), ["zookeeper-test-server-host.out"])
 
     def test_a_configuration_may_be_saved_by_windows(self):

@@ -16,15 +16,17 @@ shell=$prefix/bin/conclave
 files=$prefix/libexec/conclave/zookeeper-files
 service_configuration=/etc/conclave/conclave.cfg
 unlinked_configuration=
-log_directory=/var/log/conclave
+default_log_directory=/var/log/conclave
+
+# Only the archive has `licenses`. The `conf` of an installation's prefix may belong to another program.
+if [ -d "$prefix/licenses" ]; then
+    [ ! -d "$prefix/conf" ] || ZOOCFGDIR=${ZOOCFGDIR:-$prefix/conf}
+    default_log_directory=$prefix/logs
+fi
 
 # Without a zoo.cfg, the configuration is that of the service `conclave`.
 if [ -z "${ZOOCFGDIR:-}" ]; then
-    # Only the archive has `licenses`. The `conf` of an installation's prefix may belong to another program.
-    if [ -d "$prefix/licenses" ] && [ -e "$prefix/conf/${ZOOCFG:-zoo.cfg}" ]; then
-        ZOOCFGDIR=$prefix/conf
-        log_directory=$prefix/logs
-    elif [ -e /etc/zookeeper/conf/zoo.cfg ]; then
+    if [ -e /etc/zookeeper/conf/zoo.cfg ]; then
         ZOOCFGDIR=/etc/zookeeper/conf
     else
         ZOOCFGDIR=$(dirname "$service_configuration")
@@ -56,7 +58,7 @@ for environment_file in zookeeper-env.sh java.env; do
     fi
 done
 ZOOCFG=$ZOOCFGDIR/${ZOOCFG:-zoo.cfg}
-ZOO_LOG_DIR=${ZOO_LOG_DIR:-$log_directory}
+ZOO_LOG_DIR=${ZOO_LOG_DIR:-$default_log_directory}
 
 # The text of a configuration file. As for the server, it may be UTF-8 or UTF-16 with a byte-order mark.
 text_of() {
