@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <clocale>
 #include <cstdio>
@@ -25,6 +26,9 @@ namespace {
 constexpr int history_lines_max = 1000;
 constexpr std::size_t shown_choices_max = 200;
 constexpr char prompt_escape = '\1';
+
+/// Takes the place of invalid input. Unicode reserves it for such use, so no text contains it.
+constexpr wchar_t invalid_letter = 0xffff;
 
 /// Lines that nobody wants to find in a file: secrets, and what was marked by a leading space.
 bool is_private(std::string_view line) {
@@ -91,14 +95,13 @@ public:
             is_editing_ = true;
             const char* const line = el_gets(editor_, &count);
             is_editing_ = false;
-            const bool had_invalid_input = std::exchange(has_invalid_input_, false);
             if (line != nullptr && count > 0) {
-                std::string text{line, static_cast<std::size_t>(count)};
-                if (!had_invalid_input || text.find('?') == std::string::npos) {
-                    return taken(std::move(text));
+                const LineInfoW* const letters = el_wline(editor_);
+                if (std::count(letters->buffer, letters->lastchar, invalid_letter) == 0) {
+                    return taken({line, static_cast<std::size_t>(count)});
                 }
                 output_.remark(fmt::format(
-                    "the line was not run: ? replaces input that is not valid {}. Set LANG to the "
+                    "the line was not run: it has bytes that are not valid {}. Set LANG to the "
                     "encoding of your terminal",
                     nl_langinfo(CODESET)
                 ));
@@ -171,20 +174,20 @@ private:
     /// libedit's way to a letter: the event loop runs until one is there.
     int read_letter(wchar_t* letter) {
         std::mbstate_t partial{};
-        while (true) {
-            if (!input_.await()) {
+        for (bool is_first = true;; is_first = false) {
+            char octet = 0;
+            if (unread_) {
+                octet = *std::exchange(unread_, std::nullopt);
+            } else if (!input_.await()) {
                 errno = EINTR;
                 return -1;
-            }
-            char octet = 0;
-            const ssize_t count = read(STDIN_FILENO, &octet, 1);
-            if (count <= 0) {
+            } else if (const ssize_t count = read(STDIN_FILENO, &octet, 1); count <= 0) {
                 return static_cast<int>(count);
             }
             const std::size_t taken = std::mbrtowc(letter, &octet, 1, &partial);
             if (taken == static_cast<std::size_t>(-1)) {
-                has_invalid_input_ = true;
-                *letter = L'?';
+                unread_ = is_first ? std::nullopt : std::optional{octet};
+                *letter = invalid_letter;
                 return 1;
             }
             if (taken != static_cast<std::size_t>(-2)) {
@@ -284,7 +287,7 @@ private:
     History* history_;
     std::string prompt_;
     bool is_editing_ = false;
-    bool has_invalid_input_ = false; ///< in the line that is being edited
+    std::optional<char> unread_; ///< has ended an invalid sequence, and may be Enter
 };
 
 line_editor::line_editor(

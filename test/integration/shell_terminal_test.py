@@ -46,10 +46,11 @@ class ShellTerminal(harness.TestCase):
 
     def test_a_line_in_another_encoding_is_not_run(self):
         terminal = self.terminal(width=160, environment={"LC_ALL": "C.UTF-8"})
-        terminal.press("-H", *"create /grün".encode("latin-1").hex(" ").split(), "0d")
-        terminal.await_screen(lambda lines: any("the line was not run" in line for line in lines), "the refusal")
-        terminal.enter("create /next?")
+        cut_and_pasted_later = "create /20°C\x15ls /\r\x19\r"
+        typed = f"create /grün\rcreate /café\r{cut_and_pasted_later}create /next°\x7f?\r"
+        terminal.press("-H", *typed.encode("latin-1").hex(" ").split())
         terminal.await_line("created /next?")
+        terminal.await_screen(lambda lines: sum("the line was not run" in line for line in lines) == 3, "three refusals")
         self.assertEqual(shells.run(self.server, "ls", "/").output.split(), ["next?", "zookeeper"])
 
     def test_tab_completes_commands_and_paths(self):
