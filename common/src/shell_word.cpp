@@ -4,7 +4,7 @@ namespace conclave {
 
 std::string shell_word(std::string_view text) {
     constexpr std::string_view plain =
-        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+,-./:=@_";
+        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789/._-";
     if (!text.empty() && text.find_first_not_of(plain) == std::string_view::npos) {
         return std::string{text};
     }

@@ -2,30 +2,13 @@
 
 #include <conclave/control_characters.hpp>
 #include <conclave/path.hpp>
+#include <conclave/shell_word.hpp>
 
 #include <fmt/format.h>
 
 #include <algorithm>
 
 namespace conclave::admin {
-
-namespace {
-
-/// Clients choose the prefix, and operators paste the command into a POSIX shell.
-bytes shell_word(bytes_view text) {
-    constexpr bytes_view plain =
-        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789/._-";
-    if (text.find_first_not_of(plain) == bytes_view::npos) {
-        return bytes{text};
-    }
-    bytes word = "'";
-    for (const char each : text) {
-        word += each == '\'' ? bytes_view{"'\\''"} : bytes_view{&each, 1};
-    }
-    return word + "'";
-}
-
-} // namespace
 
 bytes limiting_command(const client_load& of) {
     const bytes& prefix = of.limited_prefix;
