@@ -2,8 +2,11 @@
 
 import json
 import os
+import re
 import shutil
+import struct
 import subprocess
+from pathlib import Path
 
 import harness
 import log_files
@@ -113,6 +116,32 @@ class DoctorTest(harness.TestCase):
         log_files.flip(path, at + len("node-7") + 20)
         report = self.look(node, DAMAGED)
         self.assertIn("the checkpoint is damaged", self.worst(report))
+
+    def test_a_missing_row_is_damage_and_no_new_store(self):
+        for name in b"hash_seed", b"history":
+            with self.subTest(name):
+                node = self.stopped_server()
+                path = Path(node.own_directory, "checkpoint", "data.mdb")
+                for found in re.finditer(name, path.read_bytes()):
+                    log_files.flip(path, found.end() - 1)
+                sentence = f"row={name.decode()} problem=the row is missing"
+                self.assertIn(sentence, self.worst(self.look(node, DAMAGED)))
+                self.assertIn(sentence, node.refuses_to_start())
+
+    def test_a_wrong_key_in_an_upper_page_is_damage(self):
+        node = self.node().start()
+        session = self.session(node)
+        for number in range(200):
+            session.must("create", path=f"/node-{number}", data=bytes(100))
+        node.terminate()
+        path = Path(node.own_directory, "checkpoint", "data.mdb")
+        content = bytearray(path.read_bytes())
+        for page in range(2 * 4096, len(content), 4096):
+            if content[page + 10] == 1:  # LMDB's flag of an upper page
+                third_key = page + struct.unpack_from("<H", content, page + 16 + 2 * 3)[0] + 8
+                content[third_key + 16] += 1  # the first letter of the name
+        path.write_bytes(content)
+        self.assertIn("a lookup misses a row", self.worst(self.look(node, DAMAGED)))
 
     def test_a_checkpoint_without_its_end_is_damage(self):
         node = self.stopped_server()

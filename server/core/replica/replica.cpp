@@ -1,5 +1,7 @@
 #include "server/core/replica/replica.hpp"
 
+#include "server/core/rows/missing_row.hpp"
+
 #include <conclave/assert.hpp>
 
 #include <algorithm>
@@ -47,6 +49,9 @@ replica::replica(
     , history_(rows_)
     , checkpoints_(checkpoint_settings_of(settings_), last_applied())
     , expiry_(timeout_max) {
+    if (!rows_.get(rows::table::meta, history_key)) {
+        rows::require_new(rows_, rows::table_owner::zookeeper, rows::table::meta, history_key);
+    }
     // Until the ensemble has written down its members, the configuration names them.
     const zab::membership_state& members = history_.members();
     if (!members.is_joint && members.stable.version == zxid{}) {

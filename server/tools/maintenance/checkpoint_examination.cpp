@@ -2,6 +2,7 @@
 
 #include "server/core/applied_state.hpp"
 #include "server/core/rows/corrupt_state.hpp"
+#include "server/core/rows/missing_row.hpp"
 #include "server/core/rows/write_buffer.hpp"
 #include "server/core/zookeeper/tree/node.hpp"
 #include "server/disk/store/idle_checkpoint.hpp"
@@ -21,23 +22,39 @@ using rows::table;
     throw std::runtime_error{std::move(sentence)};
 }
 
+/// A scan does not compare the keys in the upper pages of a table. The lookups of a server do.
+void scan_and_look_up(
+    const rows::table_reader& tables,
+    table in,
+    function_ref<void(bytes_view key, bytes_view value)> visit
+) {
+    tables.scan(in, {}, [&](bytes_view key, bytes_view value) {
+        if (key.empty() || tables.get(in, key) != value) {
+            refuse(fmt::format(
+                "the index of table {} is damaged: a lookup misses a row", rows::name(in)
+            ));
+        }
+        visit(key, value);
+        return true;
+    });
+}
+
 /// Counts all rows of the table, including those that no path leads to.
 std::int64_t count_whole_nodes(store::idle_checkpoint& in) {
     std::int64_t count = 0;
-    in.tables().scan(table::node, {}, [&](bytes_view, bytes_view value) {
+    scan_and_look_up(in.tables(), table::node, [&](bytes_view /*key*/, bytes_view value) {
         if (!tree::decode_node(value)) {
             refuse("a row of table node fails its checksum");
         }
         ++count;
         in.trim();
-        return true;
     });
     return count;
 }
 
 std::int64_t count_sessions(const rows::table_reader& tables) {
     std::int64_t count = 0;
-    tables.scan(table::session, {}, [&](bytes_view key, bytes_view value) {
+    scan_and_look_up(tables, table::session, [&](bytes_view key, bytes_view value) {
         session_id id;
         std::int32_t timeout_ms = 0;
         jute::reader key_reader{key};
@@ -48,7 +65,6 @@ std::int64_t count_sessions(const rows::table_reader& tables) {
             refuse("a row of table session cannot be decoded");
         }
         ++count;
-        return true;
     });
     return count;
 }
@@ -113,12 +129,30 @@ void check_keys(const kv::state& keys, store::idle_checkpoint& in, checkpoint_fa
 void check_rows(store::idle_checkpoint& in, checkpoint_facts& found) {
     const std::int64_t node_row_count = count_whole_nodes(in);
     rows::write_buffer rows{in.tables()};
-    const core::applied_state state{rows};
+    if (found.history_row.empty()) {
+        rows::require_new(rows, rows::table_owner::zookeeper, table::meta, replica::history_key);
+    }
+    const core::applied_state state{rows}; // refuses what the start of a server refuses
+    if (!in.tables().get(table::meta, "hash_seed")) {
+        return; // the state is new
+    }
     const rows::digest sum = state.digest();
     found.digest_high = sum.high;
     found.digest_low = sum.low;
     check_nodes(state.nodes(), node_row_count, in.tables(), found);
     check_keys(state.keys(), in, found);
+    // The checks above have looked up the rows of the other tables.
+    for (const table each :
+         {table::meta,
+          table::ephemeral,
+          table::expiring,
+          table::kv_attached,
+          table::kv_meta,
+          table::kv_access}) {
+        scan_and_look_up(in.tables(), each, [&](bytes_view /*key*/, bytes_view /*value*/) {
+            in.trim();
+        });
+    }
 }
 
 checkpoint_facts look_at(store::idle_checkpoint& in) {
@@ -131,9 +165,7 @@ checkpoint_facts look_at(store::idle_checkpoint& in) {
                 refuse("row history of table meta, which holds its zxid, is damaged");
             }
         }
-        if (in.tables().get(table::meta, "hash_seed")) {
-            check_rows(in, found);
-        }
+        check_rows(in, found);
     } catch (const std::runtime_error& problem) { // rows::corrupt_state is one
         found.damage = problem.what();
     }

@@ -46,6 +46,11 @@ TEST_CASE_METHOD(edited_rows, "row check: sound rows need no search", "[kv][chec
     CHECK_FALSE(found.has_searched);
 }
 
+TEST_CASE_METHOD(edited_rows, "row check: keys without totals are not a new state", "[kv][check]") {
+    edits.erase(rows::table::kv_meta, "state");
+    CHECK_THROWS_WITH(check(), Contains("row=state problem=the row is missing"));
+}
+
 TEST_CASE_METHOD(edited_rows, "row check: a key must equal its newest change", "[kv][check]") {
     key_record record = keys.find("a")->record();
     record.value.reset();

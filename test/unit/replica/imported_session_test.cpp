@@ -1,3 +1,4 @@
+#include "server/core/applied_state.hpp"
 #include "server/core/rows/write_buffer.hpp"
 #include "test/support/replica_driver.hpp"
 
@@ -15,12 +16,13 @@ const bytes old_password(session_password_size, 'z');
 replica_disk disk_with_imported_session() {
     replica_disk disk;
     rows::write_buffer rows{disk.tables};
+    core::applied_state whole{rows}; // an import also writes the tree and the history
     bytes key;
     bytes row;
     jute::writer{key}(imported);
     jute::writer{row}(std::int32_t{8000}, old_password);
     rows.put(rows::table::session, key, row);
-    disk.tables.commit(*rows.freeze());
+    disk.tables.commit(*whole.freeze());
     disk.tables.reopen();
     return disk;
 }

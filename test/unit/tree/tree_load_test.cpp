@@ -101,6 +101,9 @@ TEST_CASE("tree load: damaged or missing rows are told and not repaired", "[tree
     SECTION("seed damaged") {
         REQUIRE(here.tables.damage(table::meta, "hash_seed"));
     }
+    SECTION("seed lost") {
+        REQUIRE(here.tables.lose(table::meta, "hash_seed"));
+    }
     SECTION("root lost") {
         REQUIRE(here.tables.lose(table::node, "/"));
     }

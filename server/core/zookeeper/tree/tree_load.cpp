@@ -1,5 +1,6 @@
 /// Opening a tree: what is read at start, and the nodes that a new one has.
 #include "server/core/rows/corrupt_state.hpp"
+#include "server/core/rows/missing_row.hpp"
 #include "server/core/zookeeper/tree/meta_rows.hpp"
 #include "server/core/zookeeper/tree/reserved.hpp"
 #include "server/core/zookeeper/tree/tree.hpp"
@@ -15,6 +16,7 @@ tree::tree(
     }
     const std::optional<bytes_view> seed = rows_.get(rows::table::meta, hash_seed_row);
     if (!seed) {
+        rows::require_new(rows_, rows::table_owner::zookeeper, rows::table::meta, hash_seed_row);
         open_new(fresh_hash_seed);
         return;
     }

@@ -5,6 +5,7 @@
 #include "server/core/etcd/kv/state/call_summary.hpp"
 #include "server/core/etcd/kv/state/rights.hpp"
 #include "server/core/rows/checked_row.hpp"
+#include "server/core/rows/missing_row.hpp"
 
 #include <utility>
 
@@ -71,6 +72,8 @@ state::content::content(
     }
     if (saved) {
         usage_.load(stamp_of_history());
+    } else {
+        rows::require_new(rows, rows::table_owner::etcd, table::kv_meta, state_name);
     }
 }
 
