@@ -41,6 +41,8 @@ std::uint32_t portable(const unsigned char* at, std::size_t size, std::uint32_t 
 [[gnu::target("sse4.2")]] std::uint32_t
 hardware(const unsigned char* at, std::size_t size, std::uint32_t state) noexcept {
     std::uint64_t wide = state;
+    // With fewer instructions, the processor overlaps the next call with this one.
+#pragma GCC unroll 8
     for (; size >= sizeof(std::uint64_t);
          at += sizeof(std::uint64_t), size -= sizeof(std::uint64_t)) {
         std::uint64_t word = 0;

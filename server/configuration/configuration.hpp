@@ -45,6 +45,12 @@ struct tls_options : tls::settings {
     bool is_from_flags = false; ///< of the program `etcd`, so messages name no key
 };
 
+/// When the server looks for damage on its disk.
+struct scrub_options {
+    std::chrono::milliseconds interval = std::chrono::hours{24}; ///< 0: only on request
+    bool begins_at_start = false;                                ///< etcd's `InitialCorruptCheck`
+};
+
 /// The port for etcd clients. Empty listeners: there is none.
 struct etcd_options {
     std::vector<endpoint> listeners{};
@@ -107,6 +113,7 @@ struct settings {
     std::chrono::milliseconds fsync_warning_threshold{1'000};
     torn_tail tail_policy = torn_tail::standard;
     std::uint64_t log_retention_kib = 524'288; ///< log kept behind the newest checkpoint
+    scrub_options scrub;
 
     // The tree.
     read_mode reads = read_mode::sequential;

@@ -98,6 +98,11 @@ key_topic storage_keys(draft& into) {
          "Time in milliseconds after which changes are written in any case."},
         {java_number("snapCount", checkpoint.transaction_count_max, 0),
          "Number of transactions that starts a checkpoint. At least 2."},
+        {number("scrubIntervalMs", values.scrub.interval, 0),
+         "Time in milliseconds between the starts of two scrubs. A scrub reads the checkpoint and "
+         "the log from the disk, at 32 MiB/s at most, and finds damage before a client or a "
+         "restart meets it. The first one starts after 10 minutes at the latest. 0: only on "
+         "request."},
     };
     return {"Storage", std::move(keys)};
 }

@@ -21,6 +21,7 @@
 #include "server/daemon/port_list.hpp"
 #include "server/daemon/process_memory.hpp"
 #include "server/daemon/replica_settings.hpp"
+#include "server/daemon/scrubber.hpp"
 #include "server/daemon/service_manager.hpp"
 #include "server/daemon/storage.hpp"
 #include "server/daemon/storage_upkeep.hpp"
@@ -55,9 +56,11 @@ core::settings make_settings(
     const configuration::settings& configured,
     const storage& disk,
     bool has_sasl,
-    bool is_first_start
+    bool is_first_start,
+    const std::string& damage
 ) {
     core::settings made = make_replica_settings(configured, wall_clock_ms());
+    made.damage = damage;
     made.forces_members = made.forces_members && is_first_start; // others may have joined since
     made.flow.fit_into(store::memory_limit());
     const txnlog::unique_id& storage = disk.identity().storage;
@@ -88,6 +91,21 @@ core::settings make_settings(
     return made;
 }
 
+std::string restore_advice(const configuration::settings& configured) {
+    return fmt::format(
+        "This server has no other copy of its data. Check the disk, and restore the newest backup: "
+        "{}",
+        configured.named.is_set()
+            ? "run `etcdutl snapshot restore FILE --data-dir NEW` with the newest file of `etcdctl "
+              "snapshot save`, and start with that directory (docs/backup.md#with-etcds-flags)"
+            : fmt::format(
+                  "move the folder {}/conclave away, and run `conclaved restore BACKUP CONFIG` "
+                  "with the directory of `conclaved backup` (docs/backup.md#restore-everything)",
+                  configured.data_directory
+              )
+    );
+}
+
 } // namespace
 
 /// Ends the disk's threads, which report to the loop, before the loop goes; also if something
@@ -111,12 +129,15 @@ public:
     parts(
         const configuration::loaded& read,
         const configuration::settings& configured,
-        bool is_first_start
+        bool is_first_start,
+        const std::string& damage
     )
         : configured_(configured)
         , mechanism_(sasl::load_mechanism(configured))
-        , storage_(configured)
-        , settings_(make_settings(configured, storage_, mechanism_.has_value(), is_first_start))
+        , storage_(configured, !damage.empty())
+        , settings_(
+              make_settings(configured, storage_, mechanism_.has_value(), is_first_start, damage)
+          )
         , replica_(settings_, storage_.tables())
         , view_(replica_, make_view_settings(configured))
         , words_(
@@ -131,12 +152,16 @@ public:
         , storage_timer_(loop_.context()) {
         storage_.recover_into(replica_, upkeep_.reports());
         report_old_data(configured);
+        if (replica_.is_witness()) {
+            begin_as_witness();
+        }
+        scrubber_.emplace(storage_, configured.scrub, upkeep_.reports_of_scrub());
         if (configuration::is_ensemble(configured)) {
             if (!replica_.has_history()) {
                 new_mark_.set();
             }
             ensemble_ = std::make_unique<ensemble_services>(
-                configured, settings_.boot, storage_, upkeep_, replica_, loop_
+                configured, settings_.boot, storage_, upkeep_, *scrubber_, replica_, loop_
             );
         }
         if (mechanism_) {
@@ -226,6 +251,18 @@ public:
     }
 
 private:
+    void begin_as_witness() const {
+        const zab::membership& members = replica_.members_in_force();
+        const zab::member* const own = members.find(settings_.self);
+        if (own != nullptr && own->is_voter && members.voter_count() == 1) {
+            throw std::runtime_error{settings_.damage + ". " + restore_advice(configured_)};
+        }
+        log(log_level::error,
+            "{}. This server stops serving, and votes with its log until the other servers have a "
+            "majority without it. Then it repairs itself",
+            settings_.damage);
+    }
+
     void show_members_after(std::chrono::milliseconds pause, const member_observer& observer) {
         observer_timer_.expires_after(pause);
         observer_timer_.async_wait([this, &observer](const boost::system::error_code& error) {
@@ -401,6 +438,12 @@ private:
         made.log_queue_size = [this] {
             return storage_.log_queue_size();
         };
+        made.scrub = [this] {
+            return scrubber_->facts();
+        };
+        made.request_scrub = [this] {
+            return scrubber_->request_pass();
+        };
         made.admin_address = [this, &configured] {
             return endpoint_ == nullptr || !configured.admin_enabled
                        ? std::string{"none"}
@@ -468,8 +511,9 @@ private:
     start_report start_report_;
     admin::four_letter_words words_;
     net::core_loop loop_;
-    storage_upkeep upkeep_{storage_, replica_, view_, loop_};
-    disk_stopper disk_stopper_; ///< what comes behind uses the threads, and goes before them
+    storage_upkeep upkeep_{storage_, replica_, view_, loop_, restore_advice(configured_)};
+    disk_stopper disk_stopper_;        ///< what comes behind uses the threads, and goes before them
+    std::optional<scrubber> scrubber_; ///< from the end of the recovery on
     word_queue listed_words_{words_, view_, loop_};
     std::unique_ptr<ensemble_services> ensemble_; ///< null for a standalone server
     std::optional<sasl::login_service> logins_;
@@ -509,19 +553,36 @@ daemon::~daemon() = default;
 void daemon::open() {
     while (parts_ == nullptr) {
         try {
-            parts_ =
-                std::make_unique<parts>(read_, configured_, std::exchange(is_first_start_, false));
+            const bool is_first_start = std::exchange(is_first_start_, false);
+            parts_ = std::make_unique<parts>(read_, configured_, is_first_start, damage_);
         } catch (const damaged_state& problem) {
             set_aside(problem.what());
         } catch (const rows::corrupt_state& problem) {
-            set_aside(problem.what());
+            on_damaged_checkpoint(problem.what());
         }
     }
 }
 
-void daemon::set_aside(const std::string& reason) {
+bool daemon::has_other_servers() const {
     const bool is_only_member = configured_.named.is_set() && member_count_ == 1;
-    if (!configuration::is_ensemble(configured_) || is_only_member) {
+    return configuration::is_ensemble(configured_) && !is_only_member;
+}
+
+/// The next start is that of a witness, unless that one has just failed too.
+void daemon::on_damaged_checkpoint(const std::string& problem) {
+    if (!has_other_servers()) {
+        throw std::runtime_error{problem + ". " + restore_advice(configured_)};
+    }
+    if (damage_.empty() && !configured_.core.forces_members) {
+        damage_ = problem;
+    } else {
+        set_aside(problem);
+    }
+}
+
+void daemon::set_aside(const std::string& last_reason) {
+    const std::string reason = damage_.empty() ? last_reason : std::exchange(damage_, {});
+    if (!has_other_servers()) {
         throw std::runtime_error{reason};
     }
     log(log_level::error,
@@ -534,6 +595,7 @@ void daemon::set_aside(const std::string& reason) {
 void daemon::run(const member_observer& observer) {
     while (true) {
         std::string reason;
+        bool is_log_intact = false;
         try {
             parts_->run(observer);
             if (!parts_->needs_restart()) {
@@ -541,19 +603,24 @@ void daemon::run(const member_observer& observer) {
             }
             parts_->keep_proved_copy();
             reason = parts_->quarantine();
+            damage_.clear(); // a snapshot has replaced the checkpoint, or a quarantine follows
         } catch (const damaged_state& problem) {
             reason = problem.what();
         } catch (const rows::corrupt_state& problem) {
             reason = problem.what();
+            is_log_intact = true;
         }
         member_count_ = parts_->member_count();
-        parts_.reset();          // first of all: they own the data directory and the ports
-        std::error_code ignored; // the data of the others replaces the copy that the file is about
-        std::filesystem::remove(
-            fence::takeover_folder{configured_.data_directory}.minority_file(), ignored
-        );
-        if (!reason.empty()) {
+        parts_.reset(); // first of all: they own the data directory and the ports
+        if (is_log_intact) {
+            on_damaged_checkpoint(reason);
+        } else if (!reason.empty()) {
             set_aside(reason);
+        }
+        if (std::error_code ignored; damage_.empty()) {
+            // The data of the others replace the copy that the file is about.
+            const fence::takeover_folder takeover{configured_.data_directory};
+            std::filesystem::remove(takeover.minority_file(), ignored);
         }
         open();
     }

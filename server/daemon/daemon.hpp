@@ -47,12 +47,15 @@ private:
     class parts;
 
     void open();
-    void set_aside(const std::string& reason);
+    [[nodiscard]] bool has_other_servers() const;
+    void on_damaged_checkpoint(const std::string& problem);
+    void set_aside(const std::string& last_reason);
 
     const configuration::loaded& read_;
     const configuration::settings& configured_; ///< of `read_`
     bool is_first_start_ = true;
     std::size_t member_count_ = configured_.members.servers.size(); ///< as last known
+    std::string damage_; ///< of the checkpoint, while this server is a witness
     std::unique_ptr<parts> parts_;
 };
 

@@ -5,9 +5,9 @@
 
 namespace conclave {
 
-/// The log or the checkpoint is damaged or incomplete, with a sentence for the operator. A
-/// standalone server must not start with it; a member of an ensemble gets its state from the other
-/// servers.
+/// The log is damaged or incomplete, with a sentence for the operator. A standalone server must not
+/// start with it; a member of an ensemble gives up its vote, and gets its state from the other
+/// servers. Damage of the checkpoint alone is `rows::corrupt_state`.
 class damaged_state : public std::runtime_error {
 public:
     using std::runtime_error::runtime_error;

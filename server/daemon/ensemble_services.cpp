@@ -25,6 +25,7 @@ ensemble_services::ensemble_services(
     std::uint64_t boot,
     storage& disk,
     storage_upkeep& upkeep,
+    scrubber& scrub,
     core::server& replica,
     net::core_loop& loop
 )
@@ -49,7 +50,7 @@ ensemble_services::ensemble_services(
           [&disk] { return disk.durable_sequence(); },
           std::bind_front(&net::core_loop::on_history, &loop)
       )
-    , snapshots_(disk.checkpoint(), disk.incoming_path(), make_snapshot_reports(upkeep)) {
+    , snapshots_(disk.checkpoint(), disk.incoming_path(), make_snapshot_reports(upkeep, scrub)) {
     loop.join_ensemble(links_, history_, snapshots_, [this](const bytes& text) {
         // A quorum has elected the newest copy.
         std::error_code ignored; // the file has no effect once there is an ensemble
@@ -58,7 +59,7 @@ ensemble_services::ensemble_services(
     });
 }
 
-snapshot_reports ensemble_services::make_snapshot_reports(storage_upkeep& upkeep) {
+snapshot_reports ensemble_services::make_snapshot_reports(storage_upkeep& upkeep, scrubber& scrub) {
     return {
         std::bind_front(&net::core_loop::on_snapshot_opened, &loop_),
         std::bind_front(&net::core_loop::on_snapshot_read, &loop_),
@@ -66,6 +67,7 @@ snapshot_reports ensemble_services::make_snapshot_reports(storage_upkeep& upkeep
         std::bind_front(&net::core_loop::on_snapshot_stored, &loop_),
         std::bind_front(&net::core_loop::on_snapshot_refused, &loop_),
         std::bind_front(&storage_upkeep::on_damaged, &upkeep),
+        std::bind_front(&scrubber::request_proof, &scrub),
         std::bind_front(&ensemble_services::may_replace_state, this)};
 }
 

@@ -25,6 +25,7 @@ public:
         std::uint64_t boot,
         storage& disk,
         storage_upkeep& upkeep,
+        scrubber& scrub,
         core::server& replica,
         net::core_loop& loop
     );
@@ -36,7 +37,7 @@ public:
     [[nodiscard]] const net::peer_network& network() const { return links_.network(); }
 
 private:
-    [[nodiscard]] snapshot_reports make_snapshot_reports(storage_upkeep& upkeep);
+    [[nodiscard]] snapshot_reports make_snapshot_reports(storage_upkeep& upkeep, scrubber& scrub);
     [[nodiscard]] bool may_replace_state(const zab::base_state& with);
     [[nodiscard]] bool has_proved_copy() const;
 

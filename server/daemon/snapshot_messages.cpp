@@ -19,6 +19,7 @@ std::vector<kv::call_output> snapshot_messages::next() {
             return {};
         }
         file_->write(pending_, read_size);
+        view_->tables().require_readable();
         return cut_blobs();
     } catch (const rows::corrupt_state& problem) {
         log(log_level::error, "snapshot for an etcd client failed: {}", problem.what());

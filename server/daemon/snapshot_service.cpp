@@ -1,8 +1,12 @@
 #include "server/daemon/snapshot_service.hpp"
 
 #include "server/core/replica/history_row.hpp"
+#include "server/core/state_check.hpp"
+#include "server/disk/store/idle_checkpoint.hpp"
 #include "server/disk/store/thread_priority.hpp"
 
+#include <cerrno>
+#include <system_error>
 #include <utility>
 
 #include "conclave/log_line.hpp"
@@ -72,7 +76,7 @@ void snapshot_service::fail(
 ) const {
     log(log_level::error, "cannot read the checkpoint: {}", problem.text);
     if (problem.code == store::store_errc::damaged) {
-        reports_.damaged("it was sent to another server: " + problem.text);
+        reports_.damaged(problem.text);
     }
     reports_.failed(peer, number);
 }
@@ -120,11 +124,19 @@ void snapshot_service::run() {
 
 void snapshot_service::carry_out(outgoing& begun) {
     const server_id peer = begun.peer;
+    // No message says why a follower has refused a snapshot. It may have found a wrong digest.
+    constexpr std::chrono::minutes retry_time_max{1};
+    const auto last = served_.extract(peer);
+    if (last && std::chrono::steady_clock::now() - last.mapped() < retry_time_max) {
+        reports_.suspect();
+    }
     outgoing_.insert_or_assign(peer, std::move(begun));
 }
 
 void snapshot_service::carry_out(const end_of_stream& ended) {
-    outgoing_.erase(ended.peer);
+    if (const auto ending = outgoing_.extract(ended.peer); ending && !ending.mapped().stream) {
+        served_[ended.peer] = std::chrono::steady_clock::now();
+    }
 }
 
 /// Takes blocks from the stream until there is a piece and something more, or the end is reached.
@@ -193,7 +205,38 @@ result<void, store::store_error> snapshot_service::take(const zab::snapshot_piec
     if (auto whole = incoming_->loader->finish(); !whole) {
         return unexpected{whole.error()};
     }
-    return {};
+    auto proved = prove(piece);
+    if (std::error_code ignored; !proved) { // otherwise the next start removes it
+        std::filesystem::remove_all(incoming_path_, ignored);
+    }
+    return proved;
+}
+
+/// The checksums of the stream only show that it arrived as it was sent.
+result<void, store::store_error> snapshot_service::prove(const zab::snapshot_piece& last) {
+    auto next_sign = std::chrono::steady_clock::now();
+    std::size_t row_count = 0;
+    const auto on_progress = [&] {
+        constexpr std::size_t rows_per_look = 64;
+        if (++row_count % rows_per_look != 0) {
+            return;
+        }
+        if (is_stopping_) {
+            throw std::system_error{ECANCELED, std::generic_category(), "the server stops"};
+        }
+        // The leader gives up a follower that is silent.
+        if (const auto now = std::chrono::steady_clock::now(); now >= next_sign) {
+            next_sign = now + std::chrono::seconds{1};
+            reports_.stored(last.number, last.offset);
+        }
+    };
+    const auto opened = store::idle_checkpoint::open(incoming_path_, on_progress);
+    if (!opened) {
+        return unexpected{opened.error()};
+    }
+    return store::catching_damage(incoming_path_, [&] {
+        static_cast<void>(core::check_state((*opened)->tables()));
+    });
 }
 
 void snapshot_service::carry_out(const zab::snapshot_piece& piece) {

@@ -6,6 +6,8 @@
 #include "server/disk/store/checkpoint_store.hpp"
 #include "server/disk/store/snapshot_loader.hpp"
 
+#include <atomic>
+#include <chrono>
 #include <condition_variable>
 #include <deque>
 #include <filesystem>
@@ -28,6 +30,8 @@ struct snapshot_reports {
     std::function<void(zab::attachment)> refused;
     /// The checkpoint turned out to be damaged; any thread. `failed` follows.
     std::function<void(const std::string& problem)> damaged;
+    /// The rows of the checkpoint may be wrong although their pages are sound; any thread.
+    std::function<void()> suspect;
     /// Asks on the core thread whether an arriving snapshot may replace the state.
     std::function<bool(const zab::base_state&)> may_replace;
 };
@@ -87,6 +91,7 @@ private:
     [[nodiscard]] static result<void, store::store_error> fill(outgoing& from);
     [[nodiscard]] result<void, store::store_error> begin(const zab::snapshot_piece& first);
     [[nodiscard]] result<void, store::store_error> take(const zab::snapshot_piece& piece);
+    [[nodiscard]] result<void, store::store_error> prove(const zab::snapshot_piece& last);
 
     store::checkpoint_store& newest_;
     std::filesystem::path incoming_path_;
@@ -94,10 +99,13 @@ private:
     std::map<server_id, outgoing> outgoing_;    ///< the service's thread
     std::optional<incoming_snapshot> incoming_; ///< the service's thread
 
+    /// When the transfer of a whole snapshot to each peer has ended; the service's thread.
+    std::map<server_id, std::chrono::steady_clock::time_point> served_;
+
     std::mutex mutex_;
     std::condition_variable work_;
     std::deque<job> jobs_;
-    bool is_stopping_ = false;
+    std::atomic<bool> is_stopping_ = false;
     std::thread thread_;
 };
 

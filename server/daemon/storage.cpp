@@ -1,13 +1,11 @@
 #include "server/daemon/storage.hpp"
 
-#include "server/daemon/damaged_state.hpp"
+#include "server/daemon/history_copy.hpp"
 #include "server/daemon/remote_files.hpp"
-#include "server/daemon/snapshot_installation.hpp"
 #include "server/daemon/storage_size.hpp"
 #include "server/disk/log/quarantine.hpp"
 #include "server/disk/log/read_only_files.hpp"
 #include "server/disk/log/segment_files.hpp"
-#include "server/disk/store/memory_limit.hpp"
 #include "server/system/ownership/inherited_owner.hpp"
 
 #include <fmt/format.h>
@@ -32,9 +30,6 @@ constexpr std::uint64_t mebibyte = kibibyte * kibibyte;
 
 /// A batch of records is cut here, so that it fits any segment and no write takes long.
 constexpr std::size_t batch_size_max = std::size_t{1} << 20;
-
-/// Freeing LMDB's heap unmaps the file, and all reads pay for that. Usual commits stay below this.
-constexpr std::size_t kept_heap_size_max = std::size_t{96} << 20;
 
 std::size_t logged_size_max(const zab::log_record& record) {
     const std::size_t size =
@@ -111,6 +106,7 @@ txnlog::data_directory_options directory_options(const configuration::settings& 
     options.log_data_directory = configured.log_directory;
     options.pid = ::getpid();
     options.fresh = {random_id(), random_id()};
+    options.may_stay_empty = true;
     return options;
 }
 
@@ -126,8 +122,10 @@ void set_state_aside(const configuration::settings& configured, const std::strin
     txnlog::request_quarantine(files, directory_options(configured), reason);
 }
 
-storage::storage(const configuration::settings& configured)
-    : configured_(configured), has_initialize_file_(configured.initialize_file_present) {
+storage::storage(const configuration::settings& configured, bool is_witness)
+    : configured_(configured)
+    , has_initialize_file_(configured.initialize_file_present)
+    , is_witness_(is_witness) {
     if (configured.data_directory_autocreate) {
         make_directory(configured.data_directory);
         make_directory(configured.log_directory);
@@ -144,7 +142,7 @@ storage::storage(const configuration::settings& configured)
     // It is of no use any more, and its room may be the last on a full disk.
     static_cast<void>(txnlog::remove_prepared_segment(files_, directory_->log_path()));
     warn_of_remote_files(directory_->path());
-    open_checkpoint();
+    is_witness ? open_for_witness() : open_checkpoint();
 }
 
 storage::~storage() {
@@ -153,24 +151,6 @@ storage::~storage() {
 
 std::filesystem::path storage::incoming_path() const {
     return std::filesystem::path{directory_->path()} / "incoming";
-}
-
-void storage::open_checkpoint() {
-    store::checkpoint_settings settings;
-    settings.directory = std::filesystem::path{directory_->path()} / "checkpoint";
-    settle_incoming_snapshot(files_, {settings.directory, incoming_path(), directory_->log_path()});
-    // Mapped pages are page cache, which the kernel takes back when it needs them (decision 4).
-    settings.resident_size_max = std::numeric_limits<std::size_t>::max();
-    settings.heap_size_max = kept_heap_size_max;
-    settings.evicted_size_min = store::memory_limit() / 2;
-    auto opened = store::checkpoint_store::open(settings);
-    if (!opened && opened.error().code == store::store_errc::damaged) {
-        throw damaged_state{opened.error().text};
-    }
-    if (!opened) {
-        throw std::runtime_error{opened.error().text};
-    }
-    store_ = *std::move(opened);
 }
 
 rows::table_reader& storage::tables() {
@@ -317,7 +297,8 @@ std::error_code storage::submit_oldest() {
 }
 
 void storage::purge(zxid upto) {
-    purgeable_ = upto;
+    log_needed_from_ = upto;
+    may_purge_ = true;
     log_->purge(
         upto, std::min(configured_.log_retention_kib * kibibyte, space_.log_retention_max())
     );
@@ -334,8 +315,8 @@ replica::disk_space storage::review_space() {
          .log_has_old_segments = log_->has_old_segments()},
         storage_space::clock::now()
     );
-    if (purgeable_ != zxid{} && log_->size() > space_.log_retention_max()) {
-        purge(purgeable_);
+    if (may_purge_ && log_->size() > space_.log_retention_max()) {
+        purge(log_needed_from_);
     }
     return limits;
 }
@@ -343,9 +324,13 @@ replica::disk_space storage::review_space() {
 void storage::write(std::shared_ptr<const rows::change_set> changes) {
     open_waiting_readers();
     const auto started = std::chrono::steady_clock::now();
+    const auto row = changes->find(rows::table::meta, replica::history_key).value_or(std::nullopt);
     checkpoints_->submit(
         std::move(changes),
-        [this, started](const result<void, store::store_error>& outcome) {
+        [this, started, history = bytes{row.value_or("")}](const auto& outcome) {
+            if (outcome && !is_witness_) { // before the log is purged
+                write_history_copy(store_->directory(), history);
+            }
             note_checkpoint(outcome, std::chrono::steady_clock::now() - started);
         }
     );
@@ -356,7 +341,7 @@ void storage::note_checkpoint(
     const result<void, store::store_error>& outcome, std::chrono::nanoseconds took
 ) {
     if (!outcome && outcome.error().code == store::store_errc::damaged) {
-        return reports_.damaged("it was written: " + outcome.error().text);
+        return reports_.damaged(outcome.error().text);
     }
     if (!outcome && outcome.error().is_fatal()) {
         stop_process(outcome.error().text);

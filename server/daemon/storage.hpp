@@ -57,8 +57,9 @@ class storage final : public replica::log_port, public replica::checkpoint_port 
 public:
     /// Opens or creates the data directory and the checkpoint in it. `configured` must outlive
     /// this.
-    /// @throws damaged_state if the checkpoint cannot be used
-    explicit storage(const configuration::settings& configured);
+    /// A witness gets a temporary checkpoint instead, which has only the row `history`.
+    /// @throws rows::corrupt_state if the checkpoint cannot be used
+    explicit storage(const configuration::settings& configured, bool is_witness = false);
     ~storage() override;
     storage(const storage&) = delete;
     storage& operator=(const storage&) = delete;
@@ -82,6 +83,16 @@ public:
 
     /// Batches of the log up to this one survive a power loss. Any thread, after `recover_into`.
     [[nodiscard]] std::uint64_t durable_sequence() const { return log_->durable_sequence(); }
+
+    /// A start would read the log after this zxid. Any thread.
+    [[nodiscard]] zxid log_needed_from() const { return log_needed_from_; }
+
+    /// See `txnlog::log_thread::leave_segment`. Any thread, after `recover_into`.
+    void leave_log_segment() { log_->leave_segment(); }
+
+    /// Adds missing checksums to the checkpoint, and checks its rows against its digest. One thread
+    /// at a time, any thread.
+    [[nodiscard]] result<void, store::store_error> prove_rows(store::checkpoint_store::pacer pace);
 
     /// The newest checkpoint, for the replica.
     [[nodiscard]] rows::table_reader& tables();
@@ -163,6 +174,8 @@ private:
 
     [[nodiscard]] std::error_code submit_oldest();
     void open_checkpoint();
+    void open_for_witness();
+    void open_store(const std::filesystem::path& directory);
     void use_fetcher(std::function<void()> on_progress);
     [[nodiscard]] txnlog::recovery_report read_log(core::server& server);
     [[nodiscard]] bool commit_replayed(
@@ -190,6 +203,7 @@ private:
     std::unique_ptr<txnlog::log_thread> log_;
     storage_reports reports_;
     bool has_initialize_file_;
+    bool is_witness_;
     std::uint64_t replayed_count_ = 0; ///< entries behind the checkpoint, at the start
     bytes newest_promise_; ///< repeated in every segment head, so that old segments may go
     bytes scratch_;        ///< for encoding
@@ -203,7 +217,8 @@ private:
     std::chrono::steady_clock::time_point reviewed_at_ = std::chrono::steady_clock::now();
     std::chrono::steady_clock::time_point calm_since_ = reviewed_at_;
     bool is_stop_orderly_ = false;
-    zxid purgeable_; ///< the log up to here is in the checkpoint
+    std::atomic<zxid> log_needed_from_{}; ///< the log up to here is in the checkpoint
+    bool may_purge_ = false;              ///< the replica has allowed that once
     std::atomic<bool> checkpoint_found_no_room_ = false;
     std::atomic<bool> has_backlog_ = false;
     std::atomic<bool> wants_larger_map_ = false;

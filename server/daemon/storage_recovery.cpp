@@ -1,5 +1,6 @@
 /// The recovery of a `storage` at the start: reads the log, checks that nothing is missing and
 /// removes a torn end.
+#include "server/core/rows/corrupt_state.hpp"
 #include "server/daemon/damaged_state.hpp"
 #include "server/daemon/storage.hpp"
 #include "server/disk/log/log_relocation.hpp"
@@ -29,6 +30,7 @@ bool is_damage(const txnlog::recovery_report& report) {
 void storage::recover_into(core::server& server, storage_reports reports) {
     const auto started = std::chrono::steady_clock::now();
     const zxid checkpoint = server.last_applied();
+    log_needed_from_ = checkpoint;
     // The replay has pages fetched ahead too, but nothing waits aside for them.
     use_fetcher([] {});
     txnlog::recovery_report report = read_log(server);
@@ -118,7 +120,7 @@ bool storage::commit_replayed(
         written = upkeep_->commit(changes);
     }
     if (!written && written.error().code == store::store_errc::damaged) {
-        throw damaged_state{written.error().text};
+        throw rows::corrupt_state{written.error().text};
     }
     if (!written && written.error().is_fatal()) {
         throw std::runtime_error{written.error().text};
@@ -233,7 +235,7 @@ void storage::check_completeness(const txnlog::recovery_report& report, const co
     if (report.segments.empty() && store_->was_created() && !directory_->is_new()) {
         throw damaged_state{fmt::format(
             "{} has an identity, but its checkpoint and its log are missing. Put them back; or, if "
-            "the very first start of this server was interrupted, move the directory away",
+            "a restore or the very first start was interrupted, move the directory away",
             directory_->path()
         )};
     }

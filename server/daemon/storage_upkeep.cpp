@@ -1,10 +1,12 @@
 #include "server/daemon/storage_upkeep.hpp"
 
-#include "server/daemon/damaged_state.hpp"
+#include "server/core/rows/corrupt_state.hpp"
 
 #include <conclave/log_line.hpp>
 
 #include <boost/asio/post.hpp>
+
+#include <utility>
 
 namespace conclave {
 
@@ -21,6 +23,11 @@ storage_reports storage_upkeep::reports() {
 }
 
 void storage_upkeep::review() {
+    // A backup that meets damage only fails.
+    if (const std::string problem = storage_.checkpoint().met_damage();
+        !problem.empty() && reported_damage_.empty()) {
+        on_damaged_pages(problem);
+    }
     if (storage_.review_upkeep(replica_)) {
         replica_.request_upkeep(loop_.begin_input());
     }
@@ -49,9 +56,33 @@ void storage_upkeep::on_checkpoint(bool succeeded) {
 }
 
 void storage_upkeep::on_damaged(const std::string& problem) {
-    boost::asio::post(loop_.context(), [problem] {
-        throw damaged_state{"the checkpoint is damaged, which was found while " + problem};
-    });
+    boost::asio::post(loop_.context(), [problem] { throw rows::corrupt_state{problem}; });
+}
+
+/// A server without another copy of the data is more useful with most of them than stopped.
+void storage_upkeep::on_damaged_pages(const std::string& problem) {
+    if (replica_.members().voter_count() > 1) {
+        throw rows::corrupt_state{problem};
+    }
+    if (std::exchange(reported_damage_, problem) != problem) {
+        log(log_level::error,
+            "{}. The server stops when a request needs that part. {}",
+            problem,
+            advice_);
+    }
+}
+
+scrub_reports storage_upkeep::reports_of_scrub() {
+    return {
+        [this](const std::string& problem) {
+            boost::asio::post(loop_.context(), [this, problem] { on_damaged_pages(problem); });
+        },
+        [this](const std::string& problem) { on_damaged(problem); },
+        [this] {
+            boost::asio::post(loop_.context(), [this] {
+                replica_.request_checkpoint(loop_.begin_input());
+            });
+        }};
 }
 
 void storage_upkeep::post_space_review() {

@@ -50,7 +50,7 @@ void replica::apply_committed() {
 }
 
 bool replica::advance(const zab::entry& committed) {
-    if (committed.kind != zab::entry_kind::application) {
+    if (committed.kind != zab::entry_kind::application || is_witness()) {
         return true;
     }
     own_write* const own = is_own(committed) ? &writes_.oldest() : nullptr;
@@ -82,7 +82,7 @@ void replica::apply(const zab::entry& committed) {
         own_write own = writes_.take_committed(committed.from.sequence);
         own.owner->apply(committed, &own);
         ++counters_.commits;
-    } else {
+    } else if (!is_witness()) {
         forwarded_.on_applied(committed.body.size());
         owner_of(committed).apply(committed, nullptr);
         ++counters_.commits;

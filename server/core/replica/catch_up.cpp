@@ -33,6 +33,12 @@ bool catch_up::is_new() const {
 /// The newest checkpoint is the snapshot; one that is older than what the follower knows to be
 /// committed would take something back, so a newer one is made first.
 bool catch_up::open_wanted(std::vector<zab::snapshot_request>& wanted, zxid newest, outputs& into) {
+    if (core_->is_witness()) { // the follower asks again, and the next leader has a state
+        for (const zab::snapshot_request& each : wanted) {
+            core_->snapshot_failed(each.peer, each.number);
+        }
+        return true;
+    }
     snapshots_.request(wanted);
     if (!snapshots_.has_requests() || host_.is_checkpoint_running()) {
         return true;

@@ -101,11 +101,11 @@ bool replica::has_member_before(std::uint16_t version) const {
 // ---- roles ----
 
 bool replica::is_leading() const {
-    return core_ != nullptr && core_->current_role() == zab::role::leading;
+    return core_ != nullptr && !is_witness() && core_->current_role() == zab::role::leading;
 }
 
 bool replica::is_following() const {
-    return core_ != nullptr && core_->current_role() == zab::role::following;
+    return core_ != nullptr && !is_witness() && core_->current_role() == zab::role::following;
 }
 
 bool replica::is_serving() const {
@@ -113,7 +113,7 @@ bool replica::is_serving() const {
 }
 
 bool replica::is_new() const {
-    return catch_up_.is_new();
+    return is_witness() || catch_up_.is_new();
 }
 
 bool replica::needs_restart() const {

@@ -75,7 +75,7 @@ void replica::send_unsent() {
 }
 
 void replica::on_forward(server_id from, forward_message what) {
-    if (core_->leader() != settings_.self || what.in != core_->current_epoch()) {
+    if (is_witness() || core_->leader() != settings_.self || what.in != core_->current_epoch()) {
         return; // it asks again when it knows the leader
     }
     // A follower may serve before this server's own disk has the EpochStart.

@@ -113,6 +113,7 @@ void replica::start(instant now) {
     core.needs_all_members = settings_.needs_all_members;
     core.has_all_data = settings_.has_all_data;
     core.epoch_floor = settings_.epoch_floor;
+    core.damage = settings_.damage;
     core.times.bootstrap = settings_.bootstraps_at_once ? time_point{} : settings_.bootstrap_wait;
     core.times.empty_start = settings_.empty_start_wait;
     core.times.lease = settings_.election_timeout;
@@ -265,7 +266,9 @@ void replica::on_checkpoint(bool succeeded, instant now) {
     if (succeeded) {
         ++counters_.checkpoints;
         pending_.written = rows_.release_frozen();
-        pending_.log_needed_from = catch_up_.log_kept_above(checkpoints_.newest().at);
+        if (!is_witness()) {
+            pending_.log_needed_from = catch_up_.log_kept_above(checkpoints_.newest().at);
+        }
     } else {
         // The log still holds everything; the next attempt includes later changes too.
         rows_.restore_frozen();
@@ -311,6 +314,7 @@ void replica::end_batch(outputs& into, instant now) {
         limits_.is_congested(unapplied_size, core_->is_catching_up(), checkpoints_.is_running())
     );
     prefers_own_writes_ = !prefers_own_writes_;
+    rows_.require_readable();
     zab::core_outputs wanted;
     core_->take_outputs(wanted);
     if (!wanted.disk.records.empty()) {

@@ -113,7 +113,12 @@ public:
 
     [[nodiscard]] bool is_leading() const;
     [[nodiscard]] bool is_following() const;
-    [[nodiscard]] bool is_new() const; ///< see `catch_up::is_new`
+
+    /// True if its state would show existing data as missing: see `catch_up::is_new`.
+    [[nodiscard]] bool is_new() const;
+
+    /// See `settings::damage`. A witness neither leads nor follows, in the sense of this class.
+    [[nodiscard]] bool is_witness() const { return !settings_.damage.empty(); }
 
     /// It leads or follows, and has everything that this takes: clients are answered.
     [[nodiscard]] bool is_serving() const;

@@ -4,6 +4,7 @@
 #include "server/core/rows/tables.hpp"
 
 #include <stdexcept>
+#include <string>
 
 namespace conclave::rows {
 
@@ -13,6 +14,9 @@ class corrupt_state : public std::runtime_error {
 public:
     /// `subject`: the path or the key that was looked for.
     corrupt_state(table in, bytes_view subject, bytes_view problem);
+
+    /// For damage that is not that of one row.
+    explicit corrupt_state(const std::string& sentence) : std::runtime_error{sentence} {}
 };
 
 /// The table's name in messages and in the checkpoint, such as "node".

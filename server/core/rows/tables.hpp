@@ -85,7 +85,7 @@ inline constexpr std::size_t table_key_size_max = 511;
 /// So many keys can be prefetched at once.
 inline constexpr std::size_t prefetch_count_max = 16;
 
-/// The part of a value that a prefetch brings into memory. Its size comes with each.
+/// The part of a value that is brought into memory and verified. Its size comes with each.
 enum class value_part : std::uint8_t { whole, first_page, none };
 
 /// One bit for each key of a prefetch.
@@ -99,7 +99,8 @@ struct scan_part {
 };
 
 /// A consistent, read-only view of the tables at one zxid. Port: implemented by the checkpoint
-/// store and by tests. Core thread only. Returned views stay valid until `refresh`.
+/// store and by tests. Core thread only. Returned views stay valid until `refresh`. Its functions
+/// throw `corrupt_state` if a byte that decides their result is damaged.
 class table_reader {
 public:
     virtual ~table_reader() = default;
@@ -124,6 +125,28 @@ public:
             return key < from || visit(key, value);
         });
     }
+
+    /// `get` for a caller that reads only the `wanted` part of the value.
+    [[nodiscard]] virtual std::optional<bytes_view>
+    get_part(table in, bytes_view key, value_part /*wanted*/) const {
+        return get(in, key);
+    }
+
+    /// `scan_from` for a visitor that reads only the `wanted` part of the values.
+    virtual void scan_parts(
+        table in,
+        bytes_view prefix,
+        bytes_view from,
+        value_part /*wanted*/,
+        function_ref<bool(bytes_view key, bytes_view value)> visit
+    ) const {
+        from.empty() ? scan(in, prefix, visit) : scan_from(in, prefix, from, visit);
+    }
+
+    /// A view reads as zeros if the disk fails after it was returned. So this must be called
+    /// before anything that was made from views leaves the process.
+    /// @throws corrupt_state
+    virtual void require_readable() const {}
 
     /// True if `prefetch` of so many keys is worth its cost.
     [[nodiscard]] virtual bool wants_prefetch(table /*in*/, std::size_t /*key_count*/) const {

@@ -38,7 +38,8 @@ private:
 write_buffer::write_buffer(table_reader& base, std::uint64_t hash_seed)
     : base_(base), hash_seed_(hash_seed), active_(std::make_shared<change_set>(hash_seed)) {}
 
-std::optional<write_buffer::found_row> write_buffer::find(table in, bytes_view key) const {
+std::optional<write_buffer::found_row>
+write_buffer::find(table in, bytes_view key, value_part wanted) const {
     std::optional<change_set::row> changed = active_->find(in, key);
     if (!changed && frozen_ != nullptr) {
         changed = frozen_->find(in, key);
@@ -46,12 +47,12 @@ std::optional<write_buffer::found_row> write_buffer::find(table in, bytes_view k
     if (changed) {
         return *changed ? std::optional{found_row{**changed, true}} : std::nullopt;
     }
-    const std::optional<bytes_view> value = base_.get(in, key);
+    const std::optional<bytes_view> value = base_.get_part(in, key, wanted);
     return value ? std::optional{found_row{*value, false}} : std::nullopt;
 }
 
-std::optional<bytes_view> write_buffer::get(table in, bytes_view key) const {
-    const std::optional<found_row> found = find(in, key);
+std::optional<bytes_view> write_buffer::get(table in, bytes_view key, value_part wanted) const {
+    const std::optional<found_row> found = find(in, key, wanted);
     return found ? std::optional{found->value} : std::nullopt;
 }
 
@@ -114,9 +115,13 @@ void write_buffer::scan_from(
     table in,
     bytes_view prefix,
     bytes_view from,
-    function_ref<bool(bytes_view key, bytes_view value)> visit
+    function_ref<bool(bytes_view key, bytes_view value)> visit,
+    value_part wanted
 ) const {
-    scan_from(in, prefix, from, visit, [](bytes_view /*key*/) { return true; });
+    const auto pass = [](bytes_view /*key*/) {
+        return true;
+    };
+    scan_from(in, prefix, from, visit, pass, wanted);
 }
 
 void write_buffer::scan_from(
@@ -124,7 +129,8 @@ void write_buffer::scan_from(
     bytes_view prefix,
     bytes_view from,
     function_ref<bool(bytes_view key, bytes_view value)> visit,
-    erased_visitor pass
+    erased_visitor pass,
+    value_part wanted
 ) const {
     added_keys active{active_->changes_of(in).added, prefix, from};
     added_keys frozen;
@@ -167,11 +173,7 @@ void write_buffer::scan_from(
         }
         return goes_on;
     };
-    if (from.empty()) {
-        base_.scan(in, prefix, visit_base);
-    } else {
-        base_.scan_from(in, prefix, from, visit_base);
-    }
+    base_.scan_parts(in, prefix, from, wanted, visit_base);
     for (auto added = next_added(); goes_on && added; added = next_added()) {
         goes_on = visit_newest(*added, std::nullopt);
         pop(*added);

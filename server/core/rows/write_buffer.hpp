@@ -28,10 +28,12 @@ public:
 
     /// Views stay valid until the row is next written, those of frozen rows and of the base until
     /// `release_frozen`.
-    [[nodiscard]] std::optional<found_row> find(table in, bytes_view key) const;
+    [[nodiscard]] std::optional<found_row>
+    find(table in, bytes_view key, value_part wanted = value_part::whole) const;
 
     /// `find` for those who do not ask where the row comes from.
-    [[nodiscard]] std::optional<bytes_view> get(table in, bytes_view key) const;
+    [[nodiscard]] std::optional<bytes_view>
+    get(table in, bytes_view key, value_part wanted = value_part::whole) const;
 
     /// `value` must not be a view of the row itself; so in `insert` and `update`.
     void put(table in, bytes_view key, bytes_view value);
@@ -67,6 +69,9 @@ public:
     }
 
     /// See `table_reader`.
+    void require_readable() const { base_.require_readable(); }
+
+    /// See `table_reader`.
     requester_scope fetch_for(requester client) const { return base_.fetch_for(client); }
 
     [[nodiscard]] bool is_queued_for_disk(requester client) const {
@@ -86,7 +91,8 @@ public:
         table in,
         bytes_view prefix,
         bytes_view from,
-        function_ref<bool(bytes_view key, bytes_view value)> visit
+        function_ref<bool(bytes_view key, bytes_view value)> visit,
+        value_part wanted = value_part::whole
     ) const;
 
     /// Returns false to end the scan.
@@ -99,7 +105,8 @@ public:
         bytes_view prefix,
         bytes_view from,
         function_ref<bool(bytes_view key, bytes_view value)> visit,
-        erased_visitor pass
+        erased_visitor pass,
+        value_part wanted = value_part::whole
     ) const;
 
     /// Hands all active changes over to a checkpoint; they stay readable. Precondition: nothing is

@@ -111,6 +111,9 @@ struct core_settings {
     /// If false, its data may be incomplete, so it bootstraps only with voters that have data too.
     bool has_all_data = true;
     epoch epoch_floor; ///< its campaigns use higher epochs
+    /// Why the state of this server is lost; empty if it is not. It is a witness then: it stays
+    /// impaired, and goes into `quarantine` once the others can decide without it.
+    std::string damage;
     timing times;
     core_limits limits;
 };
@@ -297,6 +300,8 @@ public:
 
     [[nodiscard]] const storage_id& storage() const { return settings_.storage; }
 
+    [[nodiscard]] bool is_witness() const { return !settings_.damage.empty(); }
+
     [[nodiscard]] role current_role() const { return role_; }
 
     /// It has found a leader, and does not serve yet or still lacks entries that are committed
@@ -466,6 +471,11 @@ private:
     void advance_transfer();
     void abandon_transfer(std::string_view reason);
 
+    // core_witness.cpp
+    [[nodiscard]] role reported_role() const;
+    void ask_for_relief();
+    void withdraw_if_relieved();
+
     // core_snapshot.cpp
     void feed_snapshot(progress& peer);
     void on(server_id from, const snapshot_answer& what);
@@ -494,7 +504,7 @@ private:
     time_point now_{};
     std::int64_t wall_ms_ = 0;
     bytes epoch_start_body_;
-    bool is_impaired_ = false;
+    bool is_impaired_ = is_witness();
     bool is_congested_ = false;
     std::set<server_id> links_;
     std::map<server_id, storage_id> linked_storages_; ///< from their statuses

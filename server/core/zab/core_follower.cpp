@@ -267,6 +267,7 @@ void core::acknowledge() {
 }
 
 void core::advance_following() {
+    ask_for_relief();
     if (now_ - following_.leader_contact < settings_.times.lease) {
         return;
     }

@@ -60,7 +60,7 @@ void core::send_status(server_id to, bool wants_answer) {
     // An empty candidate must not count on a vote that would be refused, again and again.
     const bool refuses_vote = role_ == role::looking && history_.last().at == zxid{} &&
                               !founders_[to].may_have_data && !may_begin_without_data();
-    what.in = stands_aside() || refuses_vote ? role::stopped : role_;
+    what.in = stands_aside() || refuses_vote ? role::stopped : reported_role();
     what.storage = settings_.storage;
     what.promised = state.promised;
     what.last = state.last;
@@ -102,7 +102,7 @@ void core::on(server_id from, const status_message& what) {
         last_statuses_[from] = {what, now_};
     }
     if (role_ != role::looking) {
-        return;
+        return withdraw_if_relieved();
     }
     looking_.statuses[from] = {what, now_};
     advance_election();

@@ -20,6 +20,7 @@ bool is_better_target(const progress& one, const progress& other) {
 } // namespace
 
 void core::set_impaired(bool impaired) {
+    impaired = impaired || is_witness();
     if (!std::exchange(is_impaired_, impaired) || impaired) {
         return;
     }

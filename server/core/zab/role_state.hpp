@@ -71,6 +71,7 @@ struct following_state {
     bool leader_is_lost = false; ///< its link broke, so another server may have the vote
     std::optional<incoming_snapshot> snapshot;
     bool barrier_is_forwarded = false; ///< the leader has not answered the newest one
+    time_point next_inquiry{};         ///< of a witness, for the statuses of the others
 };
 
 /// Leadership goes to another server (zab 2.10).

@@ -171,6 +171,7 @@ result<bool, std::string> zookeeper_export::next(bytes& out) {
         } else {
             is_complete_ = !writing_->append_nodes(part);
         }
+        tables_.require_readable();
         writing_->note(part);
         if (is_complete_) {
             writing_->append_seal(part);

@@ -19,6 +19,9 @@ const std::string log_begun_name = "log-begun";
 const std::string fresh_identity_name = "identity.new";
 const std::string zookeeper_folder = "version-2";
 
+/// The content of that file from before the identity until there is a log.
+constexpr std::string_view not_yet_mark = "not yet\n";
+
 bool is_zookeeper_data(const std::string& name) {
     return name.starts_with("log.") || name.starts_with("snapshot.");
 }
@@ -33,8 +36,11 @@ bool holds_zookeeper_data(file_system& files, const std::string& directory) {
 /// Data without an identity is not a new directory: somebody has deleted or lost a file. Giving it
 /// a new name would make the log foreign, or worse, start empty beside it.
 void must_be_new(file_system& files, const std::string& folder) {
+    const std::optional<bytes> mark = read_small_file(files, join_path(folder, log_begun_name));
+    const bool had_log = mark && *mark != not_yet_mark;
     for (const std::string& entry : must(files.list(folder), folder)) {
-        if (entry != lock_name && entry != fresh_identity_name) {
+        const bool is_of_first_start = entry.starts_with(log_begun_name) && !had_log;
+        if (entry != lock_name && entry != fresh_identity_name && !is_of_first_start) {
             throw data_directory_error{fmt::format(
                 "{} contains data ({}), but its file \"{}\" is missing; restore that file from a "
                 "copy, or move the directory away to start without data",
@@ -115,6 +121,10 @@ bool was_log_begun(file_system& files, const std::string& folder, const unique_i
     return read_small_file(files, join_path(folder, log_begun_name)) == to_text(storage);
 }
 
+bool is_first_start_unfinished(file_system& files, const std::string& folder) {
+    return read_small_file(files, join_path(folder, log_begun_name)) == not_yet_mark;
+}
+
 void data_directory::note_log_begun(file_system& files) {
     note_log_place(files, {path_, log_path_, identity_.storage});
     if (!std::exchange(has_begun_log_, true)) {
@@ -150,11 +160,15 @@ data_directory data_directory::open(file_system& files, const data_directory_opt
         opened.identity_ = *identity;
     } else {
         must_be_new(files, folder);
+        if (options.may_stay_empty) {
+            write_small_file(files, folder, log_begun_name, not_yet_mark);
+        }
         write_small_file(files, folder, identity_name, encode(options.fresh));
         opened.identity_ = options.fresh;
         opened.is_new_ = true;
     }
-    opened.is_new_ = opened.is_new_ || opened.has_lost_history_;
+    opened.is_new_ = opened.is_new_ || opened.has_lost_history_ ||
+                     (options.may_stay_empty && is_first_start_unfinished(files, folder));
     opened.has_begun_log_ = was_log_begun(files, folder, opened.identity_.storage);
     opened.log_path_ = make_folder(files, log_root, log_folder);
     move_log_out_of_data_directory(files, {folder, opened.log_path_, opened.identity_.storage});

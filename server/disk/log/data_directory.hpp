@@ -6,7 +6,7 @@
 ///         lock                        held by the running process; contains its pid
 ///         identity                    ensemble, storage and format version
 ///         log/                        the transaction log (or <dataLogDir>/conclave/log/)
-///         log-begun                   says that there must be a log
+///         log-begun                   says whether there must be a log
 ///         rebuild                     while a state is to be set aside or rebuilt
 ///         *.damaged-N                 states that were set aside
 #pragma once
@@ -55,6 +55,8 @@ struct data_directory_options {
     std::string log_data_directory; ///< key dataLogDir; empty: the same. Must exist
     std::int64_t pid = 0;           ///< of this process
     data_identity fresh;            ///< random; becomes the identity of a new directory
+    /// A server opens it: a crash before its log begins loses nothing, unlike one in a restore.
+    bool may_stay_empty = false;
 };
 
 /// An opened data directory: locked, identified, of a format that this program knows. For start-up
@@ -76,8 +78,8 @@ public:
     /// Where the log lives; exists.
     [[nodiscard]] const std::string& log_path() const { return log_path_; }
 
-    /// True if there need not be anything: this call of `open` made the identity, or it
-    /// `has_lost_history`.
+    /// True if there need not be anything: this call of `open` made the identity, or an
+    /// interrupted first start did, or it `has_lost_history`.
     [[nodiscard]] bool is_new() const { return is_new_; }
 
     /// True if what was here was set aside because it could not be trusted (`request_quarantine`),
@@ -118,5 +120,9 @@ private:
 /// directory without opening it. @throws data_directory_error
 [[nodiscard]] bool
 was_log_begun(file_system& files, const std::string& folder, const unique_id& storage);
+
+/// True if the folder says that a server has made it, and has not begun its log yet.
+/// @throws data_directory_error
+[[nodiscard]] bool is_first_start_unfinished(file_system& files, const std::string& folder);
 
 } // namespace conclave::txnlog

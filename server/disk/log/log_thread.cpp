@@ -67,6 +67,11 @@ void log_thread::purge(zxid up_to, std::uint64_t retained_size) {
     work_.notify_one();
 }
 
+void log_thread::leave_segment() {
+    wants_new_segment_ = true;
+    wake();
+}
+
 void log_thread::stop() {
     {
         const std::lock_guard lock{mutex_};
@@ -129,6 +134,12 @@ bool log_thread::wait_for_work(std::unique_lock<std::mutex>& lock) {
 void log_thread::look_after_segments() {
     if (worker_.take_segment()) {
         writer_.adopt_prepared(worker_.segment_size());
+    }
+    if (wants_new_segment_.exchange(false)) {
+        writer_.ask_to_leave();
+    }
+    if (writer_.leave_if_asked() && writer_.failed()) { // otherwise the next call tries again
+        fail(writer_.failed());
     }
     // Where the last write was refused, what room there is belongs to that write.
     if (writer_.wants_segment() && !writer_.failed() && !writer_.lacks_room()) {

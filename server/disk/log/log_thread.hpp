@@ -98,6 +98,10 @@ public:
     /// Removes old segments in the background (`log_writer::take_purgeable`), between two groups.
     void purge(zxid up_to, std::uint64_t retained_size);
 
+    /// Continues in a new segment as soon as one is ready, so that a checkpoint can make the
+    /// present one needless.
+    void leave_segment();
+
     /// Makes durable what was submitted, tells it, and ends both threads. What cannot be made
     /// durable for lack of room completes with `operation_canceled`. May be called again, but not
     /// by two threads at once.
@@ -170,6 +174,7 @@ private:
     std::error_code failure_;
 
     std::atomic<std::size_t> queue_size_ = 0;
+    std::atomic<bool> wants_new_segment_ = false;
     std::atomic<bool> nearly_full_ = false;
     std::atomic<std::uint64_t> size_ = 0;
     std::atomic<bool> has_old_segments_ = false;

@@ -231,6 +231,14 @@ std::error_code log_writer::write_floor() {
     return failure_;
 }
 
+std::error_code log_writer::leave_if_asked() {
+    if (failure_ || !is_asked_to_leave_ || !next_is_ready_ || offset_ == batches_offset) {
+        return failure_;
+    }
+    const std::error_code unfinished = catch_up();
+    return unfinished ? unfinished : start_segment();
+}
+
 std::error_code log_writer::prepare_next() {
     if (failure_) {
         return failure_;
@@ -335,6 +343,7 @@ std::error_code log_writer::start_segment() {
     reserved_size_ = 0;
     needed_size_ = 0;
     append_was_refused_ = false;
+    is_asked_to_leave_ = false;
     log(log_level::debug, "log segment started file={} base=0x{:x}", name, head.base.value);
     return catch_up();
 }
@@ -429,7 +438,8 @@ std::error_code log_writer::write_over_leftover(bytes_view octets) {
 
 bool log_writer::segment_is_wanted() const {
     const bool quarter_is_used = (offset_ - batches_offset) * 3 >= room();
-    return append_was_refused_ || quarter_is_used || room() < options_.room_min;
+    return append_was_refused_ || is_asked_to_leave_ || quarter_is_used ||
+           room() < options_.room_min;
 }
 
 /// Want of room leaves the writer as it was: what was refused is done again with the next batch.

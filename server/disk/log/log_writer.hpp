@@ -88,6 +88,12 @@ public:
     /// segment: a server that hardly writes never needs the next one.
     [[nodiscard]] bool wants_segment() const { return !next_is_ready_ && segment_is_wanted(); }
 
+    /// Asks for the next segment although this one has room: `leave_if_asked` begins it.
+    void ask_to_leave() { is_asked_to_leave_ = true; }
+
+    /// Does nothing until the next segment is ready, and this one has a batch. Errors as `append`.
+    std::error_code leave_if_asked();
+
     /// The sizes between which `prepare_segment` must be called.
     [[nodiscard]] std::uint64_t next_segment_size() const;
     [[nodiscard]] std::uint64_t next_segment_size_min() const;
@@ -210,6 +216,7 @@ private:
     zxid highest_;         ///< of all records written
     zxid durable_highest_; ///< of all records up to durable_sequence_
 
+    bool is_asked_to_leave_ = false;
     bool next_is_ready_ = false;
     std::uint64_t next_size_ = 0;     ///< of the segment that is ready
     std::uint64_t reserved_size_ = 0; ///< of one that is being prepared

@@ -3,16 +3,16 @@
 
 #include "server/core/rows/tables.hpp"
 #include "server/disk/store/checkpoint_settings.hpp"
-#include "server/disk/store/environment.hpp"
-#include "server/disk/store/recent_rows.hpp"
+#include "server/disk/store/pinned_commit.hpp"
 #include "server/disk/store/resident_windows.hpp"
 #include "server/disk/store/row_prefetcher.hpp"
 #include "server/disk/store/scan_readahead.hpp"
 
+#include <functional>
+
 namespace conclave::store {
 
-/// One long-lived reading transaction: a view of the tables at one zxid, without a copy and without
-/// a lock.
+/// A view of the tables and the runs at one zxid, without a copy and without a lock.
 ///
 /// Views point into the memory map; they stay valid until `refresh`, also when `trim_resident`
 /// unmapped their page: the next access maps it again. Damage that shows while reading is thrown as
@@ -30,21 +30,40 @@ public:
     /// Begins to read the newest commit. To be called before anything else, and after `end`.
     [[nodiscard]] result<void, store_error> begin();
 
-    [[nodiscard]] std::optional<bytes_view> get(rows::table in, bytes_view key) const override;
+    [[nodiscard]] std::optional<bytes_view> get(rows::table in, bytes_view key) const override {
+        return get_part(in, key, rows::value_part::whole);
+    }
+
+    [[nodiscard]] std::optional<bytes_view>
+    get_part(rows::table in, bytes_view key, rows::value_part wanted) const override;
 
     /// The visitor may read, also with `get` and `scan` of this reader; it must not refresh.
     void scan(
         rows::table in,
         bytes_view prefix,
         function_ref<bool(bytes_view key, bytes_view value)> visit
-    ) const override;
+    ) const override {
+        scan_parts(in, prefix, prefix, rows::value_part::whole, visit);
+    }
 
     void scan_from(
         rows::table in,
         bytes_view prefix,
         bytes_view from,
         function_ref<bool(bytes_view key, bytes_view value)> visit
+    ) const override {
+        scan_parts(in, prefix, from, rows::value_part::whole, visit);
+    }
+
+    void scan_parts(
+        rows::table in,
+        bytes_view prefix,
+        bytes_view from,
+        rows::value_part wanted,
+        function_ref<bool(bytes_view key, bytes_view value)> visit
     ) const override;
+
+    void require_readable() const override { commit_->pages().require_readable(); }
 
     [[nodiscard]] bool wants_prefetch(rows::table in, std::size_t key_count) const override {
         return prefetcher_.is_worthwhile(in, key_count);
@@ -56,7 +75,7 @@ public:
 
     [[nodiscard]] std::optional<bytes_view>
     prefetch_scan(rows::table in, const rows::scan_part& next) const override {
-        return prefetcher_.prefetch_scan(in, next, recent_);
+        return prefetcher_.prefetch_scan(in, next);
     }
 
     [[nodiscard]] bool is_queued_for_disk(rows::requester client) const override {
@@ -66,20 +85,26 @@ public:
     /// See `row_prefetcher::use`.
     void use(page_fetcher* fetcher) { prefetcher_.use(fetcher); }
 
-    /// For a tool that reads all rows and may wait for the disk. Each `get` begins at the root, so
-    /// that it meets damage in the upper pages. Scans and `prefetch` ask the kernel for pages.
-    void read_offline() { is_offline_ = true; }
+    /// For a thread that reads all rows and may wait for the disk: scans and `prefetch` ask the
+    /// kernel for pages.
+    /// `after_row` gets the bytes of each row that a scan passes. It may wait, or throw.
+    void read_offline(std::function<void(std::size_t size)> after_row = nullptr) {
+        is_offline_ = true;
+        after_row_ = std::move(after_row);
+    }
+
+    /// See `store::verify_order`.
+    void verify_order() const;
 
     /// Also gives memory back: resident pages, and after a large commit the heap pages of LMDB.
     /// Moves to the file that has replaced the one of the last view.
     /// Precondition: no commit is running.
     void refresh() override;
 
-    /// Ends the transaction, so that the environment can be reopened; `begin` starts a new one.
+    /// Releases the commit, so that the environment can be reopened.
     void end() {
         prefetcher_.forget_file();
-        history_cursor_.reset();
-        transaction_.reset();
+        commit_.reset();
     }
 
     /// Unmaps the file's resident pages if more than `limit` octets of them may be resident. They
@@ -96,22 +121,16 @@ public:
 
 private:
     [[nodiscard]] std::optional<run_entry> find_in_runs(rows::table in, bytes_view key) const;
-    [[nodiscard]] std::optional<run_entry> find_in_table(rows::table in, bytes_view key) const;
-    [[nodiscard]] std::optional<run_entry>
-    seek(const cursor& with, rows::table in, bytes_view key) const;
-    void observe_environment();
-    void reopen();
 
     std::shared_ptr<environment> environment_;
     std::size_t resident_size_max_;
     std::size_t heap_size_max_;
     bool is_offline_ = false;
+    std::function<void(std::size_t)> after_row_;
     mutable row_prefetcher prefetcher_;
-    transaction transaction_;
-    mutable cursor history_cursor_; ///< at the last row of `kv_event` that `get` found, or null
-    mutable recent_rows recent_;
+    std::unique_ptr<pinned_commit> commit_;
     mutable scan_readahead readahead_;    ///< kept, because long scans come in parts
-    std::shared_ptr<const run_set> runs_; ///< of that transaction; null: none
+    std::shared_ptr<const run_set> runs_; ///< of that commit; null: none
     mutable resident_windows touched_;
     mutable std::size_t read_count_ = 0; ///< since the last trim
     std::size_t branch_page_count_ = 0;

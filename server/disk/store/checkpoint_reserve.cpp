@@ -2,6 +2,7 @@
 
 #include "server/disk/store/environment.hpp"
 #include "server/disk/store/file_room.hpp"
+#include "server/disk/store/page_size.hpp"
 
 #include <algorithm>
 #include <cerrno>
@@ -59,6 +60,13 @@ void checkpoint_reserve::replenish_leaving(std::uint64_t margin) {
                         : moves_changed_blocks(store_.directory())
                             ? EOPNOTSUPP
                             : allocate_range(file, begin, begin + added);
+    if (refused == 0 && added != 0) {
+        // Without this space a commit still succeeds, and its checksums are added later.
+        const std::uint64_t page_count = (begin + added) / standard_page_size;
+        static_cast<void>(
+            allocate_range(sums_file(store_.directory()), 0, sum_file::offset_of(page_count + 1))
+        );
+    }
     if (refused == 0) {
         allocated_end_ = begin + added;
         free_size_ -= added;

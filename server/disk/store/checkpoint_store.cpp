@@ -4,7 +4,6 @@
 #include "server/disk/store/durable_directory.hpp"
 #include "server/disk/store/environment.hpp"
 #include "server/disk/store/file_copy.hpp"
-#include "server/disk/store/page_use.hpp"
 #include "server/disk/store/run_merge.hpp"
 #include "server/disk/store/run_writer.hpp"
 
@@ -87,7 +86,8 @@ checkpoint_store::checkpoint_store(
     , reader_(std::make_unique<checkpoint_reader>(environment_, settings)) {}
 
 checkpoint_store::~checkpoint_store() {
-    CONCLAVE_ASSERT(environment_->use().stream_count == 0);
+    reader_.reset();
+    CONCLAVE_ASSERT(environment_->use().pin_count == 0);
 }
 
 result<std::unique_ptr<checkpoint_store>, store_error>
@@ -113,10 +113,11 @@ checkpoint_store::open(const checkpoint_settings& settings) {
         return unexpected{begun.error()};
     }
     log(log_level::info,
-        "checkpoint opened directory={} size_bytes={} created={}",
+        "checkpoint opened directory={} size_bytes={} created={} checksums={}",
         settings.directory.string(),
         store->used_size(),
-        store->was_created_);
+        store->was_created_,
+        store->has_checksums());
     return store;
 }
 
@@ -137,19 +138,19 @@ result<void, store_error> checkpoint_store::commit(
     const rows::change_set& changes, std::uint64_t table_size_max, bool may_add_run
 ) {
     const writing_scope busy{*environment_};
-    auto begun = environment_->begin_write();
+    const auto begun = row_writer::begin(*environment_, settings_.resident_size_max);
     if (!begun) {
         return unexpected{begun.error()};
     }
-    row_writer rows{*environment_, std::move(*begun), settings_.resident_size_max};
-    const std::uint64_t table_size = table_page_size(*environment_, rows.txn());
+    row_writer& rows = **begun;
+    const std::uint64_t table_size = rows.table_size();
     std::shared_ptr<const run_set> runs;
-    auto written = catching_damage(*environment_, [&] {
-        runs = run_set::of(*environment_, rows.txn());
+    auto written = catching_damage(environment_->file().name(), [&] {
+        runs = run_set::of(rows.before());
         constexpr double excess_max = 1.25; // if merging fails or falls behind
         const bool has_room =
             runs == nullptr || !exceed_limits(*runs, table_size, settings_.runs, excess_max);
-        run_writer sorting{*environment_, rows, runs};
+        run_writer sorting{rows, runs};
         std::int32_t format = 1;
         for (const rows::table each : all_tables) {
             sorting.write(changes, each, may_add_run && has_room ? &settings_.runs : nullptr);
@@ -157,7 +158,7 @@ result<void, store_error> checkpoint_store::commit(
                 changes.has_rows(each) ? std::max(format, rows::facts_of(each).format) : format;
         }
         // The run does not count: deletions must work on a full disk, and they may need one.
-        if (table_page_size(*environment_, rows.txn()) > std::max(table_size_max, table_size)) {
+        if (rows.table_size() > std::max(table_size_max, table_size)) {
             rows.fail(ENOSPC);
         }
         if (rows.has_failed()) {
@@ -166,7 +167,7 @@ result<void, store_error> checkpoint_store::commit(
         if (sorting.has_entries() || (runs != nullptr && format > runs->list.row_format)) {
             runs = sorting.finish(format);
         } else {
-            rows.fail(environment_->raise_format(rows.txn(), format));
+            rows.raise_format(format);
         }
     });
     if (written) {
@@ -188,22 +189,21 @@ result<void, store_error> checkpoint_store::commit(
 result<void, store_error>
 checkpoint_store::merge(std::size_t page_count_max, std::uint64_t table_size_max) {
     const writing_scope busy{*environment_};
-    auto begun = environment_->begin_write();
+    const auto begun = row_writer::begin(*environment_, settings_.resident_size_max);
     if (!begun) {
         return unexpected{begun.error()};
     }
-    row_writer rows{*environment_, std::move(*begun), settings_.resident_size_max};
+    row_writer& rows = **begun;
     std::shared_ptr<const run_set> before;
     merge_outcome merged;
-    auto written = catching_damage(*environment_, [&] {
-        before = run_set::of(*environment_, rows.txn());
+    auto written = catching_damage(environment_->file().name(), [&] {
+        before = run_set::of(rows.before());
         if (before == nullptr) {
             return;
         }
-        const std::uint64_t size_allowed =
-            std::max(table_size_max, table_page_size(*environment_, rows.txn()));
-        merged = merge_runs(*environment_, rows, *before, page_count_max);
-        if (table_page_size(*environment_, rows.txn()) > size_allowed) {
+        const std::uint64_t size_allowed = std::max(table_size_max, rows.table_size());
+        merged = merge_runs(rows, *before, page_count_max);
+        if (rows.table_size() > size_allowed) {
             rows.fail(ENOSPC);
         }
     });
@@ -223,16 +223,13 @@ checkpoint_store::merge(std::size_t page_count_max, std::uint64_t table_size_max
 result<void, store_error> checkpoint_store::finish_commit(row_writer& rows) {
     auto& kept = environment_->use().kept_page_count;
     kept = std::max<std::size_t>(kept, rows.page_count());
-    const int code = rows.commit();
+    auto written = rows.commit();
     // Reopening would unmap the file on the core thread.
     if (environment_->should_reopen(settings_.heap_size_max) ||
         environment_->used_size() > settings_.resident_size_max) {
         environment_->drop_resident();
     }
-    if (code != MDB_SUCCESS) {
-        return unexpected{explain_failed_commit(code)};
-    }
-    return {};
+    return written;
 }
 
 result<bool, store_error> checkpoint_store::shrink(std::size_t size) {
@@ -316,8 +313,7 @@ void checkpoint_store::release_heap() {
 file_use checkpoint_store::measure() const {
     file_use use;
     use.size = environment_->used_size();
-    const auto reading = environment_->begin_read();
-    use.table_size = reading ? table_page_size(*environment_, reading->get()) : use.size;
+    use.table_size = environment_->file().newest()->table_page_count() * environment_->page_size();
     const environment::activity& now = environment_->use();
     use.heap_size = now.wants_reopening ? 0 : now.kept_page_count * environment_->page_size();
     if (const std::shared_ptr<const run_set> runs = environment_->remembered_runs()) {
@@ -329,64 +325,31 @@ file_use checkpoint_store::measure() const {
 
 result<void, store_error> checkpoint_store::release_freed_pages() {
     const writing_scope busy{*environment_};
-    auto begun = environment_->begin_write();
+    const auto begun = row_writer::begin(*environment_);
     if (!begun) {
         return unexpected{begun.error()};
     }
-    transaction txn = std::move(*begun);
+    row_writer& rows = **begun;
     // LMDB skips a commit that has written nothing, so one row is written as it is.
-    const int code = guarded([&] {
-        const MDB_dbi meta = environment_->database(rows::table::meta);
-        MDB_val key = value_of(format_version_key);
-        MDB_val value{};
-        if (const int read = mdb_get(txn.get(), meta, &key, &value); read != MDB_SUCCESS) {
-            return read;
-        }
-        const bytes copy{view_of(value)};
-        value = value_of(copy);
-        const int written = mdb_put(txn.get(), meta, &key, &value, 0);
-        return written == MDB_SUCCESS ? mdb_txn_commit(txn.release()) : written;
+    const auto written = catching_damage(environment_->file().name(), [&] {
+        constexpr rows::table meta = rows::table::meta;
+        rows.write(meta, format_version_key, rows.before().get(meta, format_version_key));
     });
-    txn.reset();
-    if (code != MDB_SUCCESS) {
-        return unexpected{explain_failed_commit(code)};
-    }
-    return {};
+    return written ? rows.commit() : written;
 }
 
 std::uint64_t checkpoint_store::occupied_size() const {
-    const auto reading = environment_->begin_read();
-    if (!reading) {
-        return used_size();
-    }
-    return table_page_size(*environment_, reading->get()) +
-           newly_freed_size(*environment_, reading->get());
-}
-
-store_error checkpoint_store::explain_failed_commit(int code) {
-    store_error reason = environment_->explain("write", code);
-    // A failed write of the first pages leaves LMDB unable to tell which state the device holds,
-    // whatever the reason was; it then refuses every further transaction.
-    if (!reason.is_fatal() && !environment_->begin_write()) {
-        reason.code = store_errc::io;
-    }
-    return reason;
+    const std::shared_ptr<const commit_layout> now = environment_->file().newest();
+    return (now->table_page_count() + now->newly_freed_count) * environment_->page_size();
 }
 
 result<void, store_error> checkpoint_store::grow_map() {
     CONCLAVE_ASSERT(!environment_->use().is_writing);
-    if (environment_->use().stream_count != 0) {
-        return unexpected{store_error{
-            store_errc::in_use,
-            fmt::format(
-                "cannot enlarge the memory map of checkpoint {} while a snapshot is being read",
-                settings_.directory.string()
-            )}};
-    }
     const std::size_t before = environment_->map_size();
     reader_->end();
     auto grown = environment_->reopen(before * 2);
-    if (!grown) {
+    const bool is_in_use = !grown && grown.error().code == store_errc::in_use;
+    if (!grown && !is_in_use) {
         if (auto restored = environment_->reopen(before); !restored) {
             return restored;
         }
@@ -394,19 +357,27 @@ result<void, store_error> checkpoint_store::grow_map() {
     if (auto begun = reader_->begin(); !begun) {
         return begun;
     }
-    if (!grown) {
+    if (!grown && !is_in_use) {
         return unexpected{store_error{store_errc::map_full, grown.error().text}};
     }
-    return {};
+    return grown;
 }
 
 result<std::unique_ptr<snapshot_stream>, store_error>
 checkpoint_store::open_snapshot(bytes_view cluster_id) {
-    return snapshot_stream::begin(newest(), cluster_id, settings_.resident_size_max);
+    return snapshot_stream::begin(newest(), cluster_id, settings_);
 }
 
 result<std::unique_ptr<checkpoint_view>, store_error> checkpoint_store::open_view() {
     return checkpoint_view::begin(newest(), settings_);
+}
+
+bool checkpoint_store::has_checksums() const {
+    return newest()->file().has_trusted_sums();
+}
+
+std::string checkpoint_store::met_damage() const {
+    return newest()->file().damage().first();
 }
 
 void checkpoint_store::trim_resident(std::size_t limit) {

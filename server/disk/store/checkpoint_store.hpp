@@ -131,6 +131,26 @@ public:
     /// The newest commit as tables, under the same conditions as `open_snapshot`.
     [[nodiscard]] result<std::unique_ptr<checkpoint_view>, store_error> open_view();
 
+    /// False until `prove_rows` has ended, if an earlier release has written the file last, or
+    /// the disk has refused the checksums of a commit. Any thread.
+    [[nodiscard]] bool has_checksums() const;
+
+    /// Returns the first damage that a read of any thread has met; empty if there is none.
+    [[nodiscard]] std::string met_damage() const;
+
+    /// Is told the bytes that were read since its last call, may wait, and returns false to stop.
+    using pacer = function_ref<bool(std::uint64_t size)>;
+
+    /// Adds the checksums, if they are missing. Then `prove` gets the tables, and must throw
+    /// `rows::corrupt_state` unless their rows are sound. One thread, beside the commits.
+    /// @return `stopped` if `pace` has stopped it, or the checksums cannot be written now
+    [[nodiscard]] result<void, store_error>
+    prove_rows(pacer pace, function_ref<void(rows::table_reader&)> prove);
+
+    /// Compares all pages on the disk with their checksums. One thread, beside the commits.
+    /// @return `stopped` if `pace` has stopped it
+    [[nodiscard]] result<void, store_error> scrub(pacer pace) const;
+
     /// Unmaps resident pages if the reader may have caused more than `limit` bytes of them.
     void trim_resident(std::size_t limit);
 
@@ -147,7 +167,6 @@ private:
 
     [[nodiscard]] std::shared_ptr<environment> newest() const;
     [[nodiscard]] result<void, store_error> finish_commit(row_writer& rows);
-    [[nodiscard]] store_error explain_failed_commit(int code);
     [[nodiscard]] result<void, store_error> replace_file();
 
     checkpoint_settings settings_;

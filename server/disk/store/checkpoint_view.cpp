@@ -5,17 +5,10 @@
 
 namespace conclave::store {
 
-checkpoint_view::checkpoint_view(
-    std::shared_ptr<environment> in, std::unique_ptr<checkpoint_reader> reader
-)
-    : environment_(std::move(in)), reader_(std::move(reader)) {
-    ++environment_->use().stream_count;
-}
+checkpoint_view::checkpoint_view(std::unique_ptr<checkpoint_reader> reader)
+    : reader_(std::move(reader)) {}
 
-checkpoint_view::~checkpoint_view() {
-    reader_.reset(); // before the count says that the environment may be reopened
-    --environment_->use().stream_count;
-}
+checkpoint_view::~checkpoint_view() = default;
 
 result<std::unique_ptr<checkpoint_view>, store_error> checkpoint_view::begin(
     const std::shared_ptr<environment>& in, const checkpoint_settings& settings
@@ -24,7 +17,7 @@ result<std::unique_ptr<checkpoint_view>, store_error> checkpoint_view::begin(
     if (auto begun = reader->begin(); !begun) {
         return unexpected{begun.error()};
     }
-    return std::unique_ptr<checkpoint_view>{new checkpoint_view{in, std::move(reader)}};
+    return std::unique_ptr<checkpoint_view>{new checkpoint_view{std::move(reader)}};
 }
 
 rows::table_reader& checkpoint_view::tables() {

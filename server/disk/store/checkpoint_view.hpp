@@ -29,9 +29,8 @@ public:
     [[nodiscard]] rows::table_reader& tables();
 
 private:
-    checkpoint_view(std::shared_ptr<environment> in, std::unique_ptr<checkpoint_reader> reader);
+    explicit checkpoint_view(std::unique_ptr<checkpoint_reader> reader);
 
-    std::shared_ptr<environment> environment_;
     std::unique_ptr<checkpoint_reader> reader_;
 };
 

@@ -161,10 +161,17 @@ result<bool, store_error> install_staged_files(const fs::path& directory) {
     const auto move = [&](const char* name) {
         return std::rename((staging_of(directory) / name).c_str(), (directory / name).c_str()) == 0;
     };
-    // The lock file holds nothing that a start after a crash would use.
-    if (!move("data.mdb")) {
+    // After a crash, a file without checksums gets new ones. It must not get those of the other.
+    std::error_code ignored; // they may be missing
+    fs::remove(directory / "data.sums", ignored);
+    if (!sync_directory(directory) || !move("data.mdb")) {
         return false;
     }
+    if (auto synced = sync_directory(directory); !synced) {
+        return unexpected{synced.error()};
+    }
+    static_cast<void>(move("data.sums"));
+    // The lock file holds nothing that a start after a crash would use.
     if (!move("lock.mdb")) {
         return refused("replace", directory / "lock.mdb", errno);
     }

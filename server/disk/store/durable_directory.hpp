@@ -37,7 +37,7 @@ install_staging(const std::filesystem::path& directory, replacing existing);
 
 /// Moves the files of LMDB from the staging directory into `directory`, durably, and removes the
 /// staging directory. They must be durable already. Users of the old files can continue with them.
-/// @return false, with nothing changed, if the file system refuses the move
+/// @return false, with LMDB's files unchanged, if the file system refuses the move
 [[nodiscard]] result<bool, store_error> install_staged_files(const std::filesystem::path& directory
 );
 

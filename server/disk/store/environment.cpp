@@ -1,10 +1,10 @@
 #include "server/disk/store/environment.hpp"
 
-#include "server/core/rows/corrupt_state.hpp"
 #include "server/disk/store/file_room.hpp"
 #include "server/disk/store/lock_table.hpp"
 #include "server/disk/store/memory_limit.hpp"
 #include "server/disk/store/page_size.hpp"
+#include "server/disk/store/pinned_commit.hpp"
 #include "server/system/ownership/inherited_owner.hpp"
 
 #include <conclave/jute.hpp>
@@ -55,21 +55,6 @@ void on_broken_invariant(MDB_env* env, const char* what) {
 
 } // namespace
 
-fs::path data_file(const fs::path& directory) {
-    return directory / "data.mdb";
-}
-
-unexpected<store_error> damaged(const fs::path& file, const char* what) {
-    return unexpected{store_error{
-        store_errc::damaged,
-        fmt::format(
-            "checkpoint {} is damaged: {}; restore the data directory from a backup, or, in an "
-            "ensemble, move it away: the server then gets its data from the other servers",
-            file.string(),
-            what
-        )}};
-}
-
 environment::environment(fs::path directory, std::size_t map_size, unsigned int flags)
     : directory_(std::move(directory)), map_size_(map_size), flags_(flags) {}
 
@@ -78,6 +63,7 @@ environment::~environment() {
 }
 
 void environment::close() {
+    guard_.reset();
     if (env_ != nullptr) {
         mdb_env_close(env_);
         env_ = nullptr;
@@ -86,87 +72,91 @@ void environment::close() {
 
 result<std::unique_ptr<environment>, store_error>
 environment::open_existing(const fs::path& directory, std::size_t map_size, unsigned int flags) {
-    std::error_code failed;
-    const std::uintmax_t size = fs::file_size(data_file(directory), failed);
-    if (failed) {
-        return damaged(data_file(directory), "it is missing or cannot be read");
+    using enum checked_file::access;
+    const auto mode = (flags & MDB_RDONLY) != 0 ? read : (flags & MDB_NOSYNC) != 0 ? build : write;
+    auto file = checked_file::open(directory, map_size, mode);
+    if (!file) {
+        return unexpected{file.error()};
     }
-    if (size == 0) {
-        // LMDB would take it for a new environment and start with an empty tree.
-        return damaged(data_file(directory), "it is empty");
-    }
-    std::unique_ptr<environment> opened{
-        new environment{directory, map_size, common_flags | flags | readahead_flag(size)}};
+    std::unique_ptr<environment> opened{new environment{directory, map_size, common_flags | flags}};
+    opened->file_ = std::move(*file);
+    opened->flags_ |= readahead_flag(opened->used_size());
     if (const int code = opened->open_handle(); code != MDB_SUCCESS) {
         return unexpected{opened->explain("open", code)};
+    }
+    auto ready = opened->attach();
+    ready = ready ? opened->check_format() : ready;
+    if (ready && mode != read) {
+        ready = catching_damage(opened->file_->name(), [&] { opened->file_->begin_writing(); });
+        ready = ready ? opened->add_missing_databases() : ready;
+    }
+    if (!ready) {
+        return unexpected{ready.error()};
     }
     return opened;
 }
 
 result<std::unique_ptr<environment>, store_error>
 environment::open(const fs::path& directory, std::size_t map_size) {
-    auto opened = open_existing(directory, map_size, 0);
-    if (!opened) {
-        return opened;
-    }
-    if (auto checked = (*opened)->check_length(); !checked) {
-        return unexpected{checked.error()};
-    }
-    if (auto added = (*opened)->add_missing_databases(); !added) {
-        return unexpected{added.error()};
-    }
-    return opened;
+    return open_existing(directory, map_size, 0);
 }
 
 result<std::unique_ptr<environment>, store_error>
 environment::open_read_only(const fs::path& directory, std::size_t map_size) {
-    auto opened = open_existing(directory, map_size, MDB_RDONLY | MDB_NOLOCK);
-    if (!opened) {
-        return opened;
-    }
-    if ((*opened)->file_length() < (*opened)->used_size()) {
-        return unexpected{store_error{
-            store_errc::cut_short,
-            fmt::format(
-                "checkpoint {} is shorter than its header says", data_file(directory).string()
-            )}};
-    }
-    if (auto tables = (*opened)->open_databases(); !tables) {
-        return unexpected{tables.error()};
-    }
-    return opened;
+    return open_existing(directory, map_size, MDB_RDONLY | MDB_NOLOCK);
 }
 
 result<std::unique_ptr<environment>, store_error>
 environment::create(const fs::path& directory, std::size_t map_size, syncing mode) {
-    const unsigned int flags = common_flags | (mode == syncing::at_the_end ? MDB_NOSYNC : 0U);
-    std::unique_ptr<environment> created{new environment{directory, map_size, flags}};
+    const unsigned int flags = mode == syncing::at_the_end ? MDB_NOSYNC : 0U;
     // LMDB would give them to root. It takes an empty file for a new one.
     for (const fs::path& file : {data_file(directory), directory / "lock.mdb"}) {
-        if (const int made = ownership::open_or_create(file.string(), O_RDWR, file_mode);
-            made >= 0) {
-            ::close(made);
+        const plain_file made{ownership::open_or_create(file.string(), O_RDWR, file_mode)};
+    }
+    {
+        environment empty{directory, map_size, common_flags | flags};
+        int code = empty.create_handle();
+        code = code == MDB_SUCCESS ? empty.create_databases() : code;
+        if (code != MDB_SUCCESS) {
+            return unexpected{empty.explain("create", code)};
         }
     }
-    if (const int code = created->create_handle(); code != MDB_SUCCESS) {
-        return unexpected{created->explain("create", code)};
+    auto created = open_existing(directory, map_size, flags);
+    if (!created) {
+        return created;
     }
-    if (auto made = created->create_databases(); !made) {
-        return unexpected{made.error()};
-    }
-    if (auto opened = created->open_databases(); !opened) {
-        return unexpected{opened.error()};
+    checked_file& file = (*created)->file();
+    int reason = 0;
+    const auto summed = catching_damage(file.name(), [&] {
+        reason = file.add_sums({0, file.newest()->page_count});
+        reason = reason == 0 ? file.use_sums() : reason;
+        reason = reason == 0 ? file.trust_sums() : reason;
+    });
+    if (!summed || reason != 0) {
+        return unexpected{summed ? (*created)->explain("create", reason) : summed.error()};
     }
     return created;
 }
 
 result<void, store_error> environment::reopen(std::size_t map_size) {
+    const std::lock_guard lock{handle_mutex_};
+    if (activity_.pin_count != 0) {
+        return unexpected{store_error{
+            store_errc::in_use,
+            fmt::format(
+                "cannot map checkpoint {} again while a snapshot is being read", directory_.string()
+            )}};
+    }
+    if (auto verified = env_ != nullptr ? verify_bookkeeping() : result<void, store_error>{};
+        !verified) {
+        return verified;
+    }
     close();
     map_size_ = map_size;
     // Another thread may have taken the file descriptors that were just closed; it will not keep
     // all of them for long.
     constexpr int attempt_count = 1000;
-    int code = open_handle();
+    int code = file_->resize_map(map_size) ? open_handle() : ENOMEM;
     for (int attempt = 1; attempt < attempt_count && (code == EMFILE || code == ENFILE);
          ++attempt) {
         close();
@@ -179,7 +169,7 @@ result<void, store_error> environment::reopen(std::size_t map_size) {
     }
     activity_.kept_page_count = 0;
     activity_.wants_reopening = false;
-    return open_databases();
+    return attach();
 }
 
 int environment::open_handle() {
@@ -203,108 +193,62 @@ int environment::open_handle() {
     }
     mdb_env_set_userctx(env_, &directory_);
     mdb_env_set_assert(env_, on_broken_invariant);
-    MDB_stat statistics{};
-    mdb_env_stat(env_, &statistics);
-    page_size_ = statistics.ms_psize;
-    return MDB_SUCCESS;
+    return mdb_env_get_fd(env_, &descriptor_);
 }
 
 int environment::create_handle() {
-    if (const int code = open_handle(); code != MDB_SUCCESS || page_size_ == standard_page_size) {
+    if (const int code = open_handle(); code != MDB_SUCCESS) {
         return code;
     }
-    int descriptor = -1;
-    mdb_env_get_fd(env_, &descriptor);
-    const int code = use_standard_pages(descriptor, page_size_);
+    MDB_stat statistics{};
+    mdb_env_stat(env_, &statistics);
+    if (statistics.ms_psize == standard_page_size) {
+        return MDB_SUCCESS;
+    }
+    const int code = use_standard_pages(descriptor_, statistics.ms_psize);
     close();
     return code == MDB_SUCCESS ? open_handle() : code;
 }
 
-result<void, store_error> environment::create_databases() {
-    auto begun = begin_write();
-    if (!begun) {
-        return unexpected{begun.error()};
-    }
-    transaction txn = std::move(*begun);
-    for (const rows::table each : all_tables) {
-        if (const int code = create_database(txn.get(), each); code != MDB_SUCCESS) {
-            return unexpected{explain("create a table in", code)};
-        }
-    }
-    int code = raise_format(txn.get(), rows::facts_of(rows::table::meta).format);
-    if (code == MDB_SUCCESS) {
-        code = mdb_txn_commit(txn.release());
-    }
-    if (code != MDB_SUCCESS) {
-        return unexpected{explain("create", code)};
-    }
-    return {};
+int environment::create_databases() {
+    MDB_txn* raw = nullptr;
+    int code = mdb_txn_begin(env_, nullptr, 0, &raw);
+    transaction txn{raw};
+    code = code == MDB_SUCCESS ? open_databases(raw, MDB_CREATE) : code;
+    bytes format;
+    jute::writer{format}(rows::facts_of(rows::table::meta).format);
+    MDB_val key = value_of(format_version_key);
+    MDB_val value = value_of(format);
+    code = code == MDB_SUCCESS ? mdb_put(raw, database(rows::table::meta), &key, &value, 0) : code;
+    return code == MDB_SUCCESS ? mdb_txn_commit(txn.release()) : code;
 }
 
-int environment::create_database(MDB_txn* txn, rows::table which) {
-    return mdb_dbi_open(
-        txn, database_name(which).c_str(), MDB_CREATE, &databases_[static_cast<std::size_t>(which)]
-    );
+int environment::open_databases(MDB_txn* txn, unsigned int flags) {
+    for (const rows::table each : all_tables) {
+        MDB_dbi& opened = databases_.at(static_cast<std::size_t>(each));
+        const int code =
+            guarded([&] { return mdb_dbi_open(txn, database_name(each).c_str(), flags, &opened); });
+        if (code != MDB_SUCCESS && code != MDB_NOTFOUND) {
+            return code;
+        }
+    }
+    return MDB_SUCCESS;
 }
 
 /// Those that the version of this program did not have that made the checkpoint. They change
 /// nothing for that version, which opens its own ones by their names.
 result<void, store_error> environment::add_missing_databases() {
-    const auto is_there = [this](rows::table each) {
-        return has_database(each);
-    };
-    if (std::all_of(all_tables.begin(), all_tables.end(), is_there)) {
+    if (std::ranges::all_of(file_->newest()->tables, &std::optional<tree_facts>::has_value)) {
         return {};
     }
     auto begun = begin_write();
     if (!begun) {
         return unexpected{begun.error()};
     }
-    transaction txn = std::move(*begun);
-    int code = MDB_SUCCESS;
-    for (const rows::table each : all_tables) {
-        if (code == MDB_SUCCESS && !has_database(each)) {
-            code = guarded([&] { return create_database(txn.get(), each); });
-        }
+    if (const int code = open_databases(begun->get(), MDB_CREATE); code != MDB_SUCCESS) {
+        return unexpected{explain("add a table to", code)};
     }
-    if (code == MDB_SUCCESS) {
-        code = guarded([&] { return mdb_txn_commit(txn.release()); });
-    }
-    return code == MDB_SUCCESS
-               ? result<void, store_error>{}
-               : result<void, store_error>{unexpected{explain("add a table to", code)}};
-}
-
-int environment::raise_format(MDB_txn* txn, std::int32_t wanted) const {
-    MDB_val key = value_of(format_version_key);
-    MDB_val value{};
-    std::int32_t present = 0;
-    const int code =
-        guarded([&] { return mdb_get(txn, database(rows::table::meta), &key, &value); });
-    if (code == MDB_SUCCESS) {
-        jute::reader in{view_of(value)};
-        in(present);
-    } else if (code != MDB_NOTFOUND) {
-        return code;
-    }
-    if (present >= wanted) {
-        return MDB_SUCCESS;
-    }
-    bytes version;
-    jute::writer{version}(wanted);
-    value = value_of(version);
-    return guarded([&] { return mdb_put(txn, database(rows::table::meta), &key, &value, 0); });
-}
-
-std::int32_t environment::format_in(MDB_txn* txn) const {
-    MDB_val key = value_of(format_version_key);
-    MDB_val value{};
-    std::int32_t format = 0;
-    if (guarded([&] { return mdb_get(txn, database(rows::table::meta), &key, &value); }) ==
-        MDB_SUCCESS) {
-        jute::reader{view_of(value)}(format);
-    }
-    return format;
+    return commit(std::move(*begun), {});
 }
 
 void environment::remember_runs(std::shared_ptr<const run_set> runs) {
@@ -327,71 +271,129 @@ std::shared_ptr<environment> environment::successor() const {
     return successor_;
 }
 
-result<void, store_error> environment::open_databases() {
-    auto begun = begin_read();
-    if (!begun) {
-        return unexpected{begun.error()};
-    }
-    transaction txn = std::move(*begun);
-    for (const rows::table each : all_tables) {
-        MDB_dbi found{};
-        const int code = guarded([&] {
-            return mdb_dbi_open(txn.get(), database_name(each).c_str(), 0, &found);
-        });
-        const bool may_be_missing =
-            rows::facts_of(each).format > 1; // an earlier version made the checkpoint
-        if (code == MDB_NOTFOUND && may_be_missing) {
-            found = no_database;
-        } else if (code != MDB_SUCCESS) {
-            return damaged(data_file(directory_), "a table is missing");
-        }
-        databases_[static_cast<std::size_t>(each)] = found;
-    }
-    if (auto checked = check_format(txn.get()); !checked) {
-        return checked;
-    }
+result<void, store_error> environment::attach() {
+    MDB_txn* raw = nullptr;
+    int code = mdb_txn_begin(env_, nullptr, MDB_RDONLY, &raw);
+    transaction txn{raw};
+    code = code == MDB_SUCCESS ? open_databases(raw, 0) : code;
+    code = code == MDB_SUCCESS ? find_map(raw) : code;
     // Committing a reading transaction keeps the handles that it opened.
-    if (const int code = mdb_txn_commit(txn.release()); code != MDB_SUCCESS) {
+    code = code == MDB_SUCCESS ? mdb_txn_commit(txn.release()) : code;
+    if (code != MDB_SUCCESS) {
         return unexpected{explain("open the tables of", code)};
     }
     return {};
 }
 
-std::size_t environment::used_size() const {
+/// LMDB does not tell where it has mapped the file, but it returns pointers into its map.
+/// It can search its catalog only after a table was opened.
+int environment::find_map(MDB_txn* txn) {
+    constexpr MDB_dbi catalog = 1;
+    MDB_val name = value_of(rows::name(rows::table::meta));
+    MDB_val record{};
+    if (guarded([&] { return mdb_get(txn, catalog, &name, &record); }) != MDB_SUCCESS) {
+        return MDB_CORRUPTED;
+    }
     MDB_envinfo information{};
     mdb_env_info(env_, &information);
-    return (information.me_last_pgno + 1) * page_size_;
+    map_begin_ = view_of(record).data() - file_->newest()->meta_record_offset;
+    guard_.emplace(map_begin_, information.me_mapsize);
+    return MDB_SUCCESS;
+}
+
+result<void, store_error> environment::check_format() {
+    const auto newest = pinned_commit::of(*this);
+    if (!newest) {
+        return unexpected{newest.error()};
+    }
+    std::int32_t version = 0;
+    auto read = catching_damage(file_->name(), [&] { version = (*newest)->format(); });
+    if (const std::int32_t known = std::max(format_version, format_with_runs); version > known) {
+        return unexpected{store_error{
+            store_errc::newer_format,
+            fmt::format(
+                "checkpoint {} has format {}, but this program reads formats up to {}: it was "
+                "written by a later version; nothing was changed; start that version",
+                file_->name().string(),
+                version,
+                known
+            )}};
+    }
+    return read;
+}
+
+checked_pages environment::pages_of(const commit_layout& commit) const {
+    return {{map_begin_, page_size(), commit.page_count}, file_->damage(), *guard_, &commit.sums};
 }
 
 void environment::review_readahead() {
-    if (reads_ahead() && map_begin_ != nullptr && readahead_flag(used_size()) != 0) {
+    if (reads_ahead() && readahead_flag(used_size()) != 0) {
         flags_ |= MDB_NORDAHEAD;
         ::madvise(const_cast<char*>(map_begin_), map_size_, MADV_RANDOM);
     }
 }
 
 void environment::drop_resident() const {
-    if (map_begin_ != nullptr) {
-        // For a shared mapping of a file this only empties the page table. Failure would leave
-        // memory resident, no more.
-        ::madvise(const_cast<char*>(map_begin_), used_size(), MADV_DONTNEED);
-    }
+    // For a shared mapping of a file this only empties the page table. Failure would leave memory
+    // resident, no more.
+    ::madvise(const_cast<char*>(map_begin_), used_size(), MADV_DONTNEED);
 }
 
-result<transaction, store_error> environment::begin_read() const {
+result<environment::pin, store_error> environment::begin_read() {
+    const std::lock_guard lock{handle_mutex_};
     MDB_txn* txn = nullptr;
-    if (const int code = mdb_txn_begin(env_, nullptr, MDB_RDONLY, &txn); code != MDB_SUCCESS) {
+    const int code = env_ != nullptr ? mdb_txn_begin(env_, nullptr, MDB_RDONLY, &txn) : EBADF;
+    if (code != MDB_SUCCESS) {
         return unexpected{explain("begin to read", code)};
     }
-    return transaction{txn};
+    ++activity_.pin_count;
+    return pin{txn, {&activity_}};
+}
+
+result<void, store_error> environment::verify_bookkeeping() const {
+    const std::shared_ptr<const commit_layout> newest = file_->newest();
+    return catching_damage(file_->name(), [&] {
+        store::verify_bookkeeping(pages_of(*newest), *newest);
+    });
 }
 
 result<transaction, store_error> environment::begin_write() const {
+    if (auto verified = verify_bookkeeping(); !verified) {
+        return unexpected{verified.error()};
+    }
     MDB_txn* txn = nullptr;
     if (const int code = mdb_txn_begin(env_, nullptr, 0, &txn); code != MDB_SUCCESS) {
         return unexpected{explain("begin to write", code)};
     }
     return transaction{txn};
+}
+
+result<void, store_error> environment::commit(transaction txn, const page_set& verified) const {
+    const auto write = [&] {
+        return guarded([&] { return mdb_txn_commit(txn.release()); });
+    };
+    int code = MDB_SUCCESS;
+    auto committed = catching_damage(file_->name(), [&] {
+        pages_of(*file_->newest()).require_readable();
+        code = file_->commit(write, verified);
+    });
+    if (code == MDB_SUCCESS) {
+        return committed;
+    }
+    store_error reason = explain("write", code);
+    // A failed write of the first pages leaves LMDB unable to tell which state the device holds,
+    // whatever the reason was; it then refuses every further transaction.
+    if (!reason.is_fatal() && !begin_write()) {
+        reason.code = store_errc::io;
+    }
+    return unexpected{std::move(reason)};
+}
+
+result<void, store_error> environment::sync() const {
+    if (const int reason = file_->sync(); reason != 0) {
+        return unexpected{explain("sync", reason)};
+    }
+    return {};
 }
 
 store_error environment::explain(const char* action, int code) const {

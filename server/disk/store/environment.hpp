@@ -1,8 +1,8 @@
 /// The LMDB environment of a checkpoint. Private to server/disk/store: nothing else sees lmdb.h.
 #pragma once
 
-#include "server/core/rows/corrupt_state.hpp"
 #include "server/core/rows/tables.hpp"
+#include "server/disk/store/checked_file.hpp"
 #include "server/disk/store/store_error.hpp"
 
 #include <conclave/result.hpp>
@@ -14,6 +14,7 @@
 #include <filesystem>
 #include <memory>
 #include <mutex>
+#include <optional>
 
 namespace conclave::store {
 
@@ -70,17 +71,14 @@ struct close_cursor {
 
 using cursor = std::unique_ptr<MDB_cursor, close_cursor>;
 
-/// The file in which LMDB keeps everything.
-[[nodiscard]] std::filesystem::path data_file(const std::filesystem::path& directory);
-
-/// The error for a file that is not what was written, with what an operator can do about it.
-[[nodiscard]] unexpected<store_error> damaged(const std::filesystem::path& file, const char* what);
-
 /// An open environment with one database per table.
 ///
 /// LMDB rules: an environment is open once per process; its map changes only while no transaction
 /// is open; reading transactions may move between threads (MDB_NOTLS). `reopen` is for the core
 /// thread between two commits.
+///
+/// LMDB writes the pages, and is given none that `checked_file` or `write_check` has not verified.
+/// Rows are read without it, through `pinned_commit`.
 class environment {
 public:
     enum class syncing : bool {
@@ -95,8 +93,7 @@ public:
     open(const std::filesystem::path& directory, std::size_t map_size);
 
     /// Opens what stands in `directory` to look at it and nothing else: no file is made, changed or
-    /// locked. Nobody may write to it meanwhile. A file that is shorter than its first pages say is
-    /// `cut_short`.
+    /// locked. Nobody may write to it meanwhile.
     [[nodiscard]] static result<std::unique_ptr<environment>, store_error>
     open_read_only(const std::filesystem::path& directory, std::size_t map_size);
 
@@ -109,29 +106,25 @@ public:
     ~environment();
 
     /// Closes and opens the environment: gives back the heap pages that LMDB keeps after a large
-    /// commit (it frees them only on close), and applies a new map size. No transaction may be
-    /// open. On error the environment is closed.
+    /// commit (it frees them only on close), and applies a new map size. No commit may be
+    /// running. It fails with `in_use` while a pin exists; after another error the environment is
+    /// closed.
     [[nodiscard]] result<void, store_error> reopen(std::size_t map_size);
 
-    [[nodiscard]] std::size_t page_size() const { return page_size_; }
+    [[nodiscard]] std::size_t page_size() const { return file_->page_size(); }
 
-    [[nodiscard]] MDB_env* handle() const { return env_; }
+    [[nodiscard]] checked_file& file() const { return *file_; }
 
-    /// Precondition: `has_database`.
+    /// Of LMDB's file.
+    [[nodiscard]] int descriptor() const { return descriptor_; }
+
+    /// Precondition: a pin exists, or this is the thread of `reopen`.
+    [[nodiscard]] checked_pages pages_of(const commit_layout& commit) const;
+
+    /// For writing only.
     [[nodiscard]] MDB_dbi database(rows::table in) const {
         return databases_[static_cast<std::size_t>(in)];
     }
-
-    /// False for a table that the checkpoint of an earlier version does not have, as long as the
-    /// environment is open for reading only. It is empty.
-    [[nodiscard]] bool has_database(rows::table in) const { return database(in) != no_database; }
-
-    /// Raises the format of the checkpoint to `wanted` if it is lower, as part of `txn`.
-    /// @return  an LMDB code
-    [[nodiscard]] int raise_format(MDB_txn* txn, std::int32_t wanted) const;
-
-    /// The format that `txn` sees; 0 if it cannot be read.
-    [[nodiscard]] std::int32_t format_in(MDB_txn* txn) const;
 
     /// The runs of the newest commit, so that readers need not load them. Any thread.
     void remember_runs(std::shared_ptr<const run_set> runs);
@@ -145,12 +138,13 @@ public:
 
     [[nodiscard]] std::size_t map_size() const { return map_size_; }
 
-    /// Octets of the file that the newest commit uses; the file may be longer, never shorter (see
-    /// `complete_file`).
-    [[nodiscard]] std::size_t used_size() const;
+    /// Bytes of the file up to the last page of the newest commit. Free pages at its end may be
+    /// missing.
+    [[nodiscard]] std::size_t used_size() const {
+        return file_->newest()->page_count * page_size();
+    }
 
-    /// Where octet 0 of the file is mapped; null if that could not be found out, then nothing is
-    /// ever trimmed.
+    /// Where byte 0 of the file is mapped.
     [[nodiscard]] const char* map_begin() const { return map_begin_; }
 
     /// True if a page fault also reads the pages around it.
@@ -165,7 +159,7 @@ public:
     /// Who uses the environment beside the core; says when `reopen` is possible and worth while.
     struct activity {
         std::atomic<bool> is_writing{false};
-        std::atomic<int> stream_count{0};
+        std::atomic<int> pin_count{0};               ///< one is that of the core
         std::atomic<std::size_t> kept_page_count{0}; ///< of LMDB's heap, for the next commit
         std::atomic<bool> wants_reopening{false};    ///< to free those pages
     };
@@ -175,62 +169,67 @@ public:
     /// True if `reopen` is possible, and is asked for or would free more than `heap_size_max`
     /// bytes.
     [[nodiscard]] bool should_reopen(std::size_t heap_size_max) const {
-        const bool keeps_much = activity_.kept_page_count * page_size_ > heap_size_max;
-        return (keeps_much || activity_.wants_reopening) && activity_.stream_count == 0;
+        const bool keeps_much = activity_.kept_page_count * page_size() > heap_size_max;
+        return (keeps_much || activity_.wants_reopening) && activity_.pin_count <= 1;
     }
 
-    /// A reading transaction at the newest commit.
-    [[nodiscard]] result<transaction, store_error> begin_read() const;
+    struct release_pin {
+        activity* of;
+
+        void operator()(MDB_txn* txn) const {
+            mdb_txn_abort(txn);
+            --of->pin_count;
+        }
+    };
+
+    /// Keeps the map, and the pages of the newest commit, as they are.
+    using pin = std::unique_ptr<MDB_txn, release_pin>;
+
+    /// Any thread.
+    [[nodiscard]] result<pin, store_error> begin_read();
 
     /// The writing transaction. Waits for nobody: there is one writer.
     [[nodiscard]] result<transaction, store_error> begin_write() const;
+
+    /// Commits, and writes the checksums. `verified`: see `checked_file::commit`.
+    [[nodiscard]] result<void, store_error> commit(transaction txn, const page_set& verified) const;
+
+    /// Makes the commits of a store under construction durable.
+    [[nodiscard]] result<void, store_error> sync() const;
 
     /// Says what an LMDB return code means for the operation `action`.
     [[nodiscard]] store_error explain(const char* action, int code) const;
 
 private:
-    /// LMDB gives this number to its own list of free pages.
-    static constexpr MDB_dbi no_database = 0;
-
     environment(std::filesystem::path directory, std::size_t map_size, unsigned int flags);
 
     [[nodiscard]] static result<std::unique_ptr<environment>, store_error>
     open_existing(const std::filesystem::path& directory, std::size_t map_size, unsigned int flags);
     [[nodiscard]] int open_handle();
     [[nodiscard]] int create_handle();
-    [[nodiscard]] result<void, store_error> create_databases();
+    [[nodiscard]] int create_databases();
+    [[nodiscard]] int open_databases(MDB_txn* txn, unsigned int flags);
     [[nodiscard]] result<void, store_error> add_missing_databases();
-    [[nodiscard]] int create_database(MDB_txn* txn, rows::table which);
-    [[nodiscard]] result<void, store_error> open_databases();
-    [[nodiscard]] result<void, store_error> check_format(MDB_txn* txn);
-    [[nodiscard]] result<void, store_error> check_length();
-    [[nodiscard]] std::size_t file_length() const;
-    [[nodiscard]] result<void, store_error> open_lengthened(std::size_t size_before);
-    void find_map(bytes_view small_value);
+    [[nodiscard]] result<void, store_error> attach();
+    [[nodiscard]] int find_map(MDB_txn* txn);
+    [[nodiscard]] result<void, store_error> check_format();
+    [[nodiscard]] result<void, store_error> verify_bookkeeping() const;
     void close();
 
     std::filesystem::path directory_;
     std::size_t map_size_;
     std::atomic<unsigned int> flags_;
+    std::unique_ptr<checked_file> file_;
+    std::mutex handle_mutex_; ///< a scrub may ask for a pin while the core reopens
     MDB_env* env_ = nullptr;
+    int descriptor_ = -1;
     std::array<MDB_dbi, rows::table_count> databases_{};
     const char* map_begin_ = nullptr;
-    std::size_t page_size_ = 0;
+    std::optional<map_guard> guard_;
     activity activity_;
     mutable std::mutex mutex_; ///< for the following members
     std::shared_ptr<const run_set> runs_;
     std::shared_ptr<environment> successor_;
 };
-
-/// Calls `work`, and returns the damage that it throws as an error.
-template <class Work>
-[[nodiscard]] result<void, store_error> catching_damage(const environment& in, Work work) {
-    try {
-        work();
-        return {};
-    } catch (const rows::corrupt_state& problem) {
-        return damaged(data_file(in.directory()), problem.what());
-    }
-}
 
 } // namespace conclave::store

@@ -47,16 +47,16 @@ result<void, store_error> file_copy::follow(const rows::change_set& changes) {
             return index < table_ || each.key < next_key_;
         });
         for (auto next = ordered.begin(); next != end;) {
-            auto begun = staging_->begin_write();
+            auto begun = row_writer::begin(*staging_);
             if (!begun) {
                 return unexpected{begun.error()};
             }
-            row_writer copied{*staging_, std::move(*begun)};
+            row_writer& copied = **begun;
             for (; next != end && copied.page_count() < pages_per_commit; ++next) {
                 copied.write(in, next->key, next->value);
             }
-            if (const int code = copied.commit(); code != MDB_SUCCESS) {
-                return unexpected{staging_->explain("write", code)};
+            if (auto written = copied.commit(); !written) {
+                return written;
             }
         }
     }
@@ -65,15 +65,17 @@ result<void, store_error> file_copy::follow(const rows::change_set& changes) {
 
 result<bool, store_error>
 file_copy::extend(const std::shared_ptr<environment>& from, std::size_t size) {
+    is_source_trusted_ = is_source_trusted_ && from->file().has_trusted_sums();
     checkpoint_reader source{from, settings_};
+    source.read_offline();
     if (auto reading = source.begin(); !reading) {
         return unexpected{reading.error()};
     }
-    auto begun = staging_->begin_write();
+    auto begun = row_writer::begin(*staging_);
     if (!begun) {
         return unexpected{begun.error()};
     }
-    row_writer copied{*staging_, std::move(*begun)};
+    row_writer& copied = **begun;
     std::size_t copied_size = 0;
     bool is_full = false;
     const auto copy_row = [&](bytes_view key, bytes_view value) {
@@ -82,32 +84,36 @@ file_copy::extend(const std::shared_ptr<environment>& from, std::size_t size) {
         if (is_full) {
             next_key_ = key;
         } else if (in != rows::table::meta || key != format_version_key) {
-            scan_readahead::on_value(*from, value);
             copied.write(in, key, value);
             copied_size += key.size() + value.size();
         }
         return !is_full;
     };
-    auto read = catching_damage(*from, [&] {
+    auto read = catching_damage(from->file().name(), [&] {
         while (!is_full && table_ < all_tables.size()) {
             source.scan_from(all_tables.at(table_), {}, std::exchange(next_key_, {}), copy_row);
             table_ += is_full ? 0 : 1;
         }
+        copied.raise_format(source.row_format());
+        source.require_readable();
     });
     if (!read) {
         return unexpected{read.error()};
     }
-    copied.fail(staging_->raise_format(copied.txn(), source.row_format()));
-    int code = copied.commit();
-    if (code == MDB_SUCCESS) {
-        constexpr int force = 1;
-        code = mdb_env_sync(staging_->handle(), force);
-    }
-    if (code != MDB_SUCCESS) {
-        return unexpected{staging_->explain("write", code)};
+    auto written = copied.commit();
+    written = written ? staging_->sync() : written;
+    if (!written) { // trouble with the copy says nothing about the checkpoint
+        const store_error& why = written.error();
+        return unexpected{store_error{why.is_fatal() ? store_errc::stopped : why.code, why.text}};
     }
     if (!is_full) {
         staging_.reset();
+    }
+    if (std::error_code failed; !is_full && !is_source_trusted_) {
+        std::filesystem::remove(sums_file(staging_of(settings_.directory)), failed);
+        if (failed) {
+            return unexpected{store_error{store_errc::stopped, failed.message()}};
+        }
     }
     return !is_full;
 }

@@ -41,8 +41,9 @@ private:
 
     checkpoint_settings settings_;
     std::unique_ptr<environment> staging_;
-    std::size_t table_ = 0; ///< the tables before it are copied
-    bytes next_key_;        ///< and the rows of that table before this one
+    bool is_source_trusted_ = true; ///< or new checksums could hide old damage
+    std::size_t table_ = 0;         ///< the tables before it are copied
+    bytes next_key_;                ///< and the rows of that table before this one
 };
 
 } // namespace conclave::store

@@ -7,6 +7,7 @@
 #include <conclave/result.hpp>
 
 #include <filesystem>
+#include <functional>
 #include <memory>
 
 namespace conclave::store {
@@ -16,13 +17,11 @@ class environment;
 
 /// Reads the tables and changes nothing, not even a lock file. The caller sees to it that nobody
 /// writes meanwhile.
-///
-/// A file that lacks its end may be in order, which only shows once it is lengthened: then a copy
-/// of it in a directory of its own below `scratch` is looked at, which goes with this object.
 class idle_checkpoint {
 public:
+    /// `on_progress` is called for each row of a scan.
     [[nodiscard]] static result<std::unique_ptr<idle_checkpoint>, store_error>
-    open(const std::filesystem::path& directory, const std::filesystem::path& scratch);
+    open(const std::filesystem::path& directory, std::function<void()> on_progress = nullptr);
 
     idle_checkpoint(const idle_checkpoint&) = delete;
     idle_checkpoint& operator=(const idle_checkpoint&) = delete;
@@ -34,13 +33,13 @@ public:
     /// Octets of the file in use.
     [[nodiscard]] std::size_t used_size() const;
 
-    /// Unmaps what reading has mapped, if it is much.
-    void trim();
+    /// Verifies the checksums of all pages, if the file has them, and the order of all rows.
+    /// @throws rows::corrupt_state
+    void verify_pages() const;
 
 private:
     idle_checkpoint();
 
-    std::filesystem::path copy_; ///< empty: the original is read
     std::shared_ptr<environment> environment_;
     std::unique_ptr<checkpoint_reader> reader_;
 };

@@ -1,10 +1,9 @@
 /// Reads the leaves of known keys ahead while the kernel does not. Private to server/disk/store.
 #pragma once
 
-#include "server/disk/store/page_search.hpp"
+#include "server/disk/store/pinned_commit.hpp"
 
 #include <cstdint>
-#include <optional>
 
 namespace conclave::store {
 
@@ -15,26 +14,19 @@ public:
     /// So many rows should be announced before the first of them is used.
     static constexpr std::size_t distance = 256;
 
-    leaf_readahead(const environment& in, MDB_txn* txn) : environment_(in), txn_(txn) {}
+    explicit leaf_readahead(const pinned_commit& of) : commit_(of) {}
 
     /// The transaction will read, write or erase that row soon.
     void expect(rows::table in, bytes_view key) {
-        if (!environment_.reads_ahead() && environment_.map_begin() != nullptr) {
+        if (!commit_.file().reads_ahead()) {
             request_leaf(in, key);
         }
     }
 
 private:
-    void open(rows::table in);
     void request_leaf(rows::table in, bytes_view key);
 
-    const environment& environment_;
-    MDB_txn* txn_;
-    mapped_pages pages_;
-    int descriptor_ = -1;
-    std::optional<rows::table> table_;
-    std::uint64_t root_ = 0; ///< of `table_`, as of the last commit
-    unsigned depth_ = 0;
+    const pinned_commit& commit_;
     std::uint64_t last_leaf_ = 0;
 };
 

@@ -11,8 +11,6 @@ namespace {
 
 using stage = page_search::stage;
 
-constexpr std::uint8_t tree_depth_max = 32;
-
 /// Each step reads memory that the step before has prefetched, and prefetches that of the next.
 class search_steps {
 public:
@@ -74,9 +72,10 @@ private:
 
     void arrive(page_search& of, bytes_view node, bytes_view key) const {
         const std::size_t size = number_in<std::uint32_t>(node, 0);
+        of.index = middle_of(of);
         of.stored_key = key;
         of.value = part_of(node, node_header_size + key.size());
-        if ((number_in<std::uint16_t>(node, node_flags_at) & overflow_flag) != 0) {
+        if (has_own_pages(node)) {
             const std::uint64_t first = number_in<std::uint64_t>(of.value, 0);
             if (first >= in_.page_count) {
                 of.is = stage::missing;
@@ -91,7 +90,6 @@ private:
         }
         of.value = part_of(of.value, 0, size);
         of.is = of.value.size() == size ? stage::found : stage::missing;
-        prefetch_lines(of.value, 4);
     }
 
     const mapped_pages& in_;
@@ -153,22 +151,6 @@ leaf_for(const mapped_pages& in, std::uint64_t root, unsigned depth, bytes_view 
         return search.depth < depth;
     });
     return search.is == stage::not_in_memory ? std::optional{search.page} : std::nullopt;
-}
-
-mapped_pages pages_of(const environment& in) {
-    return {in.map_begin(), in.page_size(), in.used_size() / in.page_size()};
-}
-
-std::optional<std::uint64_t> root_of(MDB_txn* txn, rows::table table) {
-    constexpr MDB_dbi main_database = 1;
-    constexpr std::size_t record_size = 48;
-    constexpr std::size_t root_at = 40;
-    MDB_val table_name = value_of(rows::name(table));
-    MDB_val record{};
-    const int code = guarded([&] { return mdb_get(txn, main_database, &table_name, &record); });
-    return code == MDB_SUCCESS && record.mv_size == record_size
-               ? std::optional{number_in<std::uint64_t>(view_of(record), root_at)}
-               : std::nullopt;
 }
 
 } // namespace conclave::store

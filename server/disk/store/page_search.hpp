@@ -2,7 +2,7 @@
 #pragma once
 
 #include "server/core/rows/tables.hpp"
-#include "server/disk/store/environment.hpp"
+#include "server/disk/store/page_layout.hpp"
 
 #include <conclave/function_ref.hpp>
 #include <conclave/types.hpp>
@@ -14,15 +14,6 @@
 
 namespace conclave::store {
 
-/// The mapped file of an environment.
-struct mapped_pages {
-    const char* begin = nullptr;
-    std::size_t page_size = 0;
-    std::size_t page_count = 0;
-};
-
-[[nodiscard]] mapped_pages pages_of(const environment& in);
-
 /// One search, from the root of its table to its row.
 struct page_search {
     enum class stage : std::uint8_t { entering, comparing, found, missing, not_in_memory };
@@ -33,7 +24,8 @@ struct page_search {
     std::uint16_t low = 0; ///< the nodes of the page that are left
     std::uint16_t high = 0;
     std::uint8_t depth = 0;
-    // Once it is found. Only the first bytes of the value are prefetched.
+    // Once it is found:
+    std::uint16_t index = 0;
     bytes_view stored_key{};
     bytes_view value{};
 };
@@ -44,8 +36,8 @@ using residence_check = function_ref<bool(std::uint64_t offset, std::size_t size
 /// LMDB has no call for this. Its own search waits for memory about twenty times in a large table,
 /// one after the other; here all searches take each step together, so that these waits overlap.
 ///
-/// A found row is the one that LMDB returns. A page that is not as expected ends a search as
-/// `missing`, so only LMDB can say that a row does not exist. Nothing outside of `in` is read.
+/// Nothing is verified, so a result is only a guess. A page that is not as expected ends a search
+/// as `missing`. Nothing outside of `in` is read.
 void search_pages(
     const mapped_pages& in, std::span<page_search> searches, residence_check is_resident
 );
@@ -58,8 +50,5 @@ leaves_after(const mapped_pages& in, std::uint64_t root, bytes_view key);
 /// `depth`: the levels of the table, with that of its leaves.
 [[nodiscard]] std::optional<std::uint64_t>
 leaf_for(const mapped_pages& in, std::uint64_t root, unsigned depth, bytes_view key);
-
-/// Returns the root page of a table, as LMDB's main database has it.
-[[nodiscard]] std::optional<std::uint64_t> root_of(MDB_txn* txn, rows::table table);
 
 } // namespace conclave::store

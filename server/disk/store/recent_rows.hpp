@@ -2,6 +2,7 @@
 #pragma once
 
 #include "server/core/rows/tables.hpp"
+#include "server/disk/store/table_cursor.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -12,24 +13,27 @@ namespace conclave::store {
 /// A write reads its row when it is prepared and again when it is applied, and many reads are for
 /// few rows. In a large table, each search costs as much as the rest of a read.
 ///
-/// It holds views of one transaction, and a new row replaces the one with the same slot.
+/// It holds guesses for one commit, and a new row replaces the one with the same slot.
 class recent_rows {
 public:
-    /// `key` and `value` must be valid until `clear`.
-    void remember(rows::table in, bytes_view key, bytes_view value);
+    [[nodiscard]] static std::uint64_t hash_of(rows::table in, bytes_view key);
 
-    [[nodiscard]] std::optional<bytes_view> find(rows::table in, bytes_view key) const;
+    void remember(std::uint64_t hash, row_place at) {
+        slots_.resize(slot_count);
+        slots_[hash % slot_count] = {hash, at};
+    }
 
-    /// True if `find` would probably succeed. It does not read the row, which may be on disk.
-    [[nodiscard]] bool may_have(rows::table in, bytes_view key) const;
-
-    void clear();
+    [[nodiscard]] std::optional<row_place> find(std::uint64_t hash) const {
+        const bool is_known = !slots_.empty() && slots_[hash % slot_count].hash == hash;
+        return is_known ? std::optional{slots_[hash % slot_count].at} : std::nullopt;
+    }
 
 private:
+    static constexpr std::size_t slot_count = 8192;
+
     struct slot {
-        std::uint64_t hash = 0; ///< differs between tables for the same key
-        bytes_view key;
-        bytes_view value;
+        std::uint64_t hash = 0;
+        row_place at;
     };
 
     std::vector<slot> slots_; ///< empty until the first row

@@ -1,6 +1,5 @@
 #include "server/disk/store/row_prefetcher.hpp"
 
-#include "server/disk/store/page_use.hpp"
 #include "server/disk/store/scan_preview.hpp"
 
 #include <algorithm>
@@ -51,9 +50,11 @@ void row_prefetcher::use(page_fetcher* fetcher) {
     }
 }
 
-void row_prefetcher::observe(const environment& in, MDB_txn* txn, const run_set* runs) {
-    pages_ = pages_of(in);
-    mdb_env_get_fd(in.handle(), &descriptor_);
+void row_prefetcher::observe(pinned_commit& commit, const run_set* runs) {
+    const environment& in = commit.file();
+    commit_ = &commit;
+    pages_ = commit.pages();
+    descriptor_ = in.descriptor();
     reads_ahead_ = in.reads_ahead();
     runs_ = runs;
     is_memory_short_ = in.used_size() >= evicted_size_min_;
@@ -62,10 +63,12 @@ void row_prefetcher::observe(const environment& in, MDB_txn* txn, const run_set*
     }
     const std::uint64_t size_min = is_memory_short_ ? 0 : table_size_min_;
     for (const rows::table each : all_tables) {
-        const std::optional<std::uint64_t> root = root_of(txn, each);
-        tables_.at(static_cast<std::size_t>(each)) = {
-            root.value_or(pages_.page_count),
-            root && pages_.begin != nullptr && table_page_size(in, txn, each) >= size_min};
+        const tree_facts tree = commit.layout().tree_of(each);
+        tables_.at(static_cast<std::size_t>(each)
+        ) = {tree.root, tree.page_count * pages_.page_size >= size_min};
+        if (is_large(each) || (each == rows::table::meta && runs != nullptr)) {
+            commit.remember_rows_of(each);
+        }
     }
 }
 
@@ -135,7 +138,7 @@ void row_prefetcher::review_caution() {
 }
 
 rows::key_marks row_prefetcher::prefetch(
-    rows::table in, std::span<const bytes_view> keys, rows::value_part wanted, recent_rows& found
+    rows::table in, std::span<const bytes_view> keys, rows::value_part wanted
 ) {
     if (!is_large(in)) {
         return {};
@@ -176,27 +179,22 @@ rows::key_marks row_prefetcher::prefetch(
         on_disk[index] = ended.is == page_search::stage::not_in_memory;
         if (ended.is != page_search::stage::found) {
             places.at(index).reset();
-        } else if (const std::optional<run_place>& place = places.at(index)) {
-            run_block{ended.value}.prefetch(place->entry);
         } else {
-            found.remember(in, ended.stored_key, ended.value);
+            const rows::table searched = places.at(index) ? rows::table::meta : in;
+            commit_->expect(searched, {ended.stored_key, ended.value}, {ended.page, ended.index});
         }
     }
     for (std::size_t index = 0; has_runs && index < keys.size(); ++index) {
         if (const std::optional<run_place>& place = places.at(index)) {
-            const run_block block{searches.at(index).value};
-            const run_entry entry = block.at(place->entry);
-            // The entry may be that of another row with the same hash.
-            if (entry.value && block.table() == in && entry.key == keys[index]) {
-                found.remember(in, entry.key, *entry.value);
-            }
+            commit_->pages().prefetch(run_block{searches.at(index).value}.parts_of(place->entry)[1]
+            );
         }
     }
     return on_disk;
 }
 
 std::optional<bytes_view>
-row_prefetcher::prefetch_scan(rows::table in, const rows::scan_part& next, recent_rows& found) {
+row_prefetcher::prefetch_scan(rows::table in, const rows::scan_part& next) {
     if (is_cautious()) {
         review_caution();
     }
@@ -209,7 +207,7 @@ row_prefetcher::prefetch_scan(rows::table in, const rows::scan_part& next, recen
     const auto has_run_on_disk = [&](bytes_view key) {
         return runs_ != nullptr && may_be_in_runs(in) &&
                runs_->find_place(runs_->hash_of(in, key)) &&
-               prefetch(in, {&key, 1}, rows::value_part::whole, found).any();
+               prefetch(in, {&key, 1}, rows::value_part::whole).any();
     };
     const std::uint64_t root = tables_.at(static_cast<std::size_t>(in)).root;
     return last_resident_row(pages_, root, next, is_in_memory, has_run_on_disk);

@@ -3,10 +3,9 @@
 
 #include "server/core/rows/tables.hpp"
 #include "server/disk/store/checkpoint_settings.hpp"
-#include "server/disk/store/environment.hpp"
 #include "server/disk/store/page_fetcher.hpp"
 #include "server/disk/store/page_search.hpp"
-#include "server/disk/store/recent_rows.hpp"
+#include "server/disk/store/pinned_commit.hpp"
 #include "server/disk/store/run_set.hpp"
 
 #include <array>
@@ -33,8 +32,8 @@ public:
     /// Without a fetcher, no row is ever reported as being on disk. It must outlive its use here.
     void use(page_fetcher* fetcher);
 
-    /// To be called with each new transaction. `runs` must live as long as that.
-    void observe(const environment& in, MDB_txn* txn, const run_set* runs);
+    /// To be called with each new commit. Both arguments must live until the next call.
+    void observe(pinned_commit& commit, const run_set* runs);
 
     /// To be called before the environment is closed or left.
     void forget_file();
@@ -51,16 +50,12 @@ public:
 
     [[nodiscard]] bool is_worthwhile(rows::table in, std::size_t key_count);
 
-    /// Adds the rows that it finds to `found`, so that `get` need not search again.
-    [[nodiscard]] rows::key_marks prefetch(
-        rows::table in,
-        std::span<const bytes_view> keys,
-        rows::value_part wanted,
-        recent_rows& found
-    );
+    /// Tells the commit where it has found the rows, so that `get` need not search again.
+    [[nodiscard]] rows::key_marks
+    prefetch(rows::table in, std::span<const bytes_view> keys, rows::value_part wanted);
 
     [[nodiscard]] std::optional<bytes_view>
-    prefetch_scan(rows::table in, const rows::scan_part& next, recent_rows& found);
+    prefetch_scan(rows::table in, const rows::scan_part& next);
 
 private:
     using clock = std::chrono::steady_clock;
@@ -95,6 +90,7 @@ private:
     std::uint64_t evicted_size_min_;
     bool assumes_eviction_;
     page_fetcher* fetcher_ = nullptr;
+    const pinned_commit* commit_ = nullptr;
     mapped_pages pages_;
     int descriptor_ = -1;
     bool reads_ahead_ = false;

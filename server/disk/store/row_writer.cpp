@@ -3,54 +3,113 @@
 #include "server/disk/store/resident_windows.hpp"
 
 #include <conclave/assert.hpp>
+#include <conclave/jute.hpp>
 
 #include <algorithm>
 #include <utility>
 
 namespace conclave::store {
 
-row_writer::row_writer(const environment& in, transaction txn, std::size_t resident_size_max)
-    : environment_(in)
+row_writer::row_writer(
+    std::unique_ptr<pinned_commit> before, transaction txn, std::size_t resident_size_max
+)
+    : environment_(before->file())
+    , before_(std::move(before))
     , txn_(std::move(txn))
     , resident_size_max_(resident_size_max)
-    , is_larger_(in.used_size() > resident_size_max) {}
+    , is_larger_(environment_.used_size() > resident_size_max) {}
 
-void row_writer::write(rows::table in, bytes_view key, const rows::change_set::row& row) {
-    CONCLAVE_ASSERT(!key.empty() && key.size() <= rows::table_key_size_max);
+result<std::unique_ptr<row_writer>, store_error>
+row_writer::begin(environment& in, std::size_t resident_size_max) {
+    auto before = pinned_commit::of(in);
+    if (!before) {
+        return unexpected{before.error()};
+    }
+    auto begun = in.begin_write();
+    if (!begun) {
+        return unexpected{begun.error()};
+    }
+    return std::unique_ptr<row_writer>{
+        new row_writer{std::move(*before), std::move(*begun), resident_size_max}};
+}
+
+void row_writer::attempt(function_ref<int()> step) {
     if (has_failed()) {
         return;
     }
+    int code = MDB_SUCCESS;
+    auto done = catching_damage(environment_.file().name(), [&] { code = guarded(step); });
+    if (!done) {
+        outcome_ = std::move(done);
+    }
+    fail(code);
+}
+
+void row_writer::fail(int code) {
+    if (code != MDB_SUCCESS && !has_failed()) {
+        outcome_ = unexpected{environment_.explain("write", code)};
+    }
+}
+
+void row_writer::write(rows::table in, bytes_view key, const rows::change_set::row& row) {
+    CONCLAVE_ASSERT(!key.empty() && key.size() <= rows::table_key_size_max);
     open_table& table = tables_.at(static_cast<std::size_t>(in));
     if (table.position == nullptr) {
-        code_ = guarded([&] { return open(in, table); });
+        attempt([&] { return open(in, table); });
     }
     if (!table.taken_out.empty() && key >= table.taken_out.front().first) {
         put_back(table);
     }
-    if (!has_failed()) {
-        code_ = guarded([&] { return row ? put(table, key, *row) : erase(table, key); });
-    }
-    if (!has_failed() && row && in != rows::table::meta && key < table.last_key) {
-        code_ = guarded([&] { return take_out_following(table, key.size() + row->size()); });
-    }
+    attempt([&] {
+        const int code = row ? put(table, key, *row) : erase(table, key);
+        const bool is_inner = row && in != rows::table::meta && key < table.last_key;
+        return code == MDB_SUCCESS && is_inner ? take_out_following(table, key.size() + row->size())
+                                               : code;
+    });
     trim();
 }
 
-int row_writer::commit() {
-    for (open_table& each : tables_) {
-        put_back(each);
-    }
-    tables_ = {};
-    if (!has_failed()) {
-        code_ = guarded([&] { return mdb_txn_commit(txn_.release()); });
-    }
-    txn_.reset();
-    return code_;
+void row_writer::raise_format(std::int32_t wanted) {
+    attempt([&] {
+        if (before_->format() < wanted) {
+            bytes format;
+            jute::writer{format}(wanted);
+            write(rows::table::meta, format_version_key, format);
+        }
+        return MDB_SUCCESS;
+    });
 }
 
-int row_writer::open(rows::table in, open_table& into) const {
+std::uint64_t row_writer::table_size() const {
+    std::uint64_t count = 0;
+    for (const rows::table each : all_tables) {
+        MDB_stat pages{};
+        if (guarded([&] { return mdb_stat(txn_.get(), environment_.database(each), &pages); }) ==
+            MDB_SUCCESS) {
+            count += pages.ms_branch_pages + pages.ms_leaf_pages + pages.ms_overflow_pages;
+        }
+    }
+    return count * environment_.page_size();
+}
+
+result<void, store_error> row_writer::commit() {
+    for (open_table& each : tables_) {
+        put_back(each);
+        each.position.reset();
+        each.check.reset();
+    }
+    if (!has_failed()) {
+        outcome_ = environment_.commit(std::move(txn_), verified_);
+    }
+    txn_.reset();
+    before_.reset();
+    return outcome_;
+}
+
+int row_writer::open(rows::table in, open_table& into) {
+    into.check.emplace(before_->pages(), before_->layout().tree_of(in), verified_);
     MDB_cursor* raw = nullptr;
-    if (const int code = mdb_cursor_open(txn(), environment_.database(in), &raw);
+    if (const int code = mdb_cursor_open(txn_.get(), environment_.database(in), &raw);
         code != MDB_SUCCESS) {
         return code;
     }
@@ -67,6 +126,7 @@ int row_writer::open(rows::table in, open_table& into) const {
 /// Reserves the room and fills it: the place tells whether this row shares a page with the last
 /// one.
 int row_writer::put(open_table& table, bytes_view key, bytes_view value) {
+    table.check->before_put(key);
     // LMDB leaves each page half empty unless it knows that rows are appended.
     const bool is_last = key > table.last_key;
     if (is_last) {
@@ -83,7 +143,8 @@ int row_writer::put(open_table& table, bytes_view key, bytes_view value) {
     return code;
 }
 
-int row_writer::erase(const open_table& table, bytes_view key) {
+int row_writer::erase(open_table& table, bytes_view key) {
+    table.check->before_erase(key);
     MDB_val name = value_of(key);
     MDB_val value{};
     const int code = mdb_cursor_get(table.position.get(), &name, &value, MDB_SET_KEY);
@@ -104,6 +165,7 @@ int row_writer::take_out_following(open_table& table, std::size_t written_size) 
         return MDB_SUCCESS;
     }
     table.unchecked_size = 0;
+    table.check->before_step();
     MDB_val key{};
     MDB_val value{};
     int code = mdb_cursor_get(table.position.get(), &key, &value, MDB_NEXT);
@@ -111,6 +173,7 @@ int row_writer::take_out_following(open_table& table, std::size_t written_size) 
         table.following_key = view_of(key);
         return MDB_SUCCESS;
     }
+    table.check->before_steps();
     // Taking rows from the next page could make LMDB move new ones there.
     while (code == MDB_SUCCESS && shares_page(view_of(key).data()) && value.mv_size < half_page_size
     ) {
@@ -126,9 +189,7 @@ int row_writer::take_out_following(open_table& table, std::size_t written_size) 
 
 void row_writer::put_back(open_table& table) {
     for (const std::pair<bytes, bytes>& each : std::exchange(table.taken_out, {})) {
-        if (!has_failed()) {
-            code_ = guarded([&] { return put(table, each.first, each.second); });
-        }
+        attempt([&] { return put(table, each.first, each.second); });
     }
 }
 

@@ -1,7 +1,7 @@
 #include "server/disk/store/run_format.hpp"
 
 #include "server/core/rows/checked_row.hpp"
-#include "server/disk/store/prefetch_lines.hpp"
+#include "server/disk/store/page_layout.hpp"
 
 #include <conclave/checksum.hpp>
 #include <conclave/jute.hpp>
@@ -100,11 +100,13 @@ void run_block::verify_checksum() const {
     }
 }
 
-void run_block::prefetch(std::size_t index) const {
-    const std::size_t begin =
-        block_head_size + count_ * short_size +
-        (index == 0 ? 0 : short_at(encoded_, block_head_size + (index - 1) * short_size));
-    prefetch_lines(encoded_.substr(std::min(begin, encoded_.size())), 4);
+std::array<bytes_view, 2> run_block::parts_of(std::size_t index) const {
+    const std::size_t end_at = block_head_size + index * short_size;
+    const std::size_t begin = index == 0 ? 0 : short_at(encoded_, end_at - short_size);
+    const std::size_t end = std::max<std::size_t>(begin, short_at(encoded_, end_at));
+    return {
+        part_of(encoded_, 0, end_at + short_size),
+        part_of(encoded_, block_head_size + count_ * short_size + begin, end - begin)};
 }
 
 run_entry run_block::at(std::size_t index) const {

@@ -6,6 +6,7 @@
 
 #include <conclave/types.hpp>
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <vector>
@@ -112,8 +113,8 @@ public:
 
     [[nodiscard]] run_entry at(std::size_t index) const;
 
-    /// Starts to load the memory of that entry.
-    void prefetch(std::size_t index) const;
+    /// Returns the bytes that `at` reads: the start of the block, and the entry.
+    [[nodiscard]] std::array<bytes_view, 2> parts_of(std::size_t index) const;
 
 private:
     bytes_view encoded_;

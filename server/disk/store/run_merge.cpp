@@ -24,11 +24,10 @@ struct run_front {
     }
 };
 
-/// The entries of all runs in one order. Their views are valid until table `meta` is written.
+/// The entries of all runs in one order.
 class run_queue {
 public:
-    run_queue(const environment& in, MDB_txn* txn, std::vector<run>& runs)
-        : environment_(in), txn_(txn), runs_(runs) {
+    run_queue(const pinned_commit& of, std::vector<run>& runs) : commit_(of), runs_(runs) {
         for (std::size_t number = 0; number < runs.size(); ++number) {
             open_block(number);
         }
@@ -60,7 +59,7 @@ public:
 private:
     void open_block(std::size_t run_number) {
         const bytes key = key_of_block(runs_[run_number].first_block);
-        const run_block block{read_row_of_runs(environment_, txn_, key)};
+        const run_block block{read_row_of_runs(commit_, key)};
         block.verify_checksum();
         push(run_number, block);
     }
@@ -71,8 +70,7 @@ private:
         fronts_.push({{block.lap(), in, entry.key}, run_number, entry.value, block});
     }
 
-    const environment& environment_;
-    MDB_txn* txn_;
+    const pinned_commit& commit_;
     std::vector<run>& runs_;
     std::priority_queue<run_front, std::vector<run_front>, std::greater<>> fronts_;
     std::vector<std::uint64_t> ended_blocks_;
@@ -92,13 +90,11 @@ run_front take_next_row(run_queue& queue, run_list& list) {
 
 } // namespace
 
-merge_outcome merge_runs(
-    const environment& in, row_writer& rows, const run_set& from, std::size_t page_count_max
-) {
+merge_outcome merge_runs(row_writer& rows, const run_set& from, std::size_t page_count_max) {
     merge_outcome made{from.list, {}};
     run_list& list = made.list;
-    run_queue queue{in, rows.txn(), list.runs};
-    leaf_readahead readahead{in, rows.txn()};
+    run_queue queue{rows.before(), list.runs};
+    leaf_readahead readahead{rows.before()};
     std::vector<run_front> taken; // each may change a page
     const auto may_take = [&] {
         return !queue.empty() && !rows.has_failed() &&

@@ -18,9 +18,8 @@ struct merge_outcome {
 /// Continues after `list.merged` in the order of the keys, through all runs at once, until about
 /// `page_count_max` pages are changed or freed. No row changes its value for a reader.
 /// @throws rows::corrupt_state if a block is damaged
-[[nodiscard]] merge_outcome merge_runs(
-    const environment& in, row_writer& rows, const run_set& from, std::size_t page_count_max
-);
+[[nodiscard]] merge_outcome
+merge_runs(row_writer& rows, const run_set& from, std::size_t page_count_max);
 
 /// Returns the runs after the commit of `merged`; null if none is left. Takes the index of `before`
 /// if that has no other owner.

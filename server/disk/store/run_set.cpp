@@ -12,36 +12,25 @@ namespace conclave::store {
 
 namespace {
 
-std::optional<bytes_view> find_row_of_runs(const environment& in, MDB_txn* txn, bytes_view key) {
-    MDB_val sought = value_of(key);
-    MDB_val found{};
-    const int code =
-        guarded([&] { return mdb_get(txn, in.database(rows::table::meta), &sought, &found); });
-    if (code != MDB_SUCCESS && code != MDB_NOTFOUND) {
-        report_damaged_runs(mdb_strerror(code));
-    }
-    return code == MDB_SUCCESS ? std::optional{view_of(found)} : std::nullopt;
-}
-
 /// After a reboot, thousands of these pages are on disk.
-void request_hashes(const environment& in, MDB_txn* txn, const run& of) {
+void request_hashes(const pinned_commit& commit, const run& of) {
     constexpr std::uint64_t stride = 8; // a page usually has the hashes of more blocks than that
-    leaf_readahead readahead{in, txn};
+    leaf_readahead readahead{commit};
     for (std::uint64_t block = of.first_block; block < of.end_block; block += stride) {
         readahead.expect(rows::table::meta, key_of_hashes(block));
     }
 }
 
 /// Repeats what the checkpoints did to the index, without the entries that are merged since.
-run_index read_index(const environment& in, MDB_txn* txn, const run_list& list) {
+run_index read_index(const pinned_commit& commit, const run_list& list) {
     run_index index{{}, list.entry_count};
     std::uint64_t entry_count = 0;
     for (const run& each : list.runs) {
-        request_hashes(in, txn, each);
+        request_hashes(commit, each);
         for (std::uint64_t block = each.first_block; block < each.end_block; ++block) {
             const bytes key = key_of_hashes(block);
             const auto hashes = rows::decode_checked<std::vector<std::uint32_t>>(
-                rows::table::meta, key, read_row_of_runs(in, txn, key)
+                rows::table::meta, key, read_row_of_runs(commit, key)
             );
             for (const std::uint32_t hash : hashes) {
                 index.prefetch(hash);
@@ -64,32 +53,32 @@ run_index read_index(const environment& in, MDB_txn* txn, const run_list& list) 
 
 } // namespace
 
-bytes_view read_row_of_runs(const environment& in, MDB_txn* txn, bytes_view key) {
-    const std::optional<bytes_view> found = find_row_of_runs(in, txn, key);
+bytes_view read_row_of_runs(const pinned_commit& commit, bytes_view key, rows::value_part wanted) {
+    const std::optional<bytes_view> found = commit.get(rows::table::meta, key, wanted);
     if (!found) {
         report_damaged_runs("a block is missing");
     }
     return *found;
 }
 
-std::shared_ptr<const run_set> run_set::of(environment& in, MDB_txn* txn) {
-    const std::optional<bytes_view> row = find_row_of_runs(in, txn, run_list_key);
+std::shared_ptr<const run_set> run_set::of(const pinned_commit& commit) {
+    const std::optional<bytes_view> row = commit.get(rows::table::meta, run_list_key);
     if (!row) {
-        if (in.format_in(txn) == format_with_runs) {
+        if (commit.format() == format_with_runs) {
             report_damaged_runs("the list of the runs is missing");
         }
         return nullptr;
     }
     auto list = rows::decode_checked<run_list>(rows::table::meta, run_list_key, *row);
-    std::shared_ptr<const run_set> known = in.remembered_runs();
+    std::shared_ptr<const run_set> known = commit.file().remembered_runs();
     if (known != nullptr && known->list.hash_seed == list.hash_seed &&
         known->list.version == list.version) {
         return known;
     }
-    run_index index = read_index(in, txn, list);
+    run_index index = read_index(commit, list);
     auto loaded = std::make_shared<run_set>(run_set{std::move(list), std::move(index)});
     if (known == nullptr) {
-        in.remember_runs(loaded);
+        commit.file().remember_runs(loaded);
     }
     return loaded;
 }
@@ -109,7 +98,7 @@ std::optional<run_place> run_set::find_place(std::uint32_t hash) const {
 }
 
 std::optional<run_entry>
-run_set::find(const environment& in, MDB_txn* txn, rows::table table, bytes_view key) const {
+run_set::find(const pinned_commit& commit, rows::table table, bytes_view key) const {
     if (!may_be_in_runs(table)) {
         return std::nullopt;
     }
@@ -118,7 +107,11 @@ run_set::find(const environment& in, MDB_txn* txn, rows::table table, bytes_view
     if (!place) {
         return std::nullopt;
     }
-    const run_block block{read_row_of_runs(in, txn, key_of_block(place->block))};
+    const run_block block{
+        read_row_of_runs(commit, key_of_block(place->block), rows::value_part::none)};
+    for (const bytes_view part : block.parts_of(place->entry)) {
+        commit.pages().verify(part);
+    }
     const run_entry found = block.at(place->entry);
     if (found.value && block.table() == table && found.key == key) {
         return found;

@@ -2,7 +2,7 @@
 /// server/disk/store.
 #pragma once
 
-#include "server/disk/store/environment.hpp"
+#include "server/disk/store/pinned_commit.hpp"
 #include "server/disk/store/run_format.hpp"
 #include "server/disk/store/run_index.hpp"
 
@@ -19,15 +19,15 @@ struct run_place {
 /// The runs of one commit. An entry replaces the value of a row that its table has, so the tables
 /// alone decide which keys exist.
 ///
-/// Immutable once it is shared, and then for any thread. Functions that take a transaction need one
-/// of that commit, and throw `rows::corrupt_state` if they meet damage.
+/// Immutable once it is shared, and then for any thread. Functions that take a commit need
+/// theirs, and throw `rows::corrupt_state` if they meet damage.
 struct run_set {
     run_list list;
     run_index index;
 
-    /// Returns the runs that `txn` sees, or null if there are none. Reads the hashes of all entries
+    /// Returns the runs of that commit, or null if there are none. Reads the hashes of all entries
     /// unless the environment remembers this version.
-    [[nodiscard]] static std::shared_ptr<const run_set> of(environment& in, MDB_txn* txn);
+    [[nodiscard]] static std::shared_ptr<const run_set> of(const pinned_commit& commit);
 
     /// Entries of blocks that are this far apart would have the same place in the index.
     static constexpr std::uint64_t block_span =
@@ -43,13 +43,15 @@ struct run_set {
 
     /// Returns the newest entry of the row, which has a value; nothing if its table has the newest.
     [[nodiscard]] std::optional<run_entry>
-    find(const environment& in, MDB_txn* txn, rows::table table, bytes_view key) const;
+    find(const pinned_commit& commit, rows::table table, bytes_view key) const;
 
     /// Bytes of all blocks, as pages.
     [[nodiscard]] std::uint64_t size() const;
 };
 
 /// Returns a row of the runs that must exist.
-[[nodiscard]] bytes_view read_row_of_runs(const environment& in, MDB_txn* txn, bytes_view key);
+[[nodiscard]] bytes_view read_row_of_runs(
+    const pinned_commit& commit, bytes_view key, rows::value_part wanted = rows::value_part::whole
+);
 
 } // namespace conclave::store

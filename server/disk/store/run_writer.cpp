@@ -2,7 +2,6 @@
 
 #include "server/core/rows/checked_row.hpp"
 #include "server/disk/store/leaf_readahead.hpp"
-#include "server/disk/store/page_use.hpp"
 #include "server/disk/store/prefetch_lines.hpp"
 
 #include <conclave/jute.hpp>
@@ -55,7 +54,8 @@ bool run_writer::is_run_cheaper(
             size += each.key.size() + each.value->size();
         }
     }
-    const std::uint64_t table_size = table_page_size(environment_, rows_.txn(), in);
+    const std::uint64_t table_size =
+        rows_.before().layout().tree_of(in).page_count * rows_.before().pages().page_size;
     // A row in a run is written twice, and shares its pages with others only the second time. But
     // without a run, most pages of a large table would be on the heap at once.
     const std::uint64_t size_ratio_min = table_size < 3 * limits.table_size_min ? 6 : 2;
@@ -68,9 +68,8 @@ void run_writer::write(const rows::change_set& changes, rows::table in, const ru
     const bool has_runs = before_ != nullptr && may_be_in_runs(in);
     const bool defers =
         limits != nullptr && may_be_in_runs(in) && is_run_cheaper(ordered, in, *limits);
-    leaf_readahead readahead{environment_, rows_.txn()};
+    leaf_readahead readahead{rows_.before()};
     std::size_t announced = 0;
-    // A transaction that has failed refuses reads too, which would look like damage.
     for (std::size_t index = 0; index < ordered.size() && !rows_.has_failed(); ++index) {
         for (; announced < std::min(index + leaf_readahead::distance, ordered.size());
              ++announced) {
@@ -84,8 +83,7 @@ void run_writer::write(const rows::change_set& changes, rows::table in, const ru
         }
         const change& each = ordered[index];
         const bool is_hash_taken = has_runs && before_->index.find(before_->hash_of(in, each.key));
-        const bool has_entry =
-            is_hash_taken && before_->find(environment_, rows_.txn(), in, each.key);
+        const bool has_entry = is_hash_taken && before_->find(rows_.before(), in, each.key);
         if (defers && fits_run(each) && has_entry == is_hash_taken) {
             entries_.push_back({in, {each.key, each.value}, has_entry});
             continue;
@@ -119,7 +117,7 @@ std::shared_ptr<run_set> run_writer::finish(std::int32_t row_format) {
     if (before_ != nullptr) {
         next->list = before_->list;
     } else {
-        next->list.row_format = environment_.format_in(rows_.txn());
+        next->list.row_format = rows_.before().format();
         next->list.hash_seed = draw_hash_seed();
     }
     run_list& list = next->list;

@@ -16,8 +16,8 @@ namespace conclave::store {
 class run_writer {
 public:
     /// `before`: the runs that the transaction began with, or null.
-    run_writer(const environment& in, row_writer& rows, std::shared_ptr<const run_set> before)
-        : environment_(in), rows_(rows), before_(std::move(before)) {}
+    run_writer(row_writer& rows, std::shared_ptr<const run_set> before)
+        : rows_(rows), before_(std::move(before)) {}
 
     /// Writes the changes of one table, or keeps them for `finish`. Tables come in ascending order.
     /// With `limits`, updates go into the run if that writes less.
@@ -46,7 +46,6 @@ private:
     void append(run_set& next, const new_entry& entry, std::uint64_t lap);
     void end_block(run_set& next);
 
-    const environment& environment_;
     row_writer& rows_;
     std::shared_ptr<const run_set> before_;
     std::vector<new_entry> entries_; ///< by table and key

@@ -83,8 +83,8 @@ private:
 
     [[nodiscard]] bool has_value_on_disk(bytes_view node) const {
         const auto first = number_in<std::uint64_t>(node, node_header_size + key_in(node).size());
-        if ((number_in<std::uint16_t>(node, node_flags_at) & overflow_flag) == 0 ||
-            first >= in_.page_count || of_.wanted == rows::value_part::none) {
+        if (!has_own_pages(node) || first >= in_.page_count ||
+            of_.wanted == rows::value_part::none) {
             return false;
         }
         const std::size_t size = page_header_size + number_in<std::uint32_t>(node, 0);

@@ -16,10 +16,7 @@ constexpr std::size_t requested_count_max = 128;
 /// A failure only makes the scan slower.
 void request(const environment& in, std::uint64_t offset, std::uint64_t size) {
     constexpr std::uint64_t size_max = std::uint64_t{128} << 10U; // the kernel may cut a larger one
-    int descriptor = -1;
-    if (mdb_env_get_fd(in.handle(), &descriptor) != MDB_SUCCESS) {
-        return;
-    }
+    const int descriptor = in.descriptor();
     for (const std::uint64_t end = offset + size; offset < end; offset += size_max) {
         const auto part_size = static_cast<off_t>(std::min(size_max, end - offset));
         ::posix_fadvise(descriptor, static_cast<off_t>(offset), part_size, POSIX_FADV_WILLNEED);
@@ -33,14 +30,15 @@ std::uint64_t offset_of(const environment& in, bytes_view memory) {
 } // namespace
 
 void scan_readahead::on_value(const environment& in, bytes_view value) {
-    if (!in.reads_ahead() && in.map_begin() != nullptr && value.size() > in.page_size()) {
+    if (!in.reads_ahead() && value.size() > in.page_size()) {
         request(in, offset_of(in, value), value.size());
     }
 }
 
 void scan_readahead::follow(
-    const environment& in, MDB_txn* txn, rows::table table, bytes_view key, bool is_first
+    const pinned_commit& commit, rows::table table, bytes_view key, bool is_first
 ) {
+    const environment& in = commit.file();
     const std::uint64_t leaf = offset_of(in, key) / in.page_size();
     if (leaf == leaf_) {
         return;
@@ -51,9 +49,8 @@ void scan_readahead::follow(
     if (passed_count_ < passed_count_min || requested_count_ != 0) {
         return;
     }
-    const std::optional<std::uint64_t> root = root_of(txn, table);
     std::vector<std::uint64_t> next =
-        root ? leaves_after(pages_of(in), *root, key) : std::vector<std::uint64_t>{};
+        leaves_after(commit.pages(), commit.layout().tree_of(table).root, key);
     next.resize(std::min({next.size(), 2 * passed_count_, requested_count_max}));
     requested_count_ = next.size();
     std::ranges::sort(next);

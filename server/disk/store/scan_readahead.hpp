@@ -2,7 +2,7 @@
 #pragma once
 
 #include "server/core/rows/tables.hpp"
-#include "server/disk/store/environment.hpp"
+#include "server/disk/store/pinned_commit.hpp"
 
 #include <cstdint>
 
@@ -14,10 +14,9 @@ class scan_readahead {
 public:
     /// The scan has reached the row with this key, which is a view of the map.
     /// `is_first`: it has searched for the row, and may continue an earlier scan.
-    void
-    on_row(const environment& in, MDB_txn* txn, rows::table table, bytes_view key, bool is_first) {
-        if (!in.reads_ahead() && in.map_begin() != nullptr) {
-            follow(in, txn, table, key, is_first);
+    void on_row(const pinned_commit& in, rows::table table, bytes_view key, bool is_first) {
+        if (!in.file().reads_ahead()) {
+            follow(in, table, key, is_first);
         }
     }
 
@@ -25,8 +24,7 @@ public:
     static void on_value(const environment& in, bytes_view value);
 
 private:
-    void
-    follow(const environment& in, MDB_txn* txn, rows::table table, bytes_view key, bool is_first);
+    void follow(const pinned_commit& in, rows::table table, bytes_view key, bool is_first);
 
     std::uint64_t leaf_ = 0;
     std::size_t passed_count_ = 0;    ///< leaves

@@ -1,6 +1,6 @@
 #include "server/disk/store/snapshot_loader.hpp"
 
-#include "server/disk/store/environment.hpp"
+#include "server/disk/store/row_writer.hpp"
 
 #include <conclave/jute.hpp>
 #include <conclave/log_line.hpp>
@@ -82,7 +82,7 @@ public:
         if (auto committed = commit(); !committed) {
             return unexpected{committed.error()};
         }
-        if (auto synced = sync(); !synced) {
+        if (auto synced = staging_->sync(); !synced) {
             return unexpected{synced.error()};
         }
         close();
@@ -147,19 +147,17 @@ private:
         if (auto begun = begin_if_needed(); !begun) {
             return begun;
         }
-        if (const int code = staging_->raise_format(txn_.get(), format); code != MDB_SUCCESS) {
-            return unexpected{staging_->explain("restore", code)};
-        }
+        rows_->raise_format(format);
         return {};
     }
 
     result<void, store_error> begin_if_needed() {
-        if (!txn_) {
-            auto begun = staging_->begin_write();
+        if (rows_ == nullptr) {
+            auto begun = row_writer::begin(*staging_);
             if (!begun) {
                 return unexpected{begun.error()};
             }
-            txn_ = std::move(*begun);
+            rows_ = std::move(*begun);
         }
         return {};
     }
@@ -202,14 +200,9 @@ private:
         if (auto begun = begin_if_needed(); !begun) {
             return begun;
         }
-        // Appending fills pages to the brim. Table `meta` holds a row already, so it must be
-        // searched.
-        const unsigned int flags = next.in == rows::table::meta ? 0U : MDB_APPEND;
-        MDB_val key = value_of(next.key);
-        MDB_val value = value_of(next.value);
-        if (const int code = mdb_put(txn_.get(), staging_->database(next.in), &key, &value, flags);
-            code != MDB_SUCCESS) {
-            return unexpected{staging_->explain("restore", code)};
+        rows_->write(next.in, next.key, next.value);
+        if (rows_->has_failed()) {
+            return commit();
         }
         if (next.in == rows::table::meta && next.key == target_.remembered_row) {
             remembered_ = bytes{next.value};
@@ -233,35 +226,23 @@ private:
         }
         // So that the last one does not take long, whatever the size of the whole: somebody waits
         // for a sign of life.
-        return totals_.block_count % blocks_per_sync == 0 ? sync() : result<void, store_error>{};
-    }
-
-    result<void, store_error> sync() {
-        constexpr int force = 1;
-        if (const int code = mdb_env_sync(staging_->handle(), force); code != MDB_SUCCESS) {
-            return unexpected{staging_->explain("sync", code)};
-        }
-        return {};
+        return totals_.block_count % blocks_per_sync == 0 ? staging_->sync()
+                                                          : result<void, store_error>{};
     }
 
     result<void, store_error> commit() {
-        if (!txn_) {
-            return {};
-        }
-        if (const int code = mdb_txn_commit(txn_.release()); code != MDB_SUCCESS) {
-            return unexpected{staging_->explain("restore", code)};
-        }
-        return {};
+        return rows_ != nullptr ? std::exchange(rows_, nullptr)->commit()
+                                : result<void, store_error>{};
     }
 
     void close() {
-        txn_.reset();
+        rows_.reset();
         staging_.reset();
     }
 
     snapshot_target target_;
     std::unique_ptr<environment> staging_;
-    transaction txn_;
+    std::unique_ptr<row_writer> rows_;
     block_reader blocks_;
     bool has_header_ = false;
     bool is_complete_ = false;

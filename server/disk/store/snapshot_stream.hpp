@@ -1,6 +1,7 @@
 /// A snapshot of the whole checkpoint as a stream of octets: for a lagging server and for backups.
 #pragma once
 
+#include "server/disk/store/checkpoint_settings.hpp"
 #include "server/disk/store/snapshot_format.hpp"
 #include "server/disk/store/store_error.hpp"
 
@@ -23,8 +24,11 @@ class environment;
 /// `checkpoint_store::open_snapshot`; used by one thread at a time, any thread.
 class snapshot_stream {
 public:
-    [[nodiscard]] static result<std::unique_ptr<snapshot_stream>, store_error>
-    begin(std::shared_ptr<environment> in, bytes_view cluster_id, std::size_t resident_size_max);
+    [[nodiscard]] static result<std::unique_ptr<snapshot_stream>, store_error> begin(
+        const std::shared_ptr<environment>& in,
+        bytes_view cluster_id,
+        const checkpoint_settings& settings
+    );
 
     snapshot_stream(const snapshot_stream&) = delete;
     snapshot_stream& operator=(const snapshot_stream&) = delete;

@@ -1,5 +1,11 @@
 #include "server/disk/store/store_error.hpp"
 
+#include "server/disk/store/checked_pages.hpp"
+
+#include <fmt/format.h>
+
+#include <system_error>
+
 namespace conclave::store {
 
 std::string_view name(store_errc code) {
@@ -16,14 +22,31 @@ std::string_view name(store_errc code) {
         return "exists";
     case store_errc::damaged:
         return "damaged";
-    case store_errc::cut_short:
-        return "cut_short";
     case store_errc::newer_format:
         return "newer_format";
     case store_errc::io:
         return "io";
     }
     return "unknown";
+}
+
+unexpected<store_error> damaged(const std::filesystem::path& file, const char* what) {
+    return unexpected{store_error{
+        store_errc::damaged, fmt::format("checkpoint {} is damaged: {}", file.string(), what)}};
+}
+
+result<void, store_error>
+catching_damage(const std::filesystem::path& file, function_ref<void()> work) {
+    try {
+        work();
+        return {};
+    } catch (const damaged_file& problem) {
+        return unexpected{store_error{store_errc::damaged, problem.what()}};
+    } catch (const rows::corrupt_state& problem) {
+        return damaged(file, problem.what());
+    } catch (const std::system_error& problem) {
+        return unexpected{store_error{store_errc::io, problem.what()}};
+    }
 }
 
 } // namespace conclave::store

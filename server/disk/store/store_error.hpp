@@ -1,7 +1,11 @@
 /// Why an operation on the checkpoint failed.
 #pragma once
 
+#include <conclave/function_ref.hpp>
+#include <conclave/result.hpp>
+
 #include <cstdint>
+#include <filesystem>
 #include <string>
 #include <string_view>
 
@@ -15,7 +19,6 @@ enum class store_errc : std::uint8_t {
     stopped,      ///< the other end of a snapshot stream declined to go on
     exists,       ///< a store stands where a new one should be made
     damaged,      ///< stored or received octets are not what was written
-    cut_short,    ///< a file that is only looked at lacks its end: damage, or pages that are free
     newer_format, ///< written by a later version of this program: nothing was touched
     io,           ///< the device, the file system or the operating system refused
 };
@@ -34,5 +37,12 @@ struct store_error {
         return code == store_errc::io || code == store_errc::damaged;
     }
 };
+
+/// Returns the error for a file that is not what was written.
+[[nodiscard]] unexpected<store_error> damaged(const std::filesystem::path& file, const char* what);
+
+/// Calls `work`, and returns the damage of `file` or the system error that it throws.
+[[nodiscard]] result<void, store_error>
+catching_damage(const std::filesystem::path& file, function_ref<void()> work);
 
 } // namespace conclave::store

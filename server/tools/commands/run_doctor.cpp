@@ -4,7 +4,6 @@
 #include "server/tools/commands/data_arguments.hpp"
 #include "server/tools/commands/progress_display.hpp"
 #include "server/tools/maintenance/examination.hpp"
-#include "server/tools/maintenance/temporary_directory.hpp"
 
 #include <fmt/format.h>
 
@@ -41,16 +40,10 @@ int run_doctor(int count, char** values) {
     if (!where) {
         return exit_bad_usage;
     }
-    const auto scratch = maintenance::temporary_directory::parent();
-    if (!scratch) {
-        return usage_error(scratch.error());
-    }
     txnlog::posix_file_system files;
     const auto report = [&] {
         const progress_display display;
-        // Most examinations need no temporary files, and must work without room for them.
-        const auto own = maintenance::temporary_directory::make();
-        return maintenance::examine(files, *where, (own ? own->path() : *scratch).string());
+        return maintenance::examine(files, *where);
     }();
     if (!report) {
         return usage_error(fmt::format(

@@ -46,7 +46,6 @@ struct checkpoint_facts {
     std::uint64_t digest_low{};
     bytes damage;        ///< a sentence; empty if all is whole
     bytes later_version; ///< a sentence if a later version wrote it, and nothing was looked at
-    bytes obstacle;      ///< a sentence if the copy that the examination needs cannot be made
 
     static void fields(auto& archive, auto& record) {
         archive(
@@ -60,18 +59,15 @@ struct checkpoint_facts {
             record.digest_high,
             record.digest_low,
             record.damage,
-            record.later_version,
-            record.obstacle
+            record.later_version
         );
     }
 };
 
-/// Reads every row, verifies its checksum and its references to other rows, and computes the digest
-/// again. Writes of etcd clients that the checkpoint has left unfinished are finished in memory,
-/// because the digest is that of the state after them. Runs in a child process, because corrupt
-/// pages can crash the process that reads them.
+/// Verifies all pages, and then the rows (`core::check_state`). Runs in a child process, so that
+/// rows without checksums cannot crash its caller.
 /// @return an error message if the checkpoint cannot be opened
 [[nodiscard]] result<checkpoint_facts, std::string>
-examine_checkpoint(const std::filesystem::path& directory, const std::filesystem::path& scratch);
+examine_checkpoint(const std::filesystem::path& directory);
 
 } // namespace conclave::maintenance

@@ -41,8 +41,7 @@ std::string first_line(const bytes& text) {
 /// Gathers one report. Each step looks at one thing and adds what it found.
 class examiner {
 public:
-    examiner(txnlog::file_system& files, const data_place& where, const std::string& scratch)
-        : files_(files), scratch_(scratch) {
+    examiner(txnlog::file_system& files, const data_place& where) : files_(files) {
         report_.path = txnlog::join_path(where.data_directory, "conclave");
         report_.log_path = txnlog::find_log(files, where.data_directory, where.log_directory);
         const auto old = files_.list(txnlog::join_path(where.data_directory, "version-2"));
@@ -73,7 +72,7 @@ public:
         }
         look_at_log();
         if (!report_.is_in_use) {
-            if (!is_of_later_version_ && !lacks_copy_) {
+            if (!is_of_later_version_) {
                 judge_completeness();
             }
             look_at_lock();
@@ -172,7 +171,7 @@ private:
         if (has("incoming")) {
             const fs::path incoming = txnlog::join_path(report_.path, "incoming");
             const auto base = newest_base(files_, report_.log_path);
-            auto facts = examine_checkpoint(incoming, scratch_);
+            auto facts = examine_checkpoint(incoming);
             const auto row = facts ? replica::decode_history_row(facts->history_row) : std::nullopt;
             if (row && base && row->applied.at == base->at) {
                 report_.add(
@@ -191,7 +190,7 @@ private:
             return;
         }
         const fs::path directory = txnlog::join_path(report_.path, "checkpoint");
-        const auto facts = examine_checkpoint(directory, scratch_);
+        const auto facts = examine_checkpoint(directory);
         if (!facts) {
             report_.checkpoint_path = directory.string();
             return report_.add(
@@ -214,15 +213,6 @@ private:
             return add_later_version(facts.later_version);
         }
         report_.checkpoint_path = directory.string();
-        if (!facts.obstacle.empty()) {
-            lacks_copy_ = true;
-            return report_.add(
-                severity::damage,
-                "the checkpoint was not examined: " + facts.obstacle,
-                "it may be whole: set TMPDIR to a writable directory with room for a copy, and run "
-                "this command again"
-            );
-        }
         report_.checkpoint = facts;
         if (!facts.damage.empty()) {
             report_.add(
@@ -331,7 +321,8 @@ private:
                 severity::damage, "the transaction log is missing", bytes{restore_advice}
             );
         }
-        if (!has_log && report_.checkpoint_path.empty() && !report_.rebuild_note) {
+        if (!has_log && report_.checkpoint_path.empty() && !report_.rebuild_note &&
+            !txnlog::is_first_start_unfinished(files_, report_.path)) {
             return report_.add(
                 severity::damage,
                 "the checkpoint and the transaction log are missing",
@@ -357,11 +348,9 @@ private:
     }
 
     txnlog::file_system& files_;
-    std::string scratch_;
     directory_report report_;
     std::optional<txnlog::data_identity> identity_;
     bool is_of_later_version_ = false;
-    bool lacks_copy_ = false; ///< of the checkpoint, which was therefore not examined
 };
 
 } // namespace
@@ -388,9 +377,8 @@ bool directory_report::is_usable() const {
     });
 }
 
-std::optional<directory_report>
-examine(txnlog::file_system& files, const data_place& where, const std::string& scratch) {
-    return examiner{files, where, scratch}.run();
+std::optional<directory_report> examine(txnlog::file_system& files, const data_place& where) {
+    return examiner{files, where}.run();
 }
 
 } // namespace conclave::maintenance

@@ -49,11 +49,10 @@ struct directory_report {
     [[nodiscard]] bool is_usable() const;
 };
 
-/// Examines everything in a data directory. `scratch`: where to copy a truncated checkpoint, which
-/// can only be examined in a copy.
+/// Examines everything in a data directory.
 /// @return nothing if the data directory has no readable folder "conclave"
 [[nodiscard]] std::optional<directory_report>
-examine(txnlog::file_system& files, const data_place& where, const std::string& scratch);
+examine(txnlog::file_system& files, const data_place& where);
 
 /// For people.
 [[nodiscard]] std::string to_text(const directory_report& report);

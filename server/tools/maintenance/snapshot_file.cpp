@@ -56,14 +56,12 @@ result<void, verification_failure> load_snapshot(const fs::path& file, const fs:
 
 result<snapshot_facts, verification_failure> prove_checkpoint(const fs::path& directory) {
     progress::current().begin("verifying every node and the digest");
-    const auto examined = examine_checkpoint(directory, directory);
+    const auto examined = examine_checkpoint(directory);
     if (!examined) {
         return unexpected{verification_failure{examined.error(), false}};
     }
-    for (const bytes& reason : {examined->later_version, examined->obstacle}) {
-        if (!reason.empty()) {
-            return unexpected{verification_failure{reason, false}};
-        }
+    if (!examined->later_version.empty()) {
+        return unexpected{verification_failure{examined->later_version, false}};
     }
     if (!examined->damage.empty()) {
         return unexpected{verification_failure{examined->damage}};

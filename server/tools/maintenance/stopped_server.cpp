@@ -61,8 +61,7 @@ result<std::unique_ptr<stopped_server>, std::string> stopped_server::open(const 
         }
         txnlog::posix_file_system files;
         txnlog::directory_lock lock = txnlog::directory_lock::take(files, folder, ::getpid());
-        auto checkpoint =
-            store::idle_checkpoint::open(folder / "checkpoint", fs::temp_directory_path());
+        auto checkpoint = store::idle_checkpoint::open(folder / "checkpoint");
         if (!checkpoint) {
             return unusable(checkpoint.error().text);
         }

@@ -1,6 +1,7 @@
 #include "server/tools/maintenance/unused_data.hpp"
 
 #include "server/core/replica/history_row.hpp"
+#include "server/core/rows/missing_row.hpp"
 #include "server/disk/log/log_relocation.hpp"
 #include "server/disk/log/posix_file_system.hpp"
 #include "server/disk/log/segment_format.hpp"
@@ -44,19 +45,26 @@ bool has_only_files_of_a_first_start(const fs::path& folder) {
 }
 
 bool is_checkpoint_blank(const fs::path& folder) {
-    const auto opened =
-        store::idle_checkpoint::open(folder / "checkpoint", fs::temp_directory_path());
+    const auto opened = store::idle_checkpoint::open(folder / "checkpoint");
     if (!opened) {
         return false;
     }
-    const auto row = (*opened)->tables().get(rows::table::meta, replica::history_key);
+    rows::table_reader& tables = (*opened)->tables();
+    const auto row = tables.get(rows::table::meta, replica::history_key);
+    if (!row) {
+        const rows::write_buffer rows{tables};
+        rows::require_new(
+            rows, rows::table_owner::zookeeper, rows::table::meta, replica::history_key
+        );
+    }
     const auto history = row ? replica::decode_history_row(*row) : replica::history_row{};
     return history && history->applied.at.at == zxid{};
 }
 
 bool is_log_blank(txnlog::file_system& files, const unused_files& of) {
     if (!fs::exists(of.log) || fs::is_empty(of.log)) {
-        return !fs::exists(of.folder / "log-begun");
+        return !fs::exists(of.folder / "log-begun") ||
+               txnlog::is_first_start_unfinished(files, of.folder);
     }
     const log_facts found = examine_needed_log(files, {of.log, std::nullopt, {}, 0});
     return found.wanted.outcome == txnlog::verdict::clean && !found.wanted.segments.empty() &&

@@ -21,7 +21,7 @@ public:
     written_history& history() { return history_; }
 
     checkpoint_facts examine() {
-        const auto facts = examine_checkpoint(directory_, scratch_.path());
+        const auto facts = examine_checkpoint(directory_);
         INFO((facts ? "" : facts.error()));
         REQUIRE(facts);
         return *facts;

@@ -60,7 +60,7 @@ TEST_CASE("founding: a finished data directory passes the doctor", "[founding]")
         build((*begun)->checkpoint_path());
         REQUIRE((*begun)->finish(zxid{epoch{5}, 9}, epoch{8}));
     }
-    const auto report = examine(files, {scratch / "data", {}}, scratch.path());
+    const auto report = examine(files, {scratch / "data", {}});
     REQUIRE(report);
     INFO(to_text(*report));
     CHECK(report->is_usable());
@@ -92,22 +92,21 @@ TEST_CASE("founding: existing data is refused and not changed", "[founding]") {
     CHECK(fs::exists(scratch / "data/conclave/log"));
 }
 
-TEST_CASE("founding: a truncated checkpoint is examined in a copy", "[founding][idle]") {
+TEST_CASE("founding: a truncated checkpoint is refused and left as it is", "[founding][idle]") {
     const temporary_directory scratch;
     build(scratch / "checkpoint");
     const fs::path file = scratch / "checkpoint/data.mdb";
     const auto size = fs::file_size(file);
     fs::resize_file(file, size / 2);
-    const auto damaged = store::idle_checkpoint::open(scratch / "checkpoint", scratch.path());
+    const auto damaged = store::idle_checkpoint::open(scratch / "checkpoint");
     REQUIRE_FALSE(damaged);
     CHECK(fs::file_size(file) == size / 2);
-    CHECK(std::distance(fs::directory_iterator{scratch.path()}, {}) == 1); // the copy is gone
 }
 
 TEST_CASE("zookeeper export: an exported snapshot reads back unchanged", "[export]") {
     const temporary_directory scratch;
     build(scratch / "checkpoint");
-    auto opened = store::idle_checkpoint::open(scratch / "checkpoint", scratch.path());
+    auto opened = store::idle_checkpoint::open(scratch / "checkpoint");
     REQUIRE(opened);
     archive::zookeeper_export exporting{(*opened)->tables()};
     bytes all;

@@ -53,8 +53,7 @@ public:
     void use_snapshot_file() { path_ /= backup_->manifest().series.front().snapshot.file; }
 
     checkpoint_facts examine(const std::string& name) {
-        const auto facts =
-            examine_checkpoint(scratch_ / (name + "/conclave/checkpoint"), scratch_.path());
+        const auto facts = examine_checkpoint(scratch_ / (name + "/conclave/checkpoint"));
         REQUIRE(facts);
         CHECK(facts->damage.empty());
         return *facts;

@@ -3,7 +3,7 @@
 
 namespace conclave::store::testing::idle_checkpoint_test {
 
-TEST_CASE("idle checkpoint: reads in order meet a damaged key of a branch page", "[store]") {
+TEST_CASE("idle checkpoint: a damaged key of a branch page is found without checksums", "[store]") {
     const temporary_directory here;
     const std::filesystem::path directory = here.path() / "checkpoint";
     const bytes value(200, 'v');
@@ -28,12 +28,11 @@ TEST_CASE("idle checkpoint: reads in order meet a damaged key of a branch page",
     REQUIRE(hidden.size() == 1);
     write_file(directory / "data.mdb", file);
 
-    const auto opened = idle_checkpoint::open(directory, here.path());
+    std::filesystem::remove(directory / "data.sums");
+
+    const auto opened = idle_checkpoint::open(directory);
     REQUIRE(opened);
-    std::erase_if(keys, [&](const bytes& key) {
-        return (*opened)->tables().get(table::kv_event, key).has_value();
-    });
-    CHECK(keys == hidden);
+    CHECK_THROWS_WITH((*opened)->verify_pages(), Catch::Contains("a search misses the rows"));
 }
 
 } // namespace conclave::store::testing::idle_checkpoint_test

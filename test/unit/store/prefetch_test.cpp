@@ -29,8 +29,7 @@ public:
         must_commit(*must_open(settings_in(here.path() / "checkpoint")), rows);
         content = file_octets(here.path() / "checkpoint" / "data.mdb");
         const auto opened = environment::open(here.path() / "checkpoint", std::size_t{1} << 30U);
-        const auto reading = (*opened)->begin_read();
-        root_ = root_of(reading->get(), table::node).value();
+        root_ = (*opened)->file().newest()->tree_of(table::node).root;
         page_size_ = (*opened)->page_size();
     }
 

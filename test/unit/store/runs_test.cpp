@@ -398,9 +398,14 @@ TEST_CASE("shrinking: the copy is durable before it gets the name", "[store][shr
         syncs = name_tap.events();
     }
 
-    // Its last sync has the old name, and the new name is durable before the next commit.
-    CHECK(syncs.at(syncs.size() - 2) == "sync " + copy.string());
-    CHECK(syncs.back() == "sync " + directory.string());
+    // Both files are synced under their old names. Then the old checksums go, the data get their
+    // name, and the new checksums get theirs, each durably before the next.
+    const bytes sums = "sync " + (copy.parent_path() / "data.sums").string();
+    const bytes names = "sync " + directory.string();
+    CHECK(
+        std::vector(syncs.end() - 6, syncs.end()) ==
+        std::vector{"sync " + copy.string(), sums, sums, names, names, names}
+    );
     const power_loss losses{before, writes};
     for (std::uint32_t seed = 1; seed <= 4; ++seed) {
         std::mt19937 random{seed};

@@ -396,6 +396,8 @@ TEST_CASE(
         tap.events() ==
         std::vector<bytes>{
             "sync " + staging + "/data.mdb",
+            "sync " + staging + "/data.sums",
+            "sync " + staging + "/data.sums",
             "sync " + staging,
             "rename " + target.string(),
             "sync " + here.path().string(),

@@ -162,7 +162,7 @@ TEST_CASE("copy: its state depends neither on the time of the snapshot nor on re
     CHECK(copy->verified_count() > 10);
     copy->seal();
     copy.reset();
-    CHECK(maintenance::examine_checkpoint(place, scratch->path())->damage == "");
+    CHECK(maintenance::examine_checkpoint(place)->damage == "");
 }
 
 TEST_CASE("copy: it notices what would make it differ from ZooKeeper") {

@@ -42,17 +42,10 @@ void tree::for_each_child(bytes_view path, function_ref<bool(bytes_view name)> v
         path = "/";
     }
     const path_hash prefix = node_key::children_prefix(hash_seed_, path);
-    rows_.scan(rows::table::node, as_view(prefix), [&](bytes_view key, bytes_view value) {
-        const bytes_view name = node_key::name_in(key);
-        if (!name.empty()) {
-            return visit(name);
-        }
-        const std::optional<node_view> node = decode_node(value);
-        if (!node || node->long_name.empty()) {
-            throw rows::corrupt_state{rows::table::node, path, "the record of a child is damaged"};
-        }
-        return visit(node->long_name);
-    });
+    const auto visit_row = [&](bytes_view key, bytes_view /*record*/) {
+        return visit(name_of_child(path, key));
+    };
+    rows_.scan_from(rows::table::node, as_view(prefix), {}, visit_row, rows::value_part::none);
 }
 
 const std::set<bytes>& tree::ephemerals_of(session_id session) const {

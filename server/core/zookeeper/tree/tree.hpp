@@ -206,8 +206,12 @@ private:
         bytes_view path,
         bytes& after,
         std::size_t& row_count,
+        rows::value_part wanted,
         function_ref<bool(bytes_view name, bytes_view record)> visit
     ) const;
+
+    /// Returns the name of the node that has this key. Only a long name needs its record.
+    [[nodiscard]] bytes_view name_of_child(bytes_view parent, bytes_view key) const;
 
     /// A node with the row that it was read from.
     struct loaded {

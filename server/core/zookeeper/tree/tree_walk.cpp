@@ -73,7 +73,7 @@ bool tree::walk_children(
     function_ref<bool(bytes_view name, bytes_view record)> visit
 ) const {
     if (disk == nullptr || !wants_prefetch(1)) {
-        return walk_children_to(std::nullopt, path, after, row_count, visit);
+        return walk_children_to(std::nullopt, path, after, row_count, wanted, visit);
     }
     const bytes prefix{as_view(node_key::children_prefix(hash_seed_, path))};
     const bytes end = prefix + '\xff'; // no name in UTF-8 has this byte
@@ -87,7 +87,7 @@ bool tree::walk_children(
         if (last_key && *last_key <= from && !disk->try_wait()) {
             return false;
         }
-        if (walk_children_to(last_key, path, after, row_count, visit_one)) {
+        if (walk_children_to(last_key, path, after, row_count, wanted, visit_one)) {
             return true;
         }
     }
@@ -99,6 +99,7 @@ bool tree::walk_children_to(
     bytes_view path,
     bytes& after,
     std::size_t& row_count,
+    rows::value_part wanted,
     function_ref<bool(bytes_view name, bytes_view record)> visit
 ) const {
     const path_hash prefix = node_key::children_prefix(hash_seed_, path);
@@ -117,14 +118,7 @@ bool tree::walk_children_to(
         if (!pass(key)) {
             return false;
         }
-        bytes_view name = node_key::name_in(key);
-        if (name.empty()) {
-            name = decode_node(record).value_or(node_view{}).long_name;
-        }
-        if (name.empty()) {
-            throw rows::corrupt_state{rows::table::node, path, "the record of a child is damaged"};
-        }
-        is_complete = visit(name, record);
+        is_complete = visit(name_of_child(path, key), record);
         return is_complete;
     };
     const auto may_leave = [&](bytes_view key) {
@@ -138,12 +132,25 @@ bool tree::walk_children_to(
         [&](bytes_view key, bytes_view record) {
             return key == from || (visit_row(key, record) && may_leave(key));
         },
-        [&](bytes_view key) { return key == from || (pass(key) && may_leave(key)); }
+        [&](bytes_view key) { return key == from || (pass(key) && may_leave(key)); },
+        wanted
     );
     if (!last.empty()) {
         after = last.substr(prefix.size());
     }
     return is_complete;
+}
+
+bytes_view tree::name_of_child(bytes_view parent, bytes_view key) const {
+    bytes_view name = node_key::name_in(key);
+    if (name.empty()) {
+        const bytes_view record = rows_.get(rows::table::node, key).value_or("");
+        name = decode_node(record).value_or(node_view{}).long_name;
+    }
+    if (name.empty()) {
+        throw rows::corrupt_state{rows::table::node, parent, "the record of a child is damaged"};
+    }
+    return name;
 }
 
 bytes tree::place_of_child(bytes_view name) const {

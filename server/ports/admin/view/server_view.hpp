@@ -6,6 +6,7 @@
 #include "server/ports/admin/facts/call_observer.hpp"
 #include "server/ports/admin/facts/facts.hpp"
 #include "server/ports/admin/facts/load_history.hpp"
+#include "server/ports/admin/facts/scrub_facts.hpp"
 #include "server/ports/admin/facts/watch_text.hpp"
 #include "server/ports/admin/members/ensemble_watch.hpp"
 
@@ -27,6 +28,9 @@ struct view_settings {
     std::function<std::vector<summary>()> summaries;
     std::function<std::vector<link_facts>()> links;
     std::function<std::size_t()> log_queue_size;
+    std::function<scrub_facts()> scrub;
+    /// Begins a scrub, and returns the `pass_count` at its end.
+    std::function<std::uint64_t()> request_scrub;
     /// Where the admin endpoint listens: "[https://]host:port", or "none".
     std::function<std::string()> admin_address;
     /// Where etcd clients are served: "http://host:port,https://host:port", or "".

@@ -276,6 +276,8 @@ std::string install(
     // The folder of the copy stays until the end, because it marks the takeover as unfinished.
     make_folder(founding->checkpoint_path());
     fs::rename(folder.copy() / "data.mdb", founding->checkpoint_path() / "data.mdb");
+    std::error_code ignored; // a copy that an earlier release has begun gets its checksums later
+    fs::rename(folder.copy() / "data.sums", founding->checkpoint_path() / "data.sums", ignored);
     or_refuse(founding->finish(end.at, end.at.in_epoch()));
     founding.reset();
     const fs::path minority = folder.minority_file();

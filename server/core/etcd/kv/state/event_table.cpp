@@ -138,7 +138,8 @@ std::size_t event_table::insert(const change_place& at, const event_record& what
 
 std::size_t event_table::erase(const change_place& at) {
     const place_key key{at};
-    const std::optional<bytes_view> row = rows_.get(table::kv_event, key.view());
+    const std::optional<bytes_view> row =
+        rows_.get(table::kv_event, key.view(), rows::value_part::none);
     const std::size_t size = row ? place_size + row->size() : 0;
     rows_.erase(table::kv_event, key.view());
     return size;
@@ -153,7 +154,8 @@ event_record event_table::read(const change_place& at) const {
 }
 
 event_record event_table::read_head(const change_place& at) const {
-    const auto found = rows_.find(table::kv_event, place_key{at}.view());
+    const auto found =
+        rows_.find(table::kv_event, place_key{at}.view(), rows::value_part::first_page);
     if (!found) {
         refuse(at, "the row is missing");
     }
@@ -196,7 +198,7 @@ std::optional<change_place> event_table::prefetch_heads(const change_place& from
 }
 
 bool event_table::contains(const change_place& at) const {
-    return rows_.get(table::kv_event, place_key{at}.view()).has_value();
+    return rows_.get(table::kv_event, place_key{at}.view(), rows::value_part::none).has_value();
 }
 
 void event_table::for_each(const change_place& from, visitor visit) const {
@@ -213,7 +215,7 @@ void event_table::for_each_size(
     const auto visit_row = [&](bytes_view key, bytes_view value) {
         return visit(decode_place(key), key.size() + value.size());
     };
-    rows_.scan_from(table::kv_event, {}, place_key{from}.view(), visit_row);
+    rows_.scan_from(table::kv_event, {}, place_key{from}.view(), visit_row, rows::value_part::none);
 }
 
 void event_table::for_each(const change_place& from, part wanted, visitor visit) const {
@@ -224,7 +226,8 @@ void event_table::for_each(const change_place& from, part wanted, visitor visit)
         [&](bytes_view key, bytes_view value) {
             const change_place at = decode_place(key);
             return visit(at, decode_event(at, value, wanted == part::all, true));
-        }
+        },
+        wanted == part::all ? rows::value_part::whole : rows::value_part::first_page
     );
 }
 

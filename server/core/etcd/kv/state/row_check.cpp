@@ -18,13 +18,6 @@ using rows::table;
     throw rows::corrupt_state{in, subject, problem};
 }
 
-/// A scan does not compare the keys in the upper pages of a table. A lookup does.
-void require_found(bool is_found, table in, bytes_view subject) {
-    if (!is_found) {
-        refuse_row(in, subject, "the index of the table is damaged: a lookup misses the row");
-    }
-}
-
 } // namespace
 
 row_check::row_check(
@@ -69,8 +62,6 @@ row_facts row_check::run() {
 
 void row_check::check_keys() {
     versions_.keys().for_each({}, [this](bytes_view key, const key_row& row) {
-        const std::optional<key_row> found = versions_.keys().find(key);
-        require_found(found && found->encoded() == row.encoded(), table::kv_key, key);
         links_.add_key(key, row.record());
         count_key(key, row);
         after_row_();
@@ -103,7 +94,6 @@ void row_check::count_key(bytes_view key, const key_row& row) {
 void row_check::check_changes() {
     const event_table& events = versions_.events();
     events.for_each({}, [&](const change_place& at, const event_record& change) {
-        require_found(events.contains(at), table::kv_event, change.key);
         if (change.previous >= at || change.distant >= at) {
             refuse_row(table::kv_event, change.key, "the changes of the key are out of order");
         }
@@ -117,9 +107,6 @@ void row_check::check_changes() {
 
 void row_check::check_leases() {
     leases_.for_each([&](const granted_lease& lease) {
-        require_found(
-            leases_.find(lease.id).has_value(), table::kv_lease, std::to_string(lease.id.value)
-        );
         ++lease_count_;
         found_.contents += digest_of(lease);
         after_row_();

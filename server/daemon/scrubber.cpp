@@ -1,0 +1,227 @@
+#include "server/daemon/scrubber.hpp"
+
+#include "server/daemon/wall_clock.hpp"
+#include "server/disk/log/recovery.hpp"
+#include "server/disk/store/thread_priority.hpp"
+
+#include <conclave/log_line.hpp>
+
+#include <algorithm>
+#include <utility>
+
+namespace conclave {
+
+namespace {
+
+using std::chrono::milliseconds;
+using std::chrono::steady_clock;
+
+constexpr steady_clock::time_point no_scrub = steady_clock::time_point::max();
+
+/// A server that restarts more often than its interval must still get its passes.
+constexpr milliseconds first_pass_delay_max = std::chrono::minutes{10};
+
+/// A proof keeps the pages of its commit from being reused, so it must not take long.
+constexpr std::uint64_t proof_rate_max = 8 * scrubber::rate_max;
+
+/// The delay after a failure, and between two looks at whether the checksums are complete.
+constexpr milliseconds proof_delay = std::chrono::seconds{30};
+
+/// Leaves the reading of the log.
+struct scrub_stopped {};
+
+} // namespace
+
+scrubber::scrubber(
+    storage& disk, const configuration::scrub_options& options, scrub_reports reports
+)
+    : disk_(disk)
+    , interval_(options.interval)
+    , reports_(std::move(reports))
+    , next_pass_(
+          options.begins_at_start       ? clock::now()
+          : interval_ == milliseconds{} ? no_scrub
+                                        : clock::now() + std::min(interval_, first_pass_delay_max)
+      )
+    , next_proof_(disk.checkpoint().has_checksums() ? no_scrub : clock::now())
+    , facts_{.interval = interval_, .started_ms = wall_clock_ms()}
+    , thread_([this] { run(); }) {}
+
+scrubber::~scrubber() {
+    {
+        const std::lock_guard lock{mutex_};
+        is_stopping_ = true;
+    }
+    wakes_.notify_one();
+    thread_.join();
+}
+
+std::uint64_t scrubber::request_pass() {
+    const std::lock_guard lock{mutex_};
+    next_pass_ = clock::now();
+    wakes_.notify_one();
+    return facts_.pass_count + (facts_.is_running ? 2 : 1);
+}
+
+void scrubber::request_proof() {
+    const std::lock_guard lock{mutex_};
+    next_proof_ = std::min(next_proof_, clock::now());
+    wakes_.notify_one();
+}
+
+admin::scrub_facts scrubber::facts() const {
+    const bool has_checksums = disk_.checkpoint().has_checksums();
+    const std::lock_guard lock{mutex_};
+    admin::scrub_facts copy = facts_;
+    copy.has_checksums = has_checksums;
+    return copy;
+}
+
+void scrubber::run() {
+    store::lower_thread_priority();
+    std::unique_lock lock{mutex_};
+    while (!is_stopping_) {
+        const clock::time_point now = clock::now();
+        if (next_proof_ == no_scrub && !disk_.checkpoint().has_checksums()) {
+            next_proof_ = now + proof_delay;
+        }
+        if (now >= next_proof_) {
+            next_proof_ = no_scrub;
+            lock.unlock();
+            prove_rows();
+            lock.lock();
+        } else if (now >= next_pass_) {
+            next_pass_ = interval_ == milliseconds{} ? no_scrub : now + interval_;
+            facts_.is_running = true;
+            lock.unlock();
+            run_pass();
+            lock.lock();
+        } else {
+            wakes_.wait_until(lock, std::min({next_pass_, next_proof_, now + proof_delay}));
+        }
+    }
+}
+
+void scrubber::prove_rows() {
+    const auto proved =
+        disk_.prove_rows([this](std::uint64_t size) { return pace(size, proof_rate_max); });
+    if (!proved && proved.error().code == store::store_errc::damaged) {
+        note_damage(proved.error().text);
+        reports_.damaged_rows(proved.error().text);
+    }
+}
+
+void scrubber::run_pass() {
+    const clock::time_point begun = clock::now();
+    const std::uint64_t damage_count_before = facts().damage_count;
+    const bool has_checksums = disk_.checkpoint().has_checksums();
+    std::uint64_t read_size = 0;
+    const auto scrubbed = disk_.checkpoint().scrub([&](std::uint64_t size) {
+        read_size += size;
+        return pace(size, rate_max);
+    });
+    if (!scrubbed && scrubbed.error().code == store::store_errc::damaged) {
+        note_damage(scrubbed.error().text);
+        reports_.damaged_pages(scrubbed.error().text);
+    }
+    try {
+        scrub_log();
+    } catch (const scrub_stopped&) {
+        return;
+    }
+    const std::lock_guard lock{mutex_};
+    facts_.is_running = false;
+    ++facts_.pass_count;
+    facts_.last_pass = {
+        wall_clock_ms(),
+        std::chrono::duration_cast<milliseconds>(clock::now() - begun),
+        read_size,
+        facts_.damage_count != damage_count_before ? facts_.last_damage : std::string{},
+        has_checksums && scrubbed.has_value()};
+    if (facts_.last_pass->damage.empty() && !is_stopping_) {
+        log(log_level::info,
+            "scrub found no damage checkpoint_bytes={} took_ms={}",
+            read_size,
+            facts_.last_pass->took.count());
+    }
+}
+
+/// The state in memory is sound, so a new segment and a checkpoint repair the log.
+void scrubber::scrub_log() {
+    std::string damaged_file;
+    // A segment may be removed or begun while it is read, so only the second finding counts.
+    if (!read_log()) {
+        return;
+    }
+    for (auto damage = read_log(); damage; damage = read_log()) {
+        if (std::exchange(damaged_file, damage->file) != damage->file) {
+            log(log_level::error,
+                "the scrub found damage in the log: {}. The server writes a checkpoint, so that it "
+                "does not need that part any more. Check the disk",
+                damage->text);
+            note_damage(damage->text);
+            disk_.leave_log_segment();
+        }
+        reports_.wants_checkpoint();
+        if (!wait_until(clock::now() + std::chrono::seconds{1})) {
+            throw scrub_stopped{};
+        }
+    }
+    if (!damaged_file.empty()) {
+        log(log_level::info, "the damaged part of the log is not needed any more");
+    }
+}
+
+std::optional<scrubber::log_finding> scrubber::read_log() {
+    txnlog::file_system& files = disk_.files();
+    const std::string& directory = disk_.log_path();
+    if (const auto names = files.list(directory)) {
+        for (const std::string& name : *names) {
+            files.release_cache(txnlog::join_path(directory, name)); // so that the disk is read
+        }
+    }
+    const std::uint64_t durable_sequence = disk_.durable_sequence();
+    txnlog::recovery_options options;
+    options.above = disk_.log_needed_from();
+    std::uint64_t unpaced_size = 0;
+    const auto count = [&](const txnlog::record& each, const txnlog::record_position& /*at*/) {
+        constexpr std::uint64_t step = std::uint64_t{1} << 20U;
+        unpaced_size += txnlog::record_header_size + each.payload.size();
+        if (unpaced_size >= step && !pace(std::exchange(unpaced_size, 0), rate_max)) {
+            throw scrub_stopped{};
+        }
+    };
+    const txnlog::recovery_report report = txnlog::recover(files, directory, options, count);
+    // The batches after the durable ones are being written, and may look like anything.
+    const bool is_obstructed = report.error && report.error != std::errc::io_error;
+    if (report.last_sequence >= durable_sequence || is_obstructed) {
+        return std::nullopt;
+    }
+    if (report.damage) {
+        return log_finding{report.damage->file, report.explanation};
+    }
+    return log_finding{
+        directory,
+        fmt::format(
+            "{} ends with batch {}, but later ones were written", directory, report.last_sequence
+        )};
+}
+
+void scrubber::note_damage(const std::string& problem) {
+    const std::lock_guard lock{mutex_};
+    ++facts_.damage_count;
+    facts_.last_damage = problem;
+}
+
+bool scrubber::pace(std::uint64_t size, std::uint64_t rate) {
+    const std::chrono::nanoseconds share{size * std::nano::den / rate};
+    next_read_ = std::max(next_read_ + share, clock::now());
+    return wait_until(next_read_);
+}
+
+bool scrubber::wait_until(clock::time_point end) {
+    std::unique_lock lock{mutex_};
+    return !wakes_.wait_until(lock, end, [this] { return is_stopping_; });
+}
+
+} // namespace conclave

@@ -1,0 +1,20 @@
+/// Verifies a file whose pages may have been damaged before they got checksums. Private to
+/// server/disk/store.
+#pragma once
+
+#include "server/disk/store/commit_layout.hpp"
+
+#include <conclave/function_ref.hpp>
+
+namespace conclave::store {
+
+/// Verifies that a search finds each row that a scan finds, and that no leaf is listed as free.
+/// Calls `after_leaf` with a key of each leaf.
+/// @throws damaged_file
+void verify_order(
+    const checked_pages& pages,
+    const commit_layout& of,
+    function_ref<void(rows::table in, bytes_view key)> after_leaf
+);
+
+} // namespace conclave::store

@@ -1,0 +1,68 @@
+#include "server/disk/store/pinned_commit.hpp"
+
+#include <conclave/jute.hpp>
+
+namespace conclave::store {
+
+/// A commit may end between the pin and the look at the layout, or be unfinished. Either is safe:
+/// LMDB keeps the pages of all commits from the one before the pinned one on.
+pinned_commit::pinned_commit(environment& in, environment::pin held)
+    : environment_(in)
+    , pin_(std::move(held))
+    , layout_(in.file().newest())
+    , pages_(in.pages_of(*layout_))
+    , owners_(layout_->page_count) {}
+
+result<std::unique_ptr<pinned_commit>, store_error> pinned_commit::of(environment& in) {
+    auto held = in.begin_read();
+    if (!held) {
+        return unexpected{held.error()};
+    }
+    return std::unique_ptr<pinned_commit>{new pinned_commit{in, std::move(*held)}};
+}
+
+std::optional<bytes_view>
+pinned_commit::get(rows::table in, bytes_view key, rows::value_part wanted) const {
+    table_cursor rows = cursor(in);
+    const bool remembers = remembered_[static_cast<std::size_t>(in)];
+    const std::uint64_t hash = remembers ? recent_rows::hash_of(in, key) : 0;
+    std::optional<row_place> guess = remembers ? recent_.find(hash) : std::nullopt;
+    if (in == rows::table::kv_event && !guess) {
+        guess = last_change_;
+    }
+    if (!(guess && rows.find_near(*guess, key)) && !rows.find(key)) {
+        return std::nullopt;
+    }
+    const row_place found = rows.place();
+    if (remembers) {
+        recent_.remember(hash, found);
+    }
+    if (in == rows::table::kv_event) {
+        last_change_ = {found.page, found.index + 1};
+    }
+    return rows.row(wanted).value;
+}
+
+void pinned_commit::expect(rows::table in, const stored_row& found, row_place at) const {
+    recent_.remember(recent_rows::hash_of(in, found.key), at);
+    owners_.prefetch(at.page);
+    const bool is_inside = found.value.data() == found.key.data() + found.key.size();
+    const std::size_t size = found.key.size() + (is_inside ? found.value.size() : 0);
+    pages_.prefetch({found.key.data() - node_header_size, node_header_size + size});
+    if (!is_inside) {
+        pages_.prefetch(found.value.substr(0, 1));
+    }
+}
+
+std::int32_t pinned_commit::format() const {
+    jute::reader in{get(rows::table::meta, format_version_key).value_or("")};
+    std::int32_t version = 0;
+    in(version);
+    if (!in.ok() || version < 1) {
+        throw rows::corrupt_state{
+            rows::table::meta, format_version_key, "the format version is missing or damaged"};
+    }
+    return version;
+}
+
+} // namespace conclave::store
