@@ -12,19 +12,26 @@ from harness import Node
 
 NETWORK = "10.77.0"
 SKIPPED = 77
-MARK = "CONCLAVE_TEST_NETWORK"
+MARK = "CONCLAVE_TEST_NAMESPACES"
 
 
-def in_own_network():
-    """Starts this program again in a network and with mounts of its own; without the right to do so it is skipped."""
+def in_own_namespaces(kind, options, probe):
+    """Starts this program again with mounts of its own, and with the namespaces that `options` of unshare name.
+
+    The program is skipped if the command `probe` fails there.
+    """
     if MARK in os.environ:
         return
-    own = ["unshare", "--net", "--mount", "--propagation", "private"]
-    if subprocess.run([*own, "ip", "link", "add", "bridge0", "type", "bridge"], stderr=subprocess.DEVNULL).returncode != 0:
-        print("skipped: this user may not make network namespaces", file=sys.stderr)
+    own = ["unshare", *options, "--mount", "--propagation", "private"]
+    if subprocess.run([*own, *probe], stderr=subprocess.DEVNULL).returncode != 0:
+        print(f"skipped: this user may not make {kind} namespaces", file=sys.stderr)
         sys.exit(SKIPPED)
     os.environ[MARK] = "1"
     os.execvp("unshare", [*own, sys.executable, "-B", "-W", "ignore", *sys.argv])
+
+
+def in_own_network():
+    in_own_namespaces("network", ["--net"], ["ip", "link", "add", "bridge0", "type", "bridge"])
 
 
 def ip(*words):
