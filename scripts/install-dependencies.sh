@@ -48,7 +48,7 @@ package_packages=(debhelper python3)
 container_packages=(mmdebstrap python3)
 quick_packages=("$catch" openssl python3 python3-etcd3 python3-kazoo python3-lmdb)
 test_packages=(
-    btrfs-progs
+    btrfs-progs e2fsprogs python3-fusepy xfsprogs
     clang-14 libclang-rt-14-dev llvm-14
     clang-format-14 clang-tidy-14 libclang-14-dev llvm-14-dev flake8 mypy shellcheck
     collectd-core
