@@ -55,7 +55,7 @@ bool replica::on_peer_frame(server_id from, bytes_view frame, instant now) {
     };
     if (std::optional<peer_message> message = decode_message<peer_message>(frame)) {
         on_message(from, *std::move(message));
-    } else if (std::ranges::none_of(services_, takes_it)) {
+    } else if (!is_witness() && std::ranges::none_of(services_, takes_it)) {
         return false;
     }
     pump();

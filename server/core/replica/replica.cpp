@@ -162,10 +162,11 @@ void replica::on_barrier(const zab::barrier_result& result) {
     if (!barriers_.contains(result.token)) {
         return; // it was repeated, and is reached already
     }
-    const bool is_reached = result.is_confirmed && result.at <= last_applied();
+    const bool is_confirmed = result.is_confirmed && !is_witness();
+    const bool is_reached = is_confirmed && result.at <= last_applied();
     if (is_reached || barriers_.at(result.token).wants_first_result) {
-        complete_barrier(result.token, result.is_confirmed);
-    } else if (result.is_confirmed) {
+        complete_barrier(result.token, is_confirmed);
+    } else if (is_confirmed) {
         barriers_.confirm(result.token, result.at);
         const barrier_request asked = barriers_.at(result.token);
         asked.owner->on_barrier_confirmed(result.token, asked.subject);

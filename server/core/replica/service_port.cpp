@@ -45,8 +45,10 @@ ensemble_place service_port::place() const {
         told.is_leading = replica_.is_leading();
         told.is_following = replica_.is_following();
         told.has_served = told.is_serving() || replica_.served_epoch_ != epoch{};
-        told.leader = core->leader();
-        told.current = core->current_epoch();
+        if (!replica_.is_witness()) { // its services have no state, and must not use a leader
+            told.leader = core->leader();
+            told.current = core->current_epoch();
+        }
         told.promised = core->durable_promise();
         told.newest = core->last().at;
     }

@@ -60,6 +60,9 @@ struct coverage {
     std::uint64_t orders_awaiting_disk{};
     std::uint64_t linearizations_searched{};
     std::uint64_t disks_wiped{};
+    std::uint64_t rows_damaged{};
+    std::uint64_t witnesses{};
+    std::uint64_t quarantines{};
     std::uint64_t storages_admitted{};
     std::uint64_t reconfigurations{};
     std::uint64_t reconfigurations_over_leaders{};
@@ -156,6 +159,9 @@ struct coverage {
         visit("waits of orders for the disk", of.orders_awaiting_disk);
         visit("linearisations searched", of.linearizations_searched);
         visit("disks wiped", of.disks_wiped);
+        visit("rows damaged", of.rows_damaged);
+        visit("starts as a witness", of.witnesses);
+        visit("quarantines of a witness", of.quarantines);
         visit("storages admitted", of.storages_admitted);
         visit("reconfigurations", of.reconfigurations);
         visit("reconfigurations ended by another leader", of.reconfigurations_over_leaders);

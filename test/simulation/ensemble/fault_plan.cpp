@@ -85,7 +85,13 @@ fault_plan draw_plan(random_source random) {
         plan.drawn =
             simulation::draw_small_limits([&](std::uint64_t bound) { return random.below(bound); });
     }
-    return random.chance(0.05) ? plan_of_stranded_writes(plan.voters) : plan;
+    if (random.chance(0.05)) {
+        return plan_of_stranded_writes(plan.voters);
+    }
+    if (plan.reconfigure == 0) { // an operator could remove the last sound voter
+        plan.damage_every = maybe(0.25, milliseconds{100}, seconds{2});
+    }
+    return plan;
 }
 
 } // namespace conclave::ensemble

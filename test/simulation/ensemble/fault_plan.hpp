@@ -27,6 +27,7 @@ struct fault_plan {
     nanoseconds checkpoint_every{};
     nanoseconds clock_jump_every{};
     nanoseconds wipe_every{};
+    nanoseconds damage_every{};
 
     double link_reset = 0;   ///< per frame between servers
     double slow_message = 0; ///< per frame between servers

@@ -35,6 +35,8 @@ struct stored_snapshot {
 
 using row_name = std::pair<rows::table, bytes>;
 
+inline constexpr bytes_view damage_text = "a row is damaged";
+
 struct server {
     server_id id;
     std::uint64_t boot = 0; ///< 0: it does not run
@@ -45,9 +47,13 @@ struct server {
     zab::storage_id storage;
     bool may_found = true; ///< its disk is empty because it is new
     std::optional<stored_snapshot> to_install;
+    std::optional<row_name> damaged_row;
+    simulation::record_log log_set_aside; ///< by its last quarantine
 
     // What does not.
     std::unique_ptr<core::server> running;
+    bool is_witness = false;
+    test::memory_tables witness_tables;
     std::deque<simulation::record_log::operation> writing;
     bool is_writing = false;
     std::shared_ptr<const rows::change_set> checkpoint; ///< being written
@@ -79,6 +85,10 @@ struct server {
     std::map<bytes, nanoseconds> written; ///< when it saw the newest write of a node; its own clock
 
     [[nodiscard]] bool is_running() const { return boot != 0; }
+
+    [[nodiscard]] test::memory_tables& open_tables() {
+        return is_witness ? witness_tables : tables;
+    }
 };
 
 } // namespace conclave::ensemble

@@ -86,8 +86,9 @@ world_result world::run() {
     every(plan_.checkpoint_every, &world::checkpoint_one);
     every(plan_.clock_jump_every, &world::clock_jump);
     every(plan_.wipe_every, &world::wipe_one);
+    every(plan_.damage_every, &world::damage_one);
     keys_.begin(plan_.full_disk_every != nanoseconds{}, plan_.reconfigure == 0);
-    while (events_.done_count() < options_.events && events_.step()) {
+    while (events_.done_count() < options_.events && step()) {
     }
     heal_everything();
     settle_down();
@@ -118,7 +119,8 @@ void world::heal_everything() {
     for (const auto& [id, each] : servers_) {
         server& healed = *each;
         healed.paused_until = {};
-        resume(healed);
+        healed.damaged_row ? events_.after({}, [this, &healed] { resume(healed); })
+                           : resume(healed);
         events_.after(milliseconds{200}, [this, &healed] {
             if (!healed.is_running()) {
                 start(healed);
@@ -134,7 +136,7 @@ void world::heal_everything() {
 bool world::is_level() {
     const bool servers_are = std::all_of(servers_.begin(), servers_.end(), [&](const auto& each) {
         const server& one = *each.second;
-        return one.is_running() && one.running->is_serving() &&
+        return one.is_running() && !one.damaged_row && one.running->is_serving() &&
                one.running->last_applied() == history_.newest().at;
     });
     return servers_are && history_.open_session_count() == clients_.size() &&
@@ -148,7 +150,7 @@ bool world::is_level() {
 /// there remain.
 void world::settle_down() {
     const nanoseconds asking_until = events_.now() + seconds{5};
-    while (events_.now() < asking_until && events_.step()) {
+    while (events_.now() < asking_until && step()) {
     }
     for (const auto& each : clients_) {
         each->stop_asking();
@@ -157,7 +159,7 @@ void world::settle_down() {
     // Elections, then reconnects, then the timeouts of sessions that nobody holds any more.
     const nanoseconds patience = events_.now() + seconds{60};
     while (!is_level()) {
-        if (events_.now() > patience || !events_.step()) {
+        if (events_.now() > patience || !step()) {
             violated("I41: no agreement although all is well:{}", describe());
         }
     }
@@ -174,7 +176,7 @@ void world::check_quiet() {
     const std::uint64_t events_before = events_.done_count();
     constexpr seconds tail{8};
     const nanoseconds end = events_.now() + tail;
-    while (events_.now() < end && events_.step()) {
+    while (events_.now() < end && step()) {
     }
     const std::uint64_t events_per_second_max = 600 * servers_.size();
     if (reached_.leaders != before.leaders) {
@@ -194,7 +196,7 @@ void world::check_quiet() {
         violated("I42: {} events in {} quiet seconds", events, tail.count());
     }
     for (const nanoseconds patience = end + seconds{1}; !is_level() && events_.now() < patience;) {
-        events_.step(); // a ping may be on its way
+        step(); // a ping may be on its way
     }
     if (!is_level()) {
         violated("I42: disagreement although all is well:{}", describe());
@@ -213,7 +215,7 @@ void world::check_new_clients() {
         act(number);
         const nanoseconds patience = events_.now() + seconds{5};
         while (!is_level()) {
-            if (events_.now() > patience || !events_.step()) {
+            if (events_.now() > patience || !step()) {
                 violated("I44: server {} does not serve a new client:{}", id.value, describe());
             }
         }

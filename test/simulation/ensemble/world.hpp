@@ -93,7 +93,7 @@ private:
     void add_server(std::uint32_t id);
 
     // world_servers.cpp
-    void start(server& of);
+    void start(server& of, bool as_witness = false);
     void stop(server& of, bool loses_power);
     void restart(server& of) override;
     void recover(server& of);
@@ -168,6 +168,16 @@ private:
     [[nodiscard]] bool is_out_of_patience(const server& with_clients) const;
     void lose_connections_of(server& gone);
     void client_lost(connection_number which);
+
+    // world_damage.cpp
+    /// Carries out the next event. @return false if there is none
+    bool step();
+    [[nodiscard]] bool may_damage(const server& victim) const;
+    void damage_one();
+    void scrub_later(server& of);
+    [[noreturn]] static void meet_damage(server& of);
+    void restart_as_witness(server& of);
+    void quarantine(server& of);
 
     // world_faults.cpp
     void crash_one();

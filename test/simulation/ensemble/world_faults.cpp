@@ -260,7 +260,8 @@ bool world::may_lose(const server& victim) const {
     const zab::membership_state& members = history_.members();
     const auto keeps = [&](const zab::member& each) {
         const server& of = *servers_.at(each.id);
-        return of.storage == each.storage && of.log.image().holds(history_.newest());
+        return of.storage == each.storage && !of.damaged_row &&
+               of.log.image().holds(history_.newest());
     };
     const bool all_keep = std::ranges::all_of(members.stable.members, [&](const zab::member& each) {
         return !each.is_voter || each.id == victim.id || keeps(each);
@@ -312,6 +313,7 @@ void world::empty_disk(server& of) {
     of.log = {};
     of.tables = {};
     of.to_install.reset();
+    of.damaged_row.reset();
     of.applied_seen = {};
     of.may_found = false;
     of.storage.high += 1;

@@ -29,6 +29,7 @@ core::settings world::settings_of(const server& of) {
     }
     made.may_found = of.may_found;
     made.boot = of.boot;
+    made.damage = of.is_witness ? damage_text : "";
     made.fresh_password_key = password_key_;
     made.fresh_password_key[0] = static_cast<char>(of.id.value);
     made.fresh_hash_seed = 17;
@@ -62,10 +63,11 @@ core::settings world::settings_of(const server& of) {
     return made;
 }
 
-void world::start(server& of) {
+void world::start(server& of, bool as_witness) {
+    of.is_witness = as_witness;
     of.boot = next_boot_++;
     install_snapshot(of);
-    of.tables.reopen();
+    of.open_tables().reopen();
     of.requested_rows.clear();
     of.fetched_rows.clear();
     of.tables.is_on_disk = nullptr;
@@ -74,7 +76,7 @@ void world::start(server& of) {
             return try_begin_fetch(of, {in, bytes{key}});
         };
     }
-    of.running = std::make_unique<core::server>(settings_of(of), of.tables);
+    of.running = std::make_unique<core::server>(settings_of(of), of.open_tables());
     of.running->limit_log_room(plan_.drawn.log_room, plan_.drawn.log_reserve);
     of.is_stopping = false;
     of.armed_for = nanoseconds::max();
@@ -136,7 +138,7 @@ void world::recover(server& of) {
                 to.save_long_replay([&](const rows::change_set& changes) {
                     saves = !disk_random_.chance(plan_.failed_checkpoint);
                     if (saves) {
-                        of.tables.commit(changes);
+                        of.open_tables().commit(changes);
                     }
                     return saves;
                 });
@@ -146,7 +148,7 @@ void world::recover(server& of) {
             to.last_applied(), to.zookeeper().nodes().current_digest(), to.etcd().keys().digest()};
     };
     // I39: the same disk gives the same state, with checkpoints during the replay or without.
-    core::server unsaved{settings_of(of), of.tables};
+    core::server unsaved{settings_of(of), of.open_tables()};
     const auto expected = replay(unsaved, false);
     if (replay(*of.running, true) != expected) {
         violated("I39: server {} recovers differently from the same disk", of.id.value);
@@ -161,7 +163,7 @@ void world::recover(server& of) {
         );
     }
     const auto known = digests_.find(of.applied_seen);
-    if (known != digests_.end() &&
+    if (known != digests_.end() && !of.is_witness &&
         known->second != of.running->zookeeper().nodes().current_digest()) {
         violated(
             "I15, I33: server {} starts with another state at 0x{:x}",
@@ -185,7 +187,7 @@ void world::stop(server& of, bool loses_power) {
     }
     reached_.crashes_during_checkpoint += of.checkpoint != nullptr ? 1 : 0;
     if (of.checkpoint != nullptr && disk_random_.chance(0.5)) {
-        of.tables.commit(*of.checkpoint); // durable, and nobody was told
+        of.open_tables().commit(*of.checkpoint); // durable, and nobody was told
     }
     lose_connections_of(of);
     keys_.on_stop(of);
@@ -358,8 +360,8 @@ void world::observe(server& of) {
     follow_history(of, applied);
     keys_.observe(of);
     note_role(of);
-    if (of.running->is_within_entry()) {
-        return; // its tree has a part of the next entry
+    if (of.running->is_within_entry() || of.is_witness) {
+        return; // its tree has a part of the next entry, or no entry
     }
     const auto [known, is_new] =
         digests_.emplace(applied, of.running->zookeeper().nodes().current_digest());
@@ -373,7 +375,9 @@ void world::observe(server& of) {
 /// that precedes it.
 void world::check_durable() const {
     const auto holds = [&](const zab::member& each) {
-        return servers_.at(each.id)->log.image().holds(history_.newest());
+        const server& of = *servers_.at(each.id);
+        return of.log.image().holds(history_.newest()) ||
+               of.log_set_aside.image().holds(history_.newest());
     };
     const zab::membership_state& members = history_.members();
     if (!members.is_quorum(holds) && !(members.is_joint && members.pending.is_quorum(holds))) {
@@ -567,7 +571,7 @@ void world::write_checkpoint(server& of, std::shared_ptr<const rows::change_set>
         }
         const std::shared_ptr<const rows::change_set> written = std::exchange(of.checkpoint, {});
         if (!fails) {
-            of.tables.commit(*written);
+            of.open_tables().commit(*written);
         }
         ++(fails ? reached_.failed_checkpoints : reached_.checkpoints);
         input(of, [this, &of, fails](core::server& here) {

@@ -28,6 +28,12 @@ void world::move_snapshots(server& of, core::outputs& out) {
 /// The copy is of now; the answer comes a moment later.
 void world::open_snapshot(server& of, const zab::snapshot_request& wanted) {
     ++reached_.snapshots_begun;
+    if (of.is_witness) {
+        violated("I45: server {} sends a snapshot without having a state", of.id.value);
+    }
+    if (of.damaged_row) {
+        meet_damage(of);
+    }
     const bool fails = !is_healing_ && disk_random_.chance(plan_.failed_snapshot);
     test::memory_tables copy = of.tables;
     copy.refresh();
@@ -135,6 +141,7 @@ void world::install_snapshot(server& of) {
     ++reached_.snapshots_installed;
     journal_.note('s', of.id.value, "installs a snapshot of 0x{:x}", stored.of.at.value);
     of.tables = std::move(stored.tables);
+    of.damaged_row.reset();
 }
 
 /// It waits for nothing but a new process.
@@ -142,7 +149,8 @@ void world::restart_if_wanted(server& of) {
     if (!of.running->needs_restart()) {
         return;
     }
-    if (!of.running->quarantine().empty()) {
+    const bool is_relieved = of.running->quarantine() == damage_text;
+    if (!of.running->quarantine().empty() && !is_relieved) {
         violated("server {} leaves: {}", of.id.value, of.running->quarantine());
     }
     events_.after(
@@ -150,6 +158,9 @@ void world::restart_if_wanted(server& of) {
         [=, this, &of, boot = of.boot] {
             if (of.boot != boot) {
                 return;
+            }
+            if (is_relieved) {
+                return quarantine(of);
             }
             stop(of, false);
             events_.after(disk_random_.between(milliseconds{1}, milliseconds{300}), [this, &of] {
