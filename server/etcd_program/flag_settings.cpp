@@ -40,6 +40,7 @@ public:
         set_listeners();
         set_times();
         set_limits();
+        set_scrub();
         set_tls(flags_, values_);
         warn_of_differences();
         configuration::settings resolved = configuration::resolve(std::move(draft_), out_);
@@ -227,6 +228,41 @@ private:
         }
     }
 
+    /// The last entry for a gate counts. One that cannot be parsed is ignored.
+    [[nodiscard]] bool is_gate_on(std::string_view gate) const {
+        const std::string gates = flags_.text("feature-gates");
+        bool is_on = false;
+        for (const std::string_view each : text::split(gates, ',')) {
+            const std::size_t sign = each.find('=');
+            if (sign != std::string_view::npos && text::trim(each.substr(0, sign)) == gate) {
+                is_on = parse_toggle(text::trim(each.substr(sign + 1))).value_or(is_on);
+            }
+        }
+        return is_on;
+    }
+
+    /// etcd's check of compactions only compares hashes that exist, and runs each minute. A scrub
+    /// reads all data, so that check causes one each hour at most.
+    void set_scrub() {
+        using std::chrono::milliseconds;
+        constexpr milliseconds off{};
+        constexpr milliseconds compact_interval_min = std::chrono::hours{1};
+        constexpr milliseconds interval_min = std::chrono::seconds{1};
+        constexpr milliseconds interval_max = std::chrono::days{365};
+        milliseconds interval = duration_of(flags_.text("corrupt-check-time"));
+        const milliseconds compact = duration_of(flags_.text("compact-hash-check-time", "1m"));
+        if (compact != off &&
+            (flags_.is_on("compact-hash-check-enabled") || is_gate_on("CompactHashCheck"))) {
+            const milliseconds bounded = std::max(compact, compact_interval_min);
+            interval = interval == off ? bounded : std::min(interval, bounded);
+        }
+        if (interval != off) {
+            values_.scrub.interval = std::clamp(interval, interval_min, interval_max);
+        }
+        values_.scrub.begins_at_start =
+            flags_.is_on("initial-corrupt-check") || is_gate_on("InitialCorruptCheck");
+    }
+
     void warn_of_differences() {
         const auto warn = [this](std::string_view flag, std::string_view difference) {
             out_.warn({}, fmt::format("{}: {}", flags_.origin(flag), difference));
@@ -239,7 +275,7 @@ private:
         if (flags_.is_on("enable-lease-checkpoint")) {
             warn("enable-lease-checkpoint", whole_leases);
         }
-        if (flags_.text("feature-gates").find("LeaseCheckpoint=true") != std::string::npos) {
+        if (is_gate_on("LeaseCheckpoint")) {
             warn("feature-gates", whole_leases);
         }
         if (flags_.is_on("enable-log-rotation")) {

@@ -71,6 +71,34 @@ TEST_CASE("etcd flags: only a longer election timeout counts", "[flags]") {
     CHECK(settings_of(flags_of({"--election-timeout=500"})).values.core.election_timeout == 1s);
 }
 
+TEST_CASE("etcd flags: the shorter corruption check sets the scrub", "[flags]") {
+    const auto interval_with = [](const std::vector<std::string_view>& words) {
+        return settings_of(flags_of(words)).values.scrub.interval;
+    };
+    constexpr std::string_view on = "--experimental-compact-hash-check-enabled";
+    CHECK(interval_with({"--corrupt-check-time=0s"}) == 24h);
+    CHECK(interval_with({"--experimental-corrupt-check-time=5m"}) == 5min);
+    CHECK(interval_with({"--corrupt-check-time=1ns"}) == 1s);
+    CHECK(interval_with({"--corrupt-check-time=2000000h"}) == 365 * 24h);
+    CHECK(interval_with({"--compact-hash-check-time=2h"}) == 24h);
+    CHECK(interval_with({on}) == 1h);
+    CHECK(interval_with({on, "--compact-hash-check-time=0s"}) == 24h);
+    CHECK(interval_with({on, "--compact-hash-check-time=2h", "--corrupt-check-time=3h"}) == 2h);
+    CHECK(interval_with({on, "--corrupt-check-time=10m"}) == 10min);
+    CHECK(interval_with({"--feature-gates=A=false, CompactHashCheck=true"}) == 1h);
+    CHECK(interval_with({"--feature-gates=CompactHashCheck=false,,x,=,CompactHashCheck"}) == 24h);
+}
+
+TEST_CASE("etcd flags: the initial corruption check begins a scrub", "[flags]") {
+    const auto begins_with = [](const std::vector<std::string_view>& variables) {
+        return settings_of(flags_of({}, variables)).values.scrub.begins_at_start;
+    };
+    CHECK_FALSE(begins_with({}));
+    CHECK(begins_with({"ETCD_EXPERIMENTAL_INITIAL_CORRUPT_CHECK=true"}));
+    CHECK(begins_with({"ETCD_FEATURE_GATES=InitialCorruptCheck=true"}));
+    CHECK_FALSE(begins_with({"ETCD_FEATURE_GATES=InitialCorruptCheck=false"}));
+}
+
 TEST_CASE("etcd file: nested keys and lists and nanoseconds become flags", "[flags]") {
     const given_flags flags =
         flags_in_file("listen-client-urls: [http://127.0.0.1:1, http://127.0.0.1:2]\n"
