@@ -53,6 +53,28 @@ groups:
             fetched its data from the other servers. This happens automatically: keep the other servers running. /readyz
             and the line "quarantine:" in its log show the cause; check its disk.
 
+      - alert: ConclaveDamageFound
+        expr: conclave_scrub_damage_total > 0 or conclave_witness == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: "Damaged data on the disk of Conclave server {{ $labels.instance }}"
+          description: >-
+            Its log names the file; check that disk. Damage in the transaction log is repaired at once, and a restart
+            ends this alert. A member with a damaged checkpoint only votes until the others have a majority without it,
+            and then repairs itself: start all other servers. A single server needs a backup (docs/repair.md).
+
+      - alert: ConclaveScrubOverdue
+        expr: conclave_scrub_age_seconds > 2 * (conclave_scrub_interval_seconds > 0)
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: "Conclave server {{ $labels.instance }} has not checked its disk"
+          description: >-
+            It has not completed a scrub for {{ $value | humanizeDuration }}, so damage may be unnoticed. Run conclave
+            scrub for this server, which shows the reason.
+
       - alert: ConclaveFollowerMissing
         expr: synced_followers + 1 < quorum_size
         for: 5m

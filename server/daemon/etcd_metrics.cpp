@@ -3,6 +3,7 @@
 #include "server/core/etcd/service/member_numbers.hpp"
 #include "server/core/replica/membership_text.hpp"
 #include "server/ports/admin/metrics/process_info.hpp"
+#include "server/ports/admin/metrics/scrub_metrics.hpp"
 #include "server/ports/etcd/metrics_text.hpp"
 #include "server/version.hpp"
 
@@ -50,7 +51,7 @@ void add_ensemble(exposition& to, const admin::measured_facts& from) {
     to.gauge(
         "etcd_server_is_leader",
         "1 if the server leads",
-        has_leader && ensemble.leader == ensemble.self
+        has_leader && ensemble.leader == ensemble.self && !from.is_witness
     );
     to.gauge("etcd_server_is_learner", "1 if the server has no vote", !ensemble.is_voter);
     // Each epoch has one leader. The current epoch would fall to 0 during an election. An import
@@ -312,7 +313,10 @@ bytes etcd_metrics_text(
     add_ensemble(made, measured);
     add_peer_links(made, peers, id);
     add_round_trips(made, peers);
-    add_keys(made, measured, server.etcd().key_watches());
+    if (!measured.is_witness) { // its tables are empty, but the data is not
+        add_keys(made, measured, server.etcd().key_watches());
+    }
+    admin::add_scrub_metrics(made, measured);
     add_operations(made, measured.server.counters);
     add_port(made, port);
     add_process(made, now.wall_ms - measured.server.status.uptime_ms);

@@ -750,7 +750,7 @@ class Metrics(WithEndpoint):
             expressions += re.findall(r"^\s+expr: (.*)$", file.read(), re.MULTILINE)
         self.assertGreater(len(expressions), 30)
         functions = {"rate", "increase", "sum", "by", "histogram_quantile", "instance", "le", "max", "topk", "server",
-                     "operation", "prefix", "stage", "on", "method", "kind", "group_left", "ignoring", "without"}
+                     "operation", "prefix", "stage", "on", "method", "kind", "group_left", "ignoring", "without", "or"}
         for expression in expressions:
             bare = re.sub(r"\{[^}]*\}|\[[^\]]*\]|\"[^\"]*\"", "", expression)
             for name in set(re.findall(r"[a-zA-Z_]\w*", bare)) - functions:

@@ -33,6 +33,11 @@ ensemble_status replica::current_ensemble_status() const {
     }
     told.leader = core_->leader();
     told.role = core_->current_role();
+    if (is_witness() && told.role == zab::role::leading) { // operators take these two for serving
+        told.role = zab::role::leading_syncing;
+    } else if (is_witness() && told.role == zab::role::following) {
+        told.role = zab::role::following_syncing;
+    }
     told.current_epoch = core_->current_epoch();
     told.promised_epoch = core_->promised().to;
     told.last_logged = core_->last().at;

@@ -24,6 +24,9 @@ constexpr bytes_view non_learner_path = "/readyz/non_learner";
 constexpr bytes_view rival_text =
     "TWO CLUSTERS: a member holds other data; the log says which began first, and what to do";
 
+constexpr bytes_view damage_text = "DAMAGED CHECKPOINT: this member serves no clients, and votes "
+                                   "until the others have a majority without it";
+
 bool has_alarm(const health& found, alarm_type which) {
     return std::ranges::find(found.alarms, which) != found.alarms.end();
 }
@@ -32,6 +35,9 @@ bool has_alarm(const health& found, alarm_type which) {
 
 /// Why the server is not healthy; empty if it is.
 bytes reason_of(const health& found, const std::vector<bytes_view>& excluded) {
+    if (found.is_witness) {
+        return bytes{damage_text};
+    }
     for (const alarm_type each : found.alarms) {
         const bytes_view name = names_of(each).at(static_cast<std::size_t>(each));
         if (std::ranges::find(excluded, name) == excluded.end()) {
@@ -68,6 +74,9 @@ struct named_check {
 };
 
 bytes failure_of_data(const health& found) {
+    if (found.is_witness) {
+        return bytes{damage_text};
+    }
     return has_alarm(found, alarm_type::corrupt) ? "alarm activated: CORRUPT" : "";
 }
 
@@ -160,6 +169,7 @@ health_check::health_check(
     const std::vector<bytes_view> asked = request_.parameters("serializable");
     is_local_ =
         request_.path().starts_with(live_path) || (!asked.empty() && asked.front() == "true");
+    found_.is_witness = settings.is_witness && !is_local_;
     kv::range_request read;
     read.key = "health";
     read.range_end = read.key; // an empty range: as in etcd, no check reads from the disk

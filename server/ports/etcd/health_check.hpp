@@ -13,6 +13,7 @@ struct health {
     std::optional<bool> is_learner{};    ///< known only where the path asks for it
     bool takes_writes = true;            ///< false while a member may run a version without keys
     bool has_rival = false;              ///< a member holds the data of another cluster
+    bool is_witness = false;             ///< false for checks of liveness: a restart would not help
 };
 
 struct health_answer {

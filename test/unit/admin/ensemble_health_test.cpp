@@ -69,6 +69,22 @@ private:
 
 } // namespace
 
+TEST_CASE("ensemble health: a witness is not in sync and does not count", "[admin][members]") {
+    observed_ensemble three{3};
+    member_report report;
+    report.is_witness = true;
+    three.others.learn({server_id{3}, encode(report), 100s});
+    CHECK(three.members()[2].state == member_state::witness);
+    CHECK(
+        three.health().answer ==
+        "server 3 has a damaged checkpoint and only votes, no further failure is survived"
+    );
+
+    three.facts.is_witness = true;
+    CHECK(three.members()[0].state == member_state::witness);
+    CHECK(three.health().level == health_level::failing);
+}
+
 TEST_CASE("ensemble health: with all servers in sync it is good", "[admin][members]") {
     const observed_ensemble three{3};
     CHECK(three.health().level == health_level::ok);

@@ -48,6 +48,28 @@ TEST_CASE("leadership: with a leader there is nothing to explain", "[admin][why]
     CHECK(told["leader_id"] == 2);
 }
 
+TEST_CASE("leadership: a witness names the voters that it waits for", "[admin][why]") {
+    leadership_facts facts = lonely();
+    facts.is_witness = true;
+    CHECK(reasons_for_no_leader(facts).front() == witness_text);
+
+    facts.ensemble.leader = server_id{2};
+    facts.ensemble.role = zab::role::following_syncing;
+    connect(facts, 0);
+    const auto reasons = reasons_for_no_leader(facts);
+    REQUIRE(reasons.size() == 2);
+    CHECK(reasons[0] == witness_text);
+    CHECK_THAT(reasons[1], Catch::StartsWith("server 3 (10.0.0.3:2888) cannot be reached"));
+}
+
+TEST_CASE("leadership: a leader that is a witness is named as one", "[admin][why]") {
+    leadership_facts facts = lonely();
+    facts.ensemble.leader = server_id{2};
+    facts.contacts[server_id{2}].is_linked = true;
+    facts.contacts[server_id{2}].last.is_witness = true;
+    CHECK_THAT(reasons_for_no_leader(facts).at(0), Catch::Contains("has a damaged checkpoint"));
+}
+
 TEST_CASE("leadership: an elected leader names the voters that it waits for", "[admin][why]") {
     leadership_facts facts = lonely();
     facts.ensemble.leader = server_id{1};

@@ -45,8 +45,18 @@ TEST_CASE("member report: fields of later versions are ignored", "[admin][member
     CHECK(decode_member_report(encode(report) + "more") == report);
 }
 
+TEST_CASE("member report: the mark of a witness may be missing", "[admin][members]") {
+    member_report report = leader_report();
+    report.is_witness = true;
+    bytes content = encode(report);
+    CHECK(decode_member_report(content) == report);
+    content.pop_back();
+    CHECK(decode_member_report(content) == leader_report());
+}
+
 TEST_CASE("member report: each shorter content is rejected", "[admin][members]") {
-    const bytes content = encode(leader_report());
+    bytes content = encode(leader_report());
+    content.pop_back();
     for (std::size_t size = 0; size < content.size(); ++size) {
         CHECK_FALSE(decode_member_report(bytes_view{content}.substr(0, size)));
     }

@@ -84,6 +84,28 @@ TEST_CASE("prometheus: names of our own are in base units", "[admin][metrics]") 
     }
 }
 
+TEST_CASE("prometheus: only a complete scrub resets its age", "[admin][metrics]") {
+    measured_facts facts = example();
+    facts.wall_ms = 100'000;
+    facts.scrub.started_ms = 40'000;
+    CHECK_THAT(prometheus_text(facts, {}), Catch::Contains("\nconclave_scrub_age_seconds 60\n"));
+    facts.scrub.last_pass = scrub_pass{90'000, std::chrono::milliseconds{1500}, 0, "", false};
+    CHECK_THAT(prometheus_text(facts, {}), Catch::Contains("\nconclave_scrub_age_seconds 60\n"));
+    facts.scrub.last_pass->is_complete = true;
+    const bytes text = prometheus_text(facts, {});
+    CHECK_THAT(text, Catch::Contains("\nconclave_scrub_age_seconds 10\n"));
+    CHECK_THAT(text, Catch::Contains("\nconclave_scrub_duration_seconds 1.5\n"));
+}
+
+TEST_CASE("prometheus: a witness shows no data and is no synced follower", "[admin][metrics]") {
+    measured_facts facts = example();
+    facts.other_witnesses = {server_id{2}};
+    CHECK_THAT(prometheus_text(facts, {}), Catch::Contains("\nsynced_followers 0\n"));
+    facts.is_witness = true;
+    const bytes text = prometheus_text(facts, {});
+    CHECK_THAT(text, Catch::Contains("\nconclave_witness 1\n") && !Catch::Contains("znode_count"));
+}
+
 TEST_CASE("prometheus: each family has one head in front of its samples", "[admin][metrics]") {
     std::istringstream lines{prometheus_text(example(), {})};
     std::set<std::string> families;

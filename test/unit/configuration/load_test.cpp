@@ -576,6 +576,12 @@ TEST_CASE("load: malformed membership lines are errors of their line", "[load]")
     }
 }
 
+TEST_CASE("load: the scrub runs daily unless its key says otherwise", "[load]") {
+    CHECK(values_of("").scrub.interval == std::chrono::hours{24});
+    CHECK(values_of("scrubIntervalMs=0\n").scrub.interval.count() == 0);
+    CHECK_FALSE(parse_more("scrubIntervalMs=-1\n").usable());
+}
+
 TEST_CASE("load: a number that ZooKeeper refuses too is an error", "[load]") {
     for (const std::string key :
          {"tickTime",
@@ -588,6 +594,7 @@ TEST_CASE("load: a number that ZooKeeper refuses too is an error", "[load]") {
           "logRetentionInKb",
           "checkpointSizeInKb",
           "checkpointIntervalMs",
+          "scrubIntervalMs",
           "initLimit",
           "syncLimit"}) {
         for (const std::string value : {"", "many", "10x", "99999999999999999999"}) {

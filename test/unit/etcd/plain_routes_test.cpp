@@ -1,5 +1,6 @@
 #include "server/core/etcd/kv/messages/cluster_messages.hpp"
 #include "server/core/etcd/kv/messages/kv_messages.hpp"
+#include "server/ports/etcd/health_check.hpp"
 #include "test/unit/etcd/web_client.hpp"
 
 #include <catch2/catch.hpp>
@@ -64,6 +65,23 @@ TEST_CASE("plain_routes: /health needs a read that a quorum confirms", "[etcd][r
         check("/health", kv::error::timeout) ==
         "503 {\"health\":\"false\",\"reason\":\"RANGE ERROR:etcdserver: request timed out\"}\n"
     );
+}
+
+TEST_CASE("plain_routes: a witness is alive and names its damage", "[etcd][routes]") {
+    web_settings settings;
+    settings.is_witness = true;
+    const auto answer_to = [&](const bytes& target) {
+        const web_request request{"GET", target, {}};
+        session_requests asked;
+        health_check asking{7, request, settings, find_health_report(request.path()), asked};
+        asking.deliver({{1, 6}, {}, nullptr, kv::error::none}, asked);
+        asking.deliver({{1, 7}, {}, nullptr, kv::error::none}, asked);
+        return asking.response()->status;
+    };
+    CHECK(answer_to("/livez") == 200);
+    CHECK(answer_to("/health?serializable=true") == 200);
+    CHECK(answer_to("/health") == 503);
+    CHECK(answer_to("/readyz/data_corruption") == 503);
 }
 
 TEST_CASE(

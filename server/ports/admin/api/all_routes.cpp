@@ -29,8 +29,8 @@ void add_access_route(route_table& to, const access_policy& access) {
     to.add({"GET", "/v1/access", operation::see_console, tell});
 }
 
-/// Adds routes that show nodes, keys or sessions. A new member refuses them, instead of showing
-/// existing data as missing.
+/// Adds routes that show nodes, keys or sessions. A new member or a witness refuses them, instead
+/// of showing existing data as missing.
 void add_data_routes(route_table& to, const route_context& context) {
     route_table unguarded;
     add_node_routes(unguarded, context);
@@ -44,10 +44,14 @@ void add_data_routes(route_table& to, const route_context& context) {
                 return serve(asked);
             }
             context.core.ask_at_once(
-                [](const server_view& view, replica::instant) { return view.server().is_new(); },
-                [has_data, serve, asked](bool is_new) {
+                [](const server_view& view, replica::instant) {
+                    return std::pair{view.server().is_new(), view.server().is_witness()};
+                },
+                [has_data, serve, asked](std::pair<bool, bool> told) {
+                    const auto [is_new, is_witness] = told;
                     *has_data = !is_new;
-                    is_new ? asked.exchange->respond(refusal_of_new_member()) : serve(asked);
+                    is_new ? asked.exchange->respond(refusal_without_data(is_witness))
+                           : serve(asked);
                 }
             );
         };

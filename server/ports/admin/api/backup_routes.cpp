@@ -45,6 +45,7 @@ struct permission_facts {
     bool is_allowed = false;
     bool may_have_keys = false;
     bool is_new = false; ///< the server waits for its first data
+    bool is_witness = false;
     bool has_leader = false;
     zxid applied;
     bool has_keys = false; ///< an etcd client has written
@@ -80,6 +81,7 @@ public:
                     root && may_back_up(by, root->acl, access),
                     may_see_keys(view, by),
                     view.server().is_new(),
+                    view.server().is_witness(),
                     view.server().is_serving(),
                     view.server().last_applied(),
                     view.server().etcd().keys().is_active(),
@@ -91,7 +93,7 @@ public:
                     return self->asked_.exchange->respond(refusal_of_keys());
                 }
                 if (facts.is_allowed && facts.is_new) {
-                    return self->asked_.exchange->respond(refusal_of_new_member());
+                    return self->asked_.exchange->respond(refusal_without_data(facts.is_witness));
                 }
                 self->cluster_ = facts.cluster;
                 self->has_leader_ = facts.has_leader;

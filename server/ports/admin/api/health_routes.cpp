@@ -28,6 +28,7 @@ struct health_facts {
     ensemble_health health;
     session_conditions conditions;
     std::chrono::milliseconds order_lag{};
+    bool is_witness = false;
 };
 
 /// What the handlers share.
@@ -71,6 +72,8 @@ json reasons_against(const health_facts& facts) {
     }
     if (!facts.ensemble.quarantine.empty()) {
         add("quarantined", facts.ensemble.quarantine);
+    } else if (facts.is_witness) {
+        add("witness", bytes{witness_text});
     } else if (!facts.status.serving) {
         add("not_serving", why_not_serving(facts.ensemble));
     } else if (facts.order_lag >= tolerated_order_lag && facts.ensemble.leader != facts.ensemble.self) {
@@ -131,7 +134,8 @@ void answer_soon(
                 std::move(seen.known),
                 std::move(seen.health),
                 conditions_now(view, state->configured, now),
-                view.server().etcd().order_lag()};
+                view.server().etcd().order_lag(),
+                seen.is_witness};
         },
         [waiting, state, tell](const health_facts& facts) {
             if (const auto answered = std::exchange(*waiting, std::nullopt)) {

@@ -46,6 +46,21 @@ constexpr bytes_view without_vote =
     "first election. Start the other voters. If the servers elect no leader although all of them "
     "run, put the old disk back, or see \"A lost majority\" in docs/repair.md";
 
+bool reports_as_witness(server_id member, const leadership_facts& facts) {
+    const auto contact = facts.contacts.find(member);
+    return contact != facts.contacts.end() && contact->second.is_linked &&
+           contact->second.last.is_witness;
+}
+
+bytes sentence_about_witness(const replica::member_status& member) {
+    return fmt::format(
+        "server {} ({}) has a damaged checkpoint: it serves no clients, and votes until the other "
+        "servers have a majority without it",
+        member.id.value,
+        member.address
+    );
+}
+
 /// Why that voter does not help; empty if nothing speaks against it.
 bytes objection_of(const replica::member_status& voter, const leadership_facts& facts) {
     const bytes who = fmt::format("server {} ({})", voter.id.value, voter.address);
@@ -56,6 +71,9 @@ bytes objection_of(const replica::member_status& voter, const leadership_facts& 
         return fmt::format(
             "{} cannot be reached: {}", who, has_error ? link->last_error : "no connection yet"
         );
+    }
+    if (reports_as_witness(voter.id, facts)) {
+        return sentence_about_witness(voter);
     }
     if (!peer->status) {
         return fmt::format("{} is connected, but has not reported its state yet", who);
@@ -148,6 +166,9 @@ void add_own_reasons(std::vector<bytes>& to, const leadership_facts& facts) {
     if (!facts.ensemble.quarantine.empty()) {
         to.push_back("this server is quarantined: " + facts.ensemble.quarantine);
     }
+    if (facts.is_witness) {
+        to.emplace_back(witness_text);
+    }
     if (facts.writes_refused) {
         to.emplace_back("this server leads only if no other server can: its disk is full");
     }
@@ -222,6 +243,20 @@ json witness_json(const replica::member_status& member, const leadership_facts& 
 /// A new leader serves once a quorum has its history, which takes long if that needs a snapshot.
 std::vector<bytes> reasons_for_syncing(const leadership_facts& facts) {
     const replica::ensemble_status& known = facts.ensemble;
+    if (facts.is_witness) {
+        std::vector<bytes> reasons{bytes{witness_text}};
+        for (const replica::member_status& each : known.members) {
+            const zab::peer_view* const peer = find(facts.election.peers, each.id);
+            if (each.is_voter && each.id != known.self && (peer == nullptr || !peer->is_linked)) {
+                reasons.push_back(objection_of(each, facts));
+            }
+        }
+        return reasons;
+    }
+    if (const auto* const leader = find(known.members, known.leader);
+        leader != nullptr && reports_as_witness(known.leader, facts)) {
+        return {sentence_about_witness(*leader)};
+    }
     if (known.role == zab::role::following_syncing) {
         return {
             "this server does not serve yet",
@@ -306,6 +341,7 @@ leadership_facts leadership_of(const server_view& view, replica::instant now) {
     facts.ensemble = server.current_ensemble_status();
     facts.election = server.election();
     facts.writes_refused = server.current_status(now).writes_refused;
+    facts.is_witness = server.is_witness();
     facts.links = view.links();
     facts.now = now.monotonic;
     for (const replica::member_status& each : facts.ensemble.members) {

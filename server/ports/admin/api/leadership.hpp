@@ -17,6 +17,7 @@ struct leadership_facts {
     zab::election_view election;
     bool reaches_quorum = false; ///< with those that it has a link to
     bool writes_refused = false; ///< the disk is full
+    bool is_witness = false;
     std::vector<link_facts> links;
     std::map<server_id, member_contact> contacts; ///< with the last reports of the others
     replica::time_point now{};

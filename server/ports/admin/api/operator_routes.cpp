@@ -1,4 +1,5 @@
-/// Of /v1, what operators alone may do: end a session, hand over leadership, change the members.
+/// Of /v1, what operators alone may do: end a session, hand over leadership, change the members,
+/// start a scrub.
 #include "server/ports/admin/routing/api_json.hpp"
 #include "server/ports/admin/routing/local_clients.hpp"
 #include "server/ports/admin/routing/route_context.hpp"
@@ -120,6 +121,30 @@ void hand_over(const route_context& context, const routed_request& asked) {
     );
 }
 
+// ---- the scrub ----
+
+void start_scrub(const route_context& context, const routed_request& asked) {
+    using begun = result<std::uint64_t, bytes>;
+    context.core.command(
+        [](server_view& view, replica::instant) -> begun {
+            if (view.server().is_witness()) {
+                return unexpected{fmt::format("there is nothing to scrub; {}", witness_text)};
+            }
+            if (!view.settings().request_scrub) {
+                return unexpected{bytes{"this server has no disk to scrub"}};
+            }
+            return view.settings().request_scrub();
+        },
+        [asked, &context](const begun& pass_count) {
+            note(context.audit, asked.asked(), asked.by.who, "scrub", "", pass_count.has_value());
+            if (!pass_count) {
+                return asked.exchange->respond(problem(409, pass_count.error()));
+            }
+            respond_json(asked, {{"pass_count", *pass_count}}, 202);
+        }
+    );
+}
+
 // ---- members ----
 
 std::optional<bytes> text_in(const body_json& body, const char* name) {
@@ -181,6 +206,7 @@ void add_operator_routes(route_table& to, const route_context& context, local_cl
     to.add({"DELETE", "/v1/sessions/*", operation::operate, context.serving(end_session)});
     to.add({"POST", "/v1/leadership", operation::operate, context.serving(hand_over), body_size_max}
     );
+    to.add({"POST", "/v1/scrub", operation::operate, context.serving(start_scrub), body_size_max});
     to.add(
         {"POST",
          "/v1/reconfiguration",

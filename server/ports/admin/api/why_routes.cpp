@@ -135,6 +135,7 @@ void why_sessions(const route_context& context, const routed_request& asked) {
 struct session_fate {
     bool lives = false;
     std::optional<session_ending> ended;
+    bool is_witness = false;
 };
 
 void why_session(const route_context& context, const routed_request& asked) {
@@ -150,9 +151,13 @@ void why_session(const route_context& context, const routed_request& asked) {
             if (found != ended.end()) {
                 fate.ended = *found;
             }
+            fate.is_witness = view.server().is_witness();
             return fate;
         },
         [asked](const session_fate& fate) {
+            if (fate.is_witness) {
+                return asked.exchange->respond(refusal_without_data(true));
+            }
             if (fate.ended && !fate.lives) {
                 return respond_json(asked, ended_json(*fate.ended));
             }

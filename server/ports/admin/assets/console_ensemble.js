@@ -15,7 +15,7 @@ function memberTable(known, disks) {
     return h('span', {}, url ? h('a', {href: url + location.hash}, serverName(each.server_id)) : serverName(each.server_id),
       each.is_self ? h('span', {class: 'soft'}, ' (this server)') : null);
   };
-  const action = each => canHandOver && each.following && each.is_voter
+  const action = each => canHandOver && each.following && each.is_voter && each.state !== 'witness'
     ? h('button', {type: 'button', 'data-key': 'lead-' + each.server_id, onclick: () => handOver(each.server_id)}, 'Make leader') : '';
   const state = each => {
     const [text, level] = stateOf(each);

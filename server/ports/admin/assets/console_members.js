@@ -24,6 +24,7 @@ function consoleOf(member) {
 }
 
 function roleOf(member) {
+  if (member.state === 'witness') return 'witness';
   if (member.is_leader) return 'leader';
   if (pulse.known && pulse.known.members.length === 1) return 'standalone';
   return member.is_voter ? 'follower' : 'observer';
@@ -38,6 +39,7 @@ function stateOf(member) {
     joining: ['not following yet', 'warn'],
     looking: ['looks for a leader', 'warn'],
     unreachable: ['no connection from here', 'warn'],
+    witness: ['damaged checkpoint, only votes', 'bad'],
     down: ['down' + silence, 'bad'],
   };
   return states[member.state] || [member.state, 'warn'];
@@ -65,7 +67,7 @@ function showHealth(ready, known) {
   const all = [...ready.reasons || [], ...ready.warnings || []];
   const health = known?.health;
   const degraded = all.find(each => each.reason === 'degraded');
-  const others = all.filter(each => !['degraded', 'not_serving'].includes(each.reason)).map(each => each.reason.replaceAll('_', ' '));
+  const others = all.filter(each => !['degraded', 'not_serving', 'witness'].includes(each.reason)).map(each => each.reason.replaceAll('_', ' '));
   const sentences = [];
   if (health?.status === 'failing') sentences.push(health.answer);
   else if (ready.status !== 'ok') sentences.push(all.some(each => each.reason === 'not_serving') ? 'not serving' : 'failing');

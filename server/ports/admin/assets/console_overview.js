@@ -50,6 +50,18 @@ function showEtcdCards(cards, etcd) {
   cards.watchers.set(count.format(etcd.watcher_count), 'at this server, ' + count.format(etcd.behind_watcher_count) + ' behind');
 }
 
+/** The last scrub in one sentence, and its colour. */
+function scrubLine({scrub, mode}) {
+  const pass = scrub.last_pass;
+  if (mode === 'witness') return ['The checkpoint is damaged. This server votes until the others have a majority without it, then it repairs itself.', 'bad'];
+  if (scrub.damage_count) return ['The scrub has found damage: ' + scrub.last_damage, 'bad'];
+  if (!scrub.has_checksums) return ['The scrub cannot check the checkpoint until it has checksums.', 'warn'];
+  if (!pass) return [scrub.is_running ? 'The first scrub is running.' : 'No scrub since the start.', 'soft'];
+  const when = duration(Math.max(0, Date.now() + past.clockMs - pass.ended_at_ms)) + ' ago';
+  return pass.is_complete ? ['The last scrub ended ' + when + ' after ' + duration(pass.took_ms) + ', and found no damage.', 'soft']
+    : ['The last scrub, ' + when + ', could not check all data.', 'warn'];
+}
+
 function overview() {
   const cards = {};
   const grid = h('div', {class: 'cards'});
@@ -64,13 +76,16 @@ function overview() {
   }
   const lines = chartPanel();
   const latencies = h('div');
-  $('view').append(grid, lines.node, latencies);
+  const scrub = h('p', {id: 'scrub'});
+  $('view').append(grid, scrub, lines.node, latencies);
   return {name: 'overview', everyMs: 1000, async refresh() {
     await learnPast();
     const status = await get('/v1/status');
     learnSample(status);
     showCards(cards, status);
     showEtcdCards(cards, status.etcd);
+    if (status.mode === 'witness') for (const key of ['nodes', 'sessions', 'keys', 'revision', 'leases']) cards[key].set('-', 'unknown to a witness');
+    [scrub.textContent, scrub.className] = scrubLine(status);
     $('view').classList.toggle('with-etcd', usesEtcd(status));
     lines.draw();
     latencies.replaceChildren(latencyPanel(status));

@@ -218,7 +218,9 @@ four_letter_words::answer(bytes_view text, bytes_view argument, replica::instant
         return fmt::format("{} is not executed because it is not in the whitelist.\n", text);
     }
     if (!view_.serves() && !word->is_answered_always) {
-        return "This ZooKeeper instance is not currently serving requests\n";
+        const bytes known = "This ZooKeeper instance is not currently serving requests\n";
+        return view_.server().is_witness() ? fmt::format("{}Witness: {}\n", known, witness_text)
+                                           : known;
     }
     const auto row = static_cast<std::size_t>(word - std::begin(all_four_letter_words));
     return answers[row]({view_, argument, now});

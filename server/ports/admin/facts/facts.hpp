@@ -5,6 +5,7 @@
 #include "server/core/zookeeper/service/observations.hpp"
 #include "server/ports/admin/facts/key_facts.hpp"
 #include "server/ports/admin/facts/load_facts.hpp"
+#include "server/ports/admin/facts/scrub_facts.hpp"
 
 #include <conclave/types.hpp>
 
@@ -15,10 +16,15 @@
 
 namespace conclave::admin {
 
+/// Every answer of a witness explains its state with this sentence.
+inline constexpr bytes_view witness_text =
+    "the checkpoint of this server is damaged: it serves no clients, and votes until the other "
+    "servers have a majority without it. Then it repairs itself";
+
 /// The server as a whole.
 struct server_facts {
     std::string version; ///< "3.9.4-conclave-0.1.0, built on 2026-11-21 00:00 UTC"; tools parse it
-    std::string mode = "standalone"; ///< leader, follower, observer, read-only
+    std::string mode = "standalone"; ///< leader, follower, observer, read-only, witness
     bool is_read_only = false;
     core::status status;
     core::counters counters;
@@ -136,6 +142,10 @@ struct measured_facts {
     std::size_t log_queue_size = 0; ///< octets that wait to be written to the log
     key_facts keys{};
     load_facts load{};
+    scrub_facts scrub{};
+    bool is_witness = false; ///< the figures of nodes, sessions and keys are not those of the data
+    std::vector<server_id> other_witnesses{};
+    std::int64_t wall_ms = 0;
 };
 
 } // namespace conclave::admin

@@ -1,5 +1,7 @@
 #include "server/ports/admin/members/ensemble_health.hpp"
 
+#include "server/ports/admin/facts/facts.hpp"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -39,6 +41,9 @@ member_state state_of(
     const replica::member_status& member, const member_contact* contact, const ensemble_facts& facts
 ) {
     const bool is_heard = is_answering(contact, facts.now.monotonic);
+    if (is_heard && contact->last.is_witness) {
+        return member_state::witness;
+    }
     if (facts.known.leader == server_id{}) {
         return is_heard ? member_state::looking : member_state::down;
     }
@@ -65,6 +70,10 @@ void describe_self(member_condition& own, const ensemble_facts& facts) {
     own.is_self = true;
     own.silent_ms = 0;
     own.started_wall_ms = facts.now.wall_ms - facts.uptime_ms;
+    if (facts.is_witness) {
+        own.state = member_state::witness;
+        return;
+    }
     const bool serves = facts.known.role == zab::role::leading ||
                         facts.known.role == zab::role::following || facts.known.is_alone;
     own.state = serves ? member_state::in_sync
@@ -127,6 +136,9 @@ std::vector<bytes> complaints_about(const ensemble_facts& facts, const condition
     add(member_state::unreachable,
         "has no connection to this server",
         "have no connection to this server");
+    add(member_state::witness,
+        "has a damaged checkpoint and only votes",
+        "have damaged checkpoints and only vote");
     add(member_state::joining, "does not follow the leader yet", "do not follow the leader yet");
     for (const member_condition& each : members) {
         if (each.state == member_state::behind && *each.behind_ms >= alarming_delay_ms) {
@@ -165,6 +177,8 @@ bytes_view name_of(member_state state) {
         return "looking";
     case member_state::unreachable:
         return "unreachable";
+    case member_state::witness:
+        return "witness";
     case member_state::down:
         break;
     }
@@ -235,6 +249,9 @@ health_of(const ensemble_facts& facts, const std::vector<member_condition>& memb
     }
     if (!facts.known.quarantine.empty()) {
         return {health_level::failing, "this server is quarantined: " + facts.known.quarantine, 0};
+    }
+    if (facts.is_witness) {
+        return {health_level::failing, bytes{witness_text}, 0};
     }
     if (facts.known.is_alone) {
         return facts.refuses_writes

@@ -16,6 +16,7 @@ enum class member_state {
     joining,     ///< it is connected and does not follow the leader yet
     looking,     ///< it is connected, and there is no leader
     unreachable, ///< it follows the leader, and has no connection to this server
+    witness,     ///< its checkpoint is damaged: it votes, and serves no clients
     down,        ///< it does not answer
 };
 
@@ -52,6 +53,7 @@ struct ensemble_facts {
     replica::ensemble_status known;
     zab::membership_state members;
     bool refuses_writes = false; ///< the disk of this server is full
+    bool is_witness = false;
     std::int64_t uptime_ms = 0;
     replica::instant now;
     /// The followers as their leader sees them, and the time of that. None: it has not reported.

@@ -71,6 +71,7 @@ void ensemble_watch::report(replica::instant now) {
     own.logged = known.last_logged;
     own.applied = status.last_applied;
     own.is_impaired = status.writes_refused;
+    own.is_witness = server_.is_witness();
     own.started_wall_ms = now.wall_ms - status.uptime_ms;
     own.connection_count = status.connection_count;
     own.console = console_;
@@ -87,6 +88,7 @@ ensemble_view ensemble_watch::look(replica::instant now) {
     facts.known = server_.current_ensemble_status();
     facts.members = server_.members();
     facts.refuses_writes = status.writes_refused;
+    facts.is_witness = server_.is_witness();
     facts.uptime_ms = status.uptime_ms;
     facts.now = now;
     const member_contact* const leader = others_.find(facts.known.leader);
@@ -101,6 +103,7 @@ ensemble_view ensemble_watch::look(replica::instant now) {
     seen.members = conditions_of(facts, others_);
     seen.health = health_of(facts, seen.members);
     seen.known = std::move(facts.known);
+    seen.is_witness = facts.is_witness;
     seen.applied = status.last_applied;
     return seen;
 }

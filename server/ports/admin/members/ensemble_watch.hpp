@@ -17,6 +17,7 @@ struct ensemble_view {
     zxid applied;
     std::vector<member_condition> members;
     ensemble_health health;
+    bool is_witness = false;
 };
 
 /// Sends the report of this server to the other members and collects theirs. Owner: the server's

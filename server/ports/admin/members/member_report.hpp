@@ -47,6 +47,7 @@ struct member_report {
     bytes version;
     std::vector<follower_report> followers; ///< of a leader
     std::vector<client_report> clients;     ///< some of them; all of them in turn
+    bool is_witness{}; ///< follows `fields`; releases before 0.4.0 do not send it
 
     static void fields(auto& archive, auto& record) {
         auto role = static_cast<std::uint8_t>(record.role);

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <array>
 #include <iterator>
 
@@ -91,7 +92,8 @@ void add_counters(list& out, const metric_sources& from) {
 }
 
 /// What only a member of an ensemble shows, and what only its leader does.
-void add_ensemble(list& out, const replica::ensemble_status& ensemble) {
+void add_ensemble(list& out, const measured_facts& from) {
+    const replica::ensemble_status& ensemble = from.ensemble;
     if (ensemble.is_alone || ensemble.members.empty()) {
         return;
     }
@@ -101,7 +103,8 @@ void add_ensemble(list& out, const replica::ensemble_status& ensemble) {
     std::int64_t observers = 0;
     for (const replica::member_status& each : ensemble.members) {
         // Who is still fed from the log, or by a snapshot, has not caught up.
-        const bool is_synced = each.follower && each.follower->fed_by == zab::feeding::streaming;
+        const bool is_synced = each.follower && each.follower->fed_by == zab::feeding::streaming &&
+                               std::ranges::count(from.other_witnesses, each.id) == 0;
         voters += each.is_voter ? 1 : 0;
         learners += each.follower ? 1 : 0;
         followers += is_synced && each.is_voter ? 1 : 0;
@@ -230,7 +233,7 @@ std::vector<metric> collect_metrics(const metric_sources& from) {
     list out{
         {"version", from.measured.server.version}, {"server_state", from.measured.server.mode}};
     add_gauges(out, from);
-    add_ensemble(out, from.measured.ensemble);
+    add_ensemble(out, from.measured);
     add_counters(out, from);
     add_impossible(out);
     add_watch_events(out, from.measured.server.counters);

@@ -3,6 +3,7 @@
 #include "server/ports/admin/metrics/key_metrics.hpp"
 #include "server/ports/admin/metrics/load_metrics.hpp"
 #include "server/ports/admin/metrics/metrics.hpp"
+#include "server/ports/admin/metrics/scrub_metrics.hpp"
 #include "server/system/prometheus/exposition.hpp"
 
 #include <conclave/request_info.hpp>
@@ -373,7 +374,9 @@ void add_process(prometheus::exposition& out, const process_facts& process) {
 
 bytes prometheus_text(const measured_facts& measured, const process_facts& process) {
     prometheus::exposition out;
-    add_zookeeper_numbers(out, collect_metrics({measured, process}));
+    if (!measured.is_witness) { // its tables are empty, but the data is not
+        add_zookeeper_numbers(out, collect_metrics({measured, process}));
+    }
     add_zookeeper_summaries(out, measured);
     add_quotas(out, measured.quotas);
     add_write_stages(out, measured);
@@ -384,7 +387,10 @@ bytes prometheus_text(const measured_facts& measured, const process_facts& proce
     add_disks(out, measured.disks);
     add_state(out, measured);
     add_ensemble(out, measured.ensemble);
-    add_key_metrics(out, measured.keys);
+    add_scrub_metrics(out, measured);
+    if (!measured.is_witness) {
+        add_key_metrics(out, measured.keys);
+    }
     add_load_metrics(out, measured);
     add_process(out, process);
     return out.take();

@@ -66,6 +66,44 @@ void add_condition(json& to, const member_condition& of) {
     to["console_url"] = text_json(of.console);
 }
 
+json scrub_json(const scrub_facts& of) {
+    json last_pass;
+    if (of.last_pass) {
+        last_pass = {
+            {"ended_at_ms", of.last_pass->ended_ms},
+            {"took_ms", of.last_pass->took.count()},
+            {"checkpoint_bytes", of.last_pass->size},
+            {"is_complete", of.last_pass->is_complete},
+            {"damage", text_json(of.last_pass->damage)}};
+    }
+    return {
+        {"interval_ms", of.interval.count()},
+        {"started_at_ms", of.started_ms},
+        {"has_checksums", of.has_checksums},
+        {"is_running", of.is_running},
+        {"pass_count", of.pass_count},
+        {"last_pass", std::move(last_pass)},
+        {"damage_count", of.damage_count},
+        {"last_damage", text_json(of.last_damage)}};
+}
+
+/// The tables of a witness are empty, but the data is not.
+void hide_data_figures(json& status) {
+    for (const char* each : {"node_count", "ephemeral_count", "data_size_bytes", "session_count"}) {
+        status[each] = nullptr;
+    }
+    for (const char* each :
+         {"authentication_enabled",
+          "key_count",
+          "size_bytes",
+          "stored_bytes",
+          "revision",
+          "compacted_revision",
+          "lease_count"}) {
+        status["etcd"][each] = nullptr;
+    }
+}
+
 /// The largest number of arrays and objects that are open at once, if `text` is JSON.
 std::ptrdiff_t nesting_of(bytes_view text) {
     std::ptrdiff_t deepest = 0;
@@ -188,7 +226,7 @@ json status_json(const measured_facts& measured) {
                 latency_json(*each.times);
         }
     }
-    return {
+    json told{
         {"version", measured.server.version},
         {"mode", measured.server.mode},
         {"serving", status.serving},
@@ -215,7 +253,12 @@ json status_json(const measured_facts& measured) {
         {"checkpoint_size_bytes", measured.sizes.data},
         {"log_size_bytes", measured.sizes.log},
         {"etcd", key_status_json(measured.keys)},
+        {"scrub", scrub_json(measured.scrub)},
         {"latency", std::move(latency)}};
+    if (measured.is_witness) {
+        hide_data_figures(told);
+    }
+    return told;
 }
 
 json health_json(const ensemble_health& of) {

@@ -73,7 +73,10 @@ void respond_json(const routed_request& to, const nlohmann::ordered_json& body, 
     to.exchange->respond({status, "application/json", compact(body) + "\n", {}});
 }
 
-http_response refusal_of_new_member() {
+http_response refusal_without_data(bool is_witness) {
+    if (is_witness) {
+        return problem(503, fmt::format("{}; use another server", witness_text));
+    }
     return problem(
         503,
         "this server has not received the data of its ensemble yet: use another server, or wait "

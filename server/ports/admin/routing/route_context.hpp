@@ -60,8 +60,8 @@ void respond_json(
     const routed_request& to, const nlohmann::ordered_json& body, unsigned status = 200
 );
 
-/// See `replica::catch_up::is_new`.
-[[nodiscard]] http_response refusal_of_new_member();
+/// See `replica::is_new`, which is also true for a witness.
+[[nodiscard]] http_response refusal_without_data(bool is_witness);
 
 /// Answers a request about a node that did not succeed.
 void respond_error(const routed_request& to, errc failed, bytes_view path);

@@ -38,7 +38,7 @@ server_view::server_view(core::server& server, view_settings configured)
 
 void server_view::look_around(replica::instant now) {
     watch_.report(now);
-    if (history_.is_due(now.monotonic)) {
+    if (!replica_.is_witness() && history_.is_due(now.monotonic)) {
         history_.add(replica_.statistics(), replica_.current_status(now), now, calls_.totals());
     }
 }
@@ -54,14 +54,14 @@ std::optional<client_place> server_view::place_of(session_id session, replica::i
 server_facts server_view::server_now(replica::instant now) const {
     return {
         settings_.version,
-        replica_.zookeeper().mode(),
+        replica_.is_witness() ? "witness" : replica_.zookeeper().mode(),
         replica_.zookeeper().is_read_only(),
         replica_.current_status(now),
         replica_.statistics()};
 }
 
 measured_facts server_view::measured_now(replica::instant now) const {
-    return {
+    measured_facts measured{
         server_now(now),
         replica_.current_ensemble_status(),
         network_now(),
@@ -73,6 +73,19 @@ measured_facts server_view::measured_now(replica::instant now) const {
         replica_.reports().disks(),
         settings_.log_queue_size ? settings_.log_queue_size() : 0,
         keys_now()};
+    measured.scrub = settings_.scrub ? settings_.scrub() : scrub_facts{.started_ms = now.wall_ms};
+    measured.is_witness = replica_.is_witness();
+    if (measured.is_witness) {
+        measured.scrub.last_pass.reset(); // it has read the temporary checkpoint
+    }
+    for (const replica::member_status& each : measured.ensemble.members) {
+        const member_contact* const contact = others().find(each.id);
+        if (contact != nullptr && contact->last.is_witness) {
+            measured.other_witnesses.push_back(each.id);
+        }
+    }
+    measured.wall_ms = now.wall_ms;
+    return measured;
 }
 
 key_facts server_view::keys_now() const {
