@@ -128,7 +128,7 @@ outcome<json> body_of(const http_response& response) {
             "admin-token in dataDir"
         );
     }
-    if (response.status != "200") {
+    if (response.status != "200" && response.status != "202") {
         const bool is_text = member_of(body, "detail").is_string();
         return failed_because(is_text ? text_of(body, "detail") : "it was refused");
     }
@@ -211,7 +211,11 @@ std::vector<http_address> find_admin_endpoints(shell& in) {
 }
 
 outcome<json> ask_admin(
-    shell& in, const http_address& at, std::string_view target, const std::string& token_file
+    shell& in,
+    const http_address& at,
+    std::string_view target,
+    const std::string& token_file,
+    std::string_view method
 ) {
     const auto proof = proof_in(token_file);
     if (!proof) {
@@ -219,21 +223,21 @@ outcome<json> ask_admin(
     }
     const client::settings& chosen = in.chosen().session;
     const client::settings security = at.is_encrypted ? security_for_https(chosen) : chosen;
-    const auto get = [&](const http_address& from, const std::string& fields) {
+    const auto send = [&](const http_address& from, const std::string& fields) {
         return send_http(
-                   in.loop(), from, security, {"GET", std::string{target}, fields}, reading::whole
+                   in.loop(), from, security, {method, std::string{target}, fields}, reading::whole
         )
             .take_answer(
                 {clock::now() +
                  std::min<std::chrono::milliseconds>(answer_limit, in.chosen().operation_limit)}
             );
     };
-    whole_answer said = get(at, *proof);
+    whole_answer said = send(at, *proof);
     const bool is_local =
         at.at.host == "127.0.0.1" || (at.at.host == "localhost" && !at.is_encrypted);
     if (is_local && proof->empty() && split_response(said.text).status == "401") {
         if (const std::optional<std::string> token = local_token(said.text, at.at.port)) {
-            said = get({{"127.0.0.1", at.at.port}, at.is_encrypted}, bearer_field(*token));
+            said = send({{"127.0.0.1", at.at.port}, at.is_encrypted}, bearer_field(*token));
         }
     }
     if (said.failed) {

@@ -40,9 +40,13 @@ struct server_identity {
 [[nodiscard]] std::vector<http_address> find_admin_endpoints(shell& in);
 
 /// Gets a JSON object, with the token of the first line of `token_file` ("": none). HTTPS uses
-/// the shell's options for TLS.
+/// the shell's options for TLS. A POST has no body.
 [[nodiscard]] outcome<nlohmann::ordered_json> ask_admin(
-    shell& in, const http_address& at, std::string_view target, const std::string& token_file
+    shell& in,
+    const http_address& at,
+    std::string_view target,
+    const std::string& token_file,
+    std::string_view method = "GET"
 );
 
 } // namespace conclave::shell

@@ -27,6 +27,7 @@ runner diff;                                              // comparing.cpp
 runner watch;                                             // watching.cpp
 runner status;                                            // status.cpp
 runner why;                                               // why.cpp
+runner scrub;                                             // scrub.cpp
 runner bench;                                             // bench.cpp
 
 } // namespace commands
@@ -424,6 +425,15 @@ manual_section ensemble_commands() {
              "latest slow requests, and the clients that take the server's time. disk: how long "
              "the servers wait for their disks. leases: which leases of etcd clients expired, and "
              "their keys."},
+            {local(own("scrub", 0, 0, 0, commands::scrub)),
+             "[-a HOST:PORT] [-k FILE]",
+             "check the disk of a running server for damage",
+             {"conclave --server zk2 scrub"},
+             {{"-a HOST:PORT", "the admin endpoint, if the servers do not name it"},
+              {"-k FILE", "a file with the token for the endpoint in its first line"}},
+             "It checks one server, the first that names its admin endpoint, and waits for the "
+             "result. The exit code is 1 if there is damage, or if not all data could be checked. "
+             "After Ctrl-C the server continues the scrub."},
             {known("config", "[-c] [-w] [-s]", 0, 0, 0, commands::config),
              "[-c] [-w] [-s]",
              "show the members of the ensemble",

@@ -60,6 +60,9 @@ table_row row_of(const asked_server& server, const screen& output) {
     if (said.failed) {
         return {host_and_port(server.at), fmt::format("down: {}", said.failed.message())};
     }
+    if (!line_value(said.text, "Witness").empty()) {
+        return {host_and_port(server.at), "witness: damaged checkpoint, only votes"};
+    }
     if (!server.is_serving()) {
         const std::string first{text::trim(said.text.substr(0, said.text.find('\n')))};
         return {
