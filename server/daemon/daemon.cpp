@@ -130,7 +130,8 @@ public:
         const configuration::loaded& read,
         const configuration::settings& configured,
         bool is_first_start,
-        const std::string& damage
+        const std::string& damage,
+        const damage_log& findings
     )
         : configured_(configured)
         , mechanism_(sasl::load_mechanism(configured))
@@ -155,7 +156,7 @@ public:
         if (replica_.is_witness()) {
             begin_as_witness();
         }
-        scrubber_.emplace(storage_, configured.scrub, upkeep_.reports_of_scrub());
+        scrubber_.emplace(storage_, configured.scrub, findings, upkeep_.reports_of_scrub());
         if (configuration::is_ensemble(configured)) {
             if (!replica_.has_history()) {
                 new_mark_.set();
@@ -237,6 +238,11 @@ public:
 
     [[nodiscard]] std::size_t member_count() const {
         return replica_.members_in_force().members.size();
+    }
+
+    [[nodiscard]] damage_log findings() const {
+        const admin::scrub_facts now = scrubber_->facts();
+        return {now.damage_count, now.last_damage};
     }
 
     [[nodiscard]] bool needs_restart() const { return replica_.needs_restart(); }
@@ -358,8 +364,10 @@ private:
             return;
         }
         try {
+            auto made = make_etcd_settings(configured);
+            made.sessions.web.is_witness = replica_.is_witness();
             etcd_ = std::make_unique<etcd::endpoint>(
-                make_etcd_settings(configured),
+                std::move(made),
                 loop_.network().shards(),
                 loop_.context(),
                 [this]() -> boost::asio::io_context& { return loop_.tls_context(); },
@@ -554,7 +562,8 @@ void daemon::open() {
     while (parts_ == nullptr) {
         try {
             const bool is_first_start = std::exchange(is_first_start_, false);
-            parts_ = std::make_unique<parts>(read_, configured_, is_first_start, damage_);
+            parts_ =
+                std::make_unique<parts>(read_, configured_, is_first_start, damage_, findings_);
         } catch (const damaged_state& problem) {
             set_aside(problem.what());
         } catch (const rows::corrupt_state& problem) {
@@ -575,6 +584,7 @@ void daemon::on_damaged_checkpoint(const std::string& problem) {
     }
     if (damage_.empty() && !configured_.core.forces_members) {
         damage_ = problem;
+        findings_.note(problem);
     } else {
         set_aside(problem);
     }
@@ -589,6 +599,7 @@ void daemon::set_aside(const std::string& last_reason) {
         "quarantine: {}. This server sets its data aside and gets a new copy from the other "
         "servers",
         reason);
+    findings_.note(reason);
     set_state_aside(configured_, reason);
 }
 
@@ -611,6 +622,7 @@ void daemon::run(const member_observer& observer) {
             is_log_intact = true;
         }
         member_count_ = parts_->member_count();
+        findings_ = parts_->findings();
         parts_.reset(); // first of all: they own the data directory and the ports
         if (is_log_intact) {
             on_damaged_checkpoint(reason);

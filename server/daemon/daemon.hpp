@@ -3,6 +3,7 @@
 
 #include "server/configuration/load.hpp"
 #include "server/core/zab/membership.hpp"
+#include "server/daemon/damaged_state.hpp"
 
 #include <chrono>
 #include <functional>
@@ -56,6 +57,7 @@ private:
     bool is_first_start_ = true;
     std::size_t member_count_ = configured_.members.servers.size(); ///< as last known
     std::string damage_; ///< of the checkpoint, while this server is a witness
+    damage_log findings_;
     std::unique_ptr<parts> parts_;
 };
 

@@ -1,7 +1,9 @@
 /// Thrown when the state on disk is corrupt.
 #pragma once
 
+#include <cstdint>
 #include <stdexcept>
+#include <string>
 
 namespace conclave {
 
@@ -11,6 +13,18 @@ namespace conclave {
 class damaged_state : public std::runtime_error {
 public:
     using std::runtime_error::runtime_error;
+};
+
+/// The damage that this process has found. It outlasts a repair, so that an alert can show it.
+struct damage_log {
+    std::uint64_t count = 0;
+    std::string last;
+
+    /// One finding may arrive by several ways.
+    void note(const std::string& problem) {
+        count += problem != last ? 1 : 0;
+        last = problem;
+    }
 };
 
 } // namespace conclave

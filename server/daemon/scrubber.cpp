@@ -33,7 +33,7 @@ struct scrub_stopped {};
 } // namespace
 
 scrubber::scrubber(
-    storage& disk, const configuration::scrub_options& options, scrub_reports reports
+    storage& disk, const configuration::scrub_options& options, const damage_log& earlier, scrub_reports reports
 )
     : disk_(disk)
     , interval_(options.interval)
@@ -44,7 +44,7 @@ scrubber::scrubber(
                                         : clock::now() + std::min(interval_, first_pass_delay_max)
       )
     , next_proof_(disk.checkpoint().has_checksums() ? no_scrub : clock::now())
-    , facts_{.interval = interval_, .started_ms = wall_clock_ms()}
+    , facts_{.interval = interval_, .started_ms = wall_clock_ms(), .damage_count = earlier.count, .last_damage = earlier.last}
     , thread_([this] { run(); }) {}
 
 scrubber::~scrubber() {
@@ -115,11 +115,9 @@ void scrubber::run_pass() {
     const clock::time_point begun = clock::now();
     const std::uint64_t damage_count_before = facts().damage_count;
     const bool has_checksums = disk_.checkpoint().has_checksums();
-    std::uint64_t read_size = 0;
-    const auto scrubbed = disk_.checkpoint().scrub([&](std::uint64_t size) {
-        read_size += size;
-        return pace(size, rate_max);
-    });
+    const std::uint64_t read_size = disk_.checkpoint_size();
+    const auto scrubbed =
+        disk_.checkpoint().scrub([this](std::uint64_t size) { return pace(size, rate_max); });
     if (!scrubbed && scrubbed.error().code == store::store_errc::damaged) {
         note_damage(scrubbed.error().text);
         reports_.damaged_pages(scrubbed.error().text);
@@ -138,7 +136,10 @@ void scrubber::run_pass() {
         read_size,
         facts_.damage_count != damage_count_before ? facts_.last_damage : std::string{},
         has_checksums && scrubbed.has_value()};
-    if (facts_.last_pass->damage.empty() && !is_stopping_) {
+    if (facts_.last_pass->is_complete) {
+        facts_.last_complete_pass = facts_.last_pass;
+    }
+    if (facts_.last_pass->is_complete && facts_.last_pass->damage.empty()) {
         log(log_level::info,
             "scrub found no damage checkpoint_bytes={} took_ms={}",
             read_size,

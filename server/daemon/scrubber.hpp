@@ -1,6 +1,7 @@
 /// Looks for damage on the disk before a read or a restart meets it.
 #pragma once
 
+#include "server/daemon/damaged_state.hpp"
 #include "server/daemon/storage.hpp"
 #include "server/ports/admin/facts/scrub_facts.hpp"
 
@@ -32,7 +33,12 @@ public:
     static constexpr std::uint64_t rate_max = std::uint64_t{32} << 20U;
 
     /// `disk` must have recovered, and must outlive this.
-    scrubber(storage& disk, const configuration::scrub_options& options, scrub_reports reports);
+    scrubber(
+        storage& disk,
+        const configuration::scrub_options& options,
+        const damage_log& earlier,
+        scrub_reports reports
+    );
     ~scrubber();
     scrubber(const scrubber&) = delete;
     scrubber& operator=(const scrubber&) = delete;

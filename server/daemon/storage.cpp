@@ -408,7 +408,10 @@ bool storage::review_upkeep(const core::server& server) {
     return !is_writing_checkpoint() && upkeep_->wants_commit();
 }
 
+/// While the note of a quarantine exists, removing the damaged files would make the next start set
+/// the new ones aside.
 void storage::end_initialization() {
+    directory_->end_quarantine(files_);
     if (!std::exchange(has_initialize_file_, false)) {
         return;
     }

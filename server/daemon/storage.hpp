@@ -136,7 +136,8 @@ public:
     /// Makes `stop` merge the runs of the checkpoint: the process will end after it.
     void expect_exit() { is_stop_orderly_ = true; }
 
-    /// Removes the file `initialize`, which allows a start without data: now there is data.
+    /// Removes the files that allow a start without data, `initialize` and `rebuild`: now there is
+    /// data.
     void end_initialization();
 
     /// Makes durable what was appended, finishes a running checkpoint and stops the disk's threads.

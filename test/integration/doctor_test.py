@@ -60,13 +60,13 @@ class DoctorTest(harness.TestCase):
     def worst(self, report, level="damage"):
         return " / ".join(each["what"] for each in report["findings"] if each["severity"] == level)
 
-    def test_a_short_checkpoint_without_room_for_its_copy_gets_no_advice_to_restore(self):
+    def test_a_short_checkpoint_is_examined_without_temporary_files(self):
         node = self.stopped_server()
         os.truncate(os.path.join(node.own_directory, "checkpoint", "data.mdb"), 2 * os.sysconf("SC_PAGESIZE"))
         done = subprocess.run([harness.PROGRAM, "doctor", node.data_directory], capture_output=True, text=True, check=False,
                               env={"TMPDIR": "/proc"})
-        self.assert_says(done.stdout, "the checkpoint was not examined", "set TMPDIR")
-        self.assertNotIn("restore", done.stdout)
+        self.assertEqual(done.returncode, 1)
+        self.assert_says(done.stdout, r"data.mdb is damaged at offset \d+")
 
     def test_a_directory_that_was_left_cleanly_is_whole(self):
         node = self.stopped_server()

@@ -107,6 +107,10 @@ class NoSession(AssertionError):
     """The server has closed the connection, or the session is over."""
 
 
+class NoReply(AssertionError):
+    """The connection has ended, or something else has arrived."""
+
+
 class Session(wire.Connection):
     """A connection with an open session. What is unexpected is an AssertionError."""
 
@@ -132,7 +136,7 @@ class Session(wire.Connection):
                 break
             self.events.append(message.fields)
         if message.kind != "reply":
-            raise AssertionError(f"expected a reply: {message}")
+            raise NoReply(f"expected a reply: {message}")
         return message.fields
 
     def call(self, op, **fields):

@@ -78,6 +78,11 @@ class PowerSupply:
         self.send(f"arm {flush}")
         self.process.stdout.raw.readline()      # unbuffered, so that `is_cut` finds the next line
 
+    def spoil(self, offset):
+        """Reads of that sector of the first disk fail until it is written."""
+        self.send(f"spoil {offset}")
+        self.process.stdout.raw.readline()
+
     def is_cut(self):
         return self.flush_count is not None or bool(select.select([self.process.stdout], [], [], 0)[0])
 

@@ -5,14 +5,16 @@ flush brings writes into the image. A power cut, which hits all disks at once, a
 
     input    arm N      cut the power at the Nth flush from now, before it takes effect; with 0, only count the flushes
              cut        cut the power now, if it is still on
+             spoil N    reads of the sector at offset N of disk 0 fail until it is written
              release    continue to serve after the cut, without a change to the images, so that the disks can be unmounted
-    output   ready      the disks exist, or `arm` is in effect
+    output   ready      the disks exist, or `arm` or `spoil` is in effect
              cut N      the power was cut after N flushes since `arm`; each request now waits for `release`
 
 The program ends with its input.
 """
 
 import ctypes
+import errno
 import mmap
 import os
 import random
@@ -33,8 +35,15 @@ class Disk:
             self.medium = mmap.mmap(file.fileno(), 0, mmap.MAP_SHARED)
             self.cache = mmap.mmap(file.fileno(), 0, mmap.MAP_PRIVATE)
         self.unflushed = []
+        self.unreadable = set()
+
+    def read(self, offset, size):
+        if any(offset <= each < offset + size for each in self.unreadable):
+            raise fusepy.FuseOSError(errno.EIO)
+        return self.cache[offset:offset + size]
 
     def write(self, offset, data):
+        self.unreadable = {each for each in self.unreadable if not offset <= each < offset + len(data)}
         self.cache[offset:offset + len(data)] = data
         self.unflushed.append((offset, data))
 
@@ -85,6 +94,9 @@ class Disks(fusepy.Operations):
                 if command == "arm":
                     self.flush_count, self.last_flush = 0, int(arguments[0])
                     print("ready", flush=True)
+                elif command == "spoil":
+                    self.disks["/0"].unreadable.add(int(arguments[0]))
+                    print("ready", flush=True)
                 elif command == "cut":
                     self.cut()
                 elif command == "release":
@@ -104,7 +116,7 @@ class Disks(fusepy.Operations):
         return super().getattr(path, handle)
 
     def read(self, path, size, offset, handle):
-        return self.disks[path].cache[offset:offset + size]
+        return self.disks[path].read(offset, size)
 
     def write(self, path, data, offset, handle):
         self.disks[path].write(offset, data)

@@ -118,7 +118,7 @@ public:
     [[nodiscard]] bool is_new() const;
 
     /// See `settings::damage`. A witness neither leads nor follows, in the sense of this class.
-    [[nodiscard]] bool is_witness() const { return !settings_.damage.empty(); }
+    [[nodiscard]] bool is_witness() const { return settings_.is_witness(); }
 
     /// It leads or follows, and has everything that this takes: clients are answered.
     [[nodiscard]] bool is_serving() const;

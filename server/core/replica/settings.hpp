@@ -100,6 +100,8 @@ struct settings {
     bool (*reports_full_disk)(bytes_view content) = nullptr;
     bool is_audited = false; ///< tell of changes and logins in the outputs
 
+    [[nodiscard]] bool is_witness() const { return !damage.empty(); }
+
     [[nodiscard]] time_point stopwatch_time(const instant& input) const {
         return stopwatch == nullptr ? input.monotonic : stopwatch();
     }

@@ -91,7 +91,7 @@ TEST_CASE("prometheus: only a complete scrub resets its age", "[admin][metrics]"
     CHECK_THAT(prometheus_text(facts, {}), Catch::Contains("\nconclave_scrub_age_seconds 60\n"));
     facts.scrub.last_pass = scrub_pass{90'000, std::chrono::milliseconds{1500}, 0, "", false};
     CHECK_THAT(prometheus_text(facts, {}), Catch::Contains("\nconclave_scrub_age_seconds 60\n"));
-    facts.scrub.last_pass->is_complete = true;
+    facts.scrub.last_complete_pass = facts.scrub.last_pass;
     const bytes text = prometheus_text(facts, {});
     CHECK_THAT(text, Catch::Contains("\nconclave_scrub_age_seconds 10\n"));
     CHECK_THAT(text, Catch::Contains("\nconclave_scrub_duration_seconds 1.5\n"));

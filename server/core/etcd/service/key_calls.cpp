@@ -38,7 +38,9 @@ key_calls::key_calls(
 // ---- inputs ----
 
 void key_calls::begin(const kv::call& what, time_point now) {
-    if (what.needs_leader && !host_.place().is_serving()) {
+    // A witness does not know the users either. With this error, clients try another member.
+    if ((what.needs_leader && !host_.place().is_serving()) ||
+        (host_.configured().is_witness() && what.user != kv::server_caller)) {
         return end(what.id, kv::error::no_leader);
     }
     admit(what, false, now);

@@ -17,7 +17,8 @@ struct scrub_pass {
     bool is_complete = false;
 };
 
-/// All counts are since the server has opened its data, which it does again after a repair.
+/// The passes are those since the server has opened its data, which it does again for a repair.
+/// The damage is that since the start of the process, whatever has found it.
 struct scrub_facts {
     std::chrono::milliseconds interval{}; ///< 0: only on request
     std::int64_t started_ms = 0;          ///< when the counts began, since 1970
@@ -25,6 +26,7 @@ struct scrub_facts {
     bool is_running = false;
     std::uint64_t pass_count = 0; ///< of those that have ended
     std::optional<scrub_pass> last_pass{};
+    std::optional<scrub_pass> last_complete_pass{};
     std::uint64_t damage_count = 0;
     std::string last_damage{};
 };

@@ -7,9 +7,8 @@ namespace conclave::admin {
 void add_scrub_metrics(prometheus::exposition& out, const measured_facts& from) {
     using seconds = std::chrono::duration<double>;
     const scrub_facts& scrub = from.scrub;
-    const scrub_pass last = scrub.last_pass && scrub.last_pass->is_complete
-                                ? *scrub.last_pass
-                                : scrub_pass{.ended_ms = scrub.started_ms, .damage = {}};
+    const scrub_pass last =
+        scrub.last_complete_pass.value_or(scrub_pass{.ended_ms = scrub.started_ms, .damage = {}});
     const std::chrono::milliseconds age{std::max<std::int64_t>(0, from.wall_ms - last.ended_ms)};
     out.gauge(
         "conclave_scrub_age_seconds",

@@ -77,6 +77,7 @@ measured_facts server_view::measured_now(replica::instant now) const {
     measured.is_witness = replica_.is_witness();
     if (measured.is_witness) {
         measured.scrub.last_pass.reset(); // it has read the temporary checkpoint
+        measured.scrub.last_complete_pass.reset();
     }
     for (const replica::member_status& each : measured.ensemble.members) {
         const member_contact* const contact = others().find(each.id);
