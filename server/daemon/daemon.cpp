@@ -41,6 +41,7 @@
 #include <boost/asio/signal_set.hpp>
 #include <boost/asio/steady_timer.hpp>
 
+#include <algorithm>
 #include <chrono>
 #include <csignal>
 #include <stdexcept>
@@ -89,6 +90,13 @@ core::settings make_settings(
     made.authentication.has_sasl = has_sasl;
     made.preparation.access.sasl_enabled |= has_sasl;
     return made;
+}
+
+bool names_other_voters(const configuration::settings& configured) {
+    const core::settings made = make_replica_settings(configured, 0);
+    return std::ranges::any_of(made.ensemble.members, [&](const zab::member& each) {
+        return each.is_voter && each.id != made.self;
+    });
 }
 
 std::string restore_advice(const configuration::settings& configured) {
@@ -156,7 +164,14 @@ public:
         if (replica_.is_witness()) {
             begin_as_witness();
         }
-        scrubber_.emplace(storage_, configured.scrub, findings, upkeep_.reports_of_scrub());
+        // A witness has no checkpoint that could be scrubbed, or could replace a part of its log.
+        const configuration::scrub_options no_scrub{.interval = {}};
+        scrubber_.emplace(
+            storage_,
+            replica_.is_witness() ? no_scrub : configured.scrub,
+            findings,
+            upkeep_.reports_of_scrub()
+        );
         if (configuration::is_ensemble(configured)) {
             if (!replica_.has_history()) {
                 new_mark_.set();
@@ -236,9 +251,9 @@ public:
         loop_.stop(limits);
     }
 
-    [[nodiscard]] std::size_t member_count() const {
-        return replica_.members_in_force().members.size();
-    }
+    [[nodiscard]] bool has_other_voters() const { return replica_.has_other_voters(); }
+
+    [[nodiscard]] bool is_stopping() const { return is_stopping_; }
 
     [[nodiscard]] damage_log findings() const {
         const admin::scrub_facts now = scrubber_->facts();
@@ -258,9 +273,7 @@ public:
 
 private:
     void begin_as_witness() const {
-        const zab::membership& members = replica_.members_in_force();
-        const zab::member* const own = members.find(settings_.self);
-        if (own != nullptr && own->is_voter && members.voter_count() == 1) {
+        if (!replica_.has_other_voters()) {
             throw std::runtime_error{settings_.damage + ". " + restore_advice(configured_)};
         }
         log(log_level::error,
@@ -549,7 +562,8 @@ private:
     std::unique_ptr<admin::endpoint> endpoint_; ///< first to go, but after the loop has ended
 };
 
-daemon::daemon(const configuration::loaded& read) : read_(read), configured_(read.values) {
+daemon::daemon(const configuration::loaded& read)
+    : read_(read), configured_(read.values), has_other_voters_(names_other_voters(configured_)) {
     raise_descriptor_limit(configured_);
     open();
 }
@@ -572,17 +586,12 @@ void daemon::open() {
     }
 }
 
-bool daemon::has_other_servers() const {
-    const bool is_only_member = configured_.named.is_set() && member_count_ == 1;
-    return configuration::is_ensemble(configured_) && !is_only_member;
-}
-
 /// The next start is that of a witness, unless that one has just failed too.
 void daemon::on_damaged_checkpoint(const std::string& problem) {
-    if (!has_other_servers()) {
+    if (!has_other_voters_) {
         throw std::runtime_error{problem + ". " + restore_advice(configured_)};
     }
-    if (damage_.empty() && !configured_.core.forces_members) {
+    if (damage_.empty()) {
         damage_ = problem;
         findings_.note(problem);
     } else {
@@ -592,7 +601,7 @@ void daemon::on_damaged_checkpoint(const std::string& problem) {
 
 void daemon::set_aside(const std::string& last_reason) {
     const std::string reason = damage_.empty() ? last_reason : std::exchange(damage_, {});
-    if (!has_other_servers()) {
+    if (!has_other_voters_) {
         throw std::runtime_error{reason};
     }
     log(log_level::error,
@@ -621,13 +630,20 @@ void daemon::run(const member_observer& observer) {
             reason = problem.what();
             is_log_intact = true;
         }
-        member_count_ = parts_->member_count();
+        has_other_voters_ = configuration::is_ensemble(configured_) && parts_->has_other_voters();
+        const bool is_stopping = parts_->is_stopping();
         findings_ = parts_->findings();
         parts_.reset(); // first of all: they own the data directory and the ports
         if (is_log_intact) {
             on_damaged_checkpoint(reason);
         } else if (!reason.empty()) {
             set_aside(reason);
+        }
+        if (is_stopping) {
+            if (!damage_.empty()) {
+                log(log_level::error, "{}. The next start will find it again", damage_);
+            }
+            return;
         }
         if (std::error_code ignored; damage_.empty()) {
             // The data of the others replace the copy that the file is about.

@@ -48,15 +48,14 @@ private:
     class parts;
 
     void open();
-    [[nodiscard]] bool has_other_servers() const;
     void on_damaged_checkpoint(const std::string& problem);
     void set_aside(const std::string& last_reason);
 
     const configuration::loaded& read_;
     const configuration::settings& configured_; ///< of `read_`
     bool is_first_start_ = true;
-    std::size_t member_count_ = configured_.members.servers.size(); ///< as last known
-    std::string damage_; ///< of the checkpoint, while this server is a witness
+    bool has_other_voters_; ///< as last known
+    std::string damage_;    ///< of the checkpoint, while this server is a witness
     damage_log findings_;
     std::unique_ptr<parts> parts_;
 };

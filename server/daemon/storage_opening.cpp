@@ -53,7 +53,8 @@ void storage::open_checkpoint() {
     if (row || store_->was_created()) {
         write_history_copy(directory, row.value_or(""));
     }
-    if (!store_->has_checksums() && store_->used_size() <= small_checkpoint_size_max) {
+    const bool is_small = store_->used_size() <= small_checkpoint_size_max;
+    if (!store_->has_checksums() && (is_small || store_->has_gone_back())) {
         const auto proved = prove_rows([](std::uint64_t /*size*/) { return true; });
         if (!proved && proved.error().is_fatal()) {
             refuse_checkpoint(proved.error());

@@ -61,7 +61,7 @@ void storage_upkeep::on_damaged(const std::string& problem) {
 
 /// A server without another copy of the data is more useful with most of them than stopped.
 void storage_upkeep::on_damaged_pages(const std::string& problem) {
-    if (replica_.members().voter_count() > 1) {
+    if (replica_.has_other_voters()) {
         throw rows::corrupt_state{problem};
     }
     if (std::exchange(reported_damage_, problem) != problem) {

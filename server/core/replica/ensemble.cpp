@@ -91,6 +91,12 @@ std::uint16_t replica::peer_version_needed() const {
     return needed;
 }
 
+bool replica::has_other_voters() const {
+    return std::ranges::any_of(members_in_force().members, [&](const zab::member& each) {
+        return each.is_voter && each.id != self();
+    });
+}
+
 bool replica::has_member_before(std::uint16_t version) const {
     const auto servers = recovery_ ? recovery_->members().servers() : members().servers();
     return std::ranges::any_of(servers, [&](server_id each) {

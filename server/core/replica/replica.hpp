@@ -136,6 +136,9 @@ public:
         return history_.members().stable;
     }
 
+    /// True if a member in force beside this server has a vote, and so a copy of the data.
+    [[nodiscard]] bool has_other_voters() const;
+
     /// True if a member is not known to speak that version of the protocol between servers.
     [[nodiscard]] bool has_member_before(std::uint16_t version) const;
 

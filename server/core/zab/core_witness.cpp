@@ -8,9 +8,10 @@ namespace conclave::zab {
 
 namespace {
 
-/// Servers of earlier releases know no other way to say that a server does not serve.
+/// A follower with a full disk may report the same role, but counts only if its log has kept up.
 bool is_of_witness(const status_message& what) {
-    return what.is_impaired && what.in == role::following_syncing;
+    return what.is_impaired && what.in == role::following_syncing &&
+           what.last.at.in_epoch() == what.epoch_led;
 }
 
 } // namespace

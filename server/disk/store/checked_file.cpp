@@ -96,8 +96,10 @@ void checked_file::read_newest() {
     if (!found[0].has_known_version() || !found[1].has_known_version()) {
         return;
     }
-    const page_sums* const sums = coverage != sum_coverage::none ? map_sums() : nullptr;
-    if (coverage != sum_coverage::none && sums == nullptr) {
+    has_gone_back_ = coverage == sum_coverage::ahead;
+    const bool has_sums = coverage != sum_coverage::none && !has_gone_back_;
+    const page_sums* const sums = has_sums ? map_sums() : nullptr;
+    if (has_sums && sums == nullptr) {
         throw std::system_error{
             errno, std::generic_category(), "cannot map " + sums_name_.string()};
     }
@@ -158,6 +160,9 @@ void checked_file::begin_writing() {
         add_commit(*before, newest());
     } else if (!is_trusted_) {
         gap_reason_ = ENODATA;
+        if (add_file_id(name_, newest()->headers)) { // `trust_sums` or `sync` makes it durable
+            publish(read_commit(read_headers(data_, name_), nullptr));
+        }
     }
 }
 

@@ -64,6 +64,9 @@ public:
     /// True if the pages have checksums, and these stay valid after a restart.
     [[nodiscard]] bool has_trusted_sums() const { return is_trusted_; }
 
+    /// True if it was found at an earlier commit than its checksums. That may be damage.
+    [[nodiscard]] bool has_gone_back() const { return has_gone_back_; }
+
     /// Writes the checksums of these pages. Calls must ascend from page 0 to the end of the file.
     /// @return 0, or an errno
     [[nodiscard]] int add_sums(page_range pages);
@@ -96,6 +99,7 @@ private:
     const access mode_;
     const plain_file data_;
     std::size_t page_size_ = 0;
+    bool has_gone_back_ = false;
 
     mutable std::mutex commit_mutex_; ///< for writing to the files and to the following members
     sum_file sums_;

@@ -348,8 +348,9 @@ result<void, store_error> checkpoint_store::grow_map() {
     const std::size_t before = environment_->map_size();
     reader_->end();
     auto grown = environment_->reopen(before * 2);
-    const bool is_in_use = !grown && grown.error().code == store_errc::in_use;
-    if (!grown && !is_in_use) {
+    const bool is_refused = !grown && (grown.error().code == store_errc::in_use ||
+                                       grown.error().code == store_errc::damaged);
+    if (!grown && !is_refused) {
         if (auto restored = environment_->reopen(before); !restored) {
             return restored;
         }
@@ -357,7 +358,7 @@ result<void, store_error> checkpoint_store::grow_map() {
     if (auto begun = reader_->begin(); !begun) {
         return begun;
     }
-    if (!grown && !is_in_use) {
+    if (!grown && !is_refused) {
         return unexpected{store_error{store_errc::map_full, grown.error().text}};
     }
     return grown;
@@ -374,6 +375,10 @@ result<std::unique_ptr<checkpoint_view>, store_error> checkpoint_store::open_vie
 
 bool checkpoint_store::has_checksums() const {
     return newest()->file().has_trusted_sums();
+}
+
+bool checkpoint_store::has_gone_back() const {
+    return newest()->file().has_gone_back();
 }
 
 std::string checkpoint_store::met_damage() const {

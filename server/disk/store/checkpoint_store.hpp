@@ -135,6 +135,9 @@ public:
     /// the disk has refused the checksums of a commit. Any thread.
     [[nodiscard]] bool has_checksums() const;
 
+    /// True if an older file has taken its place, or the disk has lost writes: `prove_rows` tells.
+    [[nodiscard]] bool has_gone_back() const;
+
     /// Returns the first damage that a read of any thread has met; empty if there is none.
     [[nodiscard]] std::string met_damage() const;
 

@@ -227,7 +227,10 @@ void checkpoint_upkeep::publish() {
 bool merge_all_runs(checkpoint_store& store, std::chrono::milliseconds patience) {
     const auto deadline = std::chrono::steady_clock::now() + patience;
     while (store.measure().has_runs) {
-        store.reader().refresh(); // its view would keep the pages that merging frees
+        // Its view would keep the pages that merging frees.
+        if (!catching_damage(store.directory(), [&] { store.reader().refresh(); })) {
+            return false;
+        }
         constexpr std::uint64_t free_size_min = 256 * mebibyte; // the reserve is for deletions
         const bool has_room =
             free_size_of(store.directory()).value_or(free_size_min) >= free_size_min;

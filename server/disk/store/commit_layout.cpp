@@ -89,6 +89,10 @@ std::size_t file_header::page_size() const {
     return number_in<std::uint32_t>(view(), free_list_at);
 }
 
+std::uint64_t file_header::file_id() const {
+    return number_in<std::uint64_t>(view(), file_id_at);
+}
+
 std::uint64_t file_header::number() const {
     return number_in<std::uint64_t>(view(), commit_number_at);
 }

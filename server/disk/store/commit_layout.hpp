@@ -26,6 +26,12 @@ struct file_header {
     [[nodiscard]] bool has_known_version() const;
     [[nodiscard]] std::size_t page_size() const;
 
+    /// Two files may have equal headers otherwise. 0 in a file of an earlier release.
+    [[nodiscard]] std::uint64_t file_id() const;
+
+    /// LMDB uses that field only with `MDB_FIXEDMAP`, and no commit rewrites it.
+    static constexpr std::size_t file_id_at = 24;
+
     /// Commits have ascending numbers.
     [[nodiscard]] std::uint64_t number() const;
 

@@ -107,8 +107,8 @@ public:
 
     /// Closes and opens the environment: gives back the heap pages that LMDB keeps after a large
     /// commit (it frees them only on close), and applies a new map size. No commit may be
-    /// running. It fails with `in_use` while a pin exists; after another error the environment is
-    /// closed.
+    /// running. It fails with `in_use` while a pin exists. After an error but that and `damaged`,
+    /// the environment is closed.
     [[nodiscard]] result<void, store_error> reopen(std::size_t map_size);
 
     [[nodiscard]] std::size_t page_size() const { return file_->page_size(); }

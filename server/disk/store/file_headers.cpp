@@ -1,10 +1,11 @@
 #include "server/disk/store/file_headers.hpp"
 
+#include "server/disk/store/page_reading.hpp"
 #include "server/disk/store/page_size.hpp"
 
 #include <bit>
-#include <cerrno>
-#include <system_error>
+#include <fcntl.h>
+#include <random>
 
 namespace conclave::store {
 
@@ -19,12 +20,7 @@ header_pair read_headers(const plain_file& data, const std::filesystem::path& na
         file_header& header = headers.at(index);
         const std::uint64_t offset = index * headers[0].page_size();
         if (const int reason = data.read(offset, header.content, file_header::size)) {
-            throw damaged_file{
-                name,
-                offset,
-                reason == ENODATA
-                    ? "its end is missing"
-                    : "it cannot be read: " + std::generic_category().message(reason)};
+            report_failed_read(name, offset, reason);
         }
         const std::size_t page_size = header.page_size();
         if (!header.is_of_lmdb() || !std::has_single_bit(page_size) ||
@@ -44,6 +40,22 @@ header_pair read_headers(const plain_file& data, const std::filesystem::path& na
     return headers;
 }
 
+/// After a failure the file works without an id.
+bool add_file_id(const std::filesystem::path& name, const header_pair& found) {
+    if (found[0].file_id() != 0 && found[1].file_id() != 0) {
+        return false;
+    }
+    std::random_device source;
+    const std::uint64_t id = std::uniform_int_distribution<std::uint64_t>{1}(source);
+    const bytes_view content{reinterpret_cast<const char*>(&id), sizeof id};
+    const plain_file data{name, O_WRONLY};
+    if (data.write(file_header::file_id_at, content) != 0) {
+        return false;
+    }
+    static_cast<void>(data.write(found[0].page_size() + file_header::file_id_at, content));
+    return true;
+}
+
 /// A commit rewrites the older header, and the next one the other. So only two commits change the
 /// newer header, and they change both.
 sum_coverage compare_headers(
@@ -56,7 +68,12 @@ sum_coverage compare_headers(
             name, index * found[0].page_size(), "the header is not the one that was written"};
     };
     if (found.at(newer) != recorded.at(newer)) {
-        return found.at(older) != recorded.at(older) ? sum_coverage::none : throw refuse(newer);
+        if (found.at(older) == recorded.at(older)) {
+            throw refuse(newer);
+        }
+        const bool has_gone_back = found[0].file_id() == recorded[0].file_id() &&
+                                   found.at(newer_of(found)).number() < recorded.at(newer).number();
+        return has_gone_back ? sum_coverage::ahead : sum_coverage::none;
     }
     const file_header& other = found.at(older);
     if (!other.has_known_version()) {

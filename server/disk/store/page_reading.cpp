@@ -6,6 +6,18 @@
 
 namespace conclave::store {
 
+/// File systems report their own checksums and structures with EBADMSG and EUCLEAN.
+void report_failed_read(const std::filesystem::path& file, std::uint64_t offset, int reason) {
+    if (reason == ENODATA) {
+        throw damaged_file{file, offset, "its end is missing"};
+    }
+    if (reason == EIO || reason == EBADMSG || reason == EUCLEAN) {
+        throw damaged_file{
+            file, offset, "it cannot be read: " + std::generic_category().message(reason)};
+    }
+    throw std::system_error{reason, std::generic_category(), "cannot read " + file.string()};
+}
+
 part_reader::part_reader(const plain_file& file, const std::filesystem::path& name, source from)
     : file_(file), name_(name) {
     // A smaller copy may have taken the name.
@@ -24,11 +36,7 @@ bytes_view part_reader::read(std::uint64_t offset, std::size_t size) {
         reason = file_.read(offset - skipped, into, skipped + size);
     }
     if (reason != 0) {
-        throw damaged_file{
-            name_,
-            offset,
-            reason == ENODATA ? "its end is missing"
-                              : "it cannot be read: " + std::generic_category().message(reason)};
+        report_failed_read(name_, offset, reason);
     }
     return {into.data() + skipped, size};
 }

@@ -14,8 +14,11 @@
 
 namespace conclave::store {
 
-/// It reads parts of one file into a buffer of its own. Its functions throw `damaged_file` if the
-/// file cannot be read.
+/// Throws `damaged_file` for an errno of the disk, and `std::system_error` for another one.
+[[noreturn]] void
+report_failed_read(const std::filesystem::path& file, std::uint64_t offset, int reason);
+
+/// It reads parts of one file into a buffer of its own. A failure is reported as above.
 class part_reader {
 public:
     enum class source : bool {

@@ -220,6 +220,33 @@ TEST_CASE("checksums: a file of an earlier release gets them between commits", "
     CHECK(read_everything(store->reader(), expected) == 0);
 }
 
+TEST_CASE("checksums: those of another file with the same layout are not used", "[store][damage]") {
+    const temporary_directory here;
+    for (const char* name : {"ours", "other"}) {
+        must_commit(
+            *must_open(settings_in(here.path() / name)), {{{table::node, "a"}, bytes(1, name[1])}}
+        );
+    }
+    fs::rename(here.path() / "other/data.mdb", here.path() / "ours/data.mdb");
+
+    const auto store = must_open(settings_in(here.path() / "ours"));
+    CHECK_FALSE(store->has_checksums());
+    CHECK_FALSE(store->has_gone_back());
+    CHECK(store->reader().get(table::node, "a") == "t");
+}
+
+TEST_CASE("checksums: a file that has gone back must be proven", "[store][damage]") {
+    const temporary_directory here;
+    const checkpoint_settings settings = settings_in(here.path() / "checkpoint");
+    must_commit(*must_open(settings), {{{table::node, "a"}, "1"}});
+    const bytes before = file_octets(settings.directory / "data.mdb");
+    must_commit(*must_open(settings), {{{table::node, "a"}, "2"}});
+    must_commit(*must_open(settings), {{{table::node, "a"}, "3"}});
+    write_file(settings.directory / "data.mdb", before);
+
+    CHECK(must_open(settings)->has_gone_back());
+}
+
 TEST_CASE("checksums: rows that fail their proof get none", "[store][damage]") {
     const temporary_directory here;
     const checkpoint_settings settings = settings_in(here.path() / "checkpoint");

@@ -12,13 +12,12 @@ void add_scrub_metrics(prometheus::exposition& out, const measured_facts& from) 
     const std::chrono::milliseconds age{std::max<std::int64_t>(0, from.wall_ms - last.ended_ms)};
     out.gauge(
         "conclave_scrub_age_seconds",
-        "Time since the end of the last scrub if it was complete, else since the start of the "
-        "server",
+        "Time since the last complete scrub, or since the start of the server",
         seconds{age}.count()
     );
     out.gauge(
         "conclave_scrub_duration_seconds",
-        "Duration of the last scrub if it was complete, else 0",
+        "Duration of the last complete scrub; 0 before the first",
         seconds{last.took}.count()
     );
     out.gauge(
