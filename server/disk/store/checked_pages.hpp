@@ -77,6 +77,13 @@ public:
     /// `part` is a view of the map.
     void verify(bytes_view part) const;
 
+    void verify(bytes_view value, rows::value_part wanted) const {
+        if (wanted != rows::value_part::none) {
+            const bool is_whole = wanted == rows::value_part::whole;
+            verify(is_whole ? value : value.substr(0, page_size - page_header_size));
+        }
+    }
+
     /// Starts to load the checksums of the page.
     void prefetch_sums(std::uint64_t page) const {
         if (const page_sums* const all = sums()) {

@@ -30,13 +30,18 @@ namespace {
 
 result<void, store_error> checkpoint_reader::begin() {
     while (std::shared_ptr<environment> next = environment_->successor()) {
+        end();
         environment_ = std::move(next);
     }
     auto pinned = pinned_commit::of(*environment_);
     if (!pinned) {
         return unexpected{pinned.error()};
     }
+    if (commit_ != nullptr) {
+        (*pinned)->succeed(*commit_);
+    }
     commit_ = std::move(*pinned);
+    recent_.clear();
     touched_.cover(environment_->map_begin(), environment_->used_size());
     branch_page_count_ = 0;
     for (const rows::table each : all_tables) {
@@ -48,23 +53,39 @@ result<void, store_error> checkpoint_reader::begin() {
     });
 }
 
-std::optional<run_entry> checkpoint_reader::find_in_runs(rows::table in, bytes_view key) const {
-    return runs_ != nullptr ? runs_->find(*commit_, in, key) : std::nullopt;
+std::optional<stored_row> checkpoint_reader::find(
+    rows::table in, bytes_view key, rows::value_part wanted, row_place guess
+) const {
+    if (const auto newer =
+            runs_ != nullptr ? runs_->find(*commit_, in, key, guess) : std::nullopt) {
+        return stored_row{newer->key, newer->value.value_or("")};
+    }
+    if (prefetcher_.is_cautious()) {
+        commit_->forget_last_change();
+    }
+    return commit_->find(in, key, wanted, guess);
 }
 
 std::optional<bytes_view>
 checkpoint_reader::get_part(rows::table in, bytes_view key, rows::value_part wanted) const {
     CONCLAVE_ASSERT(!key.empty());
-    if (prefetcher_.is_cautious()) {
-        commit_->forget_last_change();
+    const bool is_large = prefetcher_.is_large(in);
+    const std::uint64_t hash = is_large ? recent_rows::hash_of(in, key) : 0;
+    const recent_rows::slot* const known = is_large ? recent_.find(hash) : nullptr;
+    if (known != nullptr && known->row.key == key) {
+        commit_->pages().verify(known->row.value, wanted);
+        return known->row.value;
     }
-    const std::optional<run_entry> newer = find_in_runs(in, key);
-    const std::optional<bytes_view> found = newer ? newer->value : commit_->get(in, key, wanted);
-    if (found) {
-        ++read_count_;
-        touched_.touch(found->data(), found->size());
+    const auto found = find(in, key, wanted, known != nullptr ? known->guess : row_place{});
+    if (!found) {
+        return std::nullopt;
     }
-    return found;
+    ++read_count_;
+    touched_.touch(found->value.data(), found->value.size());
+    if (is_large) {
+        recent_.remember({hash, *found});
+    }
+    return found->value;
 }
 
 rows::key_marks checkpoint_reader::prefetch(
@@ -82,10 +103,16 @@ rows::key_marks checkpoint_reader::prefetch(
     std::array<bytes_view, rows::prefetch_count_max> unknown;
     for (std::size_t index = 0; index < keys.size(); ++index) {
         // While pages are missing, that of a row that was read long ago may be one of them.
-        const bool is_known = !prefetcher_.is_cautious() && commit_->knows(in, keys[index]);
-        unknown.at(index) = is_known ? bytes_view{} : keys[index];
+        const recent_rows::slot* const known =
+            prefetcher_.is_cautious() ? nullptr
+                                      : recent_.find(recent_rows::hash_of(in, keys[index]));
+        if (known == nullptr) {
+            unknown.at(index) = keys[index];
+        } else if (!known->row.value.empty() && wanted != rows::value_part::none) {
+            commit_->pages().prefetch(known->row.value);
+        }
     }
-    return prefetcher_.prefetch(in, {unknown.data(), keys.size()}, wanted);
+    return prefetcher_.prefetch(in, {unknown.data(), keys.size()}, wanted, recent_);
 }
 
 void checkpoint_reader::scan_parts(
@@ -109,7 +136,8 @@ void checkpoint_reader::scan_parts(
         if (is_row_of_runs(in, key)) {
             continue;
         }
-        const std::optional<run_entry> newer = find_in_runs(in, key);
+        const std::optional<run_entry> newer =
+            runs_ != nullptr ? runs_->find(*commit_, in, key) : std::nullopt;
         if (is_offline_ && !newer && wanted == rows::value_part::whole) {
             scan_readahead::on_value(*environment_, stored);
         }
@@ -138,11 +166,9 @@ void checkpoint_reader::verify_order() const {
 void checkpoint_reader::refresh() {
     CONCLAVE_ASSERT(!environment_->use().is_writing);
     environment_->review_readahead();
-    const bool is_replaced = environment_->successor() != nullptr;
-    if (is_replaced || environment_->should_reopen(heap_size_max_)) {
+    if (environment_->successor() == nullptr && environment_->should_reopen(heap_size_max_)) {
         end();
-        const auto reopened = is_replaced ? result<void, store_error>{}
-                                          : environment_->reopen(environment_->map_size());
+        const auto reopened = environment_->reopen(environment_->map_size());
         if (!reopened && reopened.error().code != store_errc::in_use) {
             stop_for(reopened.error());
         }

@@ -75,7 +75,7 @@ public:
 
     [[nodiscard]] std::optional<bytes_view>
     prefetch_scan(rows::table in, const rows::scan_part& next) const override {
-        return prefetcher_.prefetch_scan(in, next);
+        return prefetcher_.prefetch_scan(in, next, recent_);
     }
 
     [[nodiscard]] bool is_queued_for_disk(rows::requester client) const override {
@@ -120,7 +120,8 @@ public:
     [[nodiscard]] std::size_t resident_size() const;
 
 private:
-    [[nodiscard]] std::optional<run_entry> find_in_runs(rows::table in, bytes_view key) const;
+    [[nodiscard]] std::optional<stored_row>
+    find(rows::table in, bytes_view key, rows::value_part wanted, row_place guess) const;
 
     std::shared_ptr<environment> environment_;
     std::size_t resident_size_max_;
@@ -129,6 +130,7 @@ private:
     std::function<void(std::size_t)> after_row_;
     mutable row_prefetcher prefetcher_;
     std::unique_ptr<pinned_commit> commit_;
+    mutable recent_rows recent_;
     mutable scan_readahead readahead_;    ///< kept, because long scans come in parts
     std::shared_ptr<const run_set> runs_; ///< of that commit; null: none
     mutable resident_windows touched_;

@@ -21,30 +21,33 @@ result<std::unique_ptr<pinned_commit>, store_error> pinned_commit::of(environmen
     return std::unique_ptr<pinned_commit>{new pinned_commit{in, std::move(*held)}};
 }
 
-std::optional<bytes_view>
-pinned_commit::get(rows::table in, bytes_view key, rows::value_part wanted) const {
+std::optional<stored_row> pinned_commit::find(
+    rows::table in, bytes_view key, rows::value_part wanted, row_place guess
+) const {
     table_cursor rows = cursor(in);
-    const bool remembers = remembered_[static_cast<std::size_t>(in)];
-    const std::uint64_t hash = remembers ? recent_rows::hash_of(in, key) : 0;
-    std::optional<row_place> guess = remembers ? recent_.find(hash) : std::nullopt;
-    if (in == rows::table::kv_event && !guess) {
-        guess = last_change_;
-    }
-    if (!(guess && rows.find_near(*guess, key)) && !rows.find(key)) {
+    const bool is_change = in == rows::table::kv_event;
+    if (!rows.find_near(is_change && guess.page == 0 ? last_change_ : guess, key) &&
+        !rows.find(key)) {
         return std::nullopt;
     }
-    const row_place found = rows.place();
-    if (remembers) {
-        recent_.remember(hash, found);
+    if (is_change) {
+        last_change_ = {rows.place().page, rows.place().index + 1};
     }
-    if (in == rows::table::kv_event) {
-        last_change_ = {found.page, found.index + 1};
-    }
-    return rows.row(wanted).value;
+    return rows.row(wanted);
 }
 
-void pinned_commit::expect(rows::table in, const stored_row& found, row_place at) const {
-    recent_.remember(recent_rows::hash_of(in, found.key), at);
+std::optional<bytes_view> pinned_commit::get(rows::table in, bytes_view key) const {
+    const std::optional<stored_row> found = find(in, key, rows::value_part::whole);
+    return found ? std::optional{found->value} : std::nullopt;
+}
+
+/// The earlier pin has kept LMDB from reusing any page, so a page that both use is the same.
+void pinned_commit::succeed(pinned_commit& earlier) {
+    const page_set freed = earlier.layout_->used.without(layout_->used);
+    owners_.take_over(std::move(earlier.owners_), freed);
+}
+
+void pinned_commit::expect(const stored_row& found, row_place at) const {
     owners_.prefetch(at.page);
     const bool is_inside = found.value.data() == found.key.data() + found.key.size();
     const std::size_t size = found.key.size() + (is_inside ? found.value.size() : 0);

@@ -2,10 +2,8 @@
 #pragma once
 
 #include "server/disk/store/environment.hpp"
-#include "server/disk/store/recent_rows.hpp"
 #include "server/disk/store/table_cursor.hpp"
 
-#include <bitset>
 #include <memory>
 #include <optional>
 
@@ -34,25 +32,23 @@ public:
         return {pages_, layout_->tree_of(in), owners_, in};
     }
 
-    /// Reads the table itself, without the runs.
-    [[nodiscard]] std::optional<bytes_view>
-    get(rows::table in, bytes_view key, rows::value_part wanted = rows::value_part::whole) const;
+    /// Reads the table itself, without the runs. A wrong `guess` only costs time.
+    [[nodiscard]] std::optional<stored_row>
+    find(rows::table in, bytes_view key, rows::value_part wanted, row_place guess = {}) const;
+
+    /// Returns the whole value that `find` finds.
+    [[nodiscard]] std::optional<bytes_view> get(rows::table in, bytes_view key) const;
 
     /// Returns the number in row `format_version_key`.
     [[nodiscard]] std::int32_t format() const;
 
-    /// From now on, a second `get` of a row of the table does not search again.
-    void remember_rows_of(rows::table in) { remembered_.set(static_cast<std::size_t>(in)); }
+    /// Takes over what an earlier commit of the same file knows about its pages.
+    void succeed(pinned_commit& earlier);
 
-    /// An unverified search has found the row. Starts to load what `get` will verify.
-    void expect(rows::table in, const stored_row& found, row_place at) const;
+    /// An unverified search has found the row. Starts to load what `find` will verify.
+    void expect(const stored_row& found, row_place at) const;
 
-    /// True if `get` probably knows where the row is.
-    [[nodiscard]] bool knows(rows::table in, bytes_view key) const {
-        return recent_.find(recent_rows::hash_of(in, key)).has_value();
-    }
-
-    /// The next `get` of a change does not look at the page of the last one, which may be on disk.
+    /// The next `find` of a change does not look at the page of the last one, which may be on disk.
     void forget_last_change() const { last_change_ = {}; }
 
 private:
@@ -62,9 +58,7 @@ private:
     environment::pin pin_;
     std::shared_ptr<const commit_layout> layout_;
     checked_pages pages_;
-    std::bitset<rows::table_count> remembered_;
     mutable page_owners owners_;
-    mutable recent_rows recent_;
     mutable row_place last_change_; ///< the values of a list are often adjacent in `kv_event`
 };
 

@@ -5,7 +5,6 @@
 #include "server/disk/store/table_cursor.hpp"
 
 #include <cstdint>
-#include <optional>
 #include <vector>
 
 namespace conclave::store {
@@ -13,28 +12,34 @@ namespace conclave::store {
 /// A write reads its row when it is prepared and again when it is applied, and many reads are for
 /// few rows. In a large table, each search costs as much as the rest of a read.
 ///
-/// It holds guesses for one commit, and a new row replaces the one with the same slot.
+/// It holds views of one commit, and a new row replaces the one with the same slot.
 class recent_rows {
 public:
+    struct slot {
+        std::uint64_t hash = 0;
+        /// A verified search has found it. Its bytes must be verified again for each read.
+        stored_row row{};
+        /// Without a `row`: where a prefetch has seen the row, or the block of its run.
+        row_place guess{};
+    };
+
     [[nodiscard]] static std::uint64_t hash_of(rows::table in, bytes_view key);
 
-    void remember(std::uint64_t hash, row_place at) {
+    void remember(const slot& found) {
         slots_.resize(slot_count);
-        slots_[hash % slot_count] = {hash, at};
+        slots_[found.hash % slot_count] = found;
     }
 
-    [[nodiscard]] std::optional<row_place> find(std::uint64_t hash) const {
+    /// It does not read the row, which may be on disk. @return null if the hash is not known
+    [[nodiscard]] const slot* find(std::uint64_t hash) const {
         const bool is_known = !slots_.empty() && slots_[hash % slot_count].hash == hash;
-        return is_known ? std::optional{slots_[hash % slot_count].at} : std::nullopt;
+        return is_known ? &slots_[hash % slot_count] : nullptr;
     }
+
+    void clear() { slots_.clear(); }
 
 private:
     static constexpr std::size_t slot_count = 8192;
-
-    struct slot {
-        std::uint64_t hash = 0;
-        row_place at;
-    };
 
     std::vector<slot> slots_; ///< empty until the first row
 };

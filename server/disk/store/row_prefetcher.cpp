@@ -50,7 +50,7 @@ void row_prefetcher::use(page_fetcher* fetcher) {
     }
 }
 
-void row_prefetcher::observe(pinned_commit& commit, const run_set* runs) {
+void row_prefetcher::observe(const pinned_commit& commit, const run_set* runs) {
     const environment& in = commit.file();
     commit_ = &commit;
     pages_ = commit.pages();
@@ -66,9 +66,6 @@ void row_prefetcher::observe(pinned_commit& commit, const run_set* runs) {
         const tree_facts tree = commit.layout().tree_of(each);
         tables_.at(static_cast<std::size_t>(each)
         ) = {tree.root, tree.page_count * pages_.page_size >= size_min};
-        if (is_large(each) || (each == rows::table::meta && runs != nullptr)) {
-            commit.remember_rows_of(each);
-        }
     }
 }
 
@@ -138,7 +135,7 @@ void row_prefetcher::review_caution() {
 }
 
 rows::key_marks row_prefetcher::prefetch(
-    rows::table in, std::span<const bytes_view> keys, rows::value_part wanted
+    rows::table in, std::span<const bytes_view> keys, rows::value_part wanted, recent_rows& found
 ) {
     if (!is_large(in)) {
         return {};
@@ -180,8 +177,9 @@ rows::key_marks row_prefetcher::prefetch(
         if (ended.is != page_search::stage::found) {
             places.at(index).reset();
         } else {
-            const rows::table searched = places.at(index) ? rows::table::meta : in;
-            commit_->expect(searched, {ended.stored_key, ended.value}, {ended.page, ended.index});
+            const row_place at{ended.page, ended.index};
+            commit_->expect({ended.stored_key, ended.value}, at);
+            found.remember({recent_rows::hash_of(in, keys[index]), {}, at});
         }
     }
     for (std::size_t index = 0; has_runs && index < keys.size(); ++index) {
@@ -194,7 +192,7 @@ rows::key_marks row_prefetcher::prefetch(
 }
 
 std::optional<bytes_view>
-row_prefetcher::prefetch_scan(rows::table in, const rows::scan_part& next) {
+row_prefetcher::prefetch_scan(rows::table in, const rows::scan_part& next, recent_rows& found) {
     if (is_cautious()) {
         review_caution();
     }
@@ -207,7 +205,7 @@ row_prefetcher::prefetch_scan(rows::table in, const rows::scan_part& next) {
     const auto has_run_on_disk = [&](bytes_view key) {
         return runs_ != nullptr && may_be_in_runs(in) &&
                runs_->find_place(runs_->hash_of(in, key)) &&
-               prefetch(in, {&key, 1}, rows::value_part::whole).any();
+               prefetch(in, {&key, 1}, rows::value_part::whole, found).any();
     };
     const std::uint64_t root = tables_.at(static_cast<std::size_t>(in)).root;
     return last_resident_row(pages_, root, next, is_in_memory, has_run_on_disk);

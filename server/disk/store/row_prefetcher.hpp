@@ -6,6 +6,7 @@
 #include "server/disk/store/page_fetcher.hpp"
 #include "server/disk/store/page_search.hpp"
 #include "server/disk/store/pinned_commit.hpp"
+#include "server/disk/store/recent_rows.hpp"
 #include "server/disk/store/run_set.hpp"
 
 #include <array>
@@ -33,7 +34,7 @@ public:
     void use(page_fetcher* fetcher);
 
     /// To be called with each new commit. Both arguments must live until the next call.
-    void observe(pinned_commit& commit, const run_set* runs);
+    void observe(const pinned_commit& commit, const run_set* runs);
 
     /// To be called before the environment is closed or left.
     void forget_file();
@@ -50,12 +51,16 @@ public:
 
     [[nodiscard]] bool is_worthwhile(rows::table in, std::size_t key_count);
 
-    /// Tells the commit where it has found the rows, so that `get` need not search again.
-    [[nodiscard]] rows::key_marks
-    prefetch(rows::table in, std::span<const bytes_view> keys, rows::value_part wanted);
+    /// Notes in `found` where the rows are, so that `get` need not search again.
+    [[nodiscard]] rows::key_marks prefetch(
+        rows::table in,
+        std::span<const bytes_view> keys,
+        rows::value_part wanted,
+        recent_rows& found
+    );
 
     [[nodiscard]] std::optional<bytes_view>
-    prefetch_scan(rows::table in, const rows::scan_part& next);
+    prefetch_scan(rows::table in, const rows::scan_part& next, recent_rows& found);
 
 private:
     using clock = std::chrono::steady_clock;

@@ -53,12 +53,14 @@ run_index read_index(const pinned_commit& commit, const run_list& list) {
 
 } // namespace
 
-bytes_view read_row_of_runs(const pinned_commit& commit, bytes_view key, rows::value_part wanted) {
-    const std::optional<bytes_view> found = commit.get(rows::table::meta, key, wanted);
+bytes_view read_row_of_runs(
+    const pinned_commit& commit, bytes_view key, rows::value_part wanted, row_place guess
+) {
+    const std::optional<stored_row> found = commit.find(rows::table::meta, key, wanted, guess);
     if (!found) {
         report_damaged_runs("a block is missing");
     }
-    return *found;
+    return found->value;
 }
 
 std::shared_ptr<const run_set> run_set::of(const pinned_commit& commit) {
@@ -97,8 +99,9 @@ std::optional<run_place> run_set::find_place(std::uint32_t hash) const {
     return run_place{list.next_block - age, *place % run_block_entry_count_max};
 }
 
-std::optional<run_entry>
-run_set::find(const pinned_commit& commit, rows::table table, bytes_view key) const {
+std::optional<run_entry> run_set::find(
+    const pinned_commit& commit, rows::table table, bytes_view key, row_place guess
+) const {
     if (!may_be_in_runs(table)) {
         return std::nullopt;
     }
@@ -108,7 +111,7 @@ run_set::find(const pinned_commit& commit, rows::table table, bytes_view key) co
         return std::nullopt;
     }
     const run_block block{
-        read_row_of_runs(commit, key_of_block(place->block), rows::value_part::none)};
+        read_row_of_runs(commit, key_of_block(place->block), rows::value_part::none, guess)};
     for (const bytes_view part : block.parts_of(place->entry)) {
         commit.pages().verify(part);
     }

@@ -42,8 +42,9 @@ struct run_set {
     [[nodiscard]] std::optional<run_place> find_place(std::uint32_t hash) const;
 
     /// Returns the newest entry of the row, which has a value; nothing if its table has the newest.
-    [[nodiscard]] std::optional<run_entry>
-    find(const pinned_commit& commit, rows::table table, bytes_view key) const;
+    [[nodiscard]] std::optional<run_entry> find(
+        const pinned_commit& commit, rows::table table, bytes_view key, row_place guess = {}
+    ) const;
 
     /// Bytes of all blocks, as pages.
     [[nodiscard]] std::uint64_t size() const;
@@ -51,7 +52,10 @@ struct run_set {
 
 /// Returns a row of the runs that must exist.
 [[nodiscard]] bytes_view read_row_of_runs(
-    const pinned_commit& commit, bytes_view key, rows::value_part wanted = rows::value_part::whole
+    const pinned_commit& commit,
+    bytes_view key,
+    rows::value_part wanted = rows::value_part::whole,
+    row_place guess = {}
 );
 
 } // namespace conclave::store

@@ -115,10 +115,8 @@ bytes_view table_cursor::value(bytes_view of_row, rows::value_part wanted) {
     if (const auto offset = static_cast<std::size_t>(of_row.data() - leaf.begin);
         offset < pages_.page_size) {
         verify(leaf, pages_.sectors_of(offset, of_row.size()));
-    } else if (wanted == rows::value_part::whole) {
-        pages_.verify(of_row);
     } else {
-        pages_.verify(of_row.substr(0, pages_.page_size - page_header_size));
+        pages_.verify(of_row, wanted);
     }
     return of_row;
 }

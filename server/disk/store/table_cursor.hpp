@@ -3,8 +3,11 @@
 #pragma once
 
 #include "server/core/rows/tables.hpp"
+#include "server/disk/store/page_set.hpp"
 #include "server/disk/store/tree_path.hpp"
 
+#include <algorithm>
+#include <utility>
 #include <vector>
 
 namespace conclave::store {
@@ -34,6 +37,14 @@ public:
     void add(std::uint64_t page, rows::table owner) {
         owners_.resize(page_count_);
         owners_[page] = mark_of(owner);
+    }
+
+    /// Continues with the owners of an earlier commit, but for the pages that were freed since.
+    void take_over(page_owners&& earlier, const page_set& freed) {
+        owners_ = std::move(earlier.owners_);
+        freed.for_each_range({0, owners_.size()}, [&](page_range each) {
+            std::fill_n(&owners_[each.first], each.end - each.first, 0);
+        });
     }
 
     void prefetch(std::uint64_t page) const {
