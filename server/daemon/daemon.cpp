@@ -6,6 +6,7 @@
 #include "server/daemon/admin_facts.hpp"
 #include "server/daemon/audit_log.hpp"
 #include "server/daemon/backup_service.hpp"
+#include "server/daemon/damage_mark.hpp"
 #include "server/daemon/damaged_state.hpp"
 #include "server/daemon/descriptor_plan.hpp"
 #include "server/daemon/endpoint_settings.hpp"
@@ -101,8 +102,9 @@ bool names_other_voters(const configuration::settings& configured) {
 
 std::string restore_advice(const configuration::settings& configured) {
     return fmt::format(
-        "This server has no other copy of its data. Check the disk, and restore the newest backup: "
-        "{}",
+        "This server has no other copy of its data. Check the disk, and read "
+        "docs/repair.md#a-damaged-checkpoint, which may save the newest writes. Then restore the "
+        "newest backup: {}",
         configured.named.is_set()
             ? "run `etcdutl snapshot restore FILE --data-dir NEW` with the newest file of `etcdctl "
               "snapshot save`, and start with that directory (docs/backup.md#with-etcds-flags)"
@@ -278,7 +280,8 @@ private:
         }
         log(log_level::error,
             "{}. This server stops serving, and votes with its log until the other servers have a "
-            "majority without it. Then it repairs itself",
+            "majority without it. Then it repairs itself. If all voters are damaged, restore a "
+            "backup",
             settings_.damage);
     }
 
@@ -588,6 +591,7 @@ void daemon::open() {
 
 /// The next start is that of a witness, unless that one has just failed too.
 void daemon::on_damaged_checkpoint(const std::string& problem) {
+    damage_mark{configured_.data_directory}.set();
     if (!has_other_voters_) {
         throw std::runtime_error{problem + ". " + restore_advice(configured_)};
     }

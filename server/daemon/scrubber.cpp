@@ -199,7 +199,10 @@ std::optional<scrubber::log_finding> scrubber::read_log() {
         return std::nullopt;
     }
     if (report.damage) {
-        return log_finding{report.damage->file, report.explanation};
+        const txnlog::log_damage& found = *report.damage;
+        return log_finding{
+            found.file,
+            fmt::format("{} cannot be read from offset {} on", found.file, found.offset)};
     }
     return log_finding{
         directory,

@@ -1,6 +1,7 @@
 /// A `storage` opens its checkpoint, and has its rows proven.
 #include "server/core/rows/corrupt_state.hpp"
 #include "server/core/state_check.hpp"
+#include "server/daemon/damage_mark.hpp"
 #include "server/daemon/history_copy.hpp"
 #include "server/daemon/snapshot_installation.hpp"
 #include "server/daemon/storage.hpp"
@@ -54,11 +55,23 @@ void storage::open_checkpoint() {
         write_history_copy(directory, row.value_or(""));
     }
     const bool is_small = store_->used_size() <= small_checkpoint_size_max;
-    if (!store_->has_checksums() && (is_small || store_->has_gone_back())) {
-        const auto proved = prove_rows([](std::uint64_t /*size*/) { return true; });
-        if (!proved && proved.error().is_fatal()) {
-            refuse_checkpoint(proved.error());
-        }
+    // With checksums, a server that has no other copy may serve the sound rows beside known damage.
+    const damage_mark mark{configured_.data_directory};
+    const bool is_proven_first = store_->has_checksums()
+                                     ? mark.is_set() && configured_.members.servers.size() > 1
+                                     : mark.is_set() || is_small || store_->needs_proof();
+    if (!is_proven_first) {
+        return;
+    }
+    const auto at_once = [](std::uint64_t /*size*/) {
+        return true;
+    };
+    auto proved = store_->scrub(at_once);
+    proved = proved ? prove_rows(at_once) : proved;
+    if (proved) {
+        mark.clear();
+    } else if (proved.error().is_fatal()) {
+        refuse_checkpoint(proved.error());
     }
 }
 

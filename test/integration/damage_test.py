@@ -221,6 +221,14 @@ class NeededVote(DamageCase):
         self.await_repair(self.first)
         self.assertLessEqual({"primary", "while-damaged", "after-an-election"}, names(self.session(self.first), "/"))
 
+    def test_a_restart_does_not_forget_the_damage(self):
+        self.second.kill()
+        self.damage(self.first)
+        self.first.kill()
+        self.first.settings["scrubIntervalMs"] = 0
+        self.first.launch()
+        self.first.await_log(WITNESS)
+
     def test_a_server_votes_even_if_its_checkpoint_cannot_be_opened(self):
         self.second.kill()
         self.first.stop()
@@ -307,6 +315,24 @@ class LoneServer(DamageCase):
         node = self.store_with_damage()
         os.remove(os.path.join(checkpoint_of(node), "data.sums"))
         self.assert_says(node.refuses_to_start(), "digest", "conclaved restore")
+
+    def test_a_large_file_without_checksums_is_not_served_once_damage_is_known(self):
+        node = self.node(SETTINGS).start()
+        session = self.session(node)
+        for number in range(20):
+            session.must("create", path=f"/primary-{number}-lock", data=bytes(1000000))
+        node.stop()
+        self.assertTrue(flip_text(checkpoint_of(node), b"primary-7-lock"))
+        sums = pathlib.Path(checkpoint_of(node), "data.sums")
+        sums.unlink()
+        self.assertNotIn("serving", node.refuses_to_start())
+        sums.write_bytes(b"")       # as useless as after a start of an earlier release
+        self.assertNotIn("serving", node.refuses_to_start())
+
+    def test_the_scrub_finds_a_removed_file(self):
+        node = self.node({"scrubIntervalMs": 200}).start()
+        os.remove(os.path.join(checkpoint_of(node), "data.mdb"))
+        node.await_log("the file was removed or replaced while the server ran")
 
     def test_the_scrub_repairs_a_damaged_log(self):
         node = self.node({"scrubIntervalMs": 200, "checkpointIntervalMs": 10**9, "preAllocSize": 1}).start()

@@ -124,6 +124,8 @@ class DoctorTest(harness.TestCase):
                 path = Path(node.own_directory, "checkpoint", "data.mdb")
                 for found in re.finditer(name, path.read_bytes()):
                     log_files.flip(path, found.end() - 1)
+                self.assertIn("do not match their checksum", self.worst(self.look(node, DAMAGED)))
+                path.with_name("data.sums").unlink()
                 sentence = f"row={name.decode()} problem=the row is missing"
                 self.assertIn(sentence, self.worst(self.look(node, DAMAGED)))
                 self.assertIn(sentence, node.refuses_to_start())
@@ -141,7 +143,9 @@ class DoctorTest(harness.TestCase):
                 third_key = page + struct.unpack_from("<H", content, page + 16 + 2 * 3)[0] + 8
                 content[third_key + 16] += 1  # the first letter of the name
         path.write_bytes(content)
-        self.assertIn("a lookup misses a row", self.worst(self.look(node, DAMAGED)))
+        self.assertIn("do not match their checksum", self.worst(self.look(node, DAMAGED)))
+        path.with_name("data.sums").unlink()
+        self.assertIn("a search misses the rows", self.worst(self.look(node, DAMAGED)))
 
     def test_a_checkpoint_without_its_end_is_damage(self):
         node = self.stopped_server()

@@ -268,7 +268,7 @@ class Doctor(harness.TestCase):
         log_files.flip(path, at + 3)
         code, text = conclaved("doctor", node.data_directory)
         self.assertEqual(code, 1, text)
-        self.assert_says(text, "the checkpoint is damaged: .*kv_event")
+        self.assert_says(text, f"data.mdb is damaged at offset {(at + 3) // 256 * 256}: ")
 
 
 class Backups(BackupTest):

@@ -86,6 +86,7 @@ class Alone(harness.TestCase):
         self.assertEqual((done.code, done.output), (1, ""), done)
         self.assertIn("has found damage", done.errors)
         self.assertIn("\nconclave_scrub_damage_total 1\n", ask(self.server, "/metrics")[1])
+        self.assertIn("damage", [each["reason"] for each in get(self.server, "/readyz")["warnings"]])
 
 
 class Member(harness.TestCase):

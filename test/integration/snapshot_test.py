@@ -171,7 +171,8 @@ class SnapshotTest(harness.TestCase):
             file.seek(16 * 4096)
             file.write(bytes(os.path.getsize(path) - 16 * 4096))
         away.launch()
-        leader.await_log("quarantine: the checkpoint is damaged, which was found while it was sent to another server")
+        leader.await_log("quarantine: ")
+        self.assert_says(leader.log(), r"quarantine: .*data.mdb is damaged at offset \d+")
         for node in (leader, away):
             await_that(lambda node=node: self.ensemble.mode(node), "it serves again")
         self.assertIs(leader.process, process)

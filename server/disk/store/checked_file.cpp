@@ -96,8 +96,9 @@ void checked_file::read_newest() {
     if (!found[0].has_known_version() || !found[1].has_known_version()) {
         return;
     }
-    has_gone_back_ = coverage == sum_coverage::ahead;
-    const bool has_sums = coverage != sum_coverage::none && !has_gone_back_;
+    needs_proof_ = coverage == sum_coverage::ahead ||
+                   (sums_.file().open_error() == ENOENT && found[0].file_id() != 0);
+    const bool has_sums = coverage != sum_coverage::none && !needs_proof_;
     const page_sums* const sums = has_sums ? map_sums() : nullptr;
     if (has_sums && sums == nullptr) {
         throw std::system_error{
@@ -279,6 +280,13 @@ int checked_file::trust_sums() {
     }
     is_trusted_ = reason == 0;
     return reason;
+}
+
+void checked_file::verify_name() const {
+    const plain_file named{name_, O_RDONLY};
+    if (named.open_error() == ENOENT || (named.open_error() == 0 && !named.is_same_as(data_))) {
+        throw damaged_file{name_, 0, "the file was removed or replaced while the server ran"};
+    }
 }
 
 /// A commit may reuse a page while it is read. The second attempt excludes that.

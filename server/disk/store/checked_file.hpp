@@ -64,8 +64,12 @@ public:
     /// True if the pages have checksums, and these stay valid after a restart.
     [[nodiscard]] bool has_trusted_sums() const { return is_trusted_; }
 
-    /// True if it was found at an earlier commit than its checksums. That may be damage.
-    [[nodiscard]] bool has_gone_back() const { return has_gone_back_; }
+    /// True if it was found at an earlier commit than its checksums, or these were removed. Both
+    /// may be signs of damage.
+    [[nodiscard]] bool needs_proof() const { return needs_proof_; }
+
+    /// @throws damaged_file if its name leads to another file, or to none
+    void verify_name() const;
 
     /// Writes the checksums of these pages. Calls must ascend from page 0 to the end of the file.
     /// @return 0, or an errno
@@ -99,7 +103,7 @@ private:
     const access mode_;
     const plain_file data_;
     std::size_t page_size_ = 0;
-    bool has_gone_back_ = false;
+    bool needs_proof_ = false;
 
     mutable std::mutex commit_mutex_; ///< for writing to the files and to the following members
     sum_file sums_;

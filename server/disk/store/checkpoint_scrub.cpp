@@ -87,6 +87,8 @@ result<void, store_error> checkpoint_store::scrub(pacer pace) const {
             newest()->file().scrub({offset / page_size, (offset + slice_size) / page_size});
             count(slice_size);
         }
+        const std::lock_guard lock{name_mutex_};
+        newest()->file().verify_name();
     });
 }
 

@@ -261,6 +261,7 @@ result<bool, store_error> checkpoint_store::shrink(std::size_t size) {
 /// Once the new file has its name, commits to the old one would be lost. So each later error is
 /// fatal.
 result<void, store_error> checkpoint_store::replace_file() {
+    const std::lock_guard renaming{name_mutex_};
     const result<bool, store_error> installed = install_staged_files(settings_.directory);
     if (installed && !*installed) {
         return unexpected{store_error{
@@ -377,8 +378,8 @@ bool checkpoint_store::has_checksums() const {
     return newest()->file().has_trusted_sums();
 }
 
-bool checkpoint_store::has_gone_back() const {
-    return newest()->file().has_gone_back();
+bool checkpoint_store::needs_proof() const {
+    return newest()->file().needs_proof();
 }
 
 std::string checkpoint_store::met_damage() const {

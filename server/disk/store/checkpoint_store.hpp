@@ -135,8 +135,9 @@ public:
     /// the disk has refused the checksums of a commit. Any thread.
     [[nodiscard]] bool has_checksums() const;
 
-    /// True if an older file has taken its place, or the disk has lost writes: `prove_rows` tells.
-    [[nodiscard]] bool has_gone_back() const;
+    /// True if an older file has taken its place, the disk has lost writes, or the checksums were
+    /// removed. `prove_rows` should then precede all reads.
+    [[nodiscard]] bool needs_proof() const;
 
     /// Returns the first damage that a read of any thread has met; empty if there is none.
     [[nodiscard]] std::string met_damage() const;
@@ -175,6 +176,7 @@ private:
     checkpoint_settings settings_;
     mutable std::mutex mutex_; ///< the thread of `commit` changes `environment_` under it
     std::shared_ptr<environment> environment_;
+    mutable std::mutex name_mutex_; ///< held while the name of the file leads to its successor
     std::vector<std::shared_ptr<environment>> replaced_;
     std::unique_ptr<file_copy> copy_;
     std::unique_ptr<checkpoint_reader> reader_;

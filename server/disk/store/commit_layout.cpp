@@ -128,7 +128,7 @@ std::shared_ptr<commit_layout> read_layout(const checked_pages& pages, const hea
     read_free_list(pages, header.number(), *read);
     // LMDB does not write pages that a transaction took at the end of the file and freed again.
     read->used.for_each_range({pages.page_count, read->page_count}, [&](page_range missing) {
-        pages.report(missing.first, "its end is missing");
+        pages.report(missing.first, "the file is cut off");
     });
     return read;
 }

@@ -35,7 +35,7 @@ header_pair read_headers(const plain_file& data, const std::filesystem::path& na
     const std::size_t page_size = headers[0].page_size();
     if (page_count < header_page_count ||
         page_count > file_size / page_size + file_size / sizeof(std::uint64_t)) {
-        throw damaged_file{name, file_size, "its end is missing"};
+        throw damaged_file{name, file_size, "the file is cut off"};
     }
     return headers;
 }

@@ -9,7 +9,7 @@ namespace conclave::store {
 /// File systems report their own checksums and structures with EBADMSG and EUCLEAN.
 void report_failed_read(const std::filesystem::path& file, std::uint64_t offset, int reason) {
     if (reason == ENODATA) {
-        throw damaged_file{file, offset, "its end is missing"};
+        throw damaged_file{file, offset, "the file is cut off"};
     }
     if (reason == EIO || reason == EBADMSG || reason == EUCLEAN) {
         throw damaged_file{

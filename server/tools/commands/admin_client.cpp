@@ -17,6 +17,7 @@ namespace {
 
 constexpr unsigned status_unauthorized = 401;
 constexpr unsigned status_forbidden = 403;
+constexpr unsigned status_unavailable = 503;
 
 /// The name of the user that owns the file, or the directory in which it is hidden.
 std::string owner_of(std::filesystem::path file) {
@@ -92,7 +93,9 @@ result<download_outcome, download_failure>
 admin_client::reach(const std::string& target, function_ref<bool(bytes_view)> sink) {
     while (true) {
         auto answer = conclave::download(servers_.front(), target, sink);
-        if (answer || servers_.size() == 1 || !answer.error().is_unreached) {
+        const bool is_unavailable =
+            answer ? answer->status == status_unavailable : answer.error().is_unreached;
+        if (!is_unavailable || servers_.size() == 1) {
             return answer;
         }
         servers_.erase(servers_.begin());
@@ -115,7 +118,8 @@ admin_client::download(const std::string& target, function_ref<bool(bytes_view)>
     was_aborted_ = !answer && answer.error().is_aborted;
     if (!answer) {
         return unexpected{
-            answer.error().text + (answer.error().is_unreached ? ". " + advice_ : "")};
+            answer.error().text + (answer.error().is_unreached ? ". " + advice_ : "") +
+            (was_aborted_ ? ". The log of the server may say why" : "")};
     }
     if (answer->status == status_unauthorized || answer->status == status_forbidden) {
         return unexpected{refusal(server, *answer)};

@@ -34,7 +34,7 @@ private:
     [[nodiscard]] result<download_outcome, download_failure>
     reach(const std::string& target, function_ref<bool(bytes_view)> sink);
 
-    std::vector<admin_address> servers_; ///< those before the first were not reached
+    std::vector<admin_address> servers_; ///< those before the first were unavailable
     std::string advice_;
     bool was_aborted_ = false;
 };

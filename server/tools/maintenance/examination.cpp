@@ -19,9 +19,10 @@ using txnlog::verdict;
 namespace fs = std::filesystem;
 
 constexpr std::string_view restore_advice =
-    "in an ensemble, start the server: it moves the damaged state aside and fetches a new copy "
-    "from the other servers. A standalone server does not start: restore its data from a backup "
-    "(conclaved restore)";
+    "in an ensemble, start the server: once it meets the damage (conclave scrub makes it look), it "
+    "moves the damaged state aside and fetches a new copy from the other servers. For a standalone "
+    "server, read docs/repair.md, and restore its data from a backup (conclaved restore; for the "
+    "program etcd, etcdutl snapshot restore)";
 
 constexpr std::size_t small_file_size_max = 4096;
 
@@ -132,8 +133,10 @@ private:
         const auto octets = read_small(files_, txnlog::join_path(report_.path, "identity"));
         const auto decoded = octets ? txnlog::decode_identity(*octets) : std::nullopt;
         if (!has_identity) {
-            const bool is_new = std::all_of(names.begin(), names.end(), [](const auto& each) {
-                return each == "lock" || each == "identity.new";
+            const bool is_unfinished = txnlog::is_first_start_unfinished(files_, report_.path);
+            const bool is_new = std::all_of(names.begin(), names.end(), [&](const auto& each) {
+                return each == "lock" || each == "identity.new" || each == "log-begun.new" ||
+                       (each == "log-begun" && is_unfinished);
             });
             return report_.add(
                 is_new ? severity::note : severity::damage,
@@ -193,10 +196,12 @@ private:
         const auto facts = examine_checkpoint(directory);
         if (!facts) {
             report_.checkpoint_path = directory.string();
+            const bool is_denied = facts.error().ends_with(std::generic_category().message(EACCES));
             return report_.add(
                 severity::damage,
                 "the checkpoint cannot be used: " + facts.error(),
-                bytes{restore_advice}
+                is_denied ? "run this command as the user of the server, who must own that file"
+                          : bytes{restore_advice}
             );
         }
         take_checkpoint(directory, *facts);
@@ -215,9 +220,10 @@ private:
         report_.checkpoint_path = directory.string();
         report_.checkpoint = facts;
         if (!facts.damage.empty()) {
+            const std::string lead = "the checkpoint is damaged: ";
             report_.add(
                 severity::damage,
-                fmt::format("the checkpoint is damaged: {}", facts.damage),
+                facts.damage.starts_with(lead) ? facts.damage : lead + facts.damage,
                 bytes{restore_advice}
             );
         }

@@ -43,6 +43,9 @@ std::string checkpoint_text(const directory_report& report) {
         return report.is_in_use ? "  checkpoint  not examined\n" : "  checkpoint  none\n";
     }
     const checkpoint_facts& facts = *report.checkpoint;
+    if (!facts.damage.empty()) {
+        return fmt::format("  checkpoint  {} bytes, damaged\n", facts.size_bytes);
+    }
     std::string text = fmt::format(
         "  checkpoint  {} bytes, {} nodes with {} bytes of paths and data, {} sessions, {} "
         "ephemeral nodes\n",

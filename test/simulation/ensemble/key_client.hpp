@@ -79,6 +79,7 @@ public:
 
     void on_message(std::uint32_t stream, bytes_view message, std::optional<kv::error> end);
     void on_closed();
+    void leave();
 
     /// Nothing that it asked for is missing.
     [[nodiscard]] bool is_settled();
@@ -113,7 +114,6 @@ private:
 
     // key_client.cpp
     void connect();
-    void leave();
     void misbehave();
     void ask_in_burst();
     void ask_about_watches();

@@ -237,7 +237,12 @@ void key_world::pass_on(server& from, connection& via, kv::call_output what) {
             }
         });
     }
-    carry(via, &connection::to_client, [this, id, message = std::move(message), end = what.end] {
+    if (from.is_witness && what.end != kv::error::no_leader) {
+        violated("K8: a witness answers call {} of #{}", id.stream, id.connection);
+    }
+    const bool is_refused = from.is_witness;
+    const std::optional<kv::error> end = what.end;
+    carry(via, &connection::to_client, [this, id, message = std::move(message), end, is_refused] {
         const auto known = connections_.find(id.connection);
         if (known == connections_.end() || !known->second.client_is_there) {
             return;
@@ -251,7 +256,8 @@ void key_world::pass_on(server& from, connection& via, kv::call_output what) {
             id.connection,
             end ? kv::status_of(*end).text : bytes_view{}
         );
-        clients_[known->second.client]->on_message(id.stream, message, end);
+        key_client& to = *clients_[known->second.client];
+        is_refused ? to.leave() : to.on_message(id.stream, message, end);
     });
 }
 

@@ -231,7 +231,7 @@ TEST_CASE("checksums: those of another file with the same layout are not used", 
 
     const auto store = must_open(settings_in(here.path() / "ours"));
     CHECK_FALSE(store->has_checksums());
-    CHECK_FALSE(store->has_gone_back());
+    CHECK_FALSE(store->needs_proof());
     CHECK(store->reader().get(table::node, "a") == "t");
 }
 
@@ -244,7 +244,7 @@ TEST_CASE("checksums: a file that has gone back must be proven", "[store][damage
     must_commit(*must_open(settings), {{{table::node, "a"}, "3"}});
     write_file(settings.directory / "data.mdb", before);
 
-    CHECK(must_open(settings)->has_gone_back());
+    CHECK(must_open(settings)->needs_proof());
 }
 
 TEST_CASE("checksums: rows that fail their proof get none", "[store][damage]") {

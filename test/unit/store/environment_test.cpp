@@ -42,7 +42,11 @@ TEST_CASE("environment: a new file has the same bytes on machines with any page 
         REQUIRE(opened);
         CHECK((*opened)->page_size() == 4096);
         REQUIRE((*opened)->map_begin() != nullptr);
-        return bytes{(*opened)->map_begin(), std::filesystem::file_size(data_file(here.path()))};
+        bytes file{(*opened)->map_begin(), std::filesystem::file_size(data_file(here.path()))};
+        for (const std::size_t random_id_at : {24U, 4096U + 24U}) {
+            file.replace(random_id_at, 8, 8, '\0');
+        }
+        return file;
     };
     const long large_page = GENERATE(16384, 65536);
     CHECK((file_for(large_page) == file_for(4096)));

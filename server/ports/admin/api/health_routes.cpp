@@ -29,6 +29,7 @@ struct health_facts {
     session_conditions conditions;
     std::chrono::milliseconds order_lag{};
     bool is_witness = false;
+    bool has_found_damage = false;
 };
 
 /// What the handlers share.
@@ -99,6 +100,12 @@ json warnings_of(const health_facts& facts, health_state& state) {
          )) {
         warnings.push_back({{"reason", each.reason}, {"detail", std::move(each.detail)}});
     }
+    if (facts.has_found_damage) {
+        warnings.push_back(
+            {{"reason", "damage"},
+             {"detail", "damage was found on the disk since the start: see the log of the server"}}
+        );
+    }
     if (!facts.ensemble.other_lines.empty()) {
         warnings.push_back(
             {{"reason", "server_lines"},
@@ -135,7 +142,8 @@ void answer_soon(
                 std::move(seen.health),
                 conditions_now(view, state->configured, now),
                 view.server().etcd().order_lag(),
-                seen.is_witness};
+                seen.is_witness,
+                view.settings().scrub && view.settings().scrub().damage_count != 0};
         },
         [waiting, state, tell](const health_facts& facts) {
             if (const auto answered = std::exchange(*waiting, std::nullopt)) {

@@ -289,6 +289,13 @@ std::vector<bytes> reasons_for_syncing(const leadership_facts& facts) {
 
 bytes answer_of(const leadership_facts& facts, const std::vector<bytes>& reasons) {
     const replica::ensemble_status& known = facts.ensemble;
+    if (facts.is_witness &&
+        (known.leader == known.self || reports_as_witness(known.leader, facts))) {
+        return fmt::format(
+            "there is no leader that serves: server {} is elected, but its checkpoint is damaged",
+            known.leader.value
+        );
+    }
     if (known.leader != server_id{}) {
         return fmt::format(
             "there is a leader: server {} in epoch {}{}",

@@ -19,7 +19,8 @@ namespace conclave::admin {
 /// Every answer of a witness explains its state with this sentence.
 inline constexpr bytes_view witness_text =
     "the checkpoint of this server is damaged: it serves no clients, and votes until the other "
-    "servers have a majority without it. Then it repairs itself";
+    "servers have a majority without it. Then it repairs itself. If all voters are damaged, "
+    "restore a backup";
 
 /// The server as a whole.
 struct server_facts {
