@@ -536,7 +536,7 @@ private:
     admin::four_letter_words words_;
     net::core_loop loop_;
     storage_upkeep upkeep_{storage_, replica_, view_, loop_, restore_advice(configured_)};
-    disk_stopper disk_stopper_;        ///< what comes behind uses the threads, and goes before them
+    disk_stopper disk_stopper_;        ///< later members use the threads, and end before them
     std::optional<scrubber> scrubber_; ///< from the end of the recovery on
     word_queue listed_words_{words_, view_, loop_};
     std::unique_ptr<ensemble_services> ensemble_; ///< null for a standalone server

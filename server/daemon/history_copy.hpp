@@ -9,7 +9,7 @@
 namespace conclave {
 
 /// The row says where the log continues, and with which members. With the copy, a server can vote
-/// even if nothing of its checkpoint can be read.
+/// even if no part of its checkpoint can be read.
 ///
 /// The file is not synced, and a failure is ignored: the log proves whether a copy is recent
 /// enough, and without one the server only gives up its vote earlier.

@@ -16,7 +16,6 @@ import shutil
 import struct
 import subprocess
 import sys
-import unittest
 
 import lmdb
 
@@ -325,9 +324,9 @@ class LoneServer(DamageCase):
         self.assertTrue(flip_text(checkpoint_of(node), b"primary-7-lock"))
         sums = pathlib.Path(checkpoint_of(node), "data.sums")
         sums.unlink()
-        self.assertNotIn("serving", node.refuses_to_start())
+        self.assertNotIn("serving role=", node.refuses_to_start())
         sums.write_bytes(b"")       # as useless as after a start of an earlier release
-        self.assertNotIn("serving", node.refuses_to_start())
+        self.assertNotIn("serving role=", node.refuses_to_start())
 
     def test_the_scrub_finds_a_removed_file(self):
         node = self.node({"scrubIntervalMs": 200}).start()

@@ -37,7 +37,7 @@ def flip_text(directory, text):
 
 
 class StoredPages:
-    """The newest commit of a file that nobody writes to."""
+    """The newest commit of a file that no server writes to."""
 
     def __init__(self, directory):
         self.path = pathlib.Path(directory, "data.mdb")

@@ -1,6 +1,7 @@
 /// The result of a scrub, from the object `scrub` in a server's /v1/status.
 #pragma once
 
+#include "client/shell/shell.hpp"
 #include "client/shell/stat_json.hpp"
 
 #include <optional>

@@ -84,7 +84,7 @@ struct settings {
     bool forces_members = false;
     epoch epoch_floor; ///< see `zab::core_settings`
     /// Makes the server a witness (`zab::core_settings`). Its tables have only the row `history`.
-    /// It applies no write, serves nobody, and keeps its whole log.
+    /// It applies no write, serves no client, and keeps its whole log.
     std::string damage;
     /// Its EpochStart names its version. Tests clear this to found an ensemble as earlier releases.
     bool tells_version = true;

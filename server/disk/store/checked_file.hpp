@@ -20,7 +20,7 @@ namespace conclave::store {
 /// It knows the newest commit, and keeps the checksums of its pages. It does not call LMDB.
 ///
 /// LMDB never changes a page that the newest commit or a reader uses. So the checksums of new pages
-/// can be written after their commit, into places that nobody reads.
+/// can be written after their commit, into places that no reader uses.
 ///
 /// A file of an earlier release has no checksums, and a disk may refuse to take them. The file is
 /// then read without them, until `add_sums`, `use_sums` and `trust_sums` have been called again.

@@ -142,7 +142,7 @@ public:
     /// Returns the first damage that a read of any thread has met; empty if there is none.
     [[nodiscard]] std::string met_damage() const;
 
-    /// Is told the bytes that were read since its last call, may wait, and returns false to stop.
+    /// Gets the bytes that were read since its last call, may wait, and returns false to stop.
     using pacer = function_ref<bool(std::uint64_t size)>;
 
     /// Adds the checksums, if they are missing. Then `prove` gets the tables, and must throw

@@ -93,7 +93,7 @@ public:
     open(const std::filesystem::path& directory, std::size_t map_size);
 
     /// Opens what stands in `directory` to look at it and nothing else: no file is made, changed or
-    /// locked. Nobody may write to it meanwhile.
+    /// locked. No server may write to it meanwhile.
     [[nodiscard]] static result<std::unique_ptr<environment>, store_error>
     open_read_only(const std::filesystem::path& directory, std::size_t map_size);
 

@@ -32,7 +32,7 @@ header_pair read_headers(const plain_file& data, const std::filesystem::path& na
     // Each page after the end of the file must be in the list of free pages.
     const std::size_t newer = newer_of(headers);
     const std::uint64_t page_count = headers.at(newer).page_count();
-    const std::size_t page_size = headers[0].page_size();
+    const std::size_t page_size = std::max(headers[0].page_size(), standard_page_size);
     if (page_count < header_page_count ||
         page_count > file_size / page_size + file_size / sizeof(std::uint64_t)) {
         throw damaged_file{name, file_size, "the file is cut off"};

@@ -187,7 +187,7 @@ void world::stop(server& of, bool loses_power) {
     }
     reached_.crashes_during_checkpoint += of.checkpoint != nullptr ? 1 : 0;
     if (of.checkpoint != nullptr && disk_random_.chance(0.5)) {
-        of.open_tables().commit(*of.checkpoint); // durable, and nobody was told
+        of.open_tables().commit(*of.checkpoint); // durable, but not reported
     }
     lose_connections_of(of);
     keys_.on_stop(of);

@@ -84,7 +84,7 @@ TEST_CASE("damage: no flipped bit or lost page gives a wrong answer", "[store][d
         const checkpoint_settings settings = made.copy_to(here.path());
         const bool is_running = trial % 2 == 1;
         std::unique_ptr<checkpoint_store> store = is_running ? must_open(settings) : nullptr;
-        if (is_running) { // what it remembers must not hide later damage
+        if (is_running) { // its remembered rows must not hide later damage
             REQUIRE(read_everything(store->reader(), made.rows) == 0);
         }
         const damage done = made.damage_copy(settings.directory, kind, random);

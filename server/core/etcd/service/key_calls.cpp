@@ -1,5 +1,6 @@
 #include "server/core/etcd/service/key_calls.hpp"
 
+#include "server/core/etcd/kv/messages/caller.hpp"
 #include "server/core/etcd/kv/messages/examination.hpp"
 #include "server/core/etcd/kv/messages/kv_messages.hpp"
 #include "server/core/etcd/service/member_change.hpp"

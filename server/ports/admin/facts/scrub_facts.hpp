@@ -1,4 +1,4 @@
-/// What a server tells about its search for damage on its disk.
+/// The state of a server's search for damage on its disk.
 #pragma once
 
 #include <chrono>
