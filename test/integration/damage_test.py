@@ -134,12 +134,14 @@ class OneOfThree(DamageCase):
 
     def change_some_pages(self, node):
         """Returns the file as it was before."""
-        earlier_file = pathlib.Path(checkpoint_of(node), "data.mdb").read_bytes()
+        file = pathlib.Path(checkpoint_of(node), "data.mdb")
+        earlier_file = file.read_bytes()
         with contextlib.closing(Session(node)) as session:
             for path in self.numbers.sample([path for path, data in self.data.nodes.items() if len(data) < 100], 10):
                 self.data.nodes[path] = self.numbers.randbytes(60)
                 session.must("setData", path=path, data=self.data.nodes[path], version=-1)
         await_checkpoint_with(node, self.data.nodes[path])
+        await_that(lambda: not file.read_bytes().startswith(earlier_file[:2 * PAGE_SIZE]), "a meta page names the new pages")
         return earlier_file
 
     def test_each_kind_of_damage_gives_no_wrong_answer_and_is_repaired(self):
