@@ -410,6 +410,12 @@ store_error environment::explain(const char* action, int code) const {
             return {store_errc::disk_full, sentence + " (the disk is full)"};
         }
         return {store_errc::io, sentence};
+    case MDB_MAP_RESIZED: // a meta page names pages beyond the map
+        if (std::error_code failed;
+            std::filesystem::file_size(data_file(directory_), failed) > map_size_) {
+            return {store_errc::io, sentence};
+        }
+        [[fallthrough]];
     case MDB_CORRUPTED:
     case MDB_PAGE_NOTFOUND:
     case MDB_INVALID:

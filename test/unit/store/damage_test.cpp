@@ -5,6 +5,7 @@
 #include "test/unit/store/disk_tap.hpp"
 
 #include <cerrno>
+#include <fstream>
 
 namespace conclave::store::testing::damage_test {
 
@@ -99,6 +100,30 @@ TEST_CASE("damage: no flipped bit or lost page gives a wrong answer", "[store][d
         const bool is_scrubbed = is_damage(store->scrub(unpaced));
         CHECK((is_scrubbed || kind == damage_kind::file_header));
         use_damaged(*store, made.rows, random);
+    }
+}
+
+TEST_CASE("damage: a running store survives a flip in any byte of a header", "[store][damage]") {
+    constexpr std::size_t header_size = 152;
+    for (std::size_t index = 0; index < 2 * header_size; ++index) {
+        const std::size_t offset = index / header_size * 4096 + index % header_size;
+        INFO("offset " << offset);
+        const temporary_directory here;
+        const checkpoint_settings settings = settings_in(here.path() / "checkpoint");
+        const auto store = must_open(settings);
+        must_commit(*store, {{{table::node, "a"}, "1"}});
+        must_commit(*store, {{{table::node, "a"}, "2"}});
+        std::fstream file{settings.directory / "data.mdb"};
+        const int before = file.seekg(static_cast<std::streamoff>(offset)).peek();
+        file.seekp(static_cast<std::streamoff>(offset)).put(static_cast<char>(before ^ 1)).flush();
+
+        try {
+            store->reader().refresh();
+        } catch (const rows::corrupt_state&) {
+            continue;
+        }
+        std::mt19937 random{1};
+        use_damaged(*store, {{{table::node, "a"}, "2"}}, random);
     }
 }
 
