@@ -177,7 +177,10 @@ int checked_file::commit(function_ref<int()> write, const page_set& verified) {
     if (headers == before->headers) {
         return 0; // LMDB skips a commit without changes
     }
-    static_cast<void>(compare_headers(headers, before->headers, name_));
+    if (compare_headers(headers, before->headers, name_) != sum_coverage::one_behind) {
+        const std::size_t offset = newer_of(before->headers) * page_size_;
+        throw damaged_file{name_, offset, "the header has changed during a commit"};
+    }
     std::shared_ptr<const commit_layout> after = read_commit(headers, nullptr);
     if (before->sums != nullptr) {
         verify_replaced(*before, before->used.without(after->used).without(verified));

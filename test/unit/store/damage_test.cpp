@@ -105,14 +105,19 @@ TEST_CASE("damage: no flipped bit or lost page gives a wrong answer", "[store][d
 
 TEST_CASE("damage: a running store survives a flip in any byte of a header", "[store][damage]") {
     constexpr std::size_t header_size = 152;
+    const temporary_directory sound;
+    for (const char* const value : {"1", "2"}) {
+        must_commit(
+            *must_open(settings_in(sound.path() / "checkpoint")), {{{table::node, "a"}, value}}
+        );
+    }
     for (std::size_t index = 0; index < 2 * header_size; ++index) {
         const std::size_t offset = index / header_size * 4096 + index % header_size;
         INFO("offset " << offset);
         const temporary_directory here;
         const checkpoint_settings settings = settings_in(here.path() / "checkpoint");
+        fs::copy(sound.path() / "checkpoint", settings.directory);
         const auto store = must_open(settings);
-        must_commit(*store, {{{table::node, "a"}, "1"}});
-        must_commit(*store, {{{table::node, "a"}, "2"}});
         std::fstream file{settings.directory / "data.mdb"};
         const int before = file.seekg(static_cast<std::streamoff>(offset)).peek();
         file.seekp(static_cast<std::streamoff>(offset)).put(static_cast<char>(before ^ 1)).flush();
@@ -125,6 +130,24 @@ TEST_CASE("damage: a running store survives a flip in any byte of a header", "[s
         std::mt19937 random{1};
         use_damaged(*store, {{{table::node, "a"}, "2"}}, random);
     }
+}
+
+TEST_CASE("damage: a header that changes during a commit is damage", "[store][damage]") {
+    const temporary_directory here;
+    const checkpoint_settings settings = settings_in(here.path() / "checkpoint");
+    must_commit(*must_open(settings), {{{table::node, "a"}, "1"}});
+    const fs::path earlier = here.path() / "earlier";
+    fs::copy(settings.directory, earlier);
+    must_commit(*must_open(settings), {{{table::node, "a"}, "2"}});
+    const auto file = checked_file::open(earlier, 1U << 30U, checked_file::access::write).value();
+    const std::size_t unused_byte = newer_of(file->newest()->headers) * file->page_size() + 8;
+
+    const auto commit_and_flip = [&] {
+        fs::copy(data_file(settings.directory), file->name(), fs::copy_options::overwrite_existing);
+        overwrite(file->name(), {.offset = unused_byte, .content = "\1"});
+        return 0;
+    };
+    CHECK_THROWS_WITH(file->commit(commit_and_flip, {}), Catch::Contains("during a commit"));
 }
 
 TEST_CASE("damage: a commit gives no damaged page a new checksum", "[store][damage]") {
