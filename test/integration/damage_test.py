@@ -126,9 +126,13 @@ class OneOfThree(DamageCase):
             overwrite(self.draw(kind, node, earlier_file))
 
     def pause_between_checkpoints(self, node):
+        """A checkpoint that has begun may have copied a page already, so that its damage would have no effect."""
         def is_paused():
-            pause(node)
-            os.waitid(os.P_PID, node.process.pid, os.WSTOPPED)
+            with lmdb.open(checkpoint_of(node), create=False) as file:
+                writers_lock = file.begin(write=True)
+                pause(node)
+                os.waitid(os.P_PID, node.process.pid, os.WSTOPPED)
+                writers_lock.abort()
             return has_all_checksums(checkpoint_of(node)) or resume(node)
         await_that(is_paused, "no checkpoint is being written")
 
