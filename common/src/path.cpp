@@ -61,6 +61,9 @@ bool is_valid(bytes_view text) {
 }
 
 bytes replace_invalid(bytes_view text) {
+    if (std::ranges::none_of(text, [](char each) { return (each & 0x80) != 0; })) {
+        return bytes{text};
+    }
     bytes out;
     out.reserve(text.size());
     while (!text.empty()) {

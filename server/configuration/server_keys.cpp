@@ -98,6 +98,9 @@ key_topic storage_keys(draft& into) {
          "Time in milliseconds after which changes are written in any case."},
         {java_number("snapCount", checkpoint.transaction_count_max, 0),
          "Number of transactions that starts a checkpoint. At least 2."},
+        {number("maxRowsPerWrite", values.core.flow.write_row_count_max, 1000),
+         "Rows that one multi or Txn may read, as the leader counts them. A multi may also change "
+         "nodes of 64 times as many bytes. All other writes wait for such a write. At least 1000."},
         {number("scrubIntervalMs", values.scrub.interval, 0),
          "Time in milliseconds between the starts of two scrubs. A scrub reads the checkpoint and "
          "the log from the disk, at 32 MiB/s at most, and finds damage before a client or a "

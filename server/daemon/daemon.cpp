@@ -65,6 +65,7 @@ core::settings make_settings(
     made.damage = damage;
     made.forces_members = made.forces_members && is_first_start; // others may have joined since
     made.flow.fit_into(store::memory_limit());
+    made.turns.read_size_max = made.flow.dirty_backlog_max;
     const txnlog::unique_id& storage = disk.identity().storage;
     bytes_view octets{reinterpret_cast<const char*>(storage.data()), storage.size()};
     jute::reader{octets}(made.storage);

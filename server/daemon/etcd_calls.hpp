@@ -58,6 +58,7 @@ public:
     }
 
     void on_closed(std::uint32_t connection) override {
+        static_cast<void>(begin_input_()); // see `call_dispatcher::report_ends`
         replica_.etcd().on_connection_closed(connection);
     }
 

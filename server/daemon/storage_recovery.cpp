@@ -153,15 +153,18 @@ txnlog::recovery_report storage::read_log(core::server& server) {
             keep_newer_promise(next.payload);
         }
         replayed_count_ += next.type == zab::record_type::entry && next.at > checkpoint ? 1 : 0;
-        if (const auto accepted = server.recover(next); !accepted) {
+        const auto save = [&] {
+            if (can_save) {
+                server.save_long_replay([&](const rows::change_set& changes) {
+                    can_save = commit_replayed(changes, server, at.segment);
+                    return can_save;
+                });
+            }
+        };
+        if (const auto accepted = server.recover(next, save); !accepted) {
             contradiction = fmt::format(
                 "{} (log segment {:016x}, offset {})", accepted.error(), at.segment, at.offset
             );
-        } else if (can_save) {
-            server.save_long_replay([&](const rows::change_set& changes) {
-                can_save = commit_replayed(changes, server, at.segment);
-                return can_save;
-            });
         }
     };
     txnlog::recovery_report report =

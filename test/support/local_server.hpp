@@ -109,6 +109,8 @@ private:
         if (output.close || !takes_more) {
             receivers_.erase(output.to);
             server_.zookeeper().on_disconnect(output.to);
+        } else if (output.has_more) {
+            server_.zookeeper().go_on(output.to, now_);
         }
     }
 

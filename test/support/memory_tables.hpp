@@ -49,8 +49,8 @@ public:
     std::function<void(rows::table in, bytes_view key)> on_read; ///< of each row that exists
     mutable bool has_fetched_whole_change = false;
 
-    [[nodiscard]] bool is_queued_for_disk(rows::requester /*client*/) const override {
-        return has_long_queue;
+    [[nodiscard]] bool has_fetched(rows::fetch_ticket /*request*/) const override {
+        return !has_long_queue;
     }
 
     bool has_long_queue = false;

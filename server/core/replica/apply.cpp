@@ -17,9 +17,24 @@ std::size_t memory_size_of(const zab::entry& which) {
 
 } // namespace
 
+unfinished_entries replica::unfinished() const {
+    unfinished_entries all;
+    for (const service* each : services_) {
+        const unfinished_entries own = each->unfinished();
+        const bool can_be_saved = all.can_be_saved && own.can_be_saved;
+        all = own.oldest ? own : all;
+        all.can_be_saved = can_be_saved;
+    }
+    return all;
+}
+
 /// The history of a server that has stopped may be replaced already.
 bool replica::has_to_apply() const {
-    return !committed_.empty() && core_->current_role() != zab::role::stopped;
+    if (committed_.empty() || core_->current_role() == zab::role::stopped) {
+        return false;
+    }
+    return committed_.front()->kind != zab::entry_kind::application ||
+           !limits_.must_save_first(is_within_entry_) || !unfinished().can_be_saved;
 }
 
 void replica::apply_committed() {
@@ -55,6 +70,15 @@ bool replica::advance(const zab::entry& committed) {
     }
     own_write* const own = is_own(committed) ? &writes_.oldest() : nullptr;
     return (own != nullptr ? *own->owner : owner_of(committed)).advance(committed, own);
+}
+
+/// Applies an entry before the start.
+void replica::replay(const zab::entry& committed, function_ref<void()> between_steps) {
+    while (!advance(committed)) {
+        between_steps();
+    }
+    apply(committed);
+    between_steps();
 }
 
 service& replica::owner_of(const zab::entry& committed) const {

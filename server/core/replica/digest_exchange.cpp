@@ -11,7 +11,7 @@ void digest_exchange::on_applied(zxid at) {
     rows::digest sum;
     bool is_whole = true;
     for (const service* each : services_) {
-        if (each->oldest_unfinished()) {
+        if (each->unfinished().oldest) {
             is_whole = false;
         } else {
             sum += each->digest();
@@ -21,7 +21,7 @@ void digest_exchange::on_applied(zxid at) {
 }
 
 void digest_exchange::on_entry_finished(const service& by) {
-    const std::optional<zxid> unfinished = by.oldest_unfinished();
+    const std::optional<zxid> unfinished = by.unfinished().oldest;
     while (!late_digests_.empty() && (!unfinished || late_digests_.front().at < *unfinished)) {
         digest_point next = late_digests_.front();
         late_digests_.pop_front();

@@ -9,6 +9,7 @@
 #include "server/core/replica/service.hpp"
 #include "server/core/replica/settings.hpp"
 #include "server/core/replica/turn_schedule.hpp"
+#include "server/core/replica/write_limits.hpp"
 
 #include <conclave/function_ref.hpp>
 
@@ -72,7 +73,7 @@ public:
     virtual std::uint64_t submit(own_write&& write, bytes_view body) = 0;
 
     /// See `write_pipeline::abandon`.
-    virtual void abandon(const service& owner, std::uint64_t client) = 0;
+    virtual void abandon(std::uint64_t sequence) = 0;
 
     /// Only within `service::before_resending`.
     virtual void
@@ -97,32 +98,12 @@ public:
     /// The result comes by `service::on_barrier`. @return its token, which is a sequence number
     virtual std::uint64_t request_barrier(barrier_request what) = 0;
 
-    /// An entry that `service::oldest_unfinished` has named is finished.
+    /// An entry that `service::unfinished` has named is finished.
     virtual void on_entry_finished(const service& by) = 0;
 
     // ---- room in memory and on the disk ----
 
-    /// So much is in flight that further writes should wait.
-    [[nodiscard]] virtual bool is_overloaded() const = 0;
-
-    /// Even small writes should wait: a limit is exceeded by a quarter, or the log lacks room.
-    [[nodiscard]] virtual bool is_exhausted() const = 0;
-
-    /// Further writes must wait: those in flight may need all room of the log or the checkpoint.
-    [[nodiscard]] virtual bool lacks_log_room() const = 0;
-
-    /// False if a write of that many bytes may never find room.
-    [[nodiscard]] virtual bool has_room_for(std::size_t write_size) const = 0;
-
-    /// A disk is full: only writes that add no data may be submitted.
-    [[nodiscard]] virtual bool refuses_growth() const = 0;
-
-    /// One small entry can change millions of rows, which stay in memory until a checkpoint has
-    /// them. Such work must pause while this is false.
-    [[nodiscard]] virtual bool has_room_for_long_work() const = 0;
-
-    /// The same for an entry that takes only a few turns. New writes stop before this is false.
-    [[nodiscard]] virtual bool has_room_for_short_work() const = 0;
+    [[nodiscard]] virtual const write_limits& room() const = 0;
 
     /// This follower cannot log further entries, and would serve old data without end.
     [[nodiscard]] virtual bool is_stuck_on_full_log() const = 0;
@@ -169,16 +150,15 @@ public:
 
     // ---- derived from the above ----
 
-    /// True if a client may submit a write of that size now. `sent_size`: the bytes of its writes
-    /// in flight. Overload does not stop a client that sends one small write at a time.
-    [[nodiscard]] bool
-    takes_write(const turn_account& by, std::size_t size, std::size_t sent_size) {
+    /// True if a client may submit a write of that size now. Overload does not stop a client that
+    /// sends one small write at a time.
+    [[nodiscard]] bool takes_write(const account& by, std::size_t size) {
         const time_point now = time_of_input().monotonic;
-        if (turns().has_enough_in_flight(by, sent_size, now) || turn_schedule::is_paused(by, now)) {
+        if (turns().has_enough_in_flight(by, now) || turn_schedule::is_paused(by, now)) {
             return false;
         }
-        const bool is_light = sent_size == 0 && size <= turn_schedule::small_write_size_max;
-        return is_light ? !is_exhausted() : !is_overloaded();
+        const bool is_light = by.write_size == 0 && size <= turn_schedule::small_write_size_max;
+        return is_light ? !room().is_exhausted() : !room().is_overloaded();
     }
 
     /// The member has a link of that version, or of a later one.

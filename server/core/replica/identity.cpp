@@ -48,7 +48,7 @@ void replica::take_over_lone_data() {
         return;
     }
     recovery_->found_anew(settings_.ensemble, [&](const zab::entry& committed) {
-        apply(committed);
+        replay(committed, [] {});
     });
     history_.found(settings_.ensemble);
 }

@@ -6,29 +6,72 @@
 
 namespace conclave::replica {
 
+namespace {
+
+time_point cost_of(std::size_t count, std::int64_t rate) {
+    const std::chrono::duration<double> time{
+        static_cast<double>(count) / static_cast<double>(rate)};
+    constexpr std::chrono::duration<double> time_max = std::chrono::hours{24 * 365};
+    return rate > 0 ? std::chrono::round<time_point>(std::min(time, time_max)) : time_point{};
+}
+
+/// The bytes in a full bucket.
+std::size_t burst_size_of(const prefix_budgets::budget& which) {
+    const std::int64_t size =
+        which.limits.byte_rate / (std::chrono::seconds{1} / rate_bucket::burst);
+    return static_cast<std::size_t>(std::max<std::int64_t>(size, 1));
+}
+
+} // namespace
+
 void rate_bucket::take(std::size_t count, std::int64_t rate, time_point now) {
     if (rate > 0 && count > 0) {
-        const time_point cost = time_point{std::chrono::seconds{count}} / rate;
-        due_ = std::max<time_point>(due_, now - burst) + cost;
+        due_ = std::max<time_point>(due_, now - burst) + cost_of(count, rate);
     }
 }
 
 // ---- requests ----
 
 void prefix_budgets::claim::add(bytes_view name, bool is_write, std::size_t size) {
-    // Operations under the same budgets mostly follow each other.
-    constexpr std::ptrdiff_t searched_count_max = 4;
     on_.for_each_covering(name, [&](budget_map::value_type& found) {
-        const auto first = demands_.end() - std::min(std::ssize(demands_), searched_count_max);
-        const auto known = std::ranges::find(first, demands_.end(), &found, &demand::on);
-        demand& own = known != demands_.end() ? *known : demands_.emplace_back(demand{&found});
-        ++(is_write ? own.write_count : own.read_count);
-        own.size += size;
+        budget& of = found.second;
+        if (of.demand_index >= demands_.size() || demands_[of.demand_index].on != &found) {
+            of.demand_index = demands_.size();
+            demands_.push_back({&found});
+        }
+        demand& own = demands_[of.demand_index];
+        own.write_count += is_write && of.limits.write_rate > 0 ? 1 : 0;
+        own.read_count += !is_write && of.limits.read_rate > 0 ? 1 : 0;
+        first_ = first_ != nullptr ? first_ : &found;
+        if (of.limits.byte_rate > 0) {
+            own.size += size;
+            answer_share_ += is_write ? 0
+                                      : static_cast<double>(of.answer_size) /
+                                            static_cast<double>(burst_size_of(of));
+        }
     });
 }
 
+void prefix_budgets::claim::add_debt(std::size_t& unpaid_size) {
+    for (demand& each : demands_) {
+        if (each.on->second.limits.byte_rate > 0) {
+            debt_ = std::exchange(unpaid_size, 0);
+            each.size += debt_;
+            return;
+        }
+    }
+}
+
+bool prefix_budgets::claim::is_long() const {
+    return std::ranges::any_of(
+               demands_, [](const demand& each) { return each.read_count + each.write_count > 1; }
+           ) &&
+           duration() > std::chrono::seconds{1};
+}
+
 time_point prefix_budgets::claim::due() const {
-    time_point latest = time_point::min();
+    time_point latest =
+        !has_begun_ && is_long() ? first_->second.reserved_until : time_point::min();
     for (const demand& each : demands_) {
         const budget& of = each.on->second;
         latest = std::max(
@@ -41,46 +84,68 @@ time_point prefix_budgets::claim::due() const {
     return latest;
 }
 
-double prefix_budgets::claim::answer_share() const {
-    const double burst_seconds = std::chrono::duration<double>{rate_bucket::burst}.count();
-    double share = 0;
+time_point prefix_budgets::claim::duration() const {
+    time_point longest{};
     for (const demand& each : demands_) {
-        if (const budget& of = each.on->second; of.limits.byte_rate > 0) {
-            share += static_cast<double>(each.read_count * of.answer_size) /
-                     (burst_seconds * static_cast<double>(of.limits.byte_rate));
+        const budget_limits& rates = each.on->second.limits;
+        longest = std::max(
+            {longest,
+             cost_of(each.read_count, rates.read_rate),
+             cost_of(each.write_count, rates.write_rate),
+             cost_of(each.size, rates.byte_rate)}
+        );
+    }
+    return longest;
+}
+
+bool prefix_budgets::claim::pay(time_point now, std::size_t count_max) {
+    const auto take =
+        [now](rate_bucket& from, std::int64_t rate, std::size_t& left, std::size_t part) {
+            from.take(std::min(left, part), rate, now);
+            left -= std::min(left, part);
+        };
+    for (; !demands_.empty() && count_max != 0 && due() <= now; --count_max) {
+        ++on_.instalment_count_;
+        has_begun_ = true;
+        std::size_t unpaid_size = 0;
+        for (demand& each : demands_) {
+            budget& of = each.on->second;
+            take(of.reads, of.limits.read_rate, each.read_count, 1);
+            take(of.writes, of.limits.write_rate, each.write_count, 1);
+            take(of.sizes, of.limits.byte_rate, each.size, burst_size_of(of));
+            unpaid_size = std::max(unpaid_size, each.size);
+        }
+        std::erase_if(demands_, [](const demand& each) {
+            return each.read_count + each.write_count + each.size == 0;
+        });
+        debt_ = std::min(debt_, unpaid_size);
+        if (is_long()) {
+            first_->second.reserved_until = std::max(now, due()) + 2 * rate_bucket::burst;
         }
     }
-    return share;
-}
-
-bytes_view prefix_budgets::claim::prefix() const {
-    return demands_.empty() ? bytes_view{} : demands_.front().on->first;
-}
-
-void prefix_budgets::claim::pay(time_point now) {
-    for (const demand& each : demands_) {
-        budget& of = each.on->second;
-        of.reads.take(each.read_count, of.limits.read_rate, now);
-        of.writes.take(each.write_count, of.limits.write_rate, now);
-        of.sizes.take(each.size, of.limits.byte_rate, now);
-    }
+    return demands_.empty();
 }
 
 void prefix_budgets::claim::note_delay() {
-    if (!demands_.empty()) {
-        ++demands_.front().on->second.delayed_count;
+    if (first_ != nullptr) {
+        ++first_->second.delayed_count;
     }
 }
 
-void prefix_budgets::pay_answer(bytes_view name, std::size_t size, time_point now) {
-    // Requests pass in spite of a debt, so that their clients stay connected. Their answers must
-    // not close the prefix for hours.
-    constexpr std::chrono::seconds debt_max{10};
+void prefix_budgets::pay_answer(
+    bytes_view name, std::size_t size, time_point now, std::size_t& unpaid_size
+) {
+    std::size_t rest = 0;
     for_each_covering(name, [&](budget_map::value_type& found) {
-        budget& of = found.second;
-        of.sizes.take(of.sizes.due() < now + debt_max ? size : 0, of.limits.byte_rate, now);
-        of.answer_size = std::max(size, of.answer_size / 2);
+        if (budget& of = found.second; of.limits.byte_rate > 0) {
+            const bool is_empty = of.sizes.due() > now + rate_bucket::burst;
+            const std::size_t paid = is_empty ? 0 : std::min(size, burst_size_of(of));
+            of.sizes.take(paid, of.limits.byte_rate, now);
+            of.answer_size = std::max(size, of.answer_size / 2);
+            rest = std::max(rest, size - paid);
+        }
     });
+    unpaid_size += rest;
 }
 
 // ---- the table ----

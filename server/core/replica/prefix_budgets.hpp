@@ -6,6 +6,7 @@
 #include <conclave/function_ref.hpp>
 #include <conclave/types.hpp>
 
+#include <limits>
 #include <map>
 #include <optional>
 #include <vector>
@@ -27,7 +28,7 @@ struct budget_limits {
     friend bool operator==(const budget_limits&, const budget_limits&) = default;
 };
 
-/// A token bucket that may go into debt, so that a request of any size passes in the end.
+/// A token bucket. Callers take little at a time, so it has no debt to speak of.
 class rate_bucket {
 public:
     /// A full bucket holds the rate of this time. Over 5 s it adds a twentieth.
@@ -58,29 +59,49 @@ public:
         std::int64_t delayed_count = 0;                  ///< requests that had to wait
         std::size_t answer_size = std::size_t{1} << 20U; ///< to be expected of the next read
         std::optional<time_point> warned_at{};
+        time_point reserved_until{};  ///< for the long claim that is being paid
+        std::size_t demand_index = 0; ///< in the last claim that has named it
     };
 
     using budget_map = std::map<bytes, budget, std::less<>>;
 
-    /// The demands of one request, which may have operations below several prefixes. Valid until
-    /// the next `set`.
+    /// The demands of one request, which may have operations below several prefixes. It is paid
+    /// in instalments of one operation before the request passes, so no request can overdraw a
+    /// bucket, and connections that take turns share it by operations. Long claims are paid one
+    /// after the other, or all would miss the deadlines of their clients. Valid until the next
+    /// `set`.
     class claim {
     public:
         explicit claim(prefix_budgets& on) : on_(on) {}
 
         void add(bytes_view name, bool is_write, std::size_t size);
 
-        /// When all of its buckets let it pass.
+        /// Takes over the bytes that its connection owes, if it falls under a rate of bytes.
+        void add_debt(std::size_t& unpaid_size);
+
+        /// The part of that debt which is still unpaid. It returns to the connection if the claim
+        /// is dropped.
+        [[nodiscard]] std::size_t debt() const { return debt_; }
+
+        /// When all of its buckets allow the next instalment.
         [[nodiscard]] time_point due() const;
+
+        /// The time that the unpaid rest needs if no other request is paid for.
+        [[nodiscard]] time_point duration() const;
 
         /// The share of a full bucket of bytes that its answer will probably take. The answer is
         /// paid later, so only few such reads may be unanswered at a time.
-        [[nodiscard]] double answer_share() const;
+        [[nodiscard]] double answer_share() const { return answer_share_; }
 
         /// The first budget that it falls under; empty if there is none.
-        [[nodiscard]] bytes_view prefix() const;
+        [[nodiscard]] bytes_view prefix() const {
+            return first_ != nullptr ? first_->first : bytes_view{};
+        }
 
-        void pay(time_point now);
+        /// Pays up to `count_max` instalments, as far as they are due. @return true if all is paid
+        [[nodiscard]] bool
+        pay(time_point now, std::size_t count_max = std::numeric_limits<std::size_t>::max());
+
         void note_delay();
 
     private:
@@ -91,8 +112,14 @@ public:
             std::size_t size = 0;
         };
 
+        [[nodiscard]] bool is_long() const;
+
         prefix_budgets& on_;
-        std::vector<demand> demands_;
+        std::vector<demand> demands_; ///< the unpaid ones
+        budget_map::value_type* first_ = nullptr;
+        double answer_share_ = 0;
+        std::size_t debt_ = 0;
+        bool has_begun_ = false; ///< an instalment is paid
     };
 
     explicit prefix_budgets(names of) : names_(of) {}
@@ -101,12 +128,16 @@ public:
     /// @return true if all watches must be counted again, because all counts are 0 now
     [[nodiscard]] bool set(bytes_view prefix, const budget_limits& limits);
 
+    /// Rises with each instalment of any claim.
+    [[nodiscard]] std::size_t instalment_count() const { return instalment_count_; }
+
     [[nodiscard]] bool empty() const { return budgets_.empty(); }
 
     [[nodiscard]] const budget_map& all() const { return budgets_; }
 
-    /// Pays for the bytes of an answer, which are not known when its request passes.
-    void pay_answer(bytes_view name, std::size_t size, time_point now);
+    /// Pays for the bytes of an answer, which are not known when its request passes. Those beyond a
+    /// full bucket are added to `unpaid_size`, the debt of its connection.
+    void pay_answer(bytes_view name, std::size_t size, time_point now, std::size_t& unpaid_size);
 
     // ---- watches ----
 
@@ -127,6 +158,7 @@ private:
     names names_;
     budget_map budgets_;
     std::size_t watch_limit_count_ = 0;
+    std::size_t instalment_count_ = 0;
 };
 
 } // namespace conclave::replica

@@ -50,6 +50,7 @@ void replica::send_waiting_writes() {
 
 /// Hands what waits to the leader, in order: itself, or in messages.
 void replica::send_unsent() {
+    writes_.erase_abandoned();
     if (is_leading()) {
         while (writes_.has_unsent()) {
             own_write& next = writes_.next_unsent();

@@ -62,7 +62,8 @@ replica::replica(
 
 replica::~replica() = default;
 
-result<void, std::string> replica::recover(const zab::log_record& record) {
+result<void, std::string>
+replica::recover(const zab::log_record& record, function_ref<void()> between_steps) {
     CONCLAVE_ASSERT(recovery_.has_value());
     std::size_t applied_count = 0;
     return recovery_->on_record(record, [&](const zab::entry& committed) {
@@ -72,7 +73,7 @@ result<void, std::string> replica::recover(const zab::log_record& record) {
                 each->expect(next, std::min(next.size(), rows::prefetch_count_max));
             }
         }
-        apply(committed);
+        replay(committed, between_steps);
     });
 }
 
@@ -81,7 +82,8 @@ void replica::save_long_replay(function_ref<bool(const rows::change_set&)> commi
     CONCLAVE_ASSERT(recovery_.has_value());
     const bool is_long = rows_.active_size() > settings_.flow.dirty_backlog_max / 4 ||
                          rows_.active_scattered_count() / 2 > settings_.flow.scattered_count_max;
-    if (!is_long || !checkpoints_.begin(last_applied(), rows_.active_size(), now_.monotonic)) {
+    if (!is_long || !unfinished().can_be_saved ||
+        !checkpoints_.begin(last_applied(), rows_.active_size(), now_.monotonic)) {
         return;
     }
     const bool succeeded = commit(*freeze_state());
@@ -222,17 +224,24 @@ bool replica::has_work() const {
 void replica::on_idle(instant now) {
     now_ = now;
     pump(); // first, so that long reads cannot keep entries waiting without end
+    turns_.give_turns();
     for (service* each : services_) {
         each->work();
     }
     pump();
 }
 
+void replica::on_rows_fetched(instant now) {
+    now_ = now;
+    turns_.on_rows_fetched([this](rows::fetch_ticket each) { return rows_.has_fetched(each); });
+}
+
 // ---- checkpoints ----
 
 void replica::start_checkpoint_if_due() {
     const std::size_t unsaved_size = rows_.active_size();
-    if (!checkpoints_.is_due(unsaved_size, now_.monotonic) || needs_restart() || is_within_entry_ ||
+    if (!checkpoints_.is_due(unsaved_size, now_.monotonic) || needs_restart() ||
+        (is_within_entry_ && has_to_apply()) ||
         !checkpoints_.begin(last_applied(), unsaved_size, now_.monotonic)) {
         return;
     }
@@ -299,18 +308,14 @@ void replica::end_batch(outputs& into, instant now) {
     }
     const std::optional<stall_cause> stall = cause_of_stall();
     zxid reached = stall == stall_cause::log_write ? core_->durable() : last_applied();
+    const unfinished_entries work = unfinished();
     if (stall == stall_cause::rows_on_disk) { // an entry that is only queued is no progress
-        for (const service* each : services_) {
-            reached = each->oldest_unfinished().value_or(reached);
-        }
+        reached = work.oldest.value_or(reached);
     }
     input_stall_.note(stall, reached, now.monotonic);
     turns_.end_batch(limits_.pressure());
     turns_.applying_steps() += core_->is_catching_up() ? 0 : catching_up_steps(committed_size_);
-    std::size_t unapplied_size = committed_size_;
-    for (const service* each : services_) {
-        unapplied_size += each->unfinished_size();
-    }
+    const std::size_t unapplied_size = committed_size_ + work.size;
     core_->set_congested(
         limits_.is_congested(unapplied_size, core_->is_catching_up(), checkpoints_.is_running())
     );

@@ -39,10 +39,13 @@ public:
     // ---- start ----
 
     /// One record of the log, in order. @return a sentence if it contradicts what came before: do
-    /// not start then.
-    [[nodiscard]] result<void, std::string> recover(const zab::log_record& record);
+    /// not start then. One record can commit many entries, so it calls `between_steps` meanwhile.
+    [[nodiscard]] result<void, std::string> recover(
+        const zab::log_record& record, function_ref<void()> between_steps = [] {}
+    );
 
-    /// Between two records: has `commit` write a checkpoint if the replay has changed many rows.
+    /// Within or after `recover`: has `commit` write a checkpoint if the replay has changed many
+    /// rows.
     void save_long_replay(function_ref<bool(const rows::change_set&)> commit);
 
     /// All records were given: look for a leader, that is, with a single server, become one.
@@ -65,6 +68,9 @@ public:
     [[nodiscard]] catch_up& transfers() { return catch_up_; }
 
     void on_persisted(zab::operation_id operation, instant now);
+
+    /// The disk has read some of the rows that `rows::table_reader::prefetch` has found missing.
+    void on_rows_fetched(instant now);
 
     /// The checkpoint that was asked for is durable, or it was abandoned and nothing changed.
     void on_checkpoint(bool succeeded, instant now);
@@ -236,10 +242,12 @@ private:
     void note_proposal(std::size_t size);
 
     // apply.cpp
+    [[nodiscard]] unfinished_entries unfinished() const;
     [[nodiscard]] bool has_to_apply() const;
     void apply_committed();
     [[nodiscard]] bool advance(const zab::entry& committed);
     void apply(const zab::entry& committed);
+    void replay(const zab::entry& committed, function_ref<void()> between_steps);
     [[nodiscard]] service& owner_of(const zab::entry& committed) const;
     [[nodiscard]] bool is_own(const zab::entry& committed) const;
 

@@ -66,14 +66,13 @@ void replica::follow_disks() {
 
 /// Writes in flight also wait while there is no leader, which the health checks report as such.
 std::optional<stall_cause> replica::cause_of_stall() const {
-    if (std::ranges::any_of(services_, &service::is_stalled_by_disk)) {
+    const unfinished_entries work = unfinished();
+    if (work.is_stalled_by_disk) {
         return stall_cause::rows_on_disk;
     }
     // A deletion that waits for a slow checkpoint is normal while other requests are taken.
-    const auto is_stuck = [this](const service* each) {
-        return each->oldest_unfinished() && (disk_.has_checkpoint_failed() || each->is_full());
-    };
-    if (!limits_.has_room_for_long_work() && std::ranges::any_of(services_, is_stuck)) {
+    const bool is_stuck = work.oldest && (disk_.has_checkpoint_failed() || work.is_full);
+    if (!limits_.has_room_for_long_work() && is_stuck) {
         return stall_cause::unsaved_changes;
     }
     if (!limits_.is_overloaded()) {

@@ -27,6 +27,16 @@ struct unfinished_write {
     epoch in;
 };
 
+/// The entries whose work a service has begun or queued, and not finished.
+struct unfinished_entries {
+    /// The first that counts as applied. One service at most has such entries.
+    std::optional<zxid> oldest{};
+    std::size_t size = 0;            ///< bytes of memory
+    bool is_stalled_by_disk = false; ///< for seconds, by a disk that reads next to nothing
+    bool is_full = false;            ///< it takes no further requests from any client
+    bool can_be_saved = true; ///< a restart would finish them from a checkpoint of this state
+};
+
 /// The reason why all writes in flight are sent to the leader again.
 enum class new_contact {
     epoch,       ///< this server serves in a new epoch
@@ -73,8 +83,8 @@ public:
     expect(const std::deque<zab::shared_entry>& /*committed*/, std::size_t /*count*/) const {}
 
     /// Does the work of the next entry before that counts as applied, within
-    /// `turn_schedule::applying_steps`. Not called while the log is replayed.
-    /// @return false if it must be called again; nothing is prepared or saved until then
+    /// `turn_schedule::applying_steps`.
+    /// @return false if it must be called again; nothing is prepared until then
     [[nodiscard]] virtual bool advance(const zab::entry& /*committed*/, own_write* /*own*/) {
         return true;
     }
@@ -113,18 +123,9 @@ public:
     /// Fields for a line of the log, each after a space.
     [[nodiscard]] virtual bytes describe() const { return {}; }
 
-    // ---- entries that it applies in steps; one service at most has such entries ----
+    // ---- long work ----
 
-    [[nodiscard]] virtual std::optional<zxid> oldest_unfinished() const { return std::nullopt; }
-
-    /// Bytes of those entries.
-    [[nodiscard]] virtual std::size_t unfinished_size() const { return 0; }
-
-    /// True if they have waited for seconds for a disk that reads next to nothing.
-    [[nodiscard]] virtual bool is_stalled_by_disk() const { return false; }
-
-    /// True while it takes no further requests from any client.
-    [[nodiscard]] virtual bool is_full() const { return false; }
+    [[nodiscard]] virtual unfinished_entries unfinished() const = 0;
 
     [[nodiscard]] virtual bool has_work() const { return false; }
 

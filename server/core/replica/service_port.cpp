@@ -67,8 +67,8 @@ std::uint64_t service_port::submit(own_write&& write, bytes_view body) {
     return replica_.submit(std::move(write), body);
 }
 
-void service_port::abandon(const service& owner, std::uint64_t client) {
-    replica_.writes_.abandon(&owner, client);
+void service_port::abandon(std::uint64_t sequence) {
+    replica_.writes_.abandon(sequence);
 }
 
 void service_port::forget_writes(
@@ -110,32 +110,8 @@ void service_port::on_entry_finished(const service& by) {
     replica_.digests_.on_entry_finished(by);
 }
 
-bool service_port::is_overloaded() const {
-    return replica_.limits_.is_overloaded();
-}
-
-bool service_port::is_exhausted() const {
-    return replica_.limits_.is_exhausted();
-}
-
-bool service_port::lacks_log_room() const {
-    return replica_.limits_.lacks_log_room();
-}
-
-bool service_port::has_room_for(std::size_t write_size) const {
-    return replica_.limits_.has_room_for(write_size);
-}
-
-bool service_port::refuses_growth() const {
-    return replica_.limits_.refuses_growth();
-}
-
-bool service_port::has_room_for_long_work() const {
-    return replica_.limits_.has_room_for_long_work();
-}
-
-bool service_port::has_room_for_short_work() const {
-    return replica_.limits_.has_room_for_short_work();
+const write_limits& service_port::room() const {
+    return replica_.limits_;
 }
 
 bool service_port::is_stuck_on_full_log() const {

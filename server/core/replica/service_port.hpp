@@ -22,7 +22,7 @@ public:
     [[nodiscard]] turn_schedule& turns() override;
     [[nodiscard]] load_profile& profile() override;
     std::uint64_t submit(own_write&& write, bytes_view body) override;
-    void abandon(const service& owner, std::uint64_t client) override;
+    void abandon(std::uint64_t sequence) override;
     void
     forget_writes(const service& owner, function_ref<bool(const own_write&)> is_unwanted) override;
     zxid propose(const write_request& asked, bytes entry) override;
@@ -32,13 +32,7 @@ public:
     [[nodiscard]] std::uint64_t draw_sequence() override;
     std::uint64_t request_barrier(barrier_request what) override;
     void on_entry_finished(const service& by) override;
-    [[nodiscard]] bool is_overloaded() const override;
-    [[nodiscard]] bool is_exhausted() const override;
-    [[nodiscard]] bool lacks_log_room() const override;
-    [[nodiscard]] bool has_room_for(std::size_t write_size) const override;
-    [[nodiscard]] bool refuses_growth() const override;
-    [[nodiscard]] bool has_room_for_long_work() const override;
-    [[nodiscard]] bool has_room_for_short_work() const override;
+    [[nodiscard]] const write_limits& room() const override;
     [[nodiscard]] bool is_stuck_on_full_log() const override;
     [[nodiscard]] bool is_checkpoint_running() const override;
     void request_checkpoint() override;

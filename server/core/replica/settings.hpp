@@ -29,6 +29,10 @@ struct flow_limits {
     std::size_t swept_page_size_max = std::size_t{48} << 20U;
     /// Rows that start a checkpoint: see `rows::change_set::scattered_count`.
     std::size_t scattered_count_max = 16'384;
+    /// Rows that the leader lets one multi or Txn read (docs/limits.md).
+    std::size_t write_row_count_max = 1'000'000;
+    /// Bytes of the watches and unsent events of ZooKeeper clients.
+    std::size_t watch_size_max = std::size_t{1} << 30U;
 
     /// Unsaved bytes from which on long deletions and compactions wait for a checkpoint. They never
     /// reach the limit at which the server stops reading from its clients.
@@ -41,6 +45,7 @@ struct flow_limits {
         dirty_backlog_max =
             std::clamp<std::uint64_t>(memory_size / 16, dirty_backlog_max / 8, dirty_backlog_max);
         swept_page_size_max = std::min(swept_page_size_max, dirty_backlog_max);
+        watch_size_max = memory_size / 4;
     }
 };
 
@@ -55,6 +60,8 @@ struct turn_limits {
     std::size_t write_size_max = std::size_t{3} << 20U;
     /// The same while another connection sends one small write at a time.
     std::size_t shared_write_size_max = std::size_t{256} << 10U;
+    /// Bytes of all unfinished reads from which on those with more than their share wait.
+    std::size_t read_size_max = std::size_t{256} << 20U;
 };
 
 struct settings {

@@ -2,14 +2,123 @@
 
 #include <algorithm>
 #include <utility>
+#include <vector>
 
 namespace conclave::replica {
 
-void turn_schedule::note_write(
-    turn_account& by, std::size_t size, std::size_t sent_size, time_point now
-) {
+// ---- waiting ----
+
+void turn_schedule::move(account& which, account::wait to) {
+    if (which.awaits != account::wait::none) {
+        waiting_.at(static_cast<std::size_t>(which.awaits)).erase(which.place);
+        --waiting_count_;
+    }
+    which.awaits = to;
+    if (to != account::wait::none) {
+        std::list<account*>& list = waiting_.at(static_cast<std::size_t>(to));
+        which.place = list.insert(list.end(), &which);
+        ++waiting_count_;
+    }
+}
+
+/// A turn may end the wait of others, so the list is not walked while turns are taken.
+void turn_schedule::give_turns() {
+    const std::list<account*>& due = list_of(account::wait::turn);
+    for (account* const next : std::vector<account*>{due.begin(), due.end()}) {
+        if (next->awaits == account::wait::turn && (!next->take_turn || allowance(*next) != 0)) {
+            move(*next, account::wait::none);
+            next->take_turn ? next->take_turn() : void();
+        }
+    }
+}
+
+void turn_schedule::on_rows_fetched(function_ref<bool(rows::fetch_ticket)> has_fetched) {
+    const std::list<account*>& parked = list_of(account::wait::rows);
+    for (auto next = parked.begin(); next != parked.end();) {
+        if (account& each = **next++; has_fetched(each.awaited)) {
+            move(each, account::wait::turn);
+        }
+    }
+}
+
+void turn_schedule::close(account& gone) {
+    end_read(gone, gone.read_size);
+    move(gone, account::wait::none);
+}
+
+namespace {
+
+/// Rows may be evicted before they are used, or find no place in the queue of the disk.
+rows::disk_turn turn_of(const account& which, disk_scope::urgency is) {
+    constexpr unsigned fruitless_count_max = 256;
+    constexpr std::size_t own_read_count = 4;
+    const bool is_urgent = is == disk_scope::urgency::of_all;
+    return {
+        is_urgent ? rows::requester::server : which.requester,
+        is_urgent || which.fruitless_count >= fruitless_count_max ? own_read_count : 0};
+}
+
+} // namespace
+
+disk_scope::disk_scope(turn_schedule& turns, account& of, rows::disk_turn& current, urgency is)
+    : turns_(turns), of_(of), current_(current), scope_(current, turn_of(of, is)) {}
+
+disk_scope::~disk_scope() {
+    constexpr std::size_t steps_per_miss = 16; // so a cold connection is not a light one
+    of_.fruitless_count = current_.has_found_row ? 0 : of_.fruitless_count;
+    if (!current_.has_paused) {
+        return;
+    }
+    turns_.spend(of_, steps_per_miss);
+    if (of_.awaits != account::wait::rows) {
+        of_.awaited = current_.awaited;
+        ++of_.fruitless_count;
+        turns_.move(of_, account::wait::rows);
+    }
+}
+
+// ---- memory for reads ----
+
+void turn_schedule::resize_read(account& of, std::size_t before, std::size_t now) {
+    reader_count_ -= of.read_size != 0 ? 1 : 0;
+    of.read_size += now - before;
+    reader_count_ += of.read_size != 0 ? 1 : 0;
+    read_size_ += now - before;
+}
+
+void turn_schedule::end_read(account& of, std::size_t size) {
+    resize_read(of, size, 0);
+    if (size == 0 && overdrawn_ != &of) {
+        return;
+    }
+    overdrawn_ = overdrawn_ == &of ? nullptr : overdrawn_;
+    for (const auto& waiting = list_of(account::wait::memory); !waiting.empty();) {
+        move(*waiting.front(), account::wait::turn);
+    }
+}
+
+bool turn_schedule::may_grow(account& of, bool needs_overdraft) {
+    constexpr std::size_t small_size = std::size_t{256} << 10U;
+    const std::size_t size_max = limits_.read_size_max;
+    const std::size_t share = std::max(
+        size_max / 4 / std::max<std::size_t>(reader_count_, 1), std::min(small_size, size_max)
+    );
+    if (!needs_overdraft && !is_memory_exhausted() &&
+        (read_size_ <= size_max || of.read_size <= share)) {
+        return true;
+    }
+    overdrawn_ = overdrawn_ == nullptr ? &of : overdrawn_;
+    if (overdrawn_ != &of && of.awaits == account::wait::none) {
+        move(of, account::wait::memory);
+    }
+    return overdrawn_ == &of;
+}
+
+// ---- writes in flight ----
+
+void turn_schedule::note_write(account& by, std::size_t size, time_point now) {
     constexpr std::chrono::milliseconds shared_time{100};
-    if (sent_size == 0 && size <= small_write_size_max) {
+    if (by.write_size == 0 && size <= small_write_size_max) {
         if (std::exchange(light_writer_, &by) != &by) {
             shared_earlier_until_ = shared_until_;
         }
@@ -19,7 +128,7 @@ void turn_schedule::note_write(
 }
 
 /// Pauses begin at half of the limit. At the limit, one connection writes 4 MB a second.
-void turn_schedule::pace(turn_account& by, std::size_t write_size, time_point now) {
+void turn_schedule::pace(account& by, std::size_t write_size, time_point now) {
     constexpr double pressure_min = 0.5;
     constexpr std::size_t entry_overhead = 256; // bytes
     constexpr double nanoseconds_per_byte_max = 250;
@@ -53,6 +162,7 @@ void turn_schedule::end_batch(double pressure) {
             std::max(clock_ + 1, round_start_ + (limits_.connection_steps << idle_count_));
     }
     batch_steps_ = 0;
+    light_batch_steps_ = 0;
     ++batch_;
     pressure_ = pressure;
     was_preparing_cut_ = preparing_steps_ == 0;

@@ -1,22 +1,17 @@
-/// Shares the core thread among connections (decision 15).
+/// Shares the core thread and the memory for reads among connections (decisions 15 and 20).
 #pragma once
 
+#include "server/core/replica/account.hpp"
 #include "server/core/replica/instant.hpp"
 #include "server/core/replica/settings.hpp"
 
+#include <conclave/function_ref.hpp>
+
+#include <array>
 #include <cstdint>
 #include <optional>
 
 namespace conclave::replica {
-
-/// The share that one connection has had. Its service keeps it, and `turn_schedule` changes it.
-struct turn_account {
-    std::uint64_t busy_until = 0; ///< on the clock of the schedule; beyond the round it is debt
-    std::uint64_t batch = 0;      ///< the last one in which it has worked
-    std::size_t batch_steps = 0;  ///< in that batch
-    bool has_whole_turn = false;  ///< in that batch
-    time_point paused_until{};    ///< its writes, under overload
-};
 
 /// A deficit round robin. Its clock counts steps, so it needs no list of connections.
 ///
@@ -35,45 +30,93 @@ public:
     // ---- connections ----
 
     /// The steps that the connection may take now. A request may begin if there is one.
-    [[nodiscard]] std::size_t allowance(const turn_account& of) const {
-        if (of.batch == batch_ ? of.has_whole_turn : may_begin_whole_turn(of)) {
+    [[nodiscard]] std::size_t allowance(const account& of) const {
+        if (has_whole_turn(of)) {
             return left_in_round(of);
         }
-        const std::size_t light = limits_.light_steps;
+        const std::size_t light =
+            light_batch_steps_ < 2 * limits_.batch_steps ? limits_.light_steps : 0;
         const std::size_t used = of.batch == batch_ || of.batch_steps >= light ? of.batch_steps : 0;
         return std::min(left_in_round(of), light - std::min(light, used));
     }
 
     /// The connection has taken steps in its turn.
-    void spend(turn_account& by, std::size_t steps) {
+    void spend(account& by, std::size_t steps) {
+        by.has_whole_turn = has_whole_turn(by);
         if (by.batch != batch_) {
-            by.has_whole_turn = may_begin_whole_turn(by);
             by.batch = batch_;
             by.batch_steps = 0;
         }
         by.batch_steps += steps;
+        light_batch_steps_ += by.has_whole_turn ? 0 : steps;
         batch_steps_ += steps;
         charge(by, steps);
     }
 
     /// The connection has caused steps outside of its turn.
-    void charge(turn_account& to, std::size_t steps) {
+    void charge(account& to, std::size_t steps) {
         to.busy_until = std::max(to.busy_until, clock_) + steps;
         latest_ = std::max(latest_, to.busy_until);
     }
 
+    // ---- waiting ----
+
+    /// `account::take_turn` is called once it has steps. No effect while it is parked.
+    void await_turn(account& of) {
+        if (of.awaits == account::wait::none || of.awaits == account::wait::memory) {
+            move(of, account::wait::turn);
+        }
+    }
+
+    /// Gives a turn to each waiting connection that has steps. The others keep their places.
+    void give_turns();
+
+    /// The disk has ended some requests. Their connections await a turn.
+    void on_rows_fetched(function_ref<bool(rows::fetch_ticket)> has_fetched);
+
+    [[nodiscard]] bool has_waiting() const { return waiting_count_ != 0; }
+
+    /// The connection is gone.
+    void close(account& gone);
+
+    // ---- memory for reads ----
+
+    /// The reads of the connection hold `now` bytes in place of `before`.
+    void resize_read(account& of, std::size_t before, std::size_t now);
+
+    /// The read that has asked `may_grow` has ended, and frees `size` bytes.
+    void end_read(account& of, std::size_t size);
+
+    /// False if its reads must not grow, because memory is short and it has more than its share.
+    /// It then waits for memory. One such connection at a time may overdraw, so that all end.
+    /// @param needs_overdraft  it asks for more than any share
+    [[nodiscard]] bool may_grow(account& of, bool needs_overdraft = false);
+
+    /// So many connections have taken their shares that none has one any more.
+    [[nodiscard]] bool is_memory_exhausted() const {
+        return read_size_ > 4 * limits_.read_size_max;
+    }
+
+    /// True if other connections wait for the end of its reads.
+    [[nodiscard]] bool is_in_the_way(const account& of) const {
+        return overdrawn_ == &of && !list_of(account::wait::memory).empty();
+    }
+
     // ---- writes in flight ----
 
-    /// A connection has sent a write. `sent_size`: of those that it had in flight before.
-    void note_write(turn_account& by, std::size_t size, std::size_t sent_size, time_point now);
+    /// A connection has sent a write of `size` bytes, which its `write_size` does not count yet.
+    void note_write(account& by, std::size_t size, time_point now);
 
     /// Its next write must wait for an earlier one. The limit is lower beside a light writer,
     /// because that waits for all that is in flight.
-    [[nodiscard]] bool
-    has_enough_in_flight(const turn_account& of, std::size_t sent_size, time_point now) const {
-        return sent_size >= limits_.write_size_max ||
-               (sent_size >= limits_.shared_write_size_max && now < shared_until(of));
+    [[nodiscard]] bool has_enough_in_flight(const account& of, time_point now) const {
+        return of.write_size >= limits_.write_size_max ||
+               (of.write_size >= limits_.shared_write_size_max && now < shared_until(of));
     }
+
+    /// The part of `account::write_size` for a write whose cost follows from the state. A light
+    /// writer waits for one of them.
+    [[nodiscard]] std::size_t size_of_unknown_cost() const { return limits_.shared_write_size_max; }
 
     /// A light writer has one write in flight at a time, of at most so many bytes.
     static constexpr std::size_t small_write_size_max = 4096;
@@ -81,10 +124,10 @@ public:
     // ---- writes under overload ----
 
     /// Each write is followed by a pause, which grows with its size and with the pressure.
-    void pace(turn_account& by, std::size_t write_size, time_point now);
+    void pace(account& by, std::size_t write_size, time_point now);
 
     /// Short pauses only add up, so that small writes at a modest rate never wait.
-    [[nodiscard]] static bool is_paused(const turn_account& of, time_point now) {
+    [[nodiscard]] static bool is_paused(const account& of, time_point now) {
         return of.paused_until > now + pause_min;
     }
 
@@ -107,24 +150,36 @@ public:
 
     /// Work may wait for nothing but the next batch.
     [[nodiscard]] bool has_work() const {
-        return was_preparing_cut_ ||
+        return was_preparing_cut_ || !list_of(account::wait::turn).empty() ||
                (latest_ > clock_ && 2 * (latest_ - clock_) >= limits_.connection_steps);
     }
 
 private:
+    friend class disk_scope;
+
     static constexpr std::chrono::milliseconds pause_min{5};
 
-    [[nodiscard]] time_point shared_until(const turn_account& of) const {
+    void move(account& which, account::wait to);
+
+    [[nodiscard]] const std::list<account*>& list_of(account::wait cause) const {
+        return waiting_.at(static_cast<std::size_t>(cause));
+    }
+
+    [[nodiscard]] time_point shared_until(const account& of) const {
         return &of == light_writer_ ? shared_earlier_until_ : shared_until_;
     }
 
-    [[nodiscard]] std::size_t left_in_round(const turn_account& of) const {
+    [[nodiscard]] std::size_t left_in_round(const account& of) const {
         const std::uint64_t end = clock_ + limits_.connection_steps;
         return end - std::clamp(of.busy_until, clock_, end);
     }
 
-    /// A short rest is kept for the next round, because each turn costs a write to the socket.
-    [[nodiscard]] bool may_begin_whole_turn(const turn_account& of) const {
+    /// A short rest is kept for the next round, because each turn costs a write to the socket. Many
+    /// connections may begin a turn with one step, so begun turns end too if the batch overflows.
+    [[nodiscard]] bool has_whole_turn(const account& of) const {
+        if (of.batch == batch_) {
+            return of.has_whole_turn && batch_steps_ < 2 * limits_.batch_steps;
+        }
         return batch_steps_ < limits_.batch_steps &&
                2 * left_in_round(of) > limits_.connection_steps;
     }
@@ -135,11 +190,12 @@ private:
     std::uint64_t latest_ = 0;      ///< the highest `busy_until`
     std::uint64_t batch_ = 1;
     std::size_t batch_steps_ = 0;
-    unsigned idle_count_ = 0; ///< of the last rounds, in which no connection has worked
+    std::size_t light_batch_steps_ = 0; ///< a part of them: many may be light, or only look so
+    unsigned idle_count_ = 0;           ///< of the last rounds, in which no connection has worked
 
-    const turn_account* light_writer_ = nullptr; ///< the latest; only compared, it may be gone
-    time_point shared_until_{};                  ///< a moment after its write
-    time_point shared_earlier_until_{};          ///< the same for the light writer before it
+    const account* light_writer_ = nullptr; ///< the latest; only compared, it may be gone
+    time_point shared_until_{};             ///< a moment after its write
+    time_point shared_earlier_until_{};     ///< the same for the light writer before it
 
     double pressure_ = 0;
     time_point paused_until_{}; ///< the latest of all connections
@@ -147,6 +203,37 @@ private:
     std::size_t preparing_steps_ = limits_.log_steps;
     std::size_t applying_steps_ = limits_.log_steps;
     bool was_preparing_cut_ = false;
+
+    std::array<std::list<account*>, 4> waiting_; ///< by cause, oldest first
+    std::size_t waiting_count_ = 0;
+    std::size_t read_size_ = 0;
+    std::size_t reader_count_ = 0;
+    const account* overdrawn_ = nullptr;
+};
+
+/// Surrounds a piece of work on rows. If the work pauses before a row on disk, its connection is
+/// parked until the disk has read that row. All work of both protocols waits in this way.
+class [[nodiscard]] disk_scope {
+public:
+    enum class urgency : std::uint8_t {
+        own,    ///< only its own client waits for it
+        of_all, ///< all writes wait for it, so it reads a few rows itself in each turn
+    };
+
+    disk_scope(
+        turn_schedule& turns, account& of, rows::disk_turn& current, urgency is = urgency::own
+    );
+    disk_scope(const disk_scope&) = delete;
+    disk_scope& operator=(const disk_scope&) = delete;
+    ~disk_scope();
+
+    [[nodiscard]] bool has_paused() const { return current_.has_paused; }
+
+private:
+    turn_schedule& turns_;
+    account& of_;
+    rows::disk_turn& current_;
+    rows::disk_turn_scope scope_;
 };
 
 } // namespace conclave::replica

@@ -48,6 +48,13 @@ bool write_limits::has_room_for_short_work() const {
     return has_room_up_to(flow_.dirty_backlog_max + flow_.long_work_backlog_max());
 }
 
+/// A failing checkpoint must not keep the server from following its leader.
+bool write_limits::must_save_first(bool is_within_entry) const {
+    const std::size_t size_max =
+        flow_.long_work_backlog_max() + (is_within_entry ? 0 : flow_.dirty_backlog_max);
+    return rows_.active_size() > size_max && !disk_.cannot_save() && !disk_.has_checkpoint_failed();
+}
+
 double write_limits::pressure() const {
     return std::max(
         share(writes_.size(), flow_.uncommitted_size_max),

@@ -9,7 +9,7 @@
 
 namespace conclave::replica {
 
-/// Reads the other parts of the replica, and changes none of them. `host` describes the queries.
+/// Reads the other parts of the replica, and changes none of them.
 /// Owner: the replica; core thread only.
 class write_limits {
 public:
@@ -26,18 +26,34 @@ public:
     /// To be set while this disk, or those of too many other members, are full.
     void refuse_growth(bool is_refused) { refuses_growth_ = is_refused; }
 
+    /// Only writes that add no data may be submitted.
     [[nodiscard]] bool refuses_growth() const { return refuses_growth_; }
 
     [[nodiscard]] disk_load unsaved_rows() const;
+
+    /// Further writes must wait: those in flight may need all room of the log or the checkpoint.
     [[nodiscard]] bool lacks_log_room() const;
+
+    /// False if a write of that many bytes may never find room.
     [[nodiscard]] bool has_room_for(std::size_t write_size) const;
+
+    /// One small entry can change millions of rows, which stay in memory until a checkpoint has
+    /// them. Such work must pause while this is false.
     [[nodiscard]] bool has_room_for_long_work() const;
+
+    /// The same for an entry that takes only a few turns. New writes stop before this is false.
     [[nodiscard]] bool has_room_for_short_work() const;
+
+    /// The log is not applied until a checkpoint has taken the unsaved changes.
+    [[nodiscard]] bool must_save_first(bool is_within_entry) const;
 
     /// The largest share of a limit for memory that is in use.
     [[nodiscard]] double pressure() const;
 
+    /// So much is in flight that further writes should wait.
     [[nodiscard]] bool is_overloaded() const;
+
+    /// Even small writes should wait: a limit is exceeded by a quarter, or the log lacks room.
     [[nodiscard]] bool is_exhausted() const;
 
     /// The unsaved changes alone exhaust this server, so the writes of other servers wait too.

@@ -51,22 +51,32 @@ void write_pipeline::send_again() {
     unsent_count_ = writes_.size();
 }
 
-void write_pipeline::abandon(const service* owner, std::uint64_t client) {
-    const auto found = std::find_if(writes_.begin(), writes_.end(), [&](const own_write& each) {
-        return each.owner == owner && each.client == client;
+/// Erasing from the middle would cost as much as all writes, so many are erased together.
+void write_pipeline::abandon(std::uint64_t sequence) {
+    const auto found = std::ranges::lower_bound(writes_, sequence, {}, [](const own_write& each) {
+        return each.request.sequence;
     });
-    if (found == writes_.end()) {
+    if (found == writes_.end() || found->request.sequence != sequence) {
         return;
     }
     found->client = 0;
-    if (!found->may_be_logged) {
-        size_ -= found->size;
-        --unsent_count_;
-        writes_.erase(found);
+    if (!found->may_be_logged && !std::exchange(found->is_abandoned, true)) {
+        resize(*found, 0);
+        bytes{}.swap(found->request.body);
+        if (2 * ++abandoned_count_ > writes_.size()) {
+            erase_abandoned();
+        }
+    }
+}
+
+void write_pipeline::erase_abandoned() {
+    if (std::exchange(abandoned_count_, 0) != 0) {
+        unsent_count_ -= std::erase_if(writes_, [](const auto& each) { return each.is_abandoned; });
     }
 }
 
 void write_pipeline::forget_if(function_ref<bool(const own_write&)> is_unawaited) {
+    erase_abandoned();
     std::erase_if(writes_, [&](const own_write& each) {
         const bool goes = is_unawaited(each);
         size_ -= goes ? each.size : 0;

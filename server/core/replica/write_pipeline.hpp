@@ -36,6 +36,7 @@ struct own_write {
     std::size_t size{};
     bool is_prepared = false;   ///< its entry is the one that its owner has proposed here
     bool may_be_logged = false; ///< it was sent to a leader, perhaps an earlier one
+    bool is_abandoned = false;  ///< it only awaits `write_pipeline::erase_abandoned`
 };
 
 /// Own writes in the order in which they were asked for, which is the order in which they are
@@ -78,9 +79,12 @@ public:
     /// A leader may have lost them, or there is a new one: all writes are unsent again.
     void send_again();
 
-    /// That client has given up. Its write is removed if no leader can have it, so that
-    /// it does not take effect long after its client has seen a timeout.
-    void abandon(const service* owner, std::uint64_t client);
+    /// The client of that write has given up. Its write is removed if no leader can have it, so
+    /// that it does not take effect long after its client has seen a timeout.
+    void abandon(std::uint64_t sequence);
+
+    /// Must precede the sending of writes that have waited.
+    void erase_abandoned();
 
     /// Removes the writes whose outcome no client waits for.
     void forget_if(function_ref<bool(const own_write&)> is_unawaited);
@@ -98,7 +102,7 @@ public:
 
     [[nodiscard]] bool empty() const { return writes_.empty(); }
 
-    [[nodiscard]] std::size_t count() const { return writes_.size(); }
+    [[nodiscard]] std::size_t count() const { return writes_.size() - abandoned_count_; }
 
     /// Bytes.
     [[nodiscard]] std::size_t size() const { return size_; }
@@ -107,7 +111,8 @@ private:
     std::deque<own_write> writes_;
     std::size_t size_ = 0;
     std::size_t unsent_count_ = 0;
-    std::size_t logged_count_ = 0; ///< the oldest ones, which are durable here
+    std::size_t abandoned_count_ = 0; ///< among the unsent ones
+    std::size_t logged_count_ = 0;    ///< the oldest ones, which are durable here
     std::uint64_t next_sequence_ = 1;
 };
 

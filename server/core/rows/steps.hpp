@@ -18,6 +18,9 @@ inline constexpr std::size_t sent_bytes_per_step = 1024;
 /// A log entry is copied several times: for the log, for each follower, and into the state.
 inline constexpr std::size_t entry_bytes_per_step = 512;
 
+/// A path is checked byte by byte, and hashed several times.
+inline constexpr std::size_t path_bytes_per_step = 256;
+
 /// The budget of callers for which no client waits.
 inline constexpr std::size_t unlimited_steps = std::numeric_limits<std::size_t>::max();
 

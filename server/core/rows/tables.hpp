@@ -3,7 +3,7 @@
 /// map. Another state machine adds its own tables.
 #pragma once
 
-#include "server/core/rows/requester.hpp"
+#include "server/core/rows/disk_turn.hpp"
 
 #include <algorithm>
 #include <array>
@@ -170,19 +170,17 @@ public:
         return std::nullopt;
     }
 
-    /// True while the disk has not begun all that was prefetched for that client.
-    [[nodiscard]] virtual bool is_queued_for_disk(requester /*client*/) const { return false; }
+    /// False while the disk works on that request.
+    [[nodiscard]] virtual bool has_fetched(fetch_ticket /*request*/) const { return true; }
 
     /// Moves the view to the newest durable checkpoint.
     virtual void refresh() = 0;
 
-    /// While the result lives, prefetches use that client's share of the disk.
-    requester_scope fetch_for(requester client) const { return {requester_, client}; }
-
-    [[nodiscard]] const requester& current_requester() const { return requester_; }
+    /// The work that reads now. Prefetches use its share of the disk, and give it their ticket.
+    [[nodiscard]] disk_turn& turn() const { return turn_; }
 
 private:
-    mutable requester requester_ = requester::server;
+    mutable disk_turn turn_;
 };
 
 } // namespace conclave::rows

@@ -72,10 +72,10 @@ public:
     void require_readable() const { base_.require_readable(); }
 
     /// See `table_reader`.
-    requester_scope fetch_for(requester client) const { return base_.fetch_for(client); }
+    [[nodiscard]] disk_turn& turn() const { return base_.turn(); }
 
-    [[nodiscard]] bool is_queued_for_disk(requester client) const {
-        return base_.is_queued_for_disk(client);
+    [[nodiscard]] bool has_fetched(fetch_ticket request) const {
+        return base_.has_fetched(request);
     }
 
     /// The row may be missing already.

@@ -25,7 +25,7 @@ public:
         : environment_(std::move(in))
         , resident_size_max_(settings.resident_size_max)
         , heap_size_max_(settings.heap_size_max)
-        , prefetcher_(settings, current_requester()) {}
+        , prefetcher_(settings, turn()) {}
 
     /// Begins to read the newest commit. To be called before anything else, and after `end`.
     [[nodiscard]] result<void, store_error> begin();
@@ -78,8 +78,8 @@ public:
         return prefetcher_.prefetch_scan(in, next, recent_);
     }
 
-    [[nodiscard]] bool is_queued_for_disk(rows::requester client) const override {
-        return prefetcher_.is_queued(client);
+    [[nodiscard]] bool has_fetched(rows::fetch_ticket request) const override {
+        return prefetcher_.has_fetched(request);
     }
 
     /// See `row_prefetcher::use`.

@@ -1,7 +1,7 @@
 /// Decides the order in which the disk reads the pages that clients wait for.
 #pragma once
 
-#include "server/core/rows/requester.hpp"
+#include "server/core/rows/disk_turn.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -42,8 +42,6 @@ public:
     /// Another requester needs the same part, and takes the request over if its turn comes first.
     /// No effect if the request does not wait here.
     void hasten(std::uint64_t number, rows::requester by);
-
-    [[nodiscard]] bool is_queued(rows::requester client) const { return shares_.contains(client); }
 
     [[nodiscard]] bool empty() const { return order_.empty(); }
 

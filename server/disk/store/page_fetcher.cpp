@@ -73,11 +73,6 @@ void page_fetcher::hasten(std::uint64_t number, rows::requester by) {
     waiting_.hasten(number, by);
 }
 
-bool page_fetcher::is_queued(rows::requester client) const {
-    const std::lock_guard lock{mutex_};
-    return waiting_.is_queued(client);
-}
-
 /// Nothing can overtake an announced request, so a slow disk gets fewer of them at a time.
 void page_fetcher::run() {
     constexpr std::size_t window_min = 16;

@@ -46,8 +46,6 @@ public:
     /// See `fetch_queue`.
     void hasten(std::uint64_t number, rows::requester by);
 
-    [[nodiscard]] bool is_queued(rows::requester client) const;
-
     /// Also true if the read has failed: the reader then meets that failure itself.
     [[nodiscard]] bool has_ended(std::uint64_t number) const {
         return number == 0 || unfinished_.at(number % unfinished_.size()) != number;

@@ -221,11 +221,11 @@ bool row_prefetcher::is_resident(std::uint64_t offset, std::size_t size) {
     known_page& known = known_[offset / pages_.page_size % known_.size()];
     const bool is_known = known.offset == offset && known.size >= size;
     const bool was_requested = is_known && known.request != 0;
-    const bool may_request = requester_ != rows::requester::nobody;
     if (was_requested && !fetcher_->has_ended(known.request)) {
-        if (may_request && std::exchange(known.asked_by, requester_) != requester_) {
-            fetcher_->hasten(known.request, requester_);
+        if (std::exchange(known.asked_by, turn_.by) != turn_.by) {
+            fetcher_->hasten(known.request, turn_.by);
         }
+        turn_.awaited = turn_.awaited != 0 ? turn_.awaited : known.request;
         return false;
     }
     const bool is_recent = is_known && now_ < known.trusted;
@@ -234,7 +234,7 @@ bool row_prefetcher::is_resident(std::uint64_t offset, std::size_t size) {
     }
     // A part that cannot be read or kept must not delay its reader forever. Marking a large one
     // then waits for the disk, but not for each page.
-    const bool gives_up = was_requested && may_request && known.request_count == request_count_max;
+    const bool gives_up = was_requested && known.request_count == request_count_max;
     const bool is_trusted = is_recent && was_requested && size < large_size_min && !is_disk_slow();
     if (gives_up || is_trusted || is_in_page_cache(offset, size)) {
         mark_as_used(offset, size, was_requested);
@@ -242,9 +242,8 @@ bool row_prefetcher::is_resident(std::uint64_t offset, std::size_t size) {
         return true;
     }
     ++miss_count_;
-    if (may_request) {
-        known = request(offset, size, was_requested ? known.request_count + 1 : 1);
-    }
+    known = request(offset, size, was_requested ? known.request_count + 1 : 1);
+    turn_.awaited = turn_.awaited != 0 ? turn_.awaited : known.request;
     return false;
 }
 
@@ -272,7 +271,7 @@ row_prefetcher::request(std::uint64_t offset, std::size_t size, unsigned count) 
         std::max(offset + size, reads_ahead_ ? begin + fetched_window_size : 0);
     // If the fetcher is full, the end of its other requests makes the caller ask again.
     const std::optional<std::uint64_t> number =
-        fetcher_->request(file_, begin, end - begin, requester_);
+        fetcher_->request(file_, begin, end - begin, turn_.by);
     if (!number) {
         return {};
     }
@@ -280,7 +279,7 @@ row_prefetcher::request(std::uint64_t offset, std::size_t size, unsigned count) 
         timed_request_ = *number;
         timed_since_ = now_;
     }
-    return {offset, size, *number, now_ + trust_in_page, count, requester_};
+    return {offset, size, *number, now_ + trust_in_page, count, turn_.by};
 }
 
 /// The kernel may evict any part of a large value, and each missing page would be a wait of its

@@ -23,9 +23,9 @@ namespace conclave::store {
 /// Owner: the reader; on its thread only.
 class row_prefetcher {
 public:
-    /// `current` is the reader's requester, and must outlive this.
-    row_prefetcher(const checkpoint_settings& settings, const rows::requester& current)
-        : requester_(current)
+    /// `current` is the reader's turn, and must outlive this.
+    row_prefetcher(const checkpoint_settings& settings, rows::disk_turn& current)
+        : turn_(current)
         , table_size_min_(settings.prefetched_size_min)
         , evicted_size_min_(settings.evicted_size_min)
         , assumes_eviction_(settings.assumes_eviction) {}
@@ -45,8 +45,8 @@ public:
 
     [[nodiscard]] bool is_cautious() const { return file_ != nullptr; }
 
-    [[nodiscard]] bool is_queued(rows::requester client) const {
-        return fetcher_ != nullptr && fetcher_->is_queued(client);
+    [[nodiscard]] bool has_fetched(rows::fetch_ticket request) const {
+        return fetcher_ == nullptr || fetcher_->has_ended(request);
     }
 
     [[nodiscard]] bool is_worthwhile(rows::table in, std::size_t key_count);
@@ -90,7 +90,7 @@ private:
     void mark_as_used(std::uint64_t offset, std::size_t size, bool is_just_fetched) const;
     [[nodiscard]] known_page request(std::uint64_t offset, std::size_t size, unsigned count);
 
-    const rows::requester& requester_;
+    rows::disk_turn& turn_;
     std::uint64_t table_size_min_;
     std::uint64_t evicted_size_min_;
     bool assumes_eviction_;

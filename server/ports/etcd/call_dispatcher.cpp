@@ -117,7 +117,7 @@ void call_dispatcher::pass_or_keep(
     messages.resize(passed_count);
 }
 
-/// Never waits: it frees memory here or in the replica, which may be why that wants no calls.
+/// It needs no turn: it frees memory here or in the replica, which may be why that wants no calls.
 void call_dispatcher::give_up(const connection_pointer& from, std::uint32_t stream) {
     session_requests dropped;
     if (waiting_work* const waiting = find_waiting(*from)) {
@@ -132,7 +132,18 @@ void call_dispatcher::give_up(const connection_pointer& from, std::uint32_t stre
         from->on_taken(dropped);
     }
     if (dropped.calls.empty()) {
-        replica_.on_gone({from->number(), stream});
+        ended_.push_back({from->number(), stream});
+        report_ends();
+    }
+}
+
+/// A connection can end with tens of thousands of calls. Each report causes another batch.
+void call_dispatcher::report_ends() {
+    constexpr std::size_t count_max = 256;
+    for (; !ended_.empty() && reported_count_ < count_max; ++reported_count_) {
+        const kv::call_id next = ended_.front();
+        ended_.pop_front();
+        next.stream != 0 ? replica_.on_gone(next) : replica_.on_closed(next.connection);
     }
 }
 
@@ -223,6 +234,8 @@ void call_dispatcher::deliver(std::vector<kv::call_output> answers) {
         each->deliver(std::exchange(each->answers_of_core(), {}));
     }
     answered_.clear();
+    reported_count_ = 0;
+    report_ends();
     give_turns();
 }
 
@@ -236,7 +249,8 @@ void call_dispatcher::on_closed(const connection& gone) {
     if (const auto place = waiting_places_.extract(gone.number())) {
         waiting_.erase(place.mapped());
     }
-    replica_.on_closed(gone.number());
+    ended_.push_back({gone.number(), 0});
+    report_ends();
     connections_.erase(gone.number());
     report_closed();
 }

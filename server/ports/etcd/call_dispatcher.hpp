@@ -80,6 +80,7 @@ private:
     void give_up(const connection_pointer& from, std::uint32_t stream);
     void begin_from(call_queue& queue, const connection& of, session_requests& taken);
     [[nodiscard]] bool take_turn(waiting_work& of);
+    void report_ends();
     void give_turns();
     void report_closed();
     [[nodiscard]] connection_pointer find(std::uint32_t number);
@@ -88,6 +89,9 @@ private:
     std::unordered_map<std::uint32_t, connection_pointer> connections_;
     waiting_list waiting_; ///< in the order of their turns
     std::unordered_map<std::uint32_t, waiting_list::iterator> waiting_places_;
+    std::deque<kv::call_id> ended_;  ///< not reported yet; stream 0: the whole connection
+    std::size_t reported_count_ = 0; ///< in this batch
+
     std::vector<kv::call> calls_;              ///< kept for its memory
     std::vector<connection_pointer> answered_; ///< likewise
     std::function<void()> when_closed_;        ///< empty while the server runs

@@ -1,8 +1,8 @@
 /// The clients' side of the core loop: what comes from connections, and what goes back to them.
 #include "server/core/replica/containment.hpp"
+#include "server/core/zookeeper/service/frames.hpp"
 #include "server/ports/net/core_loop.hpp"
 #include "server/ports/net/zookeeper/client_connection.hpp"
-#include "server/ports/net/zookeeper/frames.hpp"
 
 #include <boost/asio/post.hpp>
 
@@ -10,14 +10,6 @@
 #include <utility>
 
 namespace conclave::net {
-
-namespace {
-
-/// Replies that one batch may gather. A request of forty octets may ask for a megabyte, so without
-/// this bound one read's worth of requests could take all memory before the first reply is sent.
-constexpr std::int64_t reply_size_per_batch_max = std::int64_t{4} << 20;
-
-} // namespace
 
 std::optional<std::size_t> core_loop::word_argument_size(bytes_view first_four) const {
     return words_.argument_size ? words_.argument_size(first_four) : std::nullopt;
@@ -48,40 +40,15 @@ void core_loop::on_ready(const connection_pointer& from) {
     on_frames(from, from->notes_of_core().held);
 }
 
-/// Gives the frames to the replica in groups whose nodes are in memory, and keeps the rest.
+/// Keeps the frames that the replica does not want yet.
 void core_loop::feed_client(const connection_pointer& from, bytes_view frames) {
     client_connection::core_notes& notes = from->notes_of_core();
-    const bool is_held = frames.data() == notes.held.data();
-    const std::size_t size_before = frames.size();
-    const bool must_queue = !std::exchange(notes.has_cold_turn, false) && notes.is_cold;
-    if (must_queue && !frames.empty()) {
-        if (!is_held) {
-            notes.held.assign(frames);
-        }
-        return cold_queue_.push_back(from);
+    const replica::time_point arrived = from->arrived().time_since_epoch();
+    const bytes_view rest = replica_.zookeeper().on_frames(notes.id, frames, now_, arrived);
+    if (frames.data() != notes.held.data() || rest.size() != frames.size()) {
+        bytes{rest}.swap(notes.held);
     }
-    const bool has_waited = std::exchange(notes.has_awaited_rows, false);
-    warm_feed_count_ += notes.is_cold ? 0 : 1;
-    while (!frames.empty()) {
-        const std::optional<std::size_t> size = prefetch(notes.id, frames);
-        if (!size) {
-            notes.has_awaited_rows = true;
-            break;
-        }
-        const bytes_view rest =
-            feed(notes.id, frames.substr(0, *size), from->arrived().time_since_epoch());
-        frames.remove_prefix(*size - rest.size());
-        if (!rest.empty()) {
-            break;
-        }
-    }
-    if (!is_held) {
-        notes.held.assign(frames);
-    } else if (frames.size() != size_before) {
-        bytes{frames}.swap(notes.held);
-    }
-    notes.is_cold = notes.has_awaited_rows || has_waited;
-    (notes.has_awaited_rows ? waiting_for_rows_ : waiting_for_turn_).push_back(from);
+    waiting_for_turn_.push_back(from);
 }
 
 void core_loop::on_room(const connection_pointer& from) {
@@ -91,28 +58,10 @@ void core_loop::on_room(const connection_pointer& from) {
     }
 }
 
-/// Gives frames to the replica until it has enough. @return  the rest.
-bytes_view
-core_loop::feed(zookeeper::connection_id from, bytes_view frames, replica::time_point arrived) {
-    for (bytes_view rest = frames; !rest.empty() && has_room_for_replies(); frames = rest) {
-        const bytes_view frame = take_frame(rest);
-        if (!replica_.zookeeper().wants_frame(from, frame)) {
-            break;
-        }
-        replica_.zookeeper().on_frame(from, frame, now_, arrived);
-    }
-    return frames;
-}
-
 bool core_loop::wants(zookeeper::connection_id from, bytes_view frames) const {
-    return replica_.zookeeper().wants_frame(from, frames.empty() ? frames : take_frame(frames));
-}
-
-bool core_loop::has_room_for_replies() {
-    const std::int64_t size = replica_.zookeeper().statistics().response_bytes;
-    // `srst` sets the counter back.
-    reply_size_at_open_ = std::min(reply_size_at_open_, size);
-    return size - reply_size_at_open_ < reply_size_per_batch_max;
+    return replica_.zookeeper().wants_frame(
+        from, frames.empty() ? frames : zookeeper::take_frame(frames)
+    );
 }
 
 void core_loop::on_word(const connection_pointer& from, bytes_view word, bytes_view argument) {
@@ -191,7 +140,6 @@ void core_loop::deliver_outputs() {
 
 /// Lets connections go on whose frames the replica has taken, or would take now.
 void core_loop::give_turns() {
-    give_cold_turns();
     std::erase_if(waiting_for_turn_, [this](const connection_pointer& each) {
         client_connection::core_notes& notes = each->notes_of_core();
         if (notes.is_closing) {

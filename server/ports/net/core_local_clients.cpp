@@ -1,6 +1,5 @@
 /// Clients inside the process: the same replica, the same frames, no socket.
 #include "server/ports/net/core_loop.hpp"
-#include "server/ports/net/zookeeper/frames.hpp"
 
 #include <utility>
 
@@ -30,7 +29,7 @@ void core_loop::send_local(zookeeper::connection_id from, bytes_view frames) {
     }
     bytes& held = found->second.held;
     const bool waits = !held.empty();
-    held += waits ? frames : feed(from, frames, {});
+    held += waits ? frames : replica_.zookeeper().on_frames(from, frames, now_);
     if (!waits && !held.empty()) {
         waiting_local_.push_back(from);
     }

@@ -72,7 +72,6 @@ void core_loop::open_batch() {
     }
     is_batch_open_ = true;
     now_ = read_clocks();
-    reply_size_at_open_ = replica_.zookeeper().statistics().response_bytes;
     poller_.run_after_ready([this] { close_batch(); });
 }
 
@@ -102,9 +101,6 @@ void core_loop::close_batch() {
     }
     if (!waiting_local_.empty()) {
         give_local_turns();
-    }
-    if (!cold_queue_.empty()) {
-        open_batch();
     }
     if (replica_.needs_restart()) {
         begin_restart();
@@ -263,6 +259,10 @@ void core_loop::on_persisted(zab::operation_id operation) {
         open_batch();
         replica_.on_persisted(operation, now_);
     });
+}
+
+void core_loop::on_rows_fetched() {
+    asio::post(context(), [this] { replica_.on_rows_fetched(begin_input()); });
 }
 
 void core_loop::on_checkpoint(bool succeeded) {

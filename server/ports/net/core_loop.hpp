@@ -178,17 +178,11 @@ private:
     void on_disconnect(const connection_pointer& gone) override;
     [[nodiscard]] std::optional<std::size_t> word_argument_size(bytes_view first_four
     ) const override;
-    [[nodiscard]] bytes_view
-    feed(zookeeper::connection_id from, bytes_view frames, replica::time_point arrived);
     void feed_client(const connection_pointer& from, bytes_view frames);
-    [[nodiscard]] std::optional<std::size_t>
-    prefetch(zookeeper::connection_id from, bytes_view frames) const;
     [[nodiscard]] bool wants(zookeeper::connection_id from, bytes_view frames) const;
-    [[nodiscard]] bool has_room_for_replies();
     void hand_to_logins();
     void deliver_outputs();
     void give_turns();
-    void give_cold_turns();
     void deliver_to_local(zookeeper::client_output output);
     void give_local_turns();
     void close_all_local();
@@ -231,8 +225,7 @@ private:
     replica::instant now_; ///< of the open batch
     bool is_batch_open_ = false;
     replica::time_point last_batch_ended_{};
-    std::int64_t reply_size_at_open_ = 0; ///< the replica's counter when the batch was opened
-    core::outputs outputs_;               ///< kept for its memory
+    core::outputs outputs_; ///< kept for its memory
     timer deadline_timer_;
     std::optional<replica::time_point> armed_for_;
     bool is_checkpoint_running_ = false;
@@ -248,9 +241,6 @@ private:
     std::vector<zookeeper::connection_id> waiting_local_; ///< those with held frames
     std::vector<std::function<void()>> awaiting_whole_state_;
     std::vector<connection_pointer> waiting_for_turn_; ///< the core has their turn
-    std::vector<connection_pointer> waiting_for_rows_; ///< likewise; their next node is on disk
-    std::deque<connection_pointer> cold_queue_;        ///< likewise; see `give_cold_turns`
-    std::size_t warm_feed_count_ = 0;                  ///< in this batch
 };
 
 } // namespace conclave::net

@@ -145,8 +145,12 @@ void world::feed(server& at, connection_number which) {
         via.is_early = via.session != session_id{} && at.running->is_following() &&
                        at.running->zookeeper().sessions().find(via.session) == nullptr;
     }
-    while (!via.inbox.empty() &&
-           at.running->zookeeper().wants_frame(via.at_server, via.inbox.front())) {
+    const auto try_give = [&](bytes_view frame) {
+        bytes with_length;
+        jute::writer{with_length}(frame);
+        return at.running->zookeeper().on_frames(via.at_server, with_length, clock_of(at)).empty();
+    };
+    while (!via.inbox.empty() && try_give(via.inbox.front())) {
         const bytes frame = std::move(via.inbox.front());
         via.inbox.pop_front();
         request_header header;
@@ -158,7 +162,6 @@ void world::feed(server& at, connection_number which) {
             left_behind_[via.session] = next_connection_; // the leader needs no message for this
         }
         journal_.note('s', at.id.value, "takes a frame of {} octets on #{}", frame.size(), which);
-        at.running->zookeeper().on_frame(via.at_server, frame, clock_of(at));
     }
     if (via.inbox.empty()) {
         at.held_back.erase(which);

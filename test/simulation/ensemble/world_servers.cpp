@@ -107,20 +107,15 @@ bool world::try_begin_fetch(server& of, const row_name& row) {
     if ((is_healing_ && of.fetched_rows.contains(row)) || !disk_random_.chance(0.3)) {
         return false;
     }
-    if (of.tables.current_requester() == rows::requester::nobody) {
-        return true;
-    }
+    const rows::disk_turn& turn = of.tables.turn();
+    const bool is_order = row.first != rows::table::node && turn.by == rows::requester::server;
+    reached_.orders_awaiting_disk += is_order && turn.own_read_count == 0 ? 1 : 0;
     if (of.requested_rows.empty()) {
         const nanoseconds takes = disk_random_.between(microseconds{10}, microseconds{300});
         events_.after(takes, [this, &of, boot = of.boot] {
             if (of.boot == boot) {
                 of.fetched_rows.merge(std::exchange(of.requested_rows, {}));
-                reached_.orders_awaiting_disk +=
-                    of.running->etcd().keys().order_awaits_disk() ? 1 : 0;
-                input(of, [this, &of](core::server& here) {
-                    here.zookeeper().on_rows_fetched();
-                    here.etcd().on_rows_fetched(clock_of(of));
-                });
+                input(of, [this, &of](core::server& here) { here.on_rows_fetched(clock_of(of)); });
             }
         });
     }
@@ -130,10 +125,7 @@ bool world::try_begin_fetch(server& of, const row_name& row) {
 
 void world::recover(server& of) {
     const auto replay = [&](core::server& to, bool saves) {
-        of.log.for_each([&](const zab::log_record& record) {
-            if (const auto taken = to.recover(record); !taken) {
-                violated("server {} cannot start: {}", of.id.value, taken.error());
-            }
+        const auto save = [&] {
             if (saves) {
                 to.save_long_replay([&](const rows::change_set& changes) {
                     saves = !disk_random_.chance(plan_.failed_checkpoint);
@@ -142,6 +134,11 @@ void world::recover(server& of) {
                     }
                     return saves;
                 });
+            }
+        };
+        of.log.for_each([&](const zab::log_record& record) {
+            if (const auto taken = to.recover(record, save); !taken) {
+                violated("server {} cannot start: {}", of.id.value, taken.error());
             }
         });
         return std::tuple{

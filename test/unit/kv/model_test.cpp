@@ -145,7 +145,7 @@ public:
         }
         finish_all();
         check_history();
-        REQUIRE_FALSE(store_->check_rows([] {}).has_searched);
+        check_rows();
     }
 
 private:
@@ -156,8 +156,7 @@ private:
         case 0:
             return check_history();
         case 1:
-            REQUIRE_FALSE(store_->check_rows([] {}).has_searched);
-            return;
+            return check_rows();
         case 2:
             return checkpoint();
         case 3:
@@ -207,7 +206,7 @@ private:
     void apply(const logged_order& next, bool wants_answer) {
         std::size_t steps = draw_steps();
         bytes request = next.request;
-        store_->wait_of_orders().set_patience(2);
+        const rows::disk_turn_scope may_pause{store_->turn(), {.own_read_count = 0}};
         const auto result =
             store_->apply(next.at, {1, next.what, {}, request}, wants_answer, steps);
         request.assign(request.size(), 'x');
@@ -218,6 +217,7 @@ private:
 
     void continue_orders() {
         std::size_t steps = draw_steps();
+        const rows::disk_turn_scope may_pause{store_->turn(), {.own_read_count = draw_steps() % 3}};
         if (const auto finished = store_->work(steps)) {
             on_finished(finished->at, finished->result, finished->at > answered_from_);
         }
@@ -273,11 +273,13 @@ private:
         bytes request = encode(what);
         reading read{*store_, method::range, request, {}};
         read.own_request();
-        read.allow_pauses();
         request.assign(request.size(), 'x');
         for (bool is_finished = false; !is_finished;) {
             std::size_t steps = 1 + draw_.below(5);
-            is_finished = read.work(steps);
+            if (const rows::disk_turn_scope may_pause{store_->turn(), {.own_read_count = 0}};
+                read.work(steps)) {
+                is_finished = true;
+            }
             std::size_t sweep_steps = draw_.below(5);
             store_->sweep(sweep_steps);
             if (draw_.one_in(4)) {
@@ -295,6 +297,22 @@ private:
     }
 
     /// Compares all changes that are not compacted, and the keys before them.
+    /// Only a deletion without a link needs the slow search, see `link_balance::finish`.
+    void check_rows() {
+        std::map<std::pair<std::int64_t, bytes>, int> later_counts; // after a deletion
+        bool may_search = false;
+        for (const auto& each : model_.events()) {
+            const auto place = std::pair{each.at.revision, each.key};
+            if (const auto found = later_counts.find(place); found != later_counts.end()) {
+                may_search |= ++found->second > 1 && each.at.revision <= model_.compacted();
+            } else if (each.is_deletion) {
+                later_counts[place] = 0;
+            }
+        }
+        const bool has_searched = store_->check_rows([] {}).has_searched;
+        REQUIRE((may_search || !has_searched));
+    }
+
     void check_history() {
         const std::int64_t first = std::max<std::int64_t>(model_.compacted(), 0) + 1;
         auto expected = model_.events().begin();

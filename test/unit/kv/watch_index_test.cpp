@@ -19,9 +19,9 @@ watch watch_of(bytes_view key, bytes_view range_end, watch_need need = {}) {
 }
 
 /// All watches whose group the index finds, in ascending order of their addresses.
-std::vector<const watch*> found_in(watch_index& index, bytes_view key) {
+std::vector<const watch*> found_in(watch_index& index, bytes_view key, bool is_put = true) {
     std::vector<watch_group*> groups;
-    index.find(key, groups);
+    index.find(key, is_put, groups);
     std::vector<const watch*> found;
     for (const watch_group* each : groups) {
         each->watches.for_each([&](watch& one) { found.push_back(&one); });

@@ -340,11 +340,14 @@ TEST_CASE("bounds: nobody is over while the server itself does not listen", "[bo
     configured.flow.dirty_backlog_max = 0; // writes wait until each checkpoint
     configured.session_timeout_ms_min = 1000;
     one_client test{configured};
-    test.server.hold_checkpoints = true;
     const auto silent = test.server.open(4000);
     const auto gone = test.server.open(4000);
     test.server.disconnect(gone);
-    test.server.settle();
+    test.server.hold_checkpoints = true;
+    for (const char* const path : {"/saving", "/unsaved"}) {
+        test.server.send(test.client, create_frame(1, path));
+        test.server.settle();
+    }
     const bytes write = create_frame(1, "/a"); // later pings would wait with it
     REQUIRE_FALSE(test.server.server().zookeeper().wants_frame(silent, write));
     test.server.advance(seconds{20});

@@ -20,6 +20,16 @@ bytes get_frame(bytes_view path, bool watches = false) {
     return request_frame(1, opcode::exists, path, watches);
 }
 
+bytes checks_frame(int count) {
+    bytes multi = request_frame(1, opcode::multi);
+    for (; count > 0; --count) {
+        const multi_header check{static_cast<std::int32_t>(opcode::check), false, -1};
+        jute::writer{multi}(check, bytes_view{"/a"}, -1);
+    }
+    jute::writer{multi}(multi_header{-1, true, -1});
+    return multi;
+}
+
 struct budgeted_server {
     budgeted_server() {
         for (const char* const path :
@@ -87,18 +97,53 @@ TEST_CASE_METHOD(budgeted_server, "budgets: a rate delays nothing else", "[budge
 TEST_CASE_METHOD(budgeted_server, "budgets: each operation of a multi counts", "[budgets]") {
     set_limits("writeRate=10");
     const auto client = server->open();
-    bytes multi = request_frame(1, opcode::multi);
-    for (int count = 0; count < 20; ++count) {
-        const multi_header check{static_cast<std::int32_t>(opcode::check), false, -1};
-        jute::writer{multi}(check, bytes_view{"/a"}, -1);
-    }
-    jute::writer{multi}(multi_header{-1, true, -1});
-    server->call(client, multi);
-    server->send(client, multi);
-    run_for(1740ms);
+    server->send(client, checks_frame(20));
+    server->settle();
+    run_for(1640ms);
     CHECK(replies_to(client) == 0);
     run_for(10ms);
     CHECK(replies_to(client) == 1);
+}
+
+TEST_CASE_METHOD(
+    budgeted_server, "budgets: a multi shares the rate with single writes", "[budgets]"
+) {
+    set_limits("writeRate=10");
+    const auto large = server->open(60'000);
+    const auto small = server->open();
+    server->send(large, checks_frame(100));
+    for (int count = 0; count < 10; ++count) {
+        server->send(small, request_frame(1, opcode::set_data, bytes_view{"/a"}, bytes_view{}, -1));
+    }
+    run_for(2100ms);
+    CHECK(replies_to(small) == 10);
+    CHECK(replies_to(large) == 0);
+}
+
+TEST_CASE_METHOD(
+    budgeted_server, "budgets: a multi that cannot be paid for leaves no debt", "[budgets]"
+) {
+    const bool has_right = GENERATE(false, true);
+    const auto acl = world_acl(has_right ? permission::all : permission::write);
+    server->call(operator_client, request_frame(1, opcode::set_acl, bytes_view{"/a"}, acl, -1));
+    set_limits("writeRate=10");
+    const errc error = server->call(server->open(), checks_frame(1000)).header.error;
+    CHECK(error == (has_right ? errc::operation_timeout : errc::ok)); // its result has NoAuth
+
+    const auto other = server->open();
+    server->send(other, request_frame(1, opcode::set_data, bytes_view{"/a"}, bytes_view{}, -1));
+    server->settle();
+    CHECK(replies_to(other) == 1);
+}
+
+TEST_CASE_METHOD(budgeted_server, "budgets: long multis pass one after the other", "[budgets]") {
+    set_limits("writeRate=100");
+    const std::array clients{server->open(30'000), server->open(30'000), server->open(30'000)};
+    for (const auto each : clients) {
+        server->send(each, checks_frame(600));
+    }
+    run_for(6100ms);
+    CHECK(server->log_of(clients[0]).take().header.error == errc::ok);
 }
 
 TEST_CASE_METHOD(budgeted_server, "budgets: a client is served before its timeout", "[budgets]") {
@@ -146,7 +191,7 @@ TEST_CASE_METHOD(budgeted_server, "budgets: forced replies leave a bounded debt"
     server->send(later, get_frame("/a"));
     run_for(11s);
     CHECK(replies_to(later) == 1);
-    CHECK(server->server().zookeeper().budgets().all().at("/a").delayed_count == 100);
+    CHECK(server->server().zookeeper().budgets().all().at("/a").delayed_count == 99);
 }
 
 TEST_CASE_METHOD(budgeted_server, "budgets: a delayed close outlives its connection", "[budgets]") {
@@ -262,6 +307,24 @@ TEST_CASE("budgets: reads that wait for a barrier cannot exceed a byte rate", "[
         return keys.member().log_of(each).end.has_value();
     };
     CHECK(std::ranges::count_if(calls, has_ended) == 1);
+}
+
+TEST_CASE("budgets: a call that is given up leaves the debt to its connection", "[budgets]") {
+    etcd_ensemble keys;
+    keys.must(method::put, kv::put_request{"a/large", bytes(100'000, 'x')});
+    keys.member().server().etcd().set_budget("a/", {.byte_rate = 10'000});
+    keys.must(method::range, kv::range_request{"a/large"});
+    keys.cancel(keys.begin(method::range, kv::range_request{"a/large"}));
+
+    const kv::call_id next = keys.begin(method::range, kv::range_request{"a/large"});
+    for (int count = 0; count < 90; ++count) {
+        keys.member().advance(100ms);
+    }
+    CHECK(keys.member().log_of(next).messages.empty());
+    for (int count = 0; count < 15; ++count) {
+        keys.member().advance(100ms);
+    }
+    CHECK(keys.member().log_of(next).messages.size() == 1);
 }
 
 TEST_CASE("budgets: locks count, and calls beyond the room for delays are refused", "[budgets]") {

@@ -26,7 +26,7 @@ struct cold_family {
     void evict() {
         server.tables().is_on_disk = [this](rows::table /*in*/, bytes_view key) {
             asked = is_cold(key) ? bytes{key} : asked;
-            asked_by = is_cold(key) ? server.tables().current_requester() : asked_by;
+            asked_by = is_cold(key) ? server.tables().turn().by : asked_by;
             return is_cold(key);
         };
         server.tables().on_read = [this](rows::table /*in*/, bytes_view key) {
@@ -42,7 +42,7 @@ struct cold_family {
     received_frame serve(bool keeps_rows) {
         for (int count = 0; count < 30'000 && server.log_of(reader).frames.empty(); ++count) {
             fetched.insert(keeps_rows ? asked : bytes{});
-            server.server().zookeeper().on_rows_fetched();
+            server.server().on_rows_fetched(server.now());
             server.settle();
         }
         REQUIRE(server.log_of(reader).frames.size() == 1);
@@ -90,9 +90,10 @@ TEST_CASE_METHOD(cold_family, "cold znodes: a listing stays aside in a long queu
 
     for (int count = 0; count < 300; ++count) {
         server.settle();
-        server.server().zookeeper().on_rows_fetched();
+        server.server().on_rows_fetched(server.now());
     }
 
+    server.tables().has_long_queue = false;
     CHECK(serve(true).header.error == errc::ok);
     CHECK(blocking_count == 0);
 }
@@ -136,6 +137,26 @@ TEST_CASE_METHOD(cold_family, "cold znodes: a listing ends if its rows never sta
     CHECK(serve(false).body == expected);
 }
 
+TEST_CASE_METHOD(cold_family, "cold znodes: no reply precedes that to the handshake", "[replica]") {
+    evict();
+    const replica_driver::connection client = server.connect();
+    bytes frames;
+    jute::writer{frames}(
+        connect_frame(30'000),
+        request_frame(-2, opcode::ping),
+        request_frame(1, opcode::exists, paths.front(), false)
+    );
+    server.hold_log = true;
+    REQUIRE_FALSE(server.server().zookeeper().on_frames(client, frames, server.now()).empty());
+    server.server().on_rows_fetched(server.now());
+    server.settle();
+    CHECK(server.log_of(client).frames.empty());
+
+    server.hold_log = false;
+    server.settle();
+    CHECK(server.log_of(client).frames.size() == 1);
+}
+
 TEST_CASE_METHOD(cold_family, "cold znodes: a read that holds writes waits rarely", "[replica]") {
     bytes frame = request_frame(2, opcode::multi_read);
     const auto add = [&](opcode type, bytes_view path) {
@@ -159,11 +180,17 @@ TEST_CASE_METHOD(cold_family, "cold znodes: a read that holds writes waits rarel
     evict();
 
     server.send(reader, frame);
+    server.server().on_rows_fetched(server.now());
+    server.settle();
+    CHECK(blocking_count == 0); // no write waits yet
+    server.send(other, create_frame(3, "/waits"));
+    server.deliver();
+    server.persist();
     for (int count = 0; server.log_of(reader).frames.empty(); ++count) {
         REQUIRE(count < 1000);
+        REQUIRE(std::exchange(blocking_count, 0) <= 6);
         server.server().on_idle(server.now());
         server.deliver();
-        REQUIRE(std::exchange(blocking_count, 0) <= 6);
     }
 
     CHECK(fetched.size() >= 99);

@@ -159,7 +159,7 @@ TEST_CASE("congestion: a Txn that reads from disk does not wait for a checkpoint
 
     const kv::call_id call = server.begin(kv::method::txn, txn);
     for (int count = 0; count < 300 && !server.await(call).end; ++count) {
-        server.member().server().etcd().on_rows_fetched(server.member().now());
+        server.member().server().on_rows_fetched(server.member().now());
     }
     CHECK(server.await(call).end == kv::error::none);
 }

@@ -30,15 +30,15 @@ public:
     }
 
     void evict_all() {
-        member().tables().is_on_disk = [this](rows::table in, bytes_view key) {
-            const rows::requester by = member().tables().current_requester();
-            if (is_cold(in, key) && by != rows::requester::nobody) {
-                requesters.insert(by);
+        test::memory_tables& tables = member().tables();
+        tables.is_on_disk = [this, &tables](rows::table in, bytes_view key) {
+            if (is_cold(in, key)) {
+                requesters.insert(tables.turn().by);
                 asked.emplace(in, key);
             }
             return is_cold(in, key);
         };
-        member().tables().on_read = [this](rows::table in, bytes_view key) {
+        tables.on_read = [this](rows::table in, bytes_view key) {
             blocking_count += is_cold(in, key) ? 1 : 0;
         };
     }
@@ -53,7 +53,7 @@ public:
                 fetched_.merge(asked);
             }
             asked.clear();
-            member().server().etcd().on_rows_fetched(member().now());
+            member().server().on_rows_fetched(member().now());
         }
         return count;
     }
@@ -218,33 +218,6 @@ TEST_CASE(
     CHECK(server.blocking_count == 0);
 }
 
-TEST_CASE("disk pause: a batch resumes few of the reads that have waited", "[replica]") {
-    server_with_keys server;
-    server.evict_all();
-    std::vector<kv::call_id> calls(key_count);
-    for (int number = 0; kv::call_id & each : calls) {
-        ++server.member().etcd_connection;
-        each = server.begin(method::range, kv::range_request{key_of(number++)});
-    }
-    server.settle();
-    std::set<bytes> read_keys;
-    server.member().tables().is_on_disk = nullptr;
-    server.member().tables().on_read = [&](rows::table in, bytes_view key) {
-        if (in == rows::table::kv_key) {
-            read_keys.emplace(key);
-        }
-    };
-
-    server.member().server().etcd().on_rows_fetched(server.member().now());
-    server.member().server().on_idle(server.member().now());
-
-    CHECK(read_keys.size() == rows::prefetch_count_max);
-    for (const kv::call_id each : calls) {
-        CHECK(server.await(each).end == kv::error::none);
-    }
-    CHECK(read_keys.size() == calls.size());
-}
-
 TEST_CASE(
     "disk pause: a read uses its client's share of the disk, a write the server's", "[replica]"
 ) {
@@ -264,14 +237,14 @@ TEST_CASE(
 TEST_CASE("disk pause: only the first reads of a connection ask the disk", "[replica]") {
     server_with_keys server;
     server.evict_all();
-    std::vector<kv::call_id> calls(key_count);
-    for (int number = 0; kv::call_id & each : calls) {
-        each = server.begin(method::range, kv::range_request{key_of(number++)});
+    std::vector<kv::call_id> calls(200);
+    for (int number = 200; kv::call_id & each : calls) {
+        each = server.begin(method::range, kv::range_request{key_of(--number)});
     }
     server.settle();
-    CHECK(server.asked.size() == 16);
+    CHECK(server.asked.size() == 64);
 
-    for (const kv::call_id each : std::span{calls}.first(16)) {
+    for (const kv::call_id each : std::span{calls}.first(64)) {
         server.cancel(each);
     }
     server.serve(calls.back());
@@ -314,10 +287,10 @@ TEST_CASE("disk pause: a call stays aside for as long as its client is queued", 
 
     for (int count = 0; count < 300; ++count) {
         server.settle();
-        server.member().server().etcd().on_rows_fetched(server.member().now());
+        server.member().server().on_rows_fetched(server.member().now());
     }
+    server.member().tables().has_long_queue = false;
     server.serve(call);
-
     CHECK(server.blocking_count == 0);
 }
 
@@ -349,18 +322,19 @@ TEST_CASE("disk pause: without patience, a hash waits for few values in one batc
     server_with_keys server;
     server.evict_all();
     const kv::call_id call = server.begin(method::hash_kv, kv::empty_request{});
-    for (int count = 0; count < 256; ++count) {
-        server.settle();
-        server.member().server().etcd().on_rows_fetched(server.member().now());
-    }
     int value_count = 0;
     server.member().tables().on_read = [&](rows::table in, bytes_view /*key*/) {
         value_count += in == rows::table::kv_event ? 1 : 0;
     };
 
-    server.member().server().on_idle(server.member().now());
-
-    CHECK((value_count > 0 && value_count <= 10));
+    for (int count = 0; !server.member().log_of(call).end; ++count) {
+        REQUIRE(count < 1000);
+        const int count_before = value_count;
+        server.member().server().on_rows_fetched(server.member().now());
+        server.member().server().on_idle(server.member().now());
+        server.member().deliver();
+        REQUIRE(value_count - count_before <= 10);
+    }
     CHECK(server.await(call).end == kv::error::none);
     CHECK(value_count == key_count);
 }
@@ -374,6 +348,7 @@ TEST_CASE("disk pause: a write that waits in a checkpoint survives a crash", "[r
     server.crash(server.at);
     server.start(server.at);
     server.elect();
+    server.serve(server.begin(method::range, kv::range_request{key_of(1)}));
 
     CHECK(
         server.must<kv::range_response>(method::range, kv::range_request{key_of(1)})

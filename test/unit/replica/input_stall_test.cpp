@@ -101,7 +101,7 @@ TEST_CASE(
         servers.run_for(100ms);
         if (passed % time_of_read == 0ms) {
             for (int count = 0; count < reports_at_once; ++count) {
-                servers.member().server().etcd().on_rows_fetched(servers.member().now());
+                servers.member().server().on_rows_fetched(servers.member().now());
                 servers.settle();
             }
         }
@@ -130,12 +130,12 @@ TEST_CASE("input stall: a slow disk is none while writes finish", "[replica][sta
         follower.tables().is_on_disk = [=](rows::table /*in*/, bytes_view key) {
             return !delivers || key == written;
         };
-        follower.server().etcd().on_rows_fetched(follower.now());
+        follower.server().on_rows_fetched(follower.now());
         servers.must(kv::method::put, kv::put_request{written, "1"});
         servers.run_for(1s);
     }
 
-    REQUIRE(static_cast<const service&>(follower.server().etcd()).is_stalled_by_disk());
+    REQUIRE(static_cast<const service&>(follower.server().etcd()).unfinished().is_stalled_by_disk);
     CHECK(follower.server().current_status(follower.now()).input_stall.empty() == delivers);
 }
 
@@ -148,7 +148,7 @@ TEST_CASE("input stall: the lag of keys spans the waiting writes", "[replica][st
         follower.tables().is_on_disk = [cold](rows::table /*in*/, bytes_view key) {
             return key.find(cold) != bytes_view::npos;
         };
-        follower.server().etcd().on_rows_fetched(follower.now());
+        follower.server().on_rows_fetched(follower.now());
         servers.run_for(100ms);
     };
     leave_on_disk("first");

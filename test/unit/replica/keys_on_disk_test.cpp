@@ -23,7 +23,7 @@ TEST_CASE("keys on disk: their reads wait aside while others are answered", "[re
         return !is_fetched && in == cold_table && key != "hot";
     };
     const auto report_progress = [&] {
-        server.etcd().on_rows_fetched(servers.member().now());
+        server.on_rows_fetched(servers.member().now());
         servers.settle();
     };
 
@@ -139,13 +139,13 @@ TEST_CASE("keys on disk: a compaction waits aside for many rows at once", "[repl
     const auto call = server.begin(method::compact, kv::compaction_request{key_count + 3, true});
     server.must(method::put, kv::put_request{"hot", "2"});
     server.checkpoint(server.at);
-    server.member().server().etcd().on_rows_fetched(server.member().now()); // those of others
+    server.member().server().on_rows_fetched(server.member().now()); // those of others
     CHECK_FALSE(server.await(call).end.has_value());
     CHECK(asked.size() == (cold_table == rows::table::kv_key ? key_count : 2 * key_count));
     CHECK_FALSE(server.member().tables().has_fetched_whole_change);
 
     is_fetched = true;
-    server.member().server().etcd().on_rows_fetched(server.member().now());
+    server.member().server().on_rows_fetched(server.member().now());
     CHECK(server.await(call).end == kv::error::none);
     server.checkpoint(server.at);
     CHECK(server.member().tables().row_count(rows::table::kv_key) == 1);

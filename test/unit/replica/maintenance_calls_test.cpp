@@ -60,7 +60,43 @@ struct ample_turns {
     conclave::replica::turn_schedule schedule{{steps, steps}};
     conclave::replica::load_profile profile;
     conclave::replica::instant now;
-    etcd::call_turns turns{schedule, profile, now};
+    std::function<void(std::uint32_t)> take_turn;
+    etcd::call_turns turns{schedule, profile, now, [this](std::uint32_t of) {
+                               take_turn(of);
+                           }};
+};
+
+/// The reads of a server without the rest of its service.
+struct reads_alone : ample_turns {
+    reads_alone(
+        const kv::state& keys,
+        std::size_t steps_at_once,
+        std::size_t unsent_size_max,
+        etcd::answer_limits limits = {}
+    )
+        : reads{keys, turns, configured, steps, limits} {
+        configured.steps_at_once = steps_at_once;
+        configured.unsent_answers_max = unsent_size_max;
+        take_turn = [this](std::uint32_t of) {
+            reads.take_turn(of, {});
+        };
+    }
+
+    void begin(kv::call_id as) {
+        const bytes request = kv::encode(maintained_server::all_keys);
+        turns.open({as, method::range, request});
+        reads.begin({as, method::range, request}, {});
+    }
+
+    [[nodiscard]] bool has_work() const { return schedule.has_work(); }
+
+    void work(std::vector<kv::call_output>& output) {
+        schedule.give_turns();
+        reads.take_output(output);
+    }
+
+    etcd::key_settings configured;
+    etcd::key_reads reads;
 };
 
 } // namespace
@@ -232,28 +268,26 @@ TEST_CASE_METHOD(
 ) {
     put_several_parts();
     const kv::state& keys = server->server().etcd().keys();
-    ample_turns ample;
-    etcd::key_reads reads{keys, ample.turns, ample_turns::steps, 1};
+    reads_alone alone{keys, ample_turns::steps, 1};
     const auto answered_after = [&](std::initializer_list<kv::call_id> calls) {
         for (const kv::call_id each : calls) {
-            reads.begin({each, method::range, kv::encode(all_keys)}, {});
+            alone.begin(each);
         }
-        reads.work({}, {});
         std::vector<kv::call_output> output;
-        reads.take_output(output);
+        alone.work(output);
         std::vector<kv::call_id> answered;
         std::ranges::transform(output, std::back_inserter(answered), &kv::call_output::to);
         return answered;
     };
     using calls = std::vector<kv::call_id>;
     CHECK(answered_after({{1, 1}, {1, 3}, {1, 5}, {1, 7}, {2, 1}}) == calls{{1, 1}, {2, 1}});
-    CHECK_FALSE(reads.has_work());
-    CHECK(reads.waiting_size() == 0);
-    reads.on_sent({1, 1});
-    CHECK(reads.has_work());
+    CHECK_FALSE(alone.has_work());
+    CHECK(alone.turns.account_of(2).waiting_size == 0);
+    alone.reads.on_sent({1, 1});
+    CHECK(alone.has_work());
     CHECK(answered_after({}) == calls{{1, 3}});
-    reads.forget({1, 5});
-    reads.forget({1, 3});
+    alone.reads.forget({1, 5});
+    alone.reads.forget({1, 3});
     CHECK(answered_after({}) == calls{{1, 7}});
 }
 
@@ -262,17 +296,15 @@ TEST_CASE_METHOD(
 ) {
     put_several_parts();
     const kv::state& keys = server->server().etcd().keys();
-    ample_turns ample;
-    etcd::key_reads reads{keys, ample.turns, ample_turns::steps, 0};
+    reads_alone alone{keys, ample_turns::steps, 0};
     for (std::uint32_t connection = 1; connection <= 20; ++connection) {
-        reads.begin({{connection, 1}, method::range, kv::encode(all_keys)}, {});
+        alone.begin({connection, 1});
     }
     std::vector<kv::call_output> output;
-    reads.take_output(output);
+    alone.reads.take_output(output);
     CHECK(output.size() < 20);
-    while (reads.has_work()) {
-        reads.work({}, {});
-        reads.take_output(output);
+    while (alone.has_work()) {
+        alone.work(output);
     }
     CHECK(output.size() == 20);
 }
@@ -280,25 +312,19 @@ TEST_CASE_METHOD(
 namespace {
 
 /// Reads of 3 MB in small steps, with a usual limit of 500 kB.
-struct long_reads : maintained_server {
+struct long_reads : maintained_server, reads_alone {
     explicit long_reads(std::size_t range_size_max = 5'000'000)
-        : reads{server->server().etcd().keys(), ample.turns, 10, 1, {500'000, range_size_max}} {
+        : reads_alone{server->server().etcd().keys(), 10, 1, {500'000, range_size_max}} {
         put_several_parts();
     }
 
-    void begin(kv::call_id as) { reads.begin({as, method::range, kv::encode(all_keys)}, {}); }
-
     std::vector<kv::call_output> finish() {
         std::vector<kv::call_output> output;
-        while (reads.has_work()) {
-            reads.work({}, {});
-            reads.take_output(output);
+        while (has_work()) {
+            work(output);
         }
         return output;
     }
-
-    ample_turns ample;
-    etcd::key_reads reads;
 };
 
 } // namespace
@@ -320,9 +346,8 @@ TEST_CASE_METHOD(long_reads, "reads: Ranges pass the usual limit one by one", "[
     begin({2, 1});
     std::vector<kv::call_output> output;
     std::vector<int> rounds;
-    for (int round = 0; reads.has_work(); ++round) {
-        reads.work({}, {});
-        reads.take_output(output);
+    for (int round = 0; has_work(); ++round) {
+        work(output);
         rounds.resize(output.size(), round);
     }
     REQUIRE(output.size() == 2);

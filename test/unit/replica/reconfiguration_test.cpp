@@ -338,7 +338,7 @@ TEST_CASE("reconfig: it does not overtake a read of its connection", "[reconfig]
     servers[at].tables().is_on_disk = [](rows::table /*in*/, bytes_view /*key*/) {
         return false;
     };
-    servers[at].server().zookeeper().on_rows_fetched();
+    servers[at].server().on_rows_fetched(servers[at].now());
     servers.settle();
 
     REQUIRE(replies.size() == 3);

@@ -10,7 +10,7 @@ using namespace std::chrono_literals;
 
 constexpr turn_limits hundred_steps{100, 200, 4, 50};
 
-int batches_until_turn(turn_schedule& schedule, const turn_account& of, turn_account& other) {
+int batches_until_turn(turn_schedule& schedule, const account& of, account& other) {
     int count = 0;
     for (; schedule.allowance(of) == 0; ++count) {
         schedule.spend(other, 1);
@@ -23,8 +23,8 @@ int batches_until_turn(turn_schedule& schedule, const turn_account& of, turn_acc
 
 TEST_CASE("turns: a connection carries its debt into later rounds", "[turns]") {
     turn_schedule schedule{hundred_steps};
-    turn_account greedy;
-    turn_account other;
+    account greedy;
+    account other;
     CHECK(schedule.allowance(greedy) == 100);
     schedule.spend(greedy, 150);
     schedule.charge(greedy, 850);
@@ -34,7 +34,7 @@ TEST_CASE("turns: a connection carries its debt into later rounds", "[turns]") {
 
 TEST_CASE("turns: debt passes quickly while no other connection works", "[turns]") {
     turn_schedule schedule{hundred_steps};
-    turn_account greedy;
+    account greedy;
     schedule.charge(greedy, 100'000);
     int count = 0;
     for (; schedule.has_work(); ++count) {
@@ -46,13 +46,13 @@ TEST_CASE("turns: debt passes quickly while no other connection works", "[turns]
 
 TEST_CASE("turns: a full batch admits only light connections", "[turns]") {
     turn_schedule schedule{hundred_steps};
-    turn_account heavy;
-    turn_account light;
+    account heavy;
+    account light;
     schedule.spend(heavy, 4);
     schedule.spend(light, 3);
     schedule.end_batch(0);
-    std::array<turn_account, 2> greedy;
-    for (turn_account& each : greedy) {
+    std::array<account, 2> greedy;
+    for (account& each : greedy) {
         schedule.spend(each, 100);
     }
     CHECK(schedule.allowance(heavy) == 0);
@@ -63,18 +63,45 @@ TEST_CASE("turns: a full batch admits only light connections", "[turns]") {
     CHECK(schedule.allowance(greedy[0]) == 0);
 }
 
+TEST_CASE("turns: a full batch admits few connections that only look light", "[turns]") {
+    turn_schedule schedule{hundred_steps};
+    std::array<account, 10> costly;
+    int admitted_count = 0;
+    for (account& each : costly) {
+        if (schedule.allowance(each) != 0) {
+            schedule.spend(each, 100);
+            ++admitted_count;
+        }
+    }
+    CHECK(admitted_count == 6);
+}
+
+TEST_CASE("turns: many turns that begin with one step cannot overfill a batch", "[turns]") {
+    turn_schedule schedule{turn_limits{}};
+    std::vector<account> all(500);
+    for (account& each : all) {
+        schedule.spend(each, 1);
+    }
+    std::size_t steps = 0;
+    for (account& each : all) {
+        steps += schedule.allowance(each);
+        schedule.spend(each, schedule.allowance(each));
+    }
+    CHECK(steps < 5 * schedule.limits().batch_steps);
+}
+
 TEST_CASE("turns: debt passes by one turn in a round of many full batches", "[turns]") {
     const int full_count = GENERATE(0, 1, 50, 99);
     const std::size_t last_steps = GENERATE(0U, 1U);
     turn_schedule schedule{hundred_steps};
-    turn_account debtor;
+    account debtor;
     schedule.spend(debtor, 140);
     for (int count = 0; count < full_count; ++count) {
-        turn_account greedy;
+        account greedy;
         schedule.spend(greedy, 200);
         schedule.end_batch(0);
     }
-    turn_account last;
+    account last;
     schedule.spend(last, last_steps);
     schedule.end_batch(0);
     CHECK(schedule.allowance(debtor) == 60);
@@ -82,10 +109,10 @@ TEST_CASE("turns: debt passes by one turn in a round of many full batches", "[tu
 
 TEST_CASE("turns: a round of more batches than steps takes no allowance back", "[turns]") {
     turn_schedule schedule{hundred_steps};
-    turn_account debtor;
+    account debtor;
     schedule.spend(debtor, 200);
     for (int count = 0; count < 150; ++count) {
-        turn_account greedy;
+        account greedy;
         schedule.spend(greedy, 200);
         schedule.end_batch(0);
     }
@@ -97,7 +124,7 @@ TEST_CASE("turns: pauses grow with the pressure and the size of the writes", "[t
     const auto pause_after = [](double pressure, std::size_t size) {
         turn_schedule schedule{hundred_steps};
         schedule.end_batch(pressure);
-        turn_account writer;
+        account writer;
         schedule.pace(writer, size - 256, 1h);
         return std::max<time_point>(writer.paused_until - 1h, 0s);
     };
@@ -109,16 +136,65 @@ TEST_CASE("turns: pauses grow with the pressure and the size of the writes", "[t
 }
 
 TEST_CASE("turn schedule: a heavy writer has less in flight beside a light one", "[turns]") {
-    constexpr std::size_t sent_size = 300'000;
     turn_schedule schedule{turn_limits{}};
-    turn_account heavy;
-    turn_account light;
-    schedule.note_write(heavy, 100, 0, 1h);
-    CHECK_FALSE(schedule.has_enough_in_flight(heavy, sent_size, 1h));
-    schedule.note_write(light, 100, 0, 1h);
-    schedule.note_write(heavy, 100, 0, 1h + 10ms);
-    CHECK(schedule.has_enough_in_flight(heavy, sent_size, 1h + 99ms));
-    CHECK_FALSE(schedule.has_enough_in_flight(heavy, sent_size, 1h + 100ms));
+    account heavy;
+    account light;
+    schedule.note_write(heavy, 100, 1h);
+    heavy.write_size = 300'000;
+    CHECK_FALSE(schedule.has_enough_in_flight(heavy, 1h));
+
+    heavy.write_size = 0;
+    schedule.note_write(light, 100, 1h);
+    schedule.note_write(heavy, 100, 1h + 10ms);
+    heavy.write_size = 300'000;
+    CHECK(schedule.has_enough_in_flight(heavy, 1h + 99ms));
+    CHECK_FALSE(schedule.has_enough_in_flight(heavy, 1h + 100ms));
+}
+
+TEST_CASE("turns: a parked connection gets its turn once the disk has read its row", "[turns]") {
+    turn_schedule schedule{hundred_steps};
+    int turn_count = 0;
+    account cold{[&] {
+        ++turn_count;
+    }};
+    rows::disk_turn current;
+    {
+        const disk_scope disk{schedule, cold, current};
+        current.awaited = 7;
+        REQUIRE(current.pause_if(true));
+    }
+    schedule.await_turn(cold);
+    schedule.on_rows_fetched([](rows::fetch_ticket each) { return each != 7; });
+    schedule.give_turns();
+    CHECK(turn_count == 0);
+    CHECK_FALSE(schedule.has_work());
+
+    schedule.on_rows_fetched([](rows::fetch_ticket each) { return each == 7; });
+    schedule.give_turns();
+    CHECK(turn_count == 1);
+    CHECK_FALSE(schedule.has_waiting());
+}
+
+TEST_CASE("turns: while memory is short the large reads wait and one of them grows", "[turns]") {
+    constexpr std::size_t megabyte = std::size_t{1} << 20U;
+    turn_schedule schedule{turn_limits{.read_size_max = 8 * megabyte}};
+    std::array<account, 2> large;
+    account small;
+    schedule.resize_read(large[0], 0, 5 * megabyte);
+    CHECK(schedule.may_grow(large[0]));
+    schedule.resize_read(large[1], 0, 5 * megabyte);
+    schedule.resize_read(small, 0, 1000);
+
+    CHECK(schedule.may_grow(large[1]));
+    CHECK_FALSE(schedule.may_grow(large[0]));
+    CHECK(schedule.may_grow(small));
+    CHECK(schedule.is_in_the_way(large[1]));
+    CHECK_FALSE(schedule.has_work());
+
+    schedule.close(large[1]);
+    CHECK(schedule.has_work());
+    CHECK(schedule.may_grow(large[0]));
+    schedule.close(large[0]);
 }
 
 } // namespace conclave::replica

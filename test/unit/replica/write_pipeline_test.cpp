@@ -88,10 +88,11 @@ TEST_CASE(
     write_pipeline writes = unsent_writes(2);
     writes.next_unsent().client = 5;
 
-    writes.abandon(nullptr, 5);
+    writes.abandon(1);
 
     CHECK(writes.count() == 1);
     CHECK(writes.size() == body_size);
+    writes.erase_abandoned();
     CHECK(numbers_in(writes.take_message(epoch{3}, 9, 1000)) == std::vector<std::uint64_t>{2});
 }
 
@@ -103,7 +104,7 @@ TEST_CASE(
     static_cast<void>(writes.take_message(epoch{3}, 9, 1000));
     writes.send_again();
 
-    writes.abandon(nullptr, 5);
+    writes.abandon(1);
 
     CHECK(writes.count() == 2);
     CHECK(writes.take_committed(1).client == 0);

@@ -48,8 +48,8 @@ public:
             writes.pop_front();
         }
         for (proposal& each : std::exchange(proposals_, {})) {
-            CONCLAVE_ASSERT(history_.advance_to(each.entry) && to.takes(each.entry));
-            to.apply(each.entry, each.own ? &*each.own : nullptr);
+            CONCLAVE_ASSERT(to.takes(each.entry));
+            apply(each.entry, each.own ? &*each.own : nullptr, to);
             to.on_applied();
             log.push_back(std::move(each.entry));
         }
@@ -57,8 +57,7 @@ public:
 
     /// Applies an entry of another server.
     void replicate(const zab::entry& committed, replica::service& to) {
-        CONCLAVE_ASSERT(history_.advance_to(committed));
-        to.apply(committed, nullptr);
+        apply(committed, nullptr, to);
     }
 
     void confirm_barriers(replica::service& to) {
@@ -74,9 +73,12 @@ public:
     replica::ensemble_place role;
     replica::expiry_delay delay{std::chrono::minutes{1}};
     std::map<server_id, std::uint16_t> versions;
-    bool is_disk_full = false;
     memory_tables tables;
     rows::write_buffer rows{tables, 1};
+    replica::write_pipeline no_writes;
+    replica::forwarded_writes none_forwarded;
+    replica::disk_room disk;
+    replica::write_limits limits{settings.flow, no_writes, none_forwarded, rows, disk};
 
     std::deque<replica::own_write> writes; ///< submitted, not prepared
     std::vector<barrier> barriers;
@@ -88,6 +90,14 @@ private:
         zab::entry entry;
         std::optional<replica::own_write> own;
     };
+
+    void apply(const zab::entry& committed, replica::own_write* own, replica::service& to) {
+        while (!to.advance(committed, own)) {
+            schedule.end_batch(0);
+        }
+        CONCLAVE_ASSERT(history_.advance_to(committed));
+        to.apply(committed, own);
+    }
 
     zab::entry next_entry(bytes body) {
         zab::entry made;
@@ -121,8 +131,8 @@ private:
         return writes.emplace_back(std::move(write)).request.sequence;
     }
 
-    void abandon(const replica::service& /*owner*/, std::uint64_t client) override {
-        std::erase_if(writes, [client](const auto& each) { return each.client == client; });
+    void abandon(std::uint64_t sequence) override {
+        std::erase_if(writes, [&](const auto& each) { return each.request.sequence == sequence; });
     }
 
     void forget_writes(
@@ -155,19 +165,7 @@ private:
 
     void on_entry_finished(const replica::service& /*by*/) override {}
 
-    [[nodiscard]] bool is_overloaded() const override { return delay.is_blocked(); }
-
-    [[nodiscard]] bool is_exhausted() const override { return delay.is_blocked(); }
-
-    [[nodiscard]] bool lacks_log_room() const override { return false; }
-
-    [[nodiscard]] bool has_room_for(std::size_t /*write_size*/) const override { return true; }
-
-    [[nodiscard]] bool refuses_growth() const override { return is_disk_full; }
-
-    [[nodiscard]] bool has_room_for_long_work() const override { return true; }
-
-    [[nodiscard]] bool has_room_for_short_work() const override { return true; }
+    [[nodiscard]] const replica::write_limits& room() const override { return limits; }
 
     [[nodiscard]] bool is_stuck_on_full_log() const override { return false; }
 

@@ -89,7 +89,7 @@ TEST_CASE("zookeeper service: a sync waits for its barrier", "[zookeeper]") {
 
 TEST_CASE("zookeeper service: a full disk refuses a create before the log", "[zookeeper]") {
     one_session one;
-    one.host.is_disk_full = true;
+    one.host.limits.refuse_growth(true);
     one.send(test::create_frame(1, "/a"));
     CHECK(one.host.writes.empty());
     CHECK(one.received.take().header.error == errc::not_read_only);

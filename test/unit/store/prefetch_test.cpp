@@ -205,24 +205,15 @@ TEST_CASE("prefetch: a missing page is requested for the current client", "[stor
     const auto store = must_open(settings);
     store->use(&fetcher);
     const auto prefetch_for = [&](rows::requester client) {
-        const auto scope = store->reader().fetch_for(client);
+        const rows::disk_turn_scope scope{store->reader().turn(), {client}};
         const bytes_view key = "key";
         CHECK(store->reader().prefetch(table::node, {&key, 1}, rows::value_part::whole).any());
+        return store->reader().turn().awaited;
     };
 
-    prefetch_for(rows::requester::nobody);
-    CHECK(fetcher.is_idle());
-
-    SECTION("a new request") {
-        prefetch_for(other);
-    }
-    SECTION("one that waits behind those of another client") {
-        CHECK_FALSE(fetcher.has_ended(fetcher.request(no_file, 0, 1, flood).value()));
-        prefetch_for(flood);
-        CHECK_FALSE(store->reader().is_queued_for_disk(other));
-        prefetch_for(other);
-    }
-    CHECK(store->reader().is_queued_for_disk(other));
+    const rows::fetch_ticket awaited = prefetch_for(flood);
+    CHECK_FALSE(store->reader().has_fetched(awaited));
+    CHECK(prefetch_for(other) == awaited);
 }
 
 TEST_CASE("page search: it names the leaves that a scan reaches next", "[store][prefetch]") {

@@ -21,8 +21,9 @@ void key_calls::admit(const kv::call& what, bool is_current, time_point now) {
     const bool is_linearizable = kv::reads_access(what.what) || what.what == method::observe ||
                                  (what.what == method::range_stream &&
                                   !kv::examine(method::range, what.request).is_serializable);
-    if (!is_current && (is_linearizable || awaits_first_data(what) ||
-                        ((is_doubtful || prefers_barrier(what)) && host_.place().is_serving()))) {
+    if (!is_current &&
+        (is_linearizable || awaits_first_data(what) ||
+         ((is_doubtful || maintenance_.prefers_barrier(what)) && host_.place().is_serving()))) {
         return held_.add(what);
     }
     // A stream of watches stays open, and refuses each watch by itself.
@@ -39,7 +40,7 @@ void key_calls::admit(const kv::call& what, bool is_current, time_point now) {
 bool key_calls::awaits_first_data(const kv::call& what) const {
     const bool shows_state = what.what == method::range || what.what == method::range_stream ||
                              what.what == method::txn || what.what == method::watch ||
-                             prefers_barrier(what);
+                             maintenance_.prefers_barrier(what);
     return shows_state && host_.place().is_new && what.user != kv::server_caller;
 }
 

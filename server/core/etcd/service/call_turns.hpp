@@ -18,27 +18,41 @@ namespace conclave::etcd {
 class call_turns {
 public:
     struct account {
-        replica::turn_account calls;
-        replica::turn_account messages; ///< apart, so that no renewal waits for a long read
+        replica::account calls;
+        replica::account messages; ///< apart, so that no renewal waits for a long read
         bytes address = "server";
-        std::uint64_t unsampled_count = 0; ///< its operations that the profile does not have
-        std::size_t write_size = 0;        ///< the sum of its heavy writes
+        std::size_t waiting_size = 0; ///< bytes of its calls that have not begun
     };
 
-    /// All three must outlive this.
+    /// The first three must outlive this. `take_turn` continues the reads of a connection.
     call_turns(
         replica::turn_schedule& schedule,
         replica::load_profile& profile,
-        const replica::instant& now
-    )
-        : schedule_(schedule), profile_(profile), now_(now) {}
+        const replica::instant& now,
+        std::function<void(std::uint32_t connection)> take_turn
+    );
 
     /// No effect if the connection has an account.
     void open(const kv::call& first);
     void close(std::uint32_t connection);
 
+    [[nodiscard]] bool is_open(std::uint32_t connection) const {
+        return accounts_.contains(connection);
+    }
+
     /// That of a connection without calls so far is new.
     [[nodiscard]] const account& account_of(std::uint32_t connection) const;
+
+    [[nodiscard]] account& writable_account(std::uint32_t connection);
+
+    [[nodiscard]] replica::turn_schedule& schedule() { return schedule_; }
+
+    /// A call of that size begins or ends to wait in the service.
+    void hold(std::uint32_t connection, std::size_t size);
+    void release(std::uint32_t connection, std::size_t size);
+
+    /// Bytes of the calls that all connections hold.
+    [[nodiscard]] std::size_t waiting_size() const { return waiting_size_; }
 
     [[nodiscard]] std::size_t allowance(std::uint32_t connection) const {
         return schedule_.allowance(account_of(connection).calls);
@@ -64,12 +78,11 @@ public:
 
     // ---- writes in flight, see `turn_limits::write_size_max` ----
 
-    void begin_write(const kv::call& what);
+    /// Counts the write as in flight. `sequence`: its number in the replica.
+    void begin_write(const kv::call& what, bool has_unknown_cost, std::uint64_t sequence);
 
-    /// No effect unless the call is a heavy write.
-    void end_write(kv::call_id which);
-
-    [[nodiscard]] bool has_writes() const { return !heavy_writes_.empty(); }
+    /// @return its sequence number; nothing unless the call is a write in flight
+    std::optional<std::uint64_t> end_write(kv::call_id which);
 
     // ---- budgets ----
 
@@ -77,10 +90,15 @@ public:
 
     [[nodiscard]] const replica::prefix_budgets& budgets() const { return budgets_; }
 
-    void pay_answer(std::size_t size, describer describe);
+    void pay_answer(std::uint32_t connection, std::size_t size, describer describe);
 
 private:
-    [[nodiscard]] account& writable_account(std::uint32_t connection);
+    struct write_in_flight {
+        std::uint64_t sequence{};
+        std::size_t size{};
+    };
+
+    void connect(account& added, std::uint32_t connection);
     void sample(account& of, bytes_view address, describer describe);
 
     replica::turn_schedule& schedule_;
@@ -88,7 +106,9 @@ private:
     const replica::instant& now_;
     std::unordered_map<std::uint32_t, account> accounts_;
     account shared_;
-    std::unordered_map<kv::call_id, std::size_t> heavy_writes_; ///< with their sizes
+    std::unordered_map<kv::call_id, write_in_flight> writes_;
+    std::function<void(std::uint32_t)> take_turn_;
+    std::size_t waiting_size_ = 0;
     replica::prefix_budgets budgets_{replica::prefix_budgets::names::keys};
 };
 

@@ -132,7 +132,7 @@ void key_calls::change_members(const kv::call& what) {
     }
     bytes request;
     jute::writer{request}(*planned);
-    owner_.submit_order(what.id, what.what, what.user, request);
+    submit(what, request);
 }
 
 void key_calls::on_members_changed(kv::call_id by, method how, bytes_view request) {
@@ -163,7 +163,7 @@ void key_calls::answer_status(kv::call_id for_whom) {
     // not pass before an added member votes.
     told.is_learner = own == nullptr || !own->is_voter;
     std::deque<bytes> texts; // the message holds views of them
-    for (const kv::alarm_member& each : alarms()) {
+    for (const kv::alarm_member& each : maintenance_.alarms()) {
         told.errors.push_back({texts.emplace_back(alarm_text(each))});
     }
     if (!place.is_serving()) {

@@ -9,7 +9,7 @@
 namespace conclave::etcd {
 
 replica::prefix_budgets::claim delayed_calls::claim_of(const kv::call& what) {
-    replica::prefix_budgets::claim made{budgets_};
+    replica::prefix_budgets::claim made{turns_.budgets()};
     kv::for_each_operation(what.what, what.request, [&](const auto& operation, std::size_t size) {
         made.add(operation.key, operation.is_change, size);
     });
@@ -24,8 +24,9 @@ delayed_calls::admit(const kv::call& what, time_point now, call_filter is_allowe
     }
     const queue_key key{what.id.connection, claim.prefix(), what.what};
     auto place = by_key_.find(key);
-    if (place == by_key_.end() && claim.due() <= now && may_run_more(key)) {
-        claim.pay(now);
+    const bool is_first = place == by_key_.end();
+    std::size_t& debt = turns_.writable_account(what.id.connection).calls.unpaid_size;
+    if (is_first && debt == 0 && may_run_more(key) && claim.pay(now)) {
         note_running(key, what, claim.answer_share());
         return admission::passes;
     }
@@ -33,8 +34,13 @@ delayed_calls::admit(const kv::call& what, time_point now, call_filter is_allowe
         return admission::has_no_room;
     }
     claim.note_delay();
-    if (place == by_key_.end()) {
-        place = by_key_.emplace(key, queues_.insert(queues_.end(), {key, claim.due()})).first;
+    if (is_first) {
+        claim.add_debt(debt);
+        place = by_key_
+                    .emplace(
+                        key, queues_.insert(queues_.end(), {key, claim.due(), {}, std::move(claim)})
+                    )
+                    .first;
     }
     const std::size_t size =
         place->second->calls.emplace(what.id.stream, kept_call{what}).first->second.size();
@@ -101,23 +107,35 @@ void delayed_calls::release(
         if (!may_run_more(next->key) || !may_begin(first)) {
             continue;
         }
-        auto claim = claim_of(first);
-        next->due = claim.due();
+        if (!next->unpaid) {
+            next->unpaid.emplace(claim_of(first))
+                .add_debt(turns_.writable_account(first.id.connection).calls.unpaid_size);
+        }
+        next->due = next->unpaid->due();
         if (next->due > now) {
             continue;
         }
-        note_running(next->key, first, claim.answer_share());
-        claim.pay(now);
-        if (next->calls.size() > 1) {
+        const bool is_paid = next->unpaid->pay(now, 1);
+        if (!is_paid || next->calls.size() > 1) {
             queues_.splice(queues_.end(), queues_, next);
             ready.push_back(next);
         }
+        if (!is_paid) {
+            turns_.spend(first.id.connection, 1, [&] {
+                return kv::summarize(first.what, first.request);
+            });
+            continue;
+        }
+        note_running(next->key, first, next->unpaid->answer_share());
         const kept_call released = remove(next, first.id.stream);
         begin(released.view());
     }
 }
 
 kept_call delayed_calls::remove(queue_list::iterator from, std::uint32_t stream) {
+    if (from->calls.begin()->first == stream) {
+        drop_claim(*from);
+    }
     kept_call removed = std::move(from->calls.extract(stream).mapped());
     by_call_.erase(removed.id);
     size_ -= removed.size();
@@ -132,7 +150,18 @@ kept_call delayed_calls::remove(queue_list::iterator from, std::uint32_t stream)
 }
 
 void delayed_calls::look_again(time_point now) {
-    std::ranges::for_each(queues_, [now](queue& each) { each.due = now; });
+    for (queue& each : queues_) {
+        each.due = now;
+        drop_claim(each);
+    }
+}
+
+void delayed_calls::drop_claim(queue& of) {
+    if (const std::uint32_t connection = std::get<0>(of.key);
+        of.unpaid && turns_.is_open(connection)) {
+        turns_.writable_account(connection).calls.unpaid_size += of.unpaid->debt();
+    }
+    of.unpaid.reset();
 }
 
 void delayed_calls::forget(kv::call_id gone) {

@@ -1,6 +1,7 @@
 /// Calls of etcd clients that wait for the budget of their keys.
 #pragma once
 
+#include "server/core/etcd/service/call_turns.hpp"
 #include "server/core/etcd/service/users/kept_call.hpp"
 #include "server/core/replica/prefix_budgets.hpp"
 
@@ -14,7 +15,7 @@
 namespace conclave::etcd {
 
 /// The calls of one connection, prefix and method wait in a queue of their own, so that they delay
-/// no other call. The queues take turns call by call.
+/// no other call. The queues take turns instalment by instalment.
 ///
 /// The calls of a queue that have begun are limited by the weight of their answers, as those of a
 /// connection are by its port.
@@ -27,9 +28,8 @@ public:
 
     enum class admission { passes, waits, has_no_room };
 
-    /// `budgets` must outlive this. `size_max`: see `key_settings::delayed_size_max`.
-    delayed_calls(replica::prefix_budgets& budgets, std::size_t size_max)
-        : budgets_(budgets), size_max_(size_max) {}
+    /// `turns` must outlive this. `size_max`: see `key_settings::delayed_size_max`.
+    delayed_calls(call_turns& turns, std::size_t size_max) : turns_(turns), size_max_(size_max) {}
 
     /// Pays for the call, or keeps it. `is_allowed` is asked if it falls under a budget, since a
     /// call that will be refused must not use up that of others.
@@ -57,7 +57,8 @@ private:
     struct queue {
         queue_key key;
         time_point due{};
-        std::map<std::uint32_t, kept_call> calls{}; ///< by stream; never empty
+        std::map<std::uint32_t, kept_call> calls{};             ///< by stream; never empty
+        std::optional<replica::prefix_budgets::claim> unpaid{}; ///< of the first one
     };
 
     using queue_list = std::list<queue>;
@@ -66,9 +67,10 @@ private:
     [[nodiscard]] bool has_room_for(const kv::call& what) const;
     [[nodiscard]] bool may_run_more(const queue_key& of) const;
     void note_running(const queue_key& of, const kv::call& what, double answer_share);
+    void drop_claim(queue& of);
     kept_call remove(queue_list::iterator from, std::uint32_t stream);
 
-    replica::prefix_budgets& budgets_;
+    call_turns& turns_;
     std::size_t size_max_;
     queue_list queues_; ///< the one that was served last is last
     std::map<queue_key, queue_list::iterator> by_key_;

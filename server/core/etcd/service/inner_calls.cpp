@@ -8,7 +8,7 @@ namespace conclave::etcd {
 lock_service::host key_calls::make_lock_host() {
     return {
         [this] { return header(); },
-        [this] { return draw_lease_id(); },
+        [this] { return lease_calls_.draw_lease_id(); },
         [this] { return host_.place().is_alone; },
     };
 }
@@ -19,7 +19,6 @@ void key_calls::begin_inner_calls(time_point now) {
     for (const lock_service::inner_call& each : locks_.take_inner_calls()) {
         if (!each.what) {
             forget(each.id);
-            owner_.abandon_order(each.id);
             continue;
         }
         dispatch({each.id, *each.what, each.request, false, each.user}, now);

@@ -25,14 +25,11 @@ key_calls::key_calls(
     , settings_(configured)
     , host_(host)
     , owner_(owner)
-    , reads_(keys, turns_, configured.steps_at_once, configured.unsent_answers_max)
+    , reads_(keys, turns_, configured, server_.flow.write_row_count_max)
     , watches_(keys, configured.watches)
-    , questions_(server_.boot)
-    , compaction_(configured)
     , tokens_(keys.access(), configured.token_time_to_live)
     , is_auth_enabled_(keys.access().is_enabled())
     , locks_(keys, make_lock_host(), configured.lock_size_max) {
-    keys_.for_each_lease([&](const kv::granted_lease& each) { leases_.open(each, {}); });
     settle_numbers(0);
 }
 
@@ -69,9 +66,9 @@ void key_calls::dispatch(const kv::call& what, time_point now) {
     case method::lease_revoke:
         return begin_key_call(what);
     case method::lease_time_to_live:
-        return ask_time_to_live(what);
+        return lease_calls_.ask_time_to_live(what);
     case method::lease_leases:
-        return list_leases(what);
+        return lease_calls_.list_leases(what);
     case method::status:
         return answer_status(what.id);
     case method::member_list:
@@ -79,7 +76,8 @@ void key_calls::dispatch(const kv::call& what, time_point now) {
     case method::range_stream:
         return ranges_.begin(what, header(), now);
     default:
-        return is_member_change(what.what) ? change_members(what) : begin_maintenance_call(what);
+        return is_member_change(what.what) ? change_members(what)
+                                           : maintenance_.begin_maintenance_call(what);
     }
 }
 
@@ -92,18 +90,22 @@ void key_calls::begin_key_call(const kv::call& what) {
         return end(what.id, found.objection);
     }
     if (!found.is_read) {
-        turns_.begin_write(what);
-        const bool is_grant = what.what == method::lease_grant;
-        return is_grant
-                   ? owner_.submit_order(what.id, what.what, what.user, with_lease_id(what.request))
-                   : owner_.submit_order(what.id, what.what, what.user, what.request);
+        return what.what == method::lease_grant
+                   ? submit(what, lease_calls_.with_lease_id(what.request))
+                   : submit(what, what.request, found.has_ranges);
     }
-    // A standalone server has applied every write that it has acknowledged.
+    // A standalone server has finished every write that it has acknowledged since its start.
     const replica::ensemble_place place = host_.place();
-    if (found.is_serializable || (place.is_alone && place.is_leading)) {
+    if (found.is_serializable || (place.is_alone && place.is_leading && owner_.has_recovered())) {
         return keys_.is_large() ? reads_.gather(what, header()) : reads_.begin(what, header());
     }
     reads_.await_barrier(what);
+}
+
+void key_calls::submit(const kv::call& what, bytes_view request, bool has_unknown_cost) {
+    turns_.begin_write(
+        what, has_unknown_cost, owner_.submit_order(what.id, what.what, what.user, request)
+    );
 }
 
 void key_calls::open_stream(const kv::call& what, time_point now) {
@@ -136,7 +138,7 @@ void key_calls::receive(kv::call_id from, bytes_view message, time_point now) {
             close_stream(each);
         }
     } else if (failed == kv::error::none) {
-        failed = renew_lease(from, message);
+        failed = lease_calls_.renew_lease(from, message);
     }
     if (failed != kv::error::none) {
         end(from, failed);
@@ -155,15 +157,15 @@ void key_calls::forget(kv::call_id gone) {
     close_stream(gone);
     held_.forget(gone);
     delayed_.forget(gone);
-    turns_.end_write(gone);
+    if (const std::optional<std::uint64_t> sequence = turns_.end_write(gone)) {
+        host_.abandon(*sequence);
+    }
     passwords_.forget(gone);
     reads_.forget(gone);
     ranges_.forget(gone);
-    awaiting_leader_.erase(gone);
-    std::erase(snapshot_calls_, gone);
-    leave_defragmentation(gone);
-    questions_.forget(gone);
-    std::erase_if(awaiting_sweep_, [gone](const auto& each) { return each.answer.to == gone; });
+    maintenance_.forget_operation(gone);
+    lease_calls_.forget_questions(gone);
+    swept_answers_.erase(gone);
 }
 
 void key_calls::close_stream(kv::call_id which) {
@@ -215,7 +217,7 @@ void key_calls::take_output(std::vector<kv::call_output>& into) {
         turns_.note_watch_message(each);
     }
     for (kv::call_output& each : output_) {
-        if (each.end && turns_.has_writes()) {
+        if (each.end) {
             turns_.end_write(each.to);
         }
         into.push_back(std::move(each));
@@ -236,24 +238,11 @@ void key_calls::take_output(std::vector<kv::call_output>& into) {
 
 void key_calls::on_replayed_order(const kv::outcome& result, time_point now) {
     is_auth_enabled_ = keys_.access().is_enabled();
-    if (result.granted) {
-        leases_.open(*result.granted, now);
-    }
-    if (result.revoked) {
-        static_cast<void>(leases_.close(*result.revoked)); // no question can wait yet
-    }
+    lease_calls_.follow(result, now);
 }
 
 std::size_t key_calls::on_finished_order(finished_order what, time_point now) {
-    if (what.result.granted) {
-        leases_.open(*what.result.granted, now);
-    }
-    if (what.result.revoked) {
-        send_answers(leases_.close(*what.result.revoked));
-    }
-    if (what.result.spared) {
-        leases_.spare(*what.result.spared, now);
-    }
+    lease_calls_.follow(what.result, now);
     if (!std::exchange(is_auth_enabled_, keys_.access().is_enabled()) && is_auth_enabled_) {
         end_unchecked_streams();
     }
@@ -281,10 +270,8 @@ void key_calls::answer_order(finished_order& what) {
         end(what.from, what.result.failed);
     } else if (what.is_physical && keys_.has_to_sweep()) {
         output_.push_back({what.from, {}, nullptr, std::nullopt, kv::delay_news::begins});
-        awaiting_sweep_.push_back(
-            {keys_.compacted(),
-             {what.from, with_header(what.result.answer), nullptr, kv::error::none}}
-        );
+        awaiting_sweep_.emplace_back(keys_.compacted(), what.from);
+        swept_answers_.emplace(what.from, with_header(what.result.answer));
     } else if (bytes& content = what.result.answer; content.size() > copied_size_max) {
         kv::append_field(content, kv::header_field, header()); // fields may come in any order
         output_.push_back({what.from, std::move(content), nullptr, kv::error::none});
@@ -296,7 +283,7 @@ void key_calls::answer_order(finished_order& what) {
 void key_calls::on_barrier(reached_barrier which, time_point now) {
     if (which.what_for == barrier_use::lease_questions &&
         which.at > owner_.orders_finished_up_to()) {
-        answer_renewals_early(which.token, now);
+        lease_calls_.answer_renewals_early(which.token, now);
     }
     barriers_.push_back(which);
     on_applied(now);
@@ -307,13 +294,13 @@ void key_calls::on_applied(time_point now) {
         const reached_barrier next = barriers_.front();
         barriers_.pop_front();
         if (next.what_for == barrier_use::lease_questions) {
-            send_answers(leases_.answer(next.token, now));
+            lease_calls_.answer_questions(next.token, now);
         } else {
             reads_.on_barrier(next.token, header());
             held_.on_barrier(next.token);
         }
     }
-    take_late_answers();
+    lease_calls_.take_late_answers();
 }
 
 void key_calls::set_cluster(const cluster_id& cluster) {
@@ -322,11 +309,8 @@ void key_calls::set_cluster(const cluster_id& cluster) {
 
 void key_calls::begin_epoch(epoch begun, const cluster_id& cluster, time_point now) {
     set_cluster(cluster);
-    leases_.restart(begun, now);
-    questions_.send_again();
-    late_answers_.clear();
-    compaction_.restart(now);
-    answer_leader_moves();
+    lease_calls_.restart(begun, now);
+    maintenance_.answer_leader_moves();
 }
 
 /// These calls may write, so they cannot begin while an entry of the log is being applied.
@@ -345,17 +329,14 @@ std::uint64_t key_calls::request_barrier(barrier_use what_for) {
 /// All reads of a batch of inputs share one barrier, and so do the questions about leases.
 bool key_calls::request_barriers(time_point now) {
     const bool has_begun_calls = begin_deferred_calls(now);
-    ask_about_leases(now);
+    lease_calls_.ask_about_leases(now);
     const bool has_reads = reads_.wants_barrier() || held_.wants_barrier();
     if (has_reads) {
         const std::uint64_t token = request_barrier(barrier_use::key_reads);
         reads_.assign_barrier(token);
         held_.assign_barrier(token);
     }
-    const bool has_questions = leases_.wants_barrier();
-    if (has_questions) {
-        leases_.assign_barrier(request_barrier(barrier_use::lease_questions));
-    }
+    const bool has_questions = lease_calls_.try_request_barrier();
     return has_begun_calls || has_reads || has_questions;
 }
 
@@ -365,7 +346,7 @@ bool key_calls::has_work() const {
     const auto can_begin = [this](const kv::call& each) {
         return may_begin(each);
     };
-    return reads_.has_work() || ranges_.has_work() || watches_.has_work() || held_.has_ready() ||
+    return ranges_.has_work() || watches_.has_work() || held_.has_ready() ||
            locks_.has_inner_calls() || locks_.has_work() ||
            delayed_.has_due(host_.time_of_input().monotonic, can_begin);
 }
@@ -373,7 +354,6 @@ bool key_calls::has_work() const {
 void key_calls::work(time_point now) {
     begin_deferred_calls(now);
     release_delayed(now);
-    reads_.work(header(), now);
     std::size_t steps = settings_.steps_at_once;
     watches_.work(steps, now);
     ranges_.work(settings_.steps_at_once);
@@ -381,8 +361,10 @@ void key_calls::work(time_point now) {
 }
 
 void key_calls::on_swept() {
-    while (!awaiting_sweep_.empty() && !keys_.has_to_sweep_for(awaiting_sweep_.front().revision)) {
-        output_.push_back(std::move(awaiting_sweep_.front().answer));
+    while (!awaiting_sweep_.empty() && !keys_.has_to_sweep_for(awaiting_sweep_.front().first)) {
+        if (const auto made = swept_answers_.extract(awaiting_sweep_.front().second)) {
+            output_.push_back({made.key(), std::move(made.mapped()), nullptr, kv::error::none});
+        }
         awaiting_sweep_.pop_front();
     }
 }

@@ -1,6 +1,8 @@
 #include "server/core/etcd/service/key_quota.hpp"
 
+#include "server/core/etcd/kv/state/call_summary.hpp"
 #include "server/core/etcd/kv/state/space_needed.hpp"
+#include "server/core/rows/steps.hpp"
 
 #include <utility>
 
@@ -31,11 +33,21 @@ bool key_quota::has_alarm() const {
     return used_size() > size_max_ || (!is_exempt() && usage_.alarm_quota() >= size_max_);
 }
 
-key_quota::admission key_quota::admit(const proposal& next, zxid finished) {
+void key_quota::forget_promises(zxid finished) {
     while (!promises_.empty() && promises_.front().previous < finished) {
         promised_size_ -= promises_.front().size;
+        promised_row_count_ -= promises_.front().row_count;
         promises_.pop_front();
     }
+}
+
+std::size_t key_quota::promised_row_count(zxid finished) {
+    forget_promises(finished);
+    return promised_row_count_;
+}
+
+key_quota::admission key_quota::admit(const proposal& next, zxid finished) {
+    forget_promises(finished);
     const std::int64_t needed = keys_.space_needed(next.what, next.request);
     if (needed == 0) {
         return admission::admitted;
@@ -46,7 +58,14 @@ key_quota::admission key_quota::admit(const proposal& next, zxid finished) {
     if (has_alarm()) {
         return admission::meets_alarm;
     }
-    promises_.push_back({next.previous, needed});
+    std::size_t row_count = 1 + static_cast<std::size_t>(needed) / rows::bytes_per_step;
+    if (next.what == kv::method::txn) {
+        kv::for_each_operation(next.what, next.request, [&](const auto& each, std::size_t) {
+            row_count += each.is_change ? 1 : 0;
+        });
+    }
+    promises_.push_back({next.previous, needed, row_count});
+    promised_row_count_ += row_count;
     promised_size_ += needed;
     return admission::admitted;
 }

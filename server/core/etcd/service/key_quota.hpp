@@ -50,6 +50,9 @@ public:
     /// `finished`: all orders up to here are.
     [[nodiscard]] admission admit(const proposal& next, zxid finished);
 
+    /// The rows that the admitted writes after `finished` may add, as `kv::txn_cost` counts them.
+    [[nodiscard]] std::size_t promised_row_count(zxid finished);
+
     // ---- entries, in the order of the log ----
 
     void on_order(const kv::order& what);
@@ -67,11 +70,13 @@ private:
     struct promise {
         zxid previous;
         std::int64_t size{};
+        std::size_t row_count{};
     };
 
     [[nodiscard]] bool is_exempt() const { return usage_.is_exempt() && !always_counts_history_; }
 
     [[nodiscard]] std::int64_t used_size() const;
+    void forget_promises(zxid finished);
 
     const kv::state& keys_;
     kv::usage& usage_;
@@ -80,6 +85,7 @@ private:
     const bool always_counts_history_;
     std::deque<promise> promises_;
     std::int64_t promised_size_ = 0;
+    std::size_t promised_row_count_ = 0;
     bool has_warned_ = false;
 };
 

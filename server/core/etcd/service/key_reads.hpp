@@ -4,7 +4,7 @@
 #include "server/core/etcd/kv/messages/call.hpp"
 #include "server/core/etcd/kv/state/reading.hpp"
 #include "server/core/etcd/service/call_turns.hpp"
-#include "server/core/etcd/service/cold_reads.hpp"
+#include "server/core/etcd/service/settings.hpp"
 
 #include <conclave/types.hpp>
 
@@ -12,6 +12,7 @@
 #include <list>
 #include <map>
 #include <span>
+#include <unordered_map>
 #include <vector>
 
 namespace conclave::etcd {
@@ -22,29 +23,27 @@ struct answer_limits {
     std::size_t range_size_max = kv::range_answer_size_max; ///< for one Range at a time
 };
 
-/// A read waits for a barrier, so that it sees every write that was acknowledged before it, then
-/// for its key if that is on disk, then for the turn of its connection. A short one is answered at
-/// once, and long ones in parts.
+/// A read waits for a barrier, so that it sees every write that was acknowledged before it, and
+/// then for the turn of its connection. A short one is answered at once, and long ones in parts.
 ///
-/// Answers need memory. So only a few may grow large at a time, only one of them beyond the usual
-/// limit, and no read begins while its connection has too many unsent answers.
+/// A connection has one large read at a time, which grows as far as its account allows. No read
+/// begins while its connection has too many unsent answers.
 ///
-/// Invariant: a read is in one of these places.
 /// Owner: the service; core thread only.
 class key_reads {
 public:
-    /// `keys` and `turns` must outlive this. See `key_settings` for the others.
+    /// The first three must outlive this. `row_count_max`: see `replica::flow_limits`.
     key_reads(
         const kv::state& keys,
         call_turns& turns,
-        std::size_t steps_at_once,
-        std::size_t unsent_size_max,
+        const key_settings& configured,
+        std::size_t row_count_max,
         answer_limits limits = {}
     )
         : keys_(keys)
         , turns_(turns)
-        , steps_at_once_(steps_at_once)
-        , unsent_size_max_(unsent_size_max)
+        , settings_(configured)
+        , row_count_max_(row_count_max)
         , limits_(limits) {}
 
     /// The read waits for the next barrier.
@@ -60,7 +59,7 @@ public:
     /// `as`: the header of the answers.
     void on_barrier(std::uint64_t token, const kv::response_header& as);
 
-    /// Answers the read if it is short and may begin; continues with it in `work` otherwise.
+    /// Answers the read if it is short and may begin; continues with it in `take_turn` otherwise.
     /// `known_fields`: see `kv::reading::set_lease_context`.
     void begin(const kv::call& what, const kv::response_header& as, bytes_view known_fields = {});
 
@@ -71,13 +70,7 @@ public:
 
     [[nodiscard]] bool has_gathered() const { return !gathered_.empty(); }
 
-    /// The disk has read some of the rows that reads wait for. They continue in `work`.
-    void on_rows_fetched();
-
-    /// Gives the connections their turns.
-    void work(const kv::response_header& as, replica::time_point now);
-
-    [[nodiscard]] bool has_work() const;
+    void take_turn(std::uint32_t connection, const kv::response_header& as);
 
     /// The answer to that call counts no longer against its connection.
     void on_sent(kv::call_id of);
@@ -90,23 +83,27 @@ public:
     /// Reports the reads that have begun to run since the last time, and have not ended.
     void take_news(std::vector<kv::call_output>& into);
 
-    /// Bytes of the requests that wait for a barrier or for the disk.
-    [[nodiscard]] std::size_t waiting_size() const { return waiting_size_; }
-
-    /// Bytes of the requests of a connection that wait for its turn or for the disk.
-    [[nodiscard]] std::size_t waiting_size_of(std::uint32_t connection) const;
-
 private:
-    static constexpr std::size_t running_max = 256;
     static constexpr std::size_t running_per_connection_max = 4;
-
-    /// Only so many running reads may hold more than `small_size_max` bytes.
-    static constexpr std::size_t large_count_max = 4;
+    static constexpr std::size_t cold_count_max = 64; ///< reads of one connection that ask the disk
     static constexpr std::size_t small_size_max = std::size_t{256} << 10U;
 
     /// Bytes of answers from which on no read begins before `take_output`. The network can limit
     /// the unsent answers of all connections only once it has them.
     static constexpr std::size_t untaken_size_max = std::size_t{16} << 20U;
+
+    /// A read that has not begun, and owns its request. Its connection holds its size.
+    struct waiting_read {
+        kv::call_id from;
+        kv::method what{};
+        bytes request;
+        bytes user;
+        bytes known_fields{};
+
+        [[nodiscard]] kv::call view() const { return {from, what, request, false, user}; }
+
+        [[nodiscard]] std::size_t size() const { return sizeof *this + request.size(); }
+    };
 
     using read_queue = std::map<std::uint32_t, waiting_read>; ///< by stream
 
@@ -114,72 +111,64 @@ private:
         kv::call_id from;
         kv::reading what;
         bytes key; ///< its first bytes, for the profile and the budgets
+        bool is_txn = false;
+        std::int64_t compacted{};   ///< when it began
+        std::size_t held_size = 0;  ///< in the account of its connection
+        std::size_t step_count = 0; ///< so far
         bool is_large = false;
-        bool is_huge = false; ///< it has passed the usual limit
     };
 
     /// The reads and the answers of one connection.
     struct lane {
         read_queue untried;
-        read_queue long_ones; ///< they wait for a place among the running ones
-        std::size_t waiting_size = 0;
-        std::list<running_read> running;               ///< in the order of their turns
+        read_queue long_ones;            ///< they wait for a place among the running ones
+        std::list<running_read> running; ///< in the order of their turns
         std::map<std::uint32_t, std::size_t> unsent{}; ///< the sizes of large answers, by stream
         std::size_t unsent_size = 0;
-        bool is_listed = false; ///< in `turn_order_`
     };
 
-    /// Begins at most `rows::prefetch_count_max` reads that count in `waiting_size_`, or puts them
-    /// aside.
-    void begin_group(std::span<waiting_read> reads, const kv::response_header& as);
-    [[nodiscard]] rows::key_marks begin_warm(
-        std::span<const waiting_read> reads, rows::requester by, const kv::response_header& as
-    );
-    [[nodiscard]] bool may_await_disk(const waiting_read& which) const;
+    [[nodiscard]] waiting_read keep(const kv::call& what, bytes_view known_fields = {});
+    void begin_all(std::span<waiting_read> reads, const kv::response_header& as);
+    [[nodiscard]] rows::key_marks find_cold(std::span<const waiting_read> reads);
+    [[nodiscard]] bool may_begin(std::uint32_t connection, bool is_oldest);
     void try_read(
         const kv::call& what,
         const kv::response_header& as,
         bytes_view known_fields,
         bool is_prefetched
     );
-    void add_waiting(read_queue lane::*to, const kv::call& what, bytes_view known_fields);
-    void take_turn(std::uint32_t connection, lane& of, const kv::response_header& as);
+    void add_waiting(read_queue lane::*to, waiting_read what);
+    void begin_untried(std::uint32_t connection, lane& of, const kv::response_header& as);
     [[nodiscard]] bool continue_one(lane& of);
-    [[nodiscard]] bool may_continue(const lane& of, const running_read& which) const;
-    [[nodiscard]] bool needs_turn(const lane& of) const;
+    [[nodiscard]] bool may_continue(const lane& of, running_read& which);
+    [[nodiscard]] bool must_give_way(const lane& of, const running_read& which);
     void refuse(kv::call_id of, bytes_view key, kv::error why, bytes_view reason);
     void end_running(lane& of, std::list<running_read>::iterator which);
-    [[nodiscard]] bool advance(kv::call_id of, kv::reading& read, call_turns::describer describe);
+    [[nodiscard]] bool
+    advance(kv::call_id of, kv::reading& read, call_turns::describer describe, bool may_pause);
+    void review(std::uint32_t connection, bool may_run = true);
+
+    [[nodiscard]] replica::account& account_of(std::uint32_t connection) {
+        return turns_.writable_account(connection).calls;
+    }
 
     [[nodiscard]] bool has_room(const lane& in) const {
-        return unsent_size_max_ == 0 || in.unsent_size < unsent_size_max_;
+        return settings_.unsent_answers_max == 0 || in.unsent_size < settings_.unsent_answers_max;
     }
-
-    [[nodiscard]] bool may_run_more(const lane& in) const {
-        return in.running.size() < running_per_connection_max && running_count_ < running_max;
-    }
-
-    void review(std::uint32_t connection);
 
     const kv::state& keys_;
     call_turns& turns_;
-    std::size_t steps_at_once_;
-    std::size_t unsent_size_max_;
+    const key_settings& settings_;
+    std::size_t row_count_max_;
     answer_limits limits_;
 
     std::vector<waiting_read> gathered_;
-    std::vector<waiting_read> unasked_;
-    std::map<std::uint64_t, std::vector<waiting_read>> asked_; ///< by the token of their barrier
-    cold_reads cold_;
-    std::size_t waiting_size_ = 0;
-
-    std::map<std::uint32_t, lane> lanes_;   ///< by connection; none is empty, unless it is listed
-    std::vector<std::uint32_t> turn_order_; ///< of the connections that may have work
-    std::size_t running_count_ = 0;
-    std::size_t large_count_ = 0;
-    bool has_huge_ = false;
+    std::unordered_map<kv::call_id, waiting_read> awaiting_barrier_;
+    std::vector<kv::call_id> unasked_; ///< some may be gone
+    std::map<std::uint64_t, std::vector<kv::call_id>>
+        asked_;                           ///< likewise; by the token of their barrier
+    std::map<std::uint32_t, lane> lanes_; ///< by connection; none is empty
     std::vector<kv::call_id> unreported_; ///< of the running reads
-
     std::vector<kv::call_output> answers_;
     std::size_t untaken_size_ = 0; ///< of `answers_`
 };

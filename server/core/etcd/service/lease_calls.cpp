@@ -1,4 +1,6 @@
 /// Leases of etcd clients: questions on their way to the leader, and expiry.
+#include "server/core/etcd/service/lease_calls.hpp"
+
 #include "server/core/etcd/kv/messages/kv_messages.hpp"
 #include "server/core/etcd/kv/messages/lease_messages.hpp"
 #include "server/core/etcd/service/member_numbers.hpp"
@@ -16,7 +18,7 @@ using kv::method;
 
 // ---- clients of this server ----
 
-kv::error key_calls::renew_lease(kv::call_id from, bytes_view message) {
+kv::error lease_calls::renew_lease(kv::call_id from, bytes_view message) {
     const auto asked = kv::decode<kv::lease_request>(message);
     if (!asked) {
         return kv::error::malformed_request;
@@ -25,10 +27,10 @@ kv::error key_calls::renew_lease(kv::call_id from, bytes_view message) {
     return kv::error::none;
 }
 
-void key_calls::ask_time_to_live(const kv::call& what) {
+void lease_calls::ask_time_to_live(const kv::call& what) {
     const auto asked = kv::decode<kv::lease_time_to_live_request>(what.request);
     if (!asked) {
-        return end(what.id, kv::error::malformed_request);
+        return calls_.end(what.id, kv::error::malformed_request);
     }
     using purpose = lease_questions::purpose;
     questions_.add(
@@ -40,12 +42,12 @@ void key_calls::ask_time_to_live(const kv::call& what) {
 }
 
 /// Once the leader has answered, this server knows every lease that was granted before.
-void key_calls::list_leases(const kv::call& what) {
+void lease_calls::list_leases(const kv::call& what) {
     questions_.add({what.id, kv::lease_id{}, lease_questions::purpose::list, bytes{what.user}});
 }
 
 /// The leader asks itself.
-void key_calls::ask_about_leases(time_point now) {
+void lease_calls::ask_about_leases(time_point now) {
     const replica::ensemble_place place = host_.place();
     while (place.is_serving() && questions_.has_unsent()) {
         lease_questions_message message = questions_.take_unsent(place.current);
@@ -63,7 +65,7 @@ void key_calls::ask_about_leases(time_point now) {
     }
 }
 
-void key_calls::on_lease_answers(const lease_answers_message& what) {
+void lease_calls::on_lease_answers(const lease_answers_message& what) {
     if (what.at > owner_.orders_finished_up_to()) {
         late_answers_.push_back(what);
         return;
@@ -76,7 +78,7 @@ void key_calls::on_lease_answers(const lease_answers_message& what) {
 }
 
 /// Continues with answers that were ahead of what was applied here.
-void key_calls::take_late_answers() {
+void lease_calls::take_late_answers() {
     while (!late_answers_.empty() && late_answers_.front().at <= owner_.orders_finished_up_to()) {
         const lease_answers_message next = std::move(late_answers_.front());
         late_answers_.pop_front();
@@ -84,7 +86,9 @@ void key_calls::take_late_answers() {
     }
 }
 
-void key_calls::answer_about(const lease_questions::question& asked, const lease_answer& answered) {
+void lease_calls::answer_about(
+    const lease_questions::question& asked, const lease_answer& answered
+) {
     // A time to live beyond a century is exact here only.
     const bool is_cut = std::chrono::seconds{answered.ttl} == lease_registry::timeout_max;
     const auto known = is_cut ? keys_.find_lease(asked.lease) : std::nullopt;
@@ -94,21 +98,23 @@ void key_calls::answer_about(const lease_questions::question& asked, const lease
         kv::lease_keep_alive_response renewed;
         renewed.id = asked.lease.value;
         renewed.ttl = granted;
-        output_.push_back({asked.from, with_header(kv::encode(renewed)), nullptr, std::nullopt});
+        output_.push_back(
+            {asked.from, calls_.with_header(kv::encode(renewed)), nullptr, std::nullopt}
+        );
     } else if (asked.what == purpose::list) {
-        reads_.begin({asked.from, method::lease_leases, {}, false, asked.user}, header());
+        reads_.begin({asked.from, method::lease_leases, {}, false, asked.user}, calls_.header());
     } else {
         kv::lease_time_to_live_response told;
         told.id = asked.lease.value;
         told.ttl = answered.ttl == 0 ? -1 : answered.remaining;
         told.granted_ttl = granted;
         if (asked.what != purpose::time_to_live_and_keys) {
-            return answer(asked.from, kv::encode(told));
+            return calls_.answer(asked.from, kv::encode(told));
         }
         const bytes request = kv::encode(kv::lease_time_to_live_request{told.id, true});
         reads_.begin(
             {asked.from, method::lease_time_to_live, request, false, asked.user},
-            header(),
+            calls_.header(),
             kv::encode(told)
         );
     }
@@ -116,7 +122,7 @@ void key_calls::answer_about(const lease_questions::question& asked, const lease
 
 // ---- the leader ----
 
-void key_calls::on_lease_questions(
+void lease_calls::on_lease_questions(
     server_id from, const lease_questions_message& what, time_point now
 ) {
     leases_.receive(from, what, now);
@@ -124,20 +130,20 @@ void key_calls::on_lease_questions(
 
 /// A long order or entry can take longer than a lease lives. The renewal of a lease that no order
 /// ends does not wait for it, neither here nor at the server that has asked.
-void key_calls::answer_renewals_early(std::uint64_t token, time_point now) {
+void lease_calls::answer_renewals_early(std::uint64_t token, time_point now) {
     const auto may_end = [this](kv::lease_id each) {
         return owner_.is_being_revoked(each);
     };
     send_answers(leases_.answer_renewals(token, now, may_end), zxid{});
 }
 
-void key_calls::send_answers(std::vector<lease_registry::addressed_answers> all) {
+void lease_calls::send_answers(std::vector<lease_registry::addressed_answers> all) {
     send_answers(std::move(all), owner_.orders_finished_up_to());
 }
 
 /// `at`: the answers wait at their server until the orders up to there are finished.
 // NOLINTNEXTLINE(performance-unnecessary-value-param): its elements are moved
-void key_calls::send_answers(std::vector<lease_registry::addressed_answers> all, zxid at) {
+void lease_calls::send_answers(std::vector<lease_registry::addressed_answers> all, zxid at) {
     const replica::ensemble_place place = host_.place();
     for (auto& [to, answers] : all) {
         lease_answers_message message{place.current, at, std::move(answers)};
@@ -149,7 +155,7 @@ void key_calls::send_answers(std::vector<lease_registry::addressed_answers> all,
     }
 }
 
-void key_calls::propose_due(const replica::expiry_delay& by, time_point now) {
+void lease_calls::propose_due(const replica::expiry_delay& by, time_point now) {
     for (const kv::lease_id each : leases_.expired(by, now)) {
         leases_.mark_closing(each);
         log(log_level::info, "lease expired id={:x}", each.value);
@@ -167,7 +173,7 @@ void key_calls::propose_due(const replica::expiry_delay& by, time_point now) {
     }
 }
 
-std::optional<time_point> key_calls::next_proposal(const replica::expiry_delay& by) const {
+std::optional<time_point> lease_calls::next_proposal(const replica::expiry_delay& by) const {
     const std::optional<time_point> expiry = leases_.next_deadline(by);
     const std::optional<time_point> compaction =
         keys_.is_active() ? compaction_.next_deadline() : std::nullopt;
@@ -175,7 +181,7 @@ std::optional<time_point> key_calls::next_proposal(const replica::expiry_delay& 
 }
 
 /// The server that was asked chooses the id, so that an order that is proposed again is the same.
-bytes key_calls::with_lease_id(bytes_view request) {
+bytes lease_calls::with_lease_id(bytes_view request) {
     kv::lease_grant_request asked = kv::decode<kv::lease_grant_request>(request).value();
     constexpr std::int64_t ttl_min = 2; // seconds, as with the default settings of etcd
     asked.ttl = std::max(asked.ttl, ttl_min);
@@ -183,7 +189,7 @@ bytes key_calls::with_lease_id(bytes_view request) {
     return kv::encode(asked);
 }
 
-std::int64_t key_calls::draw_lease_id() {
+std::int64_t lease_calls::draw_lease_id() {
     std::int64_t id = 0;
     while (id == 0) {
         const std::uint64_t start = member_number(server_.boot, server_id{});
@@ -191,6 +197,33 @@ std::int64_t key_calls::draw_lease_id() {
         id = static_cast<std::int64_t>(drawn & std::numeric_limits<std::int64_t>::max());
     }
     return id;
+}
+
+void lease_calls::follow(const kv::outcome& result, time_point now) {
+    if (result.granted) {
+        leases_.open(*result.granted, now);
+    }
+    if (result.revoked) {
+        send_answers(leases_.close(*result.revoked));
+    }
+    if (result.spared) {
+        leases_.spare(*result.spared, now);
+    }
+}
+
+void lease_calls::restart(epoch begun, time_point now) {
+    leases_.restart(begun, now);
+    questions_.send_again();
+    late_answers_.clear();
+    compaction_.restart(now);
+}
+
+bool lease_calls::try_request_barrier() {
+    const bool has_questions = leases_.wants_barrier();
+    if (has_questions) {
+        leases_.assign_barrier(calls_.request_barrier(barrier_use::lease_questions));
+    }
+    return has_questions;
 }
 
 } // namespace conclave::etcd

@@ -1,4 +1,6 @@
 /// etcd's service Maintenance: alarms, hashes, snapshots, the transfer of leadership.
+#include "server/core/etcd/service/maintenance_calls.hpp"
+
 #include "server/core/etcd/kv/messages/caller.hpp"
 #include "server/core/etcd/kv/messages/maintenance_messages.hpp"
 #include "server/core/etcd/service/member_change.hpp"
@@ -38,7 +40,7 @@ kv::error downgrade_error(bytes_view request) {
 
 /// These calls see every acknowledged write while there is a leader. Operators need them during an
 /// outage too: then they see the state of this server.
-bool key_calls::prefers_barrier(const kv::call& what) {
+bool maintenance_calls::prefers_barrier(const kv::call& what) {
     switch (what.what) {
     case method::hash:
     case method::hash_kv:
@@ -55,17 +57,17 @@ bool key_calls::prefers_barrier(const kv::call& what) {
     }
 }
 
-void key_calls::begin_maintenance_call(const kv::call& what) {
+void maintenance_calls::begin_maintenance_call(const kv::call& what) {
     switch (what.what) {
     case method::alarm:
         return begin_alarm_call(what);
     case method::hash:
-        return answer(
+        return calls_.answer(
             what.id,
             kv::encode(kv::hash_response{{}, static_cast<std::uint32_t>(keys_.digest().low)})
         );
     case method::hash_kv:
-        return reads_.begin(what, header());
+        return reads_.begin(what, calls_.header());
     case method::snapshot:
         return snapshot_calls_.push_back(what.id);
     case method::move_leader:
@@ -73,17 +75,23 @@ void key_calls::begin_maintenance_call(const kv::call& what) {
     case method::defragment:
         // Copying a large file takes longer than the port waits for a usual call.
         output_.push_back({what.id, {}, nullptr, std::nullopt, kv::delay_news::under_way});
-        return awaiting_checkpoint_.push_back({what.id, host_.history().last_applied().at, {}});
+        // Later calls share the second place, which waits for as much as the newest one.
+        if (awaiting_checkpoint_.size() < 2) {
+            awaiting_checkpoint_.emplace_back();
+        }
+        awaiting_checkpoint_.back().calls.insert(what.id);
+        awaiting_checkpoint_.back().after = host_.history().last_applied().at;
+        return awaiting_checkpoint_.back().compacted.reset();
     case method::downgrade:
-        return end(what.id, downgrade_error(what.request));
+        return calls_.end(what.id, downgrade_error(what.request));
     default:
-        return end(what.id, kv::error::unimplemented);
+        return calls_.end(what.id, kv::error::unimplemented);
     }
 }
 
 /// A call does not wait until all orders and compactions are done, because a busy server always has
 /// more.
-bool key_calls::try_assign_checkpoint() {
+bool maintenance_calls::try_assign_checkpoint() {
     const std::size_t count_before = in_checkpoint_.size();
     while (!awaiting_checkpoint_.empty() &&
            awaiting_checkpoint_.front().after <= owner_.orders_finished_up_to()) {
@@ -92,31 +100,24 @@ bool key_calls::try_assign_checkpoint() {
         if (keys_.has_to_sweep_for(*next.compacted)) {
             break;
         }
-        in_checkpoint_.push_back(next);
+        in_checkpoint_.push_back(std::move(next));
         awaiting_checkpoint_.pop_front();
     }
     return in_checkpoint_.size() > count_before;
 }
 
-/// As in etcd, the work continues when the client gives up, which etcdctl does after 5 s. Each list
-/// keeps the newest such call.
-void key_calls::leave_defragmentation(kv::call_id gone) {
-    const auto leave = [gone](auto& list) {
-        const auto left = std::ranges::find(list, gone, &defragmentation::id);
-        if (left == list.end()) {
-            return;
-        }
-        left->id = {};
-        if (std::ranges::count(list, kv::call_id{}, &defragmentation::id) > 1) {
-            list.erase(std::ranges::find(list, kv::call_id{}, &defragmentation::id));
-        }
+void maintenance_calls::forget_operation(kv::call_id gone) {
+    awaiting_leader_.erase(gone);
+    std::erase(snapshot_calls_, gone);
+    const auto leave = [gone](defragmentation& each) {
+        each.calls.erase(gone);
     };
-    leave(awaiting_checkpoint_);
-    leave(in_checkpoint_);
+    std::ranges::for_each(awaiting_checkpoint_, leave);
+    std::ranges::for_each(in_checkpoint_, leave);
 }
 
 /// Defragment ends when the checkpoint has returned the space of all compacted changes.
-void key_calls::on_checkpoint(bool succeeded) {
+void maintenance_calls::on_checkpoint(bool succeeded) {
     if (std::exchange(is_shrinking_unfinished_, false) && succeeded && !in_checkpoint_.empty()) {
         return host_.request_shrinking();
     }
@@ -127,19 +128,19 @@ void key_calls::on_checkpoint(bool succeeded) {
             "defragmentation failed with its checkpoint: mend that, and repeat it");
     }
     for (const defragmentation& each : std::exchange(in_checkpoint_, {})) {
-        if (each.id != kv::call_id{}) {
+        for (const kv::call_id call : each.calls) {
             // As in etcd, the answer has no header.
-            end(each.id, succeeded ? kv::error::none : kv::error::no_space);
+            calls_.end(call, succeeded ? kv::error::none : kv::error::no_space);
         }
     }
 }
 
 // ---- alarms ----
 
-std::vector<kv::alarm_member> key_calls::alarms() const {
+std::vector<kv::alarm_member> maintenance_calls::alarms() const {
     std::vector<kv::alarm_member> all = keys_.alarms();
     const auto add_no_space = [&](server_id of) {
-        const kv::alarm_member raised{number_of(of), kv::alarm_type::no_space};
+        const kv::alarm_member raised{calls_.number_of(of), kv::alarm_type::no_space};
         if (std::ranges::count(all, raised) == 0) {
             all.push_back(raised);
         }
@@ -148,13 +149,13 @@ std::vector<kv::alarm_member> key_calls::alarms() const {
     if (const replica::ensemble_place place = host_.place(); owner_.quota_.has_alarm()) {
         add_no_space(place.is_serving() ? place.leader : server_.self);
     }
-    if (host_.refuses_growth()) {
+    if (host_.room().refuses_growth()) {
         add_no_space(server_.self);
     }
     return all;
 }
 
-bool key_calls::disarms_quota_alarm(bytes_view request) const {
+bool maintenance_calls::disarms_quota_alarm(bytes_view request) const {
     const auto asked = kv::decode<kv::alarm_request>(request);
     return asked && asked->action == kv::alarm_action::deactivate &&
            asked->alarm == kv::alarm_type::no_space &&
@@ -162,28 +163,28 @@ bool key_calls::disarms_quota_alarm(bytes_view request) const {
                0;
 }
 
-void key_calls::answer_disarming(kv::call_id to, bool had_alarm) {
-    const kv::alarm_member ended{number_of(host_.place().leader), kv::alarm_type::no_space};
-    answer(to, had_alarm ? kv::encode(kv::alarm_response{{}, {ended}}) : bytes{});
+void maintenance_calls::answer_disarming(kv::call_id to, bool had_alarm) {
+    const kv::alarm_member ended{calls_.number_of(host_.place().leader), kv::alarm_type::no_space};
+    calls_.answer(to, had_alarm ? kv::encode(kv::alarm_response{{}, {ended}}) : bytes{});
 }
 
-void key_calls::begin_alarm_call(const kv::call& what) {
+void maintenance_calls::begin_alarm_call(const kv::call& what) {
     using kv::alarm_action;
     using kv::alarm_type;
     const auto asked = kv::decode<kv::alarm_request>(what.request);
     if (!asked) {
-        return end(what.id, kv::error::malformed_request);
+        return calls_.end(what.id, kv::error::malformed_request);
     }
     if (asked->action < alarm_action::get || asked->action > alarm_action::deactivate ||
         asked->alarm < alarm_type::none || asked->alarm > alarm_type::corrupt) {
-        return end(what.id, kv::error::invalid_alarm);
+        return calls_.end(what.id, kv::error::invalid_alarm);
     }
     if (asked->action == alarm_action::get) {
         kv::alarm_response raised{{}, alarms()};
         std::erase_if(raised.alarms, [&](const kv::alarm_member& each) {
             return asked->alarm != alarm_type::none && each.alarm != asked->alarm;
         });
-        answer(what.id, kv::encode(raised));
+        calls_.answer(what.id, kv::encode(raised));
         if (what.user == kv::server_caller && host_.place().has_rival) {
             output_.back().end = kv::error::unhealthy; // for /health and /readyz
         } else if (what.user == kv::server_caller && owner_.awaits_upgrade()) {
@@ -197,39 +198,40 @@ void key_calls::begin_alarm_call(const kv::call& what) {
                                  host_.place().is_serving() && keys_.alarms().empty() &&
                                  !ends_quota_alarm;
     if (asked->alarm == alarm_type::none || has_none_to_end) {
-        return answer(what.id, {});
+        return calls_.answer(what.id, {});
     }
-    owner_.submit_order(what.id, method::set_alarm, what.user, kv::encode(*asked));
+    calls_.submit({what.id, method::set_alarm, what.request, false, what.user}, kv::encode(*asked));
 }
 
 // ---- leadership ----
 
-void key_calls::move_leader(const kv::call& what) {
+void maintenance_calls::move_leader(const kv::call& what) {
     const auto asked = kv::decode<kv::move_leader_request>(what.request);
     if (!asked || !host_.place().is_leading) {
-        return end(what.id, asked ? kv::error::not_leader : kv::error::malformed_request);
+        return calls_.end(what.id, asked ? kv::error::not_leader : kv::error::malformed_request);
     }
     const zab::membership& members = host_.history().members().stable;
-    const zab::member* const target = find_by_number(members, cluster_, asked->target_id);
+    const zab::member* const target =
+        find_by_number(members, calls_.header().cluster_id, asked->target_id);
     if (target == nullptr || !members.is_electable(target->id)) {
-        return end(what.id, kv::error::bad_transferee);
+        return calls_.end(what.id, kv::error::bad_transferee);
     }
     if (target->id == server_.self) {
-        return answer(what.id, {});
+        return calls_.answer(what.id, {});
     }
     if (!host_.begin_hand_over(target->id)) { // it is down, or another transfer is under way
-        return end(what.id, kv::error::unhealthy);
+        return calls_.end(what.id, kv::error::unhealthy);
     }
     awaiting_leader_.emplace(what.id, target->id);
 }
 
 /// To be called in a new epoch. If the transfer is abandoned, its call times out.
-void key_calls::answer_leader_moves() {
+void maintenance_calls::answer_leader_moves() {
     for (const auto& [id, target] : std::exchange(awaiting_leader_, {})) {
         if (host_.place().leader == target) {
-            answer(id, {});
+            calls_.answer(id, {});
         } else {
-            end(id, kv::error::leader_changed);
+            calls_.end(id, kv::error::leader_changed);
         }
     }
 }

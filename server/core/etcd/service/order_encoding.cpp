@@ -23,6 +23,7 @@ constexpr std::array stored_verdicts{
     stored_verdict{verdict::exceeds_quota, errc::quota_exceeded, kv::error::no_space},
     stored_verdict{verdict::meets_alarm, errc::quota_exceeded, kv::error::no_space},
     stored_verdict{verdict::not_capable, errc::unimplemented, kv::error::not_capable},
+    stored_verdict{verdict::too_costly, errc::unimplemented, kv::error::too_many_operations},
     stored_verdict{
         verdict::reconfig_disabled, errc::reconfig_disabled, kv::error::reconfig_disabled},
     stored_verdict{verdict::change_in_progress, errc::reconfig_in_progress, kv::error::unhealthy},
@@ -37,14 +38,21 @@ const stored_verdict& row_of(verdict decided) {
     return *std::ranges::find(stored_verdicts, decided, &stored_verdict::decided);
 }
 
-/// The two verdicts about the quota have one code, and differ by the list of operations.
+/// Two verdicts with one code differ by the list of operations.
 entries::failure failure_of(verdict decided) {
-    return {row_of(decided).code, std::vector<errc>(decided == verdict::meets_alarm ? 1 : 0)};
+    return {
+        row_of(decided).code,
+        std::vector<errc>(
+            decided == verdict::meets_alarm || decided == verdict::too_costly ? 1 : 0
+        )};
 }
 
 verdict verdict_of(const entries::failure& stored) {
     if (stored.error == errc::quota_exceeded && !stored.operations.empty()) {
         return verdict::meets_alarm;
+    }
+    if (stored.error == errc::unimplemented && !stored.operations.empty()) {
+        return verdict::too_costly;
     }
     const auto* const row = std::ranges::find(stored_verdicts, stored.error, &stored_verdict::code);
     return row == stored_verdicts.end() ? verdict::unknown : row->decided;

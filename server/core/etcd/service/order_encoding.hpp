@@ -52,6 +52,7 @@ enum class verdict {
     exceeds_quota,  ///< it raises that alarm
     meets_alarm,
     not_capable,
+    too_costly, ///< earlier releases take it for `not_capable`
     reconfig_disabled,
     change_in_progress,
     stale_members,

@@ -57,35 +57,34 @@ kv::call_id call_of(const replica::own_write& write) {
 
 // ---- to the leader ----
 
-void service::submit_order(kv::call_id from, method what, bytes_view user, bytes_view request) {
+std::uint64_t
+service::submit_order(kv::call_id from, method what, bytes_view user, bytes_view request) {
     if (refuses_order(what, request)) {
-        return calls_.end(from, kv::error::no_space);
+        calls_.end(from, kv::error::no_space);
+        return 0;
     }
     if (host_.place().is_following &&
         host_.lacks_version(host_.place().leader, peer_version_of(what, request))) {
-        return calls_.end(from, kv::error::not_capable);
+        calls_.end(from, kv::error::not_capable);
+        return 0;
     }
     replica::own_write write;
     write.owner = this;
     write.client = client_number(from);
     write.request = request_of(what, user);
-    host_.submit(std::move(write), request);
+    return host_.submit(std::move(write), request);
 }
 
 /// A compaction keeps the deletions of its own revision, and the next one needs a newer revision.
 /// After the last key is deleted, only a put can make one. So one small put is accepted.
 bool service::refuses_order(kv::method what, bytes_view request) const {
     constexpr std::size_t small_put_size_max = 256;
-    const bool is_full = host_.refuses_growth();
+    const bool is_full = host_.room().refuses_growth();
     const bool enables_compaction =
         is_full && what == kv::method::put && request.size() <= small_put_size_max &&
         keys_.compacted() == keys_.revision() && host_.write_count() == 0;
     const bool is_growth = is_full && !enables_compaction && needs_space(what, request);
-    return is_growth || !host_.has_room_for(request.size());
-}
-
-void service::abandon_order(kv::call_id of) {
-    host_.abandon(*this, client_number(of));
+    return is_growth || !host_.room().has_room_for(request.size());
 }
 
 /// Ends the writes that the version of the leader does not know. A new leader also gets none whose
@@ -134,7 +133,11 @@ bool service::may_change_alarms(const decision& next) const {
 
 bool service::prepare(const replica::write_request& asked) {
     if (!changes_members(asked.request)) {
+        if (!count_rows(asked)) {
+            return false;
+        }
         const decision next = decide(asked);
+        counting_.reset();
         host_.propose(asked, encode_decision(next));
         alarm_proposal_ = may_change_alarms(next) ? host_.place().newest : alarm_proposal_;
     } else if (auto next = plan_members(asked)) {
@@ -150,13 +153,53 @@ bool service::prepare(const replica::write_request& asked) {
     return true;
 }
 
+/// No member can refuse a Txn once it is in the log, so the leader counts its rows before.
+/// @return false if the steps did not suffice
+bool service::count_rows(const replica::write_request& asked) {
+    if (!counting_) {
+        if (method_of(asked.request) != method::txn || kv::txn_cost::is_small(asked.body) ||
+            !kv::may_be_permitted(
+                keys_.access(), method::txn, caller_of(asked.request), asked.body
+            )) {
+            return true;
+        }
+        counting_.emplace(asked.body, quota_.promised_row_count(orders_finished_up_to()));
+    }
+    std::size_t& steps = host_.turns().preparing_steps();
+    const std::size_t granted = steps;
+    const replica::disk_scope disk{
+        host_.turns(), of_counting_, keys_.turn(), replica::disk_scope::urgency::of_all};
+    const bool is_counted =
+        counting_->work(keys_, host_.configured().flow.write_row_count_max, steps);
+    const kv::call_id from = asked.own != nullptr ? call_of(*asked.own) : kv::call_id{};
+    calls_.turns().charge(from, asked.from.server, granted - steps, [&] {
+        return kv::summarize(method::txn, asked.body);
+    });
+    steps = is_counted ? steps : 0;
+    return is_counted;
+}
+
 /// Nothing but the order goes into the log, unless it cannot be carried out at this time.
 decision service::decide(const replica::write_request& asked) {
     const bytes_view body = asked.body;
     const method what = method_of(asked.request);
     // An order about alarms may need all members. This entry changes no replicated row.
-    if (what == method::set_alarm && calls_.disarms_quota_alarm(body)) {
+    if (what == method::set_alarm && calls_.maintenance().disarms_quota_alarm(body)) {
         return verdict::alarm_disarmed;
+    }
+    if (const std::size_t count_max = host_.configured().flow.write_row_count_max;
+        counting_ && counting_->row_count() > count_max) {
+        complaints_.line(
+            std::chrono::steady_clock::time_point{now_.monotonic},
+            log_level::warning,
+            "write of an etcd client refused server={} key=\"{}\" reason=\"the ranges of the Txn "
+            "overlap in too many rows\" maxRowsPerWrite={}. Send fewer ranges at once, or raise "
+            "that key on all servers",
+            asked.from.server.value,
+            kv::key_text(kv::summarize(what, body).key),
+            count_max
+        );
+        return verdict::too_costly;
     }
     const bool is_large = body.size() > small_order_size_max;
     if (is_large && !do_all_members_know(peer_version_of_large_orders, "large requests")) {
@@ -183,7 +226,7 @@ decision service::decide(const replica::write_request& asked) {
         exclude_small_logs();
     }
     if (what == method::lease_revoke) {
-        calls_.mark_closing(*proposed_revocations_.insert(lease_revoked_by(body)));
+        calls_.lease_part().mark_closing(*proposed_revocations_.insert(lease_revoked_by(body)));
     }
     return kv::order{kv::rules_of(what), what, caller_of(asked.request), body};
 }
@@ -352,8 +395,9 @@ void service::apply(const zab::entry& committed, replica::own_write* own) {
         quota_.on_disarmed();
     }
     if (own != nullptr) {
-        given == verdict::alarm_disarmed ? calls_.answer_disarming(call_of(*own), had_alarm)
-                                         : calls_.end(call_of(*own), error_of(given));
+        given == verdict::alarm_disarmed
+            ? calls_.maintenance().answer_disarming(call_of(*own), had_alarm)
+            : calls_.end(call_of(*own), error_of(given));
     }
 }
 
@@ -375,12 +419,16 @@ void service::apply_order(const zab::entry& committed, const kv::order& what, kv
     if (what.request.size() > small_order_size_max) {
         exclude_small_logs();
     }
-    // At the start no client waits. A standalone server reads without barriers, so it also finishes
-    // the end of its log before it serves: it may have acknowledged that before a crash.
+    // At the start no client waits, but a long order must not keep the server from serving.
     const bool is_recovering = !has_started || (place.is_alone && !place.is_serving());
-    const std::size_t granted = is_recovering ? rows::unlimited_steps : settings_.steps_at_once;
+    constexpr std::size_t steps_in_recovery = 100'000;
+    const std::size_t granted = is_recovering ? steps_in_recovery : settings_.steps_at_once;
+    recovered_up_to_ = is_recovering ? committed.at : recovered_up_to_;
     std::size_t steps = granted;
-    keys_.wait_of_orders().set_patience(is_recovering ? 0 : kv::disk_wait::usual_patience);
+    std::optional<replica::disk_scope> disk;
+    if (!is_recovering) {
+        disk.emplace(host_.turns(), of_orders_, keys_.turn());
+    }
     const bool wants_answer = from != kv::call_id{};
     unfinished_order order{committed.at, from, what.what, is_physical(what), committed.from.server};
     if (has_started && what.rules >= kv::rules_of_access && !keys_.access().has_begun()) {
@@ -394,23 +442,29 @@ void service::apply_order(const zab::entry& committed, const kv::order& what, kv
     };
     std::size_t cost = what.request.size() / rows::bytes_per_step;
     auto result = keys_.apply(committed.at, what, wants_answer, steps);
+    disk.reset();
     order.step_count = granted - steps;
     if (result) {
         rows::spend(host_.turns().applying_steps(), finish_order(order, *std::move(result)));
     } else {
         order.time_ms = committed.time_ms;
         last_queued_ = now_.monotonic;
-        order.key = describe().key.substr(0, replica::load_profile::prefix_size_max);
-        if (what.what == method::lease_revoke) {
-            order.revoked = *revocations_.insert(lease_revoked_by(what.request));
-        }
-        unfinished_orders_.push_back(std::move(order));
+        queue_order(std::move(order), what);
     }
     if (has_started) {
         cost += steps_per_key * (granted - steps);
         rows::spend(host_.turns().applying_steps(), cost);
         calls_.turns().charge(from, committed.from.server, cost, describe);
     }
+}
+
+void service::queue_order(unfinished_order order, const kv::order& what) {
+    order.key = kv::summarize(what.what, what.request)
+                    .key.substr(0, replica::load_profile::prefix_size_max);
+    if (what.what == method::lease_revoke) {
+        order.revoked = *revocations_.insert(lease_revoked_by(what.request));
+    }
+    unfinished_orders_.push_back(std::move(order));
 }
 
 void service::on_members_changed(replica::own_write& own) {
@@ -423,7 +477,7 @@ bool service::is_short(const unfinished_order& which) const {
 }
 
 std::chrono::milliseconds service::order_lag() const {
-    if (unfinished_orders_.empty() || !is_short(unfinished_orders_.front())) {
+    if (unfinished_orders_.empty() || !has_recovered() || !is_short(unfinished_orders_.front())) {
         return {};
     }
     // In two parts, because the clock of the leader may differ from this one.
@@ -435,11 +489,11 @@ std::chrono::milliseconds service::order_lag() const {
 /// A Txn with a hundred Puts, or with values on disk, takes several turns too. Its pause would save
 /// no memory, and would hold up all later writes and linearizable reads for a whole checkpoint.
 bool service::may_continue_order() const {
-    if (unfinished_orders_.empty() || keys_.order_awaits_disk()) {
+    if (unfinished_orders_.empty() || of_orders_.awaits == replica::account::wait::rows) {
         return false;
     }
-    return is_short(unfinished_orders_.front()) ? host_.has_room_for_short_work()
-                                                : host_.has_room_for_long_work();
+    return is_short(unfinished_orders_.front()) ? host_.room().has_room_for_short_work()
+                                                : host_.room().has_room_for_long_work();
 }
 
 /// Takes more steps if orders arrive faster than they are finished. Only a follower can have more
@@ -453,7 +507,10 @@ void service::continue_orders() {
     while (steps > 0 && may_continue_order()) {
         const std::size_t granted = steps;
         const std::size_t rows_before = rows_.active_row_count();
-        auto finished = keys_.work(steps);
+        auto finished = [&] {
+            const replica::disk_scope disk{host_.turns(), of_orders_, keys_.turn()};
+            return keys_.work(steps);
+        }();
         unfinished_order& first = unfinished_orders_.front();
         first.step_count += granted - steps;
         first.row_count += std::max(rows_.active_row_count(), rows_before) - rows_before;
@@ -475,12 +532,13 @@ void service::continue_orders() {
     }
 }
 
-std::optional<zxid> service::oldest_unfinished() const {
-    return unfinished_orders_.empty() ? std::nullopt : std::optional{unfinished_orders_.front().at};
-}
-
-std::size_t service::unfinished_size() const {
-    return keys_.unfinished_size();
+replica::unfinished_entries service::unfinished() const {
+    if (unfinished_orders_.empty()) {
+        return {};
+    }
+    const bool is_stalled =
+        stall_of_orders_.has_lasted(3 * host_.configured().election_timeout, now_.monotonic);
+    return {unfinished_orders_.front().at, keys_.unfinished_size(), is_stalled, !wants_calls()};
 }
 
 zxid service::orders_finished_up_to() const {

@@ -36,7 +36,6 @@ void range_streams::begin(
             now,
             bytes{kv::summarize(what.what, what.request).key}};
         begun.read.own_request();
-        begun.read.allow_pauses();
         end = advance(begun, 1); // the first step fixes the revision
         if (!end) {
             shares_.set(what.id, 1);
@@ -58,19 +57,13 @@ void range_streams::forget(kv::call_id gone) {
     shares_.set(gone, 0);
 }
 
-void range_streams::on_rows_fetched() {
-    for (stream& each : streams_) {
-        each.read.on_rows_fetched(keys_.is_queued_for_disk(rows::etcd_requester(each.id.connection))
-        );
-    }
-}
-
 bool range_streams::awaits_client(const stream& which) const {
     return which.unsent_size >= unsent_size_max && which.revision >= keys_.compacted();
 }
 
 bool range_streams::can_continue(const stream& which) const {
-    return !awaits_client(which) && !which.read.awaits_disk();
+    return !awaits_client(which) &&
+           turns_.account_of(which.id.connection).calls.awaits != replica::account::wait::rows;
 }
 
 bool range_streams::has_work() const {
@@ -100,7 +93,8 @@ std::optional<kv::error> range_streams::advance(stream& which, std::size_t steps
         return kv::call_summary{which.key, false};
     };
     turns_.spend(which.id.connection, steps, describe);
-    const auto scope = keys_.fetch_for(rows::etcd_requester(which.id.connection));
+    const replica::disk_scope disk{
+        turns_.schedule(), turns_.writable_account(which.id.connection).calls, keys_.turn()};
     bool is_finished = false;
     if (!contain("reading keys", [&] { is_finished = which.read.work(steps); })) {
         return kv::error::internal;
@@ -118,7 +112,7 @@ std::optional<kv::error> range_streams::advance(stream& which, std::size_t steps
         kv::append_field(message, range_response_field, bytes_view{which.part});
         which.part.clear();
         which.unsent_size += message.size();
-        turns_.pay_answer(message.size(), describe);
+        turns_.pay_answer(which.id.connection, message.size(), describe);
         output_.push_back({which.id, std::move(message), nullptr, std::nullopt});
     }
     return is_finished ? std::optional{kv::error::none} : std::nullopt;

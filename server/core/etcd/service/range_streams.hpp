@@ -35,7 +35,6 @@ public:
 
     void on_sent(kv::call_id of, std::size_t size, replica::time_point now);
     void forget(kv::call_id gone);
-    void on_rows_fetched();
 
     [[nodiscard]] bool has_work() const;
 

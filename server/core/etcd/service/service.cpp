@@ -7,17 +7,6 @@
 
 namespace conclave::etcd {
 
-namespace {
-
-/// A checkpoint may hold unfinished orders. No client waits at the start, so they are finished at
-/// once.
-kv::state& with_finished_orders(kv::state& keys) {
-    keys.finish_orders();
-    return keys;
-}
-
-} // namespace
-
 service::service(
     key_settings configured,
     rows::write_buffer& rows,
@@ -29,7 +18,18 @@ service::service(
     , are_members_open_(std::move(are_members_open))
     , rows_(rows)
     , keys_(rows)
-    , calls_(with_finished_orders(keys_), settings_, host, *this) {}
+    , calls_(keys_, settings_, host, *this) {
+    of_orders_.take_turn = [this] {
+        stall_of_orders_.note(false, now_.monotonic);
+    };
+    keys_.for_each_unfinished([this](zxid at, const kv::order& each) {
+        recovered_up_to_ = at;
+        alarm_order_ = each.what == kv::method::set_alarm ? at : alarm_order_;
+        queue_order(
+            {.at = at, .from = {}, .what = each.what, .origin = host_.configured().self}, each
+        );
+    });
+}
 
 // ---- calls ----
 
@@ -60,19 +60,9 @@ void service::on_call_sent(kv::call_id of, std::size_t size, replica::instant no
     calls_.on_sent(of, size, now.monotonic);
 }
 
-void service::on_rows_fetched(replica::instant now) {
-    host_.begin_input(now);
-    sweep_awaits_disk_ = false;
-    keys_.wait_of_orders().end(keys_.is_queued_for_disk(rows::requester::server));
-    stall_of_orders_.note(false, now.monotonic);
-    calls_.on_rows_fetched();
-    host_.end_input();
-}
-
 void service::on_call_gone(kv::call_id gone, replica::instant now) {
     host_.begin_input(now);
     calls_.forget(gone);
-    abandon_order(gone);
 }
 
 std::vector<kv::password_task> service::take_password_tasks() {
@@ -86,16 +76,9 @@ void service::on_password_result(const kv::password_result& done, replica::insta
 }
 
 bool service::wants_calls() const {
-    return !host_.is_overloaded() && keys_.unfinished_size() < settings_.unfinished_size_max &&
-           calls_.waiting_size() < host_.configured().flow.uncommitted_size_max;
-}
-
-bool service::is_full() const {
-    return !wants_calls();
-}
-
-bool service::is_stalled_by_disk() const {
-    return stall_of_orders_.has_lasted(3 * host_.configured().election_timeout, now_.monotonic);
+    return !host_.room().is_overloaded() &&
+           keys_.unfinished_size() < settings_.unfinished_size_max &&
+           calls_.turns().waiting_size() < host_.configured().flow.uncommitted_size_max;
 }
 
 // ---- the state ----
@@ -109,7 +92,7 @@ void service::save() {
 }
 
 void service::on_checkpoint(bool succeeded) {
-    calls_.on_checkpoint(succeeded);
+    calls_.maintenance().on_checkpoint(succeeded);
 }
 
 std::uint16_t service::peer_version_needed() const {
@@ -128,10 +111,11 @@ bool service::has_swept_enough() const {
 
 /// While writes continue, sweeping may use as much of the backlog as they do.
 bool service::is_sweep_due() const {
-    return sweep_due_ <= now_.monotonic && !sweep_awaits_disk_ && keys_.has_to_sweep() &&
-           !has_swept_enough() &&
-           (host_.has_room_for_long_work() ||
-            (sweep_debt_ != 0 && !host_.is_overloaded() && host_.has_room_for_short_work()));
+    return sweep_due_ <= now_.monotonic && of_sweep_.awaits != replica::account::wait::rows &&
+           keys_.has_to_sweep() && !has_swept_enough() &&
+           (host_.room().has_room_for_long_work() ||
+            (sweep_debt_ != 0 && !host_.room().is_overloaded() &&
+             host_.room().has_room_for_short_work()));
 }
 
 /// A server with many writes pauses only for checkpoints, or its history would grow faster than it
@@ -142,9 +126,8 @@ void service::sweep() {
         std::clamp(sweep_debt_, settings_.steps_at_once, 4 * settings_.steps_at_once);
     std::size_t steps = share;
     const std::int64_t size_before = keys_.stored_size();
-    const auto scope = keys_.fetch_for(rows::requester::compaction);
+    const replica::disk_scope disk{host_.turns(), of_sweep_, keys_.turn()};
     const bool has_more = keys_.sweep(steps);
-    sweep_awaits_disk_ = keys_.sweep_awaits_disk();
     swept_size_ += std::max<std::int64_t>(size_before - keys_.stored_size(), 0);
     calls_.on_swept();
     // The file grows until a checkpoint has freed the pages of these rows.
@@ -182,11 +165,11 @@ bool service::on_message(server_id from, bytes_view frame) {
     if (const auto* asked = std::get_if<lease_questions_message>(&*message)) {
         // A follower may serve before this server's own disk has the EpochStart.
         if (place.leader == host_.configured().self && asked->in == place.current) {
-            calls_.on_lease_questions(from, *asked, now_.monotonic);
+            calls_.lease_part().on_lease_questions(from, *asked, now_.monotonic);
         }
     } else if (const auto& answers = std::get<lease_answers_message>(*message);
                place.is_following && answers.in == place.current) {
-        calls_.on_lease_answers(answers);
+        calls_.lease_part().on_lease_answers(answers);
     }
     return true;
 }
@@ -202,12 +185,13 @@ void service::before_resending(replica::new_contact why) {
     const bool is_new_epoch = why == replica::new_contact::epoch;
     if (is_new_epoch) {
         keys_begun_in_ = {};
+        counting_.reset();
         proposed_revocations_.clear();
         const cluster_id cluster = cluster_id_of(host_.history().password_key().value());
         calls_.begin_epoch(host_.place().current, cluster, now_.monotonic);
     }
     forget_orders(is_new_epoch);
-    calls_.ask_again();
+    calls_.lease_part().ask_again();
 }
 
 void service::after_resending(replica::new_contact why) {
@@ -228,7 +212,7 @@ void service::on_barrier(std::uint64_t token, std::uint64_t subject, bool /*is_c
 void service::on_barrier_confirmed(std::uint64_t token, std::uint64_t subject) {
     if (static_cast<barrier_use>(subject) == barrier_use::lease_questions &&
         host_.place().is_leading) {
-        calls_.answer_renewals_early(token, now_.monotonic);
+        calls_.lease_part().answer_renewals_early(token, now_.monotonic);
     }
 }
 
@@ -237,11 +221,11 @@ void service::end_batch() {
         host_.end_input(); // a server that is a quorum by itself confirms them at once
     }
     calls_.begin_gathered_reads();
-    stall_of_orders_.note(keys_.order_awaits_disk(), now_.monotonic);
+    stall_of_orders_.note(of_orders_.awaits == replica::account::wait::rows, now_.monotonic);
     quota_.warn_of_exemption();
-    if (!host_.is_checkpoint_running() && calls_.try_assign_checkpoint()) {
+    if (!host_.is_checkpoint_running() && calls_.maintenance().try_assign_checkpoint()) {
         const bool is_empty = host_.history().last_applied().at == zxid{};
-        is_empty ? calls_.on_checkpoint(true) : host_.request_shrinking();
+        is_empty ? calls_.maintenance().on_checkpoint(true) : host_.request_shrinking();
     }
 }
 
@@ -253,11 +237,12 @@ void service::on_tick() {
 }
 
 void service::propose_due() {
-    calls_.propose_due(host_.expiry(), now_.monotonic);
+    calls_.lease_part().propose_due(host_.expiry(), now_.monotonic);
 }
 
 time_point service::next_deadline(time_point latest) const {
-    const auto proposal = host_.may_propose() ? calls_.next_proposal(host_.expiry()) : std::nullopt;
+    const auto proposal =
+        host_.may_propose() ? calls_.lease_part().next_proposal(host_.expiry()) : std::nullopt;
     const auto other = calls_.next_deadline(host_.place().leaderless_since);
     latest = sweep_due_ > now_.monotonic ? std::min(latest, sweep_due_) : latest;
     return std::min({latest, proposal.value_or(latest), other.value_or(latest)});

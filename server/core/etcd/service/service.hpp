@@ -1,6 +1,7 @@
 /// The service for etcd clients: their keys, leases, watches, locks and users.
 #pragma once
 
+#include "server/core/etcd/kv/state/txn_cost.hpp"
 #include "server/core/etcd/service/key_calls.hpp"
 #include "server/core/etcd/service/key_quota.hpp"
 #include "server/core/etcd/service/leases/expired_leases.hpp"
@@ -48,11 +49,8 @@ public:
     /// The client has given up, or its time is over. To be called for calls that have not ended.
     void on_call_gone(kv::call_id gone, replica::instant now);
 
-    /// The disk has read some of the rows that `rows::table_reader::prefetch` has found missing.
-    void on_rows_fetched(replica::instant now);
-
     /// The checkpoint that ends next leaves the shrinking of its file to further ones.
-    void note_unfinished_shrinking() { calls_.note_unfinished_shrinking(); }
+    void note_unfinished_shrinking() { calls_.maintenance().note_unfinished_shrinking(); }
 
     /// No more calls will come, and `on_call_gone` was called for those that had not ended.
     void on_connection_closed(std::uint32_t connection) { calls_.turns().close(connection); }
@@ -88,7 +86,7 @@ public:
 
     /// The Snapshot calls that were admitted. The owner answers them from a checkpoint.
     [[nodiscard]] std::vector<kv::call_id> take_snapshot_calls() {
-        return calls_.take_snapshot_calls();
+        return calls_.maintenance().take_snapshot_calls();
     }
 
     void take_outputs(std::vector<kv::call_output>& into) { calls_.take_output(into); }
@@ -107,7 +105,7 @@ public:
 
     [[nodiscard]] const kv::watch_streams& key_watches() const { return calls_.watches(); }
 
-    [[nodiscard]] const lease_registry& leases() const { return calls_.leases(); }
+    [[nodiscard]] const lease_registry& leases() const { return calls_.lease_part().leases(); }
 
     [[nodiscard]] const replica::prefix_budgets& budgets() const {
         return calls_.turns().budgets();
@@ -128,6 +126,8 @@ public:
 
 private:
     friend class key_calls;
+    friend class lease_calls;
+    friend class maintenance_calls;
 
     /// An order that takes long, and what its end will cause.
     struct unfinished_order {
@@ -153,7 +153,6 @@ private:
     void on_checkpoint(bool succeeded) override;
     void expect(const std::deque<zab::shared_entry>& committed, std::size_t count) const override;
     [[nodiscard]] std::uint16_t peer_version_needed() const override;
-    [[nodiscard]] bool is_full() const override;
     [[nodiscard]] bool has_work() const override;
     void work() override;
     [[nodiscard]] bool on_message(server_id from, bytes_view frame) override;
@@ -169,8 +168,9 @@ private:
 
     // orders.cpp
     /// `from`: all zero if no call waits for it. `user`: an encoded `kv::caller`.
-    void submit_order(kv::call_id from, kv::method what, bytes_view user, bytes_view request);
-    void abandon_order(kv::call_id of);
+    /// @return its sequence number; 0 if it is refused
+    std::uint64_t
+    submit_order(kv::call_id from, kv::method what, bytes_view user, bytes_view request);
     void forget_orders(bool is_new_epoch);
     [[nodiscard]] bool refuses_order(kv::method what, bytes_view request) const;
     [[nodiscard]] bool takes(const replica::forwarded_request& request) const override;
@@ -178,6 +178,7 @@ private:
     [[nodiscard]] bool can_decide(const replica::forwarded_request& request) const override;
     [[nodiscard]] bool may_change_alarms(const decision& next) const;
     [[nodiscard]] bool prepare(const replica::write_request& asked) override;
+    [[nodiscard]] bool count_rows(const replica::write_request& asked);
     [[nodiscard]] decision decide(const replica::write_request& asked);
     [[nodiscard]] bool escapes_alarm(kv::method what, bytes_view request) const;
     void exclude_small_logs();
@@ -191,7 +192,11 @@ private:
     [[nodiscard]] bool takes(const zab::entry& committed) const override;
     void apply(const zab::entry& committed, replica::own_write* own) override;
     void apply_order(const zab::entry& committed, const kv::order& what, kv::call_id from);
+    void queue_order(unfinished_order order, const kv::order& what);
     void on_members_changed(replica::own_write& own) override;
+
+    void on_leadership_ended() override { counting_.reset(); }
+
     [[nodiscard]] bool is_short(const unfinished_order& which) const;
     [[nodiscard]] bool may_continue_order() const;
     void continue_orders();
@@ -201,9 +206,13 @@ private:
         return revocations_.contains(which) || proposed_revocations_.contains(which);
     }
 
-    [[nodiscard]] std::optional<zxid> oldest_unfinished() const override;
-    [[nodiscard]] std::size_t unfinished_size() const override;
-    [[nodiscard]] bool is_stalled_by_disk() const override;
+    [[nodiscard]] replica::unfinished_entries unfinished() const override;
+
+    /// The orders from before the start are finished. Their clients may have had their answers.
+    [[nodiscard]] bool has_recovered() const {
+        return unfinished_orders_.empty() || unfinished_orders_.front().at > recovered_up_to_;
+    }
+
     [[nodiscard]] zxid orders_finished_up_to() const;
     void note_lease_expiry(bytes_view revocation);
 
@@ -214,10 +223,15 @@ private:
     const rows::write_buffer& rows_;
     kv::state keys_;
     key_calls calls_;
-    key_quota quota_{keys_, keys_.used(), calls_.leases(), settings_};
+    key_quota quota_{keys_, keys_.used(), calls_.lease_part().leases(), settings_};
     std::deque<unfinished_order> unfinished_orders_;
     std::multiset<kv::lease_id> revocations_;          ///< among those
     std::multiset<kv::lease_id> proposed_revocations_; ///< by this leader, and not applied
+    replica::account of_orders_;                       ///< for their waits for the disk
+    replica::account of_sweep_{.requester = rows::requester::compaction};
+    replica::account of_counting_;
+    std::optional<kv::txn_cost> counting_; ///< of the write that is being prepared
+    zxid recovered_up_to_;
     epoch keys_begun_in_; ///< in which this leader has proposed the first order
     zxid alarm_proposal_; ///< the newest entry of this leader that may raise or end an alarm
     zxid alarm_order_;    ///< the newest committed order about an alarm
@@ -225,7 +239,6 @@ private:
     // See `key_settings::sweep_pause`.
     time_point last_call_{}; ///< or the last order
     time_point sweep_due_{};
-    bool sweep_awaits_disk_ = false;
     read_stall stall_of_orders_;
     std::size_t sweep_debt_ = 0;  ///< steps that follow without a pause, for the latest writes
     std::int64_t swept_size_ = 0; ///< bytes since sweeping last asked for a checkpoint

@@ -44,7 +44,8 @@ struct key_settings {
     /// Bytes of large answers that a connection has not reported as sent, from which on its reads
     /// wait (`kv::large_answer_size`). 0: no limit, for hosts that report nothing.
     std::size_t unsent_answers_max = 0;
-    /// Bytes of one connection's calls that wait for its turn, from which on it begins no more.
+    /// Bytes of one connection's calls that wait for a barrier or its turn, from which on it begins
+    /// no more.
     std::size_t waiting_size_per_connection_max = std::size_t{4} << 20U;
     /// Bytes of all calls that wait for a budget. One connection may have a quarter of them.
     std::size_t delayed_size_max = std::size_t{512} << 20U;

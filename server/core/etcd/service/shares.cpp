@@ -6,26 +6,32 @@
 namespace conclave::etcd {
 
 bool key_calls::wants(const kv::call& what) const {
-    const std::uint32_t connection = what.id.connection;
-    return kv::is_stream(what.what) ||
-           (reads_.waiting_size_of(connection) < settings_.waiting_size_per_connection_max &&
-            may_begin(what));
+    return kv::is_stream(what.what) || may_begin(what);
+}
+
+/// While all waiting calls take too much memory, a connection with a few small ones still has room.
+bool key_calls::has_room(const call_turns::account& by) const {
+    constexpr std::size_t small_size_max = std::size_t{32} << 10U;
+    return by.waiting_size <
+           (turns_.waiting_size() < server_.flow.uncommitted_size_max
+                ? settings_.waiting_size_per_connection_max
+                : std::min(small_size_max, settings_.waiting_size_per_connection_max));
 }
 
 bool key_calls::may_begin(const kv::call& what) const {
     const call_turns::account& by = turns_.account_of(what.id.connection);
-    if (schedule_.allowance(by.calls) == 0 || waiting_size() >= server_.flow.uncommitted_size_max) {
+    if (schedule_.allowance(by.calls) == 0 || !has_room(by)) {
         return false;
     }
     return kv::only_reads(what.what) || what.what == kv::method::move_leader ||
            (keys_.unfinished_size() < settings_.unfinished_size_max &&
-            host_.takes_write(by.calls, what.request.size(), by.write_size));
+            host_.takes_write(by.calls, what.request.size()));
 }
 
 /// The messages of a stream that is held for a barrier are kept with it.
 bool key_calls::wants_message(kv::call_id from) const {
-    return turns_.wants_message(from.connection) &&
-           (held_.size() < server_.flow.uncommitted_size_max || streams_.contains(from));
+    return turns_.wants_message(from.connection) && (held_.size() == 0 || streams_.contains(from) ||
+                                                     has_room(turns_.account_of(from.connection)));
 }
 
 // ---- budgets ----

@@ -1,7 +1,9 @@
 /// auth requests, and enforced authentication (zookeeper-protocol 9). Carried out on
 /// arrival, so that they hold for every later request; answered in turn, because clients match
 /// replies by order.
-#include "server/core/zookeeper/service/service.hpp"
+#include "server/core/zookeeper/service/logins.hpp"
+#include "server/core/zookeeper/service/request_flow.hpp"
+#include "server/core/zookeeper/service/statistics.hpp"
 
 #include <algorithm>
 
@@ -20,7 +22,7 @@ void add_once(identities& to, identity added) {
 
 } // namespace
 
-void service::on_certificate(connection_id from, bytes subject) {
+void logins::on_certificate(connection_id from, bytes subject) {
     connection* const holder = clients_.find(from);
     if (holder == nullptr || !settings_.preparation.access.x509_enabled) {
         return;
@@ -36,7 +38,7 @@ void service::on_certificate(connection_id from, bytes subject) {
     add_once(holder->who, {"x509", std::move(subject)});
 }
 
-bool service::add_identity(connection& to, const auth_request& request) {
+bool logins::add_identity(connection& to, const auth_request& request) {
     const bytes_view scheme = request.scheme.value_or(bytes_view{});
     if (scheme == "ip") {
         return true; // every connection has its address already
@@ -68,29 +70,29 @@ bool service::add_identity(connection& to, const auth_request& request) {
     return true;
 }
 
-void service::authenticate(
+void logins::authenticate(
     connection& from, const request_header& header, bytes_view body, turn at
 ) {
     jute::reader in{body};
     auth_request request;
     in(request);
     if (in.ok() && add_identity(from, request)) {
-        audit_login(from, true);
-        return answer(from, header, at, {header.id, zxid{}, errc::ok});
+        statistics_.audit_login(from, true);
+        return requests_.answer(from, header, at, {header.id, zxid{}, errc::ok});
     }
     ++counters_.authentications_failed;
-    audit_login(from, false);
+    statistics_.audit_login(from, false);
     complain(
         "authentication failed peer={}:{} session=0x{:x}",
         from.peer.ip,
         from.peer.port,
         from.session.value
     );
-    answer(from, header, at, {header.id, zxid{}, errc::auth_failed});
+    requests_.answer(from, header, at, {header.id, zxid{}, errc::auth_failed});
     clients_.close_when_answered(from);
 }
 
-bool service::satisfies_enforced_authentication(const connection& from) const {
+bool logins::satisfies_enforced_authentication(const connection& from) const {
     const std::vector<bytes>& schemes = settings_.authentication.enforced_schemes;
     return schemes.empty() || from.is_of_operator ||
            std::any_of(from.who.begin(), from.who.end(), [&](const identity& has) {

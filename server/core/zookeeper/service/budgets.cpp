@@ -1,12 +1,19 @@
 /// Budgets of prefixes: they are read from the quota nodes, and they delay requests (decision 15).
+#include "server/core/zookeeper/service/budget_delays.hpp"
+#include "server/core/zookeeper/service/request_flow.hpp"
 #include "server/core/zookeeper/service/request_path.hpp"
-#include "server/core/zookeeper/service/service.hpp"
+#include "server/core/zookeeper/service/session_keeper.hpp"
+#include "server/core/zookeeper/service/statistics.hpp"
+#include "server/core/zookeeper/service/watch_events.hpp"
 
 #include <utility>
 
 namespace conclave::zookeeper {
 
 namespace {
+
+/// A multi passes at its `latest_service` if it lacks no more than this time of its rate.
+constexpr std::chrono::seconds unpaid_time_max{1};
 
 std::size_t memory_size_of(bytes_view frame) {
     return sizeof(bytes) + frame.size();
@@ -22,14 +29,14 @@ bool must_be_first(const replica::prefix_budgets::claim& of, const connection& f
 
 // ---- the budgets ----
 
-void service::load_budgets() {
+void budget_delays::load_budgets() {
     for (const auto& [prefix, armed] : nodes().quotas().all()) {
         follow_quota(prefix);
     }
 }
 
 /// The limits of that prefix may have changed.
-void service::follow_quota(bytes_view prefix) {
+void budget_delays::follow_quota(bytes_view prefix) {
     replica::budget_limits limits;
     const auto& quotas = nodes().quotas().all();
     if (const auto found = quotas.find(prefix); found != quotas.end()) {
@@ -44,24 +51,48 @@ void service::follow_quota(bytes_view prefix) {
         const session::watch_table::counter count = [this](bytes_view path, int change) {
             budgets_.count_watch(path, change);
         };
-        watches_.count_with(budgets_.limits_watches() ? count : nullptr);
+        events_.watches().count_with(budgets_.limits_watches() ? count : nullptr);
     }
     for (delayed_requests& each : delayed_) {
         each.due = now_.monotonic;
+        clients_.find(each.of)->account.unpaid_size += each.unpaid ? each.unpaid->debt() : 0;
+        each.unpaid.reset();
     }
 }
 
-replica::prefix_budgets::claim service::claim_of(opcode type, bytes_view body) {
+/// False if the node is missing: an earlier operation may create it.
+bool budget_delays::is_denied(const connection& by, opcode type, bytes_view path) const {
+    const bool is_of_node = type == opcode::check || type == opcode::set_data;
+    const std::int32_t needed = type == opcode::check      ? permission::read
+                                : type == opcode::set_data ? permission::write
+                                : type == opcode::remove   ? permission::remove
+                                                           : permission::create;
+    const auto node = path::is_valid(path) ? nodes().find(is_of_node ? path : path::parent_of(path))
+                                           : std::nullopt;
+    return node && !tree::is_allowed(node->acl, needed, by.who, settings_.preparation.access);
+}
+
+/// A multi ends at its first operation that fails, so one without the right pays for no more.
+replica::prefix_budgets::claim
+budget_delays::claim_of(connection& by, opcode type, bytes_view body) {
     replica::prefix_budgets::claim made{budgets_};
     if (type == opcode::multi || type == opcode::multi_read) {
-        for_each_operation(body, [&](opcode /*of_operation*/, bytes_view record) {
+        bool has_failed = false;
+        for_each_operation(body, [&](opcode of_operation, bytes_view record) {
+            if (has_failed) {
+                return;
+            }
             std::optional<bytes_view> path;
             jute::reader{record}(path);
-            made.add(path.value_or(bytes_view{}), type == opcode::multi, record.size());
+            const bool is_first = made.prefix().empty();
+            made.add(path.value_or(""), type == opcode::multi, record.size());
+            has_failed = type == opcode::multi && is_first && !made.prefix().empty() &&
+                         is_denied(by, of_operation, *path);
         });
     } else {
         made.add(path_of_request(type, body), is_write(type), body.size());
     }
+    made.add_debt(by.account.unpaid_size);
     return made;
 }
 
@@ -69,7 +100,7 @@ replica::prefix_budgets::claim service::claim_of(opcode type, bytes_view body) {
 
 /// A client gives its connection up after two thirds of its timeout without a reply. kazoo waits
 /// less than a third if a ping is unanswered, as it is when the server reads no more.
-time_point service::latest_service(const delayed_requests& of) const {
+time_point budget_delays::latest_service(const delayed_requests& of) const {
     constexpr int parts_if_unread = 6;
     const bool is_read = of.size < settings_.limits.waiting_content_max;
     return of.served_at + std::chrono::milliseconds{clients_.find(of.of)->timeout_ms} /
@@ -77,24 +108,27 @@ time_point service::latest_service(const delayed_requests& of) const {
 }
 
 /// @return false if the request may pass, and is paid for
-bool service::try_delay(connection& from, const request_header& header, bytes_view frame) {
+bool budget_delays::try_delay(
+    connection& from, const request_header& header, bytes_view frame, time_point arrived
+) {
     if (from.is_delayed && header.type == opcode::ping &&
         from.phase == connection_phase::established) {
         // Clients match the replies to pings apart from all others, and some wait only briefly.
         const std::size_t size_before = from.outbox.size();
         append_reply(from.outbox, {ping_xid, last_applied(), errc::ok});
-        note_reply(from, header, frame_arrived_, from.outbox.size() - size_before);
+        statistics_.note_reply(from, header, arrived, from.outbox.size() - size_before);
         return true;
     }
     if (!from.is_delayed) {
-        auto claim = claim_of(header.type, frame.substr(header_size));
-        if (claim.due() <= now_.monotonic && !must_be_first(claim, from)) {
-            claim.pay(now_.monotonic);
+        auto claim = claim_of(from, header.type, frame.substr(header_size));
+        if (!must_be_first(claim, from) && claim.duration() <= unpaid_time_max &&
+            claim.pay(now_.monotonic)) {
             return false;
         }
         from.is_delayed = true;
         delayed_places_[from.id] =
             delayed_.insert(delayed_.end(), {from.id, now_.monotonic, now_.monotonic});
+        delayed_.back().unpaid.emplace(std::move(claim));
     }
     delayed_requests& waiting = *delayed_places_.at(from.id);
     waiting.frames.emplace_back(frame);
@@ -103,51 +137,91 @@ bool service::try_delay(connection& from, const request_header& header, bytes_vi
     return true;
 }
 
-bool service::may_release(const delayed_requests& which) const {
+bool budget_delays::may_release(const delayed_requests& which) const {
     if (which.due > now_.monotonic) {
         return false;
     }
     const connection& from = *clients_.find(which.of);
     return from.phase != connection_phase::closing &&
-           (!which.awaits_replies || from.waiting.empty()) && can_take(from, which.frames.front());
+           (!which.awaits_replies || from.waiting.empty()) &&
+           requests_.can_take(from, which.frames.front());
 }
 
-/// Lets the first request pass if its budgets allow it, or if it has waited as long as it may.
-bool service::try_release(delayed_requests& which) {
+/// Pays one instalment for the first request. At the `latest_service`, a request passes unpaid,
+/// unless it is a multi that would overdraw its budget much. @return true if it has waited enough
+bool budget_delays::try_pay(
+    connection& from, delayed_requests& which, const request_header& header, bytes_view body
+) {
     constexpr std::size_t scanned_bytes_per_step = 256;
+    const bool is_multi = header.type == opcode::multi || header.type == opcode::multi_read;
+    requests_.spend(
+        from,
+        1 + (is_multi && !which.unpaid ? body.size() / scanned_bytes_per_step : 0),
+        header.type,
+        body
+    );
+    auto& claim =
+        which.unpaid ? *which.unpaid : which.unpaid.emplace(claim_of(from, header.type, body));
+    const time_point now = now_.monotonic;
+    const time_point latest = std::max(latest_service(which), now);
+    which.is_first_refused = is_multi && now + claim.duration() > latest + unpaid_time_max;
+    // A refusal must not show an earlier state than the replies before it.
+    which.awaits_replies =
+        must_be_first(claim, from) || (which.is_first_refused && !from.waiting.empty());
+    if (!which.awaits_replies && (claim.due() <= now || latest == now) &&
+        (claim.pay(now, 1) || which.is_first_refused || latest == now)) {
+        return true;
+    }
+    which.due = std::min(claim.due(), latest);
+    if ((which.due > now || which.awaits_replies) && !std::exchange(which.is_first_counted, true)) {
+        claim.note_delay();
+    }
+    return false;
+}
+
+/// @return true if the first request has passed, or is refused
+bool budget_delays::try_release(delayed_requests& which) {
     connection& from = *clients_.find(which.of);
     request_header header;
     jute::reader in{which.frames.front()};
     in(header);
-    const std::size_t scanned_size = header.type == opcode::multi ? in.rest().size() : 0;
-    spend(from, 1 + scanned_size / scanned_bytes_per_step, header.type, in.rest());
-    auto claim = claim_of(header.type, in.rest());
-    which.due = std::min(claim.due(), latest_service(which));
-    which.awaits_replies = must_be_first(claim, from);
-    if (which.due > now_.monotonic || which.awaits_replies) {
-        if (!std::exchange(which.is_first_counted, true)) {
-            claim.note_delay();
-        }
+    if (!try_pay(from, which, header, in.rest())) {
         return false;
-    }
-    which.is_first_counted = false;
-    if (claim.due() <= now_.monotonic) {
-        claim.pay(now_.monotonic);
     }
     const bytes frame = std::move(which.frames.front());
     which.frames.pop_front();
     which.size -= memory_size_of(frame);
-    which.served_at = now_.monotonic;
-    frame_arrived_ = now_.monotonic;
+    which.served_at = which.due = now_.monotonic;
+    which.is_first_counted = false;
+    const bytes prefix{which.is_first_refused ? which.unpaid->prefix() : ""};
+    from.account.unpaid_size += which.is_first_refused ? which.unpaid->debt() : 0;
+    which.unpaid.reset();
     if (from.phase == connection_phase::established) {
-        note_activity(from); // kazoo sends no ping as long as replies arrive
+        keeper_.note_activity(from); // kazoo sends no ping as long as replies arrive
     }
-    take_request(from, header, frame);
+    if (!which.is_first_refused) {
+        requests_.take_request(from, header, frame, now_.monotonic);
+        return true;
+    }
+    complain(
+        "multi refused peer={}:{} prefix={} reason=\"its share of the rates cannot pay for it "
+        "within a third of the session timeout\". Send fewer operations and bytes at once, or "
+        "raise the rates",
+        from.peer.ip,
+        from.peer.port,
+        prefix
+    );
+    requests_.answer(
+        from,
+        header,
+        {now_.monotonic, {}, false},
+        {header.id, last_applied(), errc::operation_timeout}
+    );
     return true;
 }
 
-/// Connections take turns request by request, so that they share a budget evenly.
-void service::release_delayed() {
+/// Connections take turns instalment by instalment, so that they share a budget evenly.
+void budget_delays::release_delayed() {
     if (delayed_.empty()) {
         return;
     }
@@ -159,13 +233,14 @@ void service::release_delayed() {
     }
     for (; !ready.empty(); ready.pop_front()) {
         const auto next = ready.front();
-        if (!may_release(*next) || !try_release(*next)) {
+        if (!may_release(*next)) {
             continue;
         }
-        if (next->frames.empty()) {
+        const std::size_t count_before = budgets_.instalment_count() - next->frames.size();
+        if (try_release(*next) && next->frames.empty()) {
             clients_.find(next->of)->is_delayed = false;
             forget_delayed(next->of);
-        } else {
+        } else if (budgets_.instalment_count() - next->frames.size() != count_before) {
             delayed_.splice(delayed_.end(), delayed_, next);
             ready.push_back(next);
         }
@@ -173,22 +248,33 @@ void service::release_delayed() {
 }
 
 /// Clients wait only briefly for the reply to closeSession, and their ephemerals should not remain.
-void service::close_if_asked(const connection& gone) {
+void budget_delays::close_if_asked(const connection& gone) {
     if (!gone.is_delayed || gone.phase != connection_phase::established ||
         clients_.of_session(gone.session) != &gone || !host_.place().is_serving()) {
         return;
     }
     request_header last;
     jute::reader{delayed_places_.at(gone.id)->frames.back()}(last);
-    if (last.type == opcode::close_session && host_.has_room_for(0) && !gone.is_local) {
-        submit(*clients_.find(gone.id), last.type, {}, {now_.monotonic, {}, false});
+    if (last.type == opcode::close_session && host_.room().has_room_for(0) && !gone.is_local) {
+        requests_.submit(*clients_.find(gone.id), last.type, {}, {now_.monotonic, {}, false});
     }
 }
 
-void service::forget_delayed(connection_id of) {
+void budget_delays::forget_delayed(connection_id of) {
     if (const auto place = delayed_places_.extract(of)) {
         delayed_.erase(place.mapped());
     }
+}
+
+bool budget_delays::has_due() const {
+    return std::ranges::any_of(delayed_, [this](const auto& each) { return may_release(each); });
+}
+
+time_point budget_delays::next_release(time_point latest) const {
+    for (const delayed_requests& each : delayed_) {
+        latest = each.due > now_.monotonic ? std::min(latest, each.due) : latest;
+    }
+    return latest;
 }
 
 } // namespace conclave::zookeeper

@@ -1,5 +1,6 @@
 /// How a connection gets its session (zookeeper-protocol 2).
-#include "server/core/zookeeper/service/service.hpp"
+#include "server/core/zookeeper/service/request_flow.hpp"
+#include "server/core/zookeeper/service/session_keeper.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -22,7 +23,9 @@ bytes local_session_password(const secret& key, session_id id) {
 
 } // namespace
 
-void service::on_handshake(connection& from, bytes_view frame, bool may_wait) {
+void session_keeper::on_handshake(
+    connection& from, bytes_view frame, time_point arrived, bool may_wait
+) {
     const std::optional<connect_request> request = decode_connect_request(frame);
     const bool is_answered =
         serves_clients() || (is_read_only_ && request && request->read_only.value_or(false));
@@ -56,14 +59,16 @@ void service::on_handshake(connection& from, bytes_view frame, bool may_wait) {
         is_new ? open_local_session(from, timeout_ms)
                : resume_local_session(from, *request, timeout_ms);
     } else {
-        is_new ? open_session_for(from, timeout_ms)
+        is_new ? open_session_for(from, timeout_ms, arrived)
                : resume_session_for(from, *request, timeout_ms);
     }
 }
 
 /// zab 4.2: who moves from a server that is a moment ahead need not look for another one.
 /// @return true if the frame will be looked at again.
-bool service::hold_handshake(connection& from, const connect_request& request, bytes_view frame) {
+bool session_keeper::hold_handshake(
+    connection& from, const connect_request& request, bytes_view frame
+) {
     const bool is_behind = request.last_zxid_seen > last_applied();
     if (!is_behind || host_.place().is_alone || is_read_only_) {
         return false;
@@ -76,12 +81,11 @@ bool service::hold_handshake(connection& from, const connect_request& request, b
 
 /// Repeats the handshakes of clients that have seen a newer state, once that state is applied here,
 /// or after a moment.
-void service::resume_held_handshakes() {
+void session_keeper::resume_held_handshakes() {
     const std::vector<connection_id> ready = handshakes_.take_ready(last_applied(), now_.monotonic);
     if (ready.empty()) {
         return;
     }
-    frame_arrived_ = now_.monotonic;
     for (const connection_id id : ready) {
         connection* const from = clients_.find(id);
         if (from == nullptr || from->phase != connection_phase::catching_up) {
@@ -89,16 +93,16 @@ void service::resume_held_handshakes() {
         }
         const std::vector<bytes> frames = std::exchange(from->held_frames, {});
         from->phase = connection_phase::awaiting_handshake;
-        on_handshake(*from, frames.front(), false);
+        on_handshake(*from, frames.front(), now_.monotonic, false);
         for (std::size_t next = 1; next < frames.size(); ++next) {
             if (from->phase != connection_phase::closing) {
-                on_request(*from, frames[next]);
+                requests_.on_request(*from, frames[next], now_.monotonic);
             }
         }
     }
 }
 
-session_id service::draw_session() {
+session_id session_keeper::draw_session() {
     // A clock that was set back between two starts may offer ids that still live.
     while (sessions_.find(next_session_) != nullptr) {
         next_session_ = session_id{next_session_.value + 1};
@@ -108,7 +112,7 @@ session_id service::draw_session() {
     return drawn;
 }
 
-bool service::knows_password(const connect_request& request) const {
+bool session_keeper::knows_password(const connect_request& request) const {
     const bytes_view given = request.password.value_or(bytes_view{});
     if (equal_in_constant_time(
             session_password(*history_.password_key(), request.session), given
@@ -119,13 +123,15 @@ bool service::knows_password(const connect_request& request) const {
     return !imported.empty() && equal_in_constant_time(imported, given);
 }
 
-bool service::knows_local_password(const connect_request& request) const {
+bool session_keeper::knows_local_password(const connect_request& request) const {
     const bytes expected = local_session_password(*history_.password_key(), request.session);
     return equal_in_constant_time(expected, request.password.value_or(bytes_view{}));
 }
 
-void service::open_session_for(connection& from, std::int32_t timeout_ms) {
-    if (!host_.has_room_for(0)) {
+void session_keeper::open_session_for(
+    connection& from, std::int32_t timeout_ms, time_point arrived
+) {
+    if (!host_.room().has_room_for(0)) {
         return clients_.close_after_output(from);
     }
     from.phase = connection_phase::opening;
@@ -134,11 +140,11 @@ void service::open_session_for(connection& from, std::int32_t timeout_ms) {
     from.timeout_ms = timeout_ms;
     bytes timeout;
     jute::writer{timeout}(timeout_ms);
-    const turn at{frame_arrived_, between(frame_arrived_, now_.monotonic), false};
-    static_cast<void>(submit(from, opcode::create_session, timeout, at));
+    const turn at{arrived, between(arrived, now_.monotonic), false};
+    static_cast<void>(requests_.submit(from, opcode::create_session, timeout, at));
 }
 
-void service::resume_session_for(
+void session_keeper::resume_session_for(
     connection& from, const connect_request& request, std::int32_t timeout_ms
 ) {
     // The password first, so that a stranger cannot disturb the rightful owner
@@ -169,19 +175,19 @@ void service::resume_session_for(
     resume(from, request.session, host_.place().newest);
 }
 
-void service::resume(connection& with, session_id session, zxid owned_since) {
+void session_keeper::resume(connection& with, session_id session, zxid owned_since) {
     replace_connection_of(session);
     establish(with, session, owned_since);
     await_earlier_writes(with);
 }
 
-void service::replace_connection_of(session_id session) {
+void session_keeper::replace_connection_of(session_id session) {
     if (connection* previous = clients_.of_session(session); previous != nullptr) {
         clients_.close_after_output(*previous);
     }
 }
 
-void service::ask_leader_about_session(const connection& from) {
+void session_keeper::ask_leader_about_session(const connection& from) {
     const epoch in = host_.place().current;
     send(
         host_.place().leader, revalidate_message{in, from.session, from.id.value, from.timeout_ms}
@@ -189,19 +195,19 @@ void service::ask_leader_about_session(const connection& from) {
 }
 
 /// The leader has given the session to this connection.
-void service::begin_session(connection& with, zxid owned_since) {
+void session_keeper::begin_session(connection& with, zxid owned_since) {
     const std::chrono::milliseconds timeout{with.timeout_ms};
     sessions_.renegotiate(with.session, timeout, now_.monotonic);
     resume(with, with.session, owned_since);
-    drain(with);
+    requests_.drain(with);
 }
 
 /// The leader knows the session and this server does not, so what opened it is on its way here.
-void service::await_session(const connection& by, zxid owned_since) {
+void session_keeper::await_session(const connection& by, zxid owned_since) {
     handshakes_.await_session(by.id, owned_since, now_.monotonic);
 }
 
-void service::resume_awaited_sessions() {
+void session_keeper::resume_awaited_sessions() {
     handshakes_.resume_sessions([&](const handshake_queue::awaited_session& each) {
         connection* const by = clients_.find(each.by);
         if (by == nullptr || by->phase != connection_phase::revalidating) {
@@ -219,7 +225,7 @@ void service::resume_awaited_sessions() {
     });
 }
 
-void service::establish(connection& with, session_id session, zxid owned_since) {
+void session_keeper::establish(connection& with, session_id session, zxid owned_since) {
     with.phase = connection_phase::established;
     with.session = session;
     with.owned_since = owned_since;
@@ -245,7 +251,7 @@ void service::establish(connection& with, session_id session, zxid owned_since) 
 }
 
 /// How a client learns that its session is over (zookeeper-protocol 2.2, refusal).
-void service::refuse_session(connection& from) {
+void session_keeper::refuse_session(connection& from) {
     const bytes no_password(session_password_size, '\0');
     append_connect_response(
         from.outbox,
@@ -258,7 +264,7 @@ void service::refuse_session(connection& from) {
     clients_.close_after_output(from);
 }
 
-void service::close_silent_handshakes() {
+void session_keeper::close_silent_handshakes() {
     for (const connection_id id : handshakes_.take_overdue(now_.monotonic)) {
         connection* const silent = clients_.find(id);
         const bool is_stuck =
@@ -269,6 +275,11 @@ void service::close_silent_handshakes() {
             clients_.close_after_output(*silent);
         }
     }
+}
+
+bool session_keeper::serves_clients() const {
+    const replica::ensemble_place place = host_.place();
+    return place.is_serving() && (settings_.leader_serves || !place.is_leading || place.is_alone);
 }
 
 } // namespace conclave::zookeeper

@@ -1,5 +1,6 @@
 /// Connections and sessions while the leader changes, or is lost (zab 4.4, 4.5.6).
-#include "server/core/zookeeper/service/service.hpp"
+#include "server/core/zookeeper/service/request_flow.hpp"
+#include "server/core/zookeeper/service/session_keeper.hpp"
 
 #include <utility>
 
@@ -13,25 +14,18 @@ bool is_of_ensemble(const connection& which) {
 
 } // namespace
 
-void service::on_leadership_ended() {
-    preparing_.reset();
-    preparation_.clear();
-    directory_.clear();
-}
-
-void service::before_resending(replica::new_contact why) {
+void session_keeper::before_new_contact(replica::new_contact why) {
     leave_read_only();
     if (why != replica::new_contact::epoch) {
         return;
     }
-    cancel_preparation();
     // Clients could not reach a leader until now, so each session gets its full timeout
     // (zookeeper-protocol 10.2).
     sessions_.restart_all(now_.monotonic);
     leave_moved_sessions();
     // The next leader proposes expiry and reaping itself. A client that has gone may be connected
     // to another server, where requests of the old connection must not overtake new ones.
-    host_.forget_writes(*this, [&](const replica::own_write& each) {
+    host_.forget_writes(service_, [&](const replica::own_write& each) {
         const connection* const from = clients_.find(connection_id{each.client});
         return from == nullptr || from->close_after_output;
     });
@@ -39,7 +33,7 @@ void service::before_resending(replica::new_contact why) {
     handshakes_.forget_sessions(); // they are asked for again
 }
 
-void service::after_resending(replica::new_contact why) {
+void session_keeper::after_resending(replica::new_contact why) {
     ask_again_about_sessions();
     for (const auto& [asker, what] : directory_.take_for_serving()) {
         on_revalidate(asker, what);
@@ -50,7 +44,7 @@ void service::after_resending(replica::new_contact why) {
     if (!serves_clients()) {
         clients_.for_each([&](connection& each) {
             if (is_of_ensemble(each)) {
-                close_after_accepted_writes(each);
+                requests_.close_after_accepted_writes(each);
             }
         });
     }
@@ -62,7 +56,7 @@ void service::after_resending(replica::new_contact why) {
 
 /// Requests of sessions that have moved away must not be sent again: the next leader does not know
 /// where the sessions are, and an old request could overtake a newer one of the same client.
-void service::leave_moved_sessions() {
+void session_keeper::leave_moved_sessions() {
     const auto is_left_behind = [](const connection& each) {
         return each.is_left_behind;
     };
@@ -71,16 +65,15 @@ void service::leave_moved_sessions() {
     }
 }
 
-void service::replay_held_frames() {
+void session_keeper::replay_held_frames() {
     const auto holds = [](const connection& each) {
         return !each.held_frames.empty() && each.phase != connection_phase::catching_up;
     };
-    frame_arrived_ = now_.monotonic;
     for (const connection_id id : clients_.ids_that(holds)) {
         connection* from = clients_.find(id);
         for (const bytes& frame : std::exchange(from->held_frames, {})) {
             if (from->phase != connection_phase::closing) {
-                on_request(*from, frame);
+                requests_.on_request(*from, frame, now_.monotonic);
             }
         }
     }
@@ -88,7 +81,7 @@ void service::replay_held_frames() {
 
 /// zab 4.4.6: connections outlive a change of leaders, but never longer than a new leader would
 /// surely tolerate.
-void service::close_abandoned_connections() {
+void session_keeper::close_abandoned_connections() {
     const std::optional<time_point> since = host_.place().leaderless_since;
     if (!since || now_.monotonic - *since < settings_.limits.parking_time) {
         return;
@@ -97,22 +90,12 @@ void service::close_abandoned_connections() {
 }
 
 /// Ends every connection that takes part in the ensemble; the sessions live on elsewhere.
-void service::close_sessions() {
+void session_keeper::close_sessions() {
     clients_.for_each([&](connection& each) {
         if (is_of_ensemble(each)) {
             clients_.close_after_output(each);
         }
     });
-}
-
-/// Only reads wait before an accepted write. Nothing after the last one has had an effect.
-void service::close_after_accepted_writes(connection& which) {
-    const std::size_t kept = which.waiting.count_up_to_last_write();
-    if (kept == 0) {
-        return clients_.close_after_output(which);
-    }
-    drop_waiting(which, kept);
-    clients_.close_when_answered(which);
 }
 
 } // namespace conclave::zookeeper

@@ -34,9 +34,8 @@ bool list_children(
         rows::spend(row_count, name.size() * names_per_step / rows::bytes_per_step);
         return true;
     };
-    const bool is_complete = read.context.nodes.walk_children(
-        path, after, row_count, &read.disk, rows::value_part::none, visit
-    );
+    const bool is_complete =
+        read.context.nodes.walk_children(path, after, row_count, rows::value_part::none, visit);
     rows::spend(steps, (granted - row_count) / names_per_step);
     return is_complete;
 }
@@ -113,7 +112,7 @@ public:
         if (!std::exchange(has_begun_, true) && !read.node_at(path_, permission::read)) {
             return true;
         }
-        return path_ == "/" || walk_.work(read.context.nodes, steps, &read.disk);
+        return path_ == "/" || walk_.work(read.context.nodes, steps);
     }
 
     errc finish(reading& read) override {
@@ -189,28 +188,29 @@ public:
             made_ = progress{read.context.changed_at, jute::reader{body_}};
         }
         reading own{read.context, read.from, made_->reply};
-        own.disk = read.disk;
-        while (!made_->outcome && steps != 0 && !own.disk.has_ended_turn() &&
+        rows::disk_turn& disk = read.context.nodes.turn();
+        while (!made_->outcome && steps != 0 && !disk.has_paused &&
                made_->growth.make_room(made_->reply, steps)) {
             const std::size_t size_before = made_->reply.size();
             const std::size_t granted = steps;
             if (made_->listing) {
                 continue_listing(own, steps);
-            } else if (!is_next_on_disk(read.context.nodes) || own.disk.try_wait()) {
+            } else if (!disk.pause_if(is_next_on_disk(read.context.nodes))) {
                 begin_operation(own);
                 const std::size_t size = made_->reply.size() - size_before;
-                made_->step_count += own.acl_steps - std::min(own.acl_steps, steps);
+                made_->step_count += own.node_steps - std::min(own.node_steps, steps);
                 rows::spend(
-                    steps, 1 + std::exchange(own.acl_steps, 0) + size / rows::bytes_per_step
+                    steps, 1 + std::exchange(own.node_steps, 0) + size / rows::bytes_per_step
                 );
             }
             made_->step_count += granted - steps;
             if (!read.context.budgets.empty()) {
                 const std::size_t size = made_->reply.size() - size_before;
-                read.context.budgets.pay_answer(made_->path, size, read.context.now);
+                read.context.budgets.pay_answer(
+                    made_->path, size, read.context.now, read.context.unpaid_size
+                );
             }
         }
-        read.disk = own.disk;
         return made_->outcome.has_value();
     }
 
@@ -226,6 +226,11 @@ public:
     }
 
     [[nodiscard]] bool needs_stable_state() const override { return true; }
+
+    [[nodiscard]] std::size_t size() const override {
+        return made_ ? made_->reply.capacity() + (made_->listing ? made_->listing->after.size() : 0)
+                     : 0;
+    }
 
 private:
     static constexpr std::size_t head_size = 20; ///< of the frame's length and the reply header
@@ -337,7 +342,7 @@ public:
     watch_catch_up(reading& read, zxid since) : read_(read), since_(since) {}
 
     void data(bytes_view path) const {
-        const auto node = read_.context.nodes.find(node_path(path));
+        const auto node = read_.find(node_path(path));
         if (!node) {
             fire(event_type::deleted, path);
         } else if (node->head.mzxid > since_) {
@@ -348,7 +353,7 @@ public:
     }
 
     void exist(bytes_view path) const {
-        if (read_.context.nodes.find(node_path(path))) {
+        if (read_.find(node_path(path))) {
             fire(event_type::created, path);
         } else {
             read_.context.watches.add(read_.from.id, path, watch_kind::data);
@@ -356,7 +361,7 @@ public:
     }
 
     void child(bytes_view path) const {
-        const auto node = read_.context.nodes.find(node_path(path));
+        const auto node = read_.find(node_path(path));
         if (!node) {
             fire(event_type::deleted, path);
         } else if (node->head.pzxid > since_) {
@@ -404,11 +409,14 @@ public:
                 const bool is_on_disk =
                     read.context.is_held && list_ < one_time_list_count &&
                     is_first_on_disk(nodes, std::span{*lists.at(list_)}.subspan(next_));
-                if (steps == 0 || (is_on_disk && !read.disk.try_wait())) {
+                if (steps == 0 || nodes.turn().pause_if(is_on_disk)) {
                     return false;
                 }
                 restore(read, (*lists.at(list_))[next_]);
-                rows::spend(steps, steps_per_watch);
+                rows::spend(
+                    steps,
+                    steps_per_watch + (read.context.is_held ? std::exchange(read.node_steps, 0) : 0)
+                );
             }
         }
         return true;

@@ -27,10 +27,6 @@ public:
 
     /// Bytes of the reply so far.
     [[nodiscard]] virtual std::size_t size() const { return 0; }
-
-    /// Its last turns that have ended at a row on disk without any progress. The service counts
-    /// them.
-    unsigned fruitless_count = 0;
 };
 
 /// Null if the request is of another kind, or cannot be decoded. Most end in their first turn.

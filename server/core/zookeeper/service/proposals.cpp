@@ -1,6 +1,8 @@
 /// The leader makes transactions of the writes of ZooKeeper clients (zab 4.5).
+#include "server/core/zookeeper/service/proposer.hpp"
 #include "server/core/zookeeper/service/request_path.hpp"
-#include "server/core/zookeeper/service/service.hpp"
+#include "server/core/zookeeper/service/session_keeper.hpp"
+#include "server/core/zookeeper/service/statistics.hpp"
 
 #include <conclave/log_line.hpp>
 
@@ -16,11 +18,7 @@ constexpr std::uint16_t peer_version_of_way_back = 4;
 
 } // namespace
 
-bool service::takes(const replica::forwarded_request& request) const {
-    return request.type < entries::first_order_type;
-}
-
-bool service::prepare(const replica::write_request& asked) {
+bool proposer::prepare(const replica::write_request& asked) {
     if (now_.monotonic >= reap_due_ && host_.may_propose()) {
         reap_if_due(); // under a flood of long writes, a tick may never fall between two
     }
@@ -31,7 +29,7 @@ bool service::prepare(const replica::write_request& asked) {
         rows::spend(steps, preparation_.take_extra_steps());
         if (profile_.count(1 + granted - steps)) {
             const bytes_view path = path_of_request(type_of(asked.request), asked.body);
-            sample_write(asked.from.server, asked.own, asked.request.session, path);
+            statistics_.sample_write(asked.from.server, asked.own, asked.request.session, path);
         }
         if (!prepared) {
             return false;
@@ -49,53 +47,63 @@ bool service::prepare(const replica::write_request& asked) {
 
 /// Decides about a write of any server: validates it and prepares its transaction.
 /// @return nothing if the steps of this batch did not suffice
-std::optional<prepared_write> service::prepare_transaction(const replica::write_request& asked) {
+std::optional<prepared_write> proposer::prepare_transaction(const replica::write_request& asked) {
     const replica::forwarded_request& request = asked.request;
     const opcode type = type_of(request);
     if (type == opcode::create_session) {
         std::int32_t timeout_ms = 0;
         jute::reader{asked.body}(timeout_ms);
-        if (sessions_.find(request.session) != nullptr ||
-            !directory_.begin_opening(request.session, {asked.from.server, request.connection})) {
+        if (!keeper_.try_begin_opening(asked)) {
             return prepared_write{failure{errc::session_expired, {}}, {}};
         }
         return prepared_write{open_session{request.session, timeout_ms, may_keep_way_back()}, {}};
     }
     const bool is_forced = asked.own != nullptr && notes_of(*asked.own).forced_as;
-    if (const errc objection = preparing_ || is_forced ? errc::ok : check_session(asked);
+    if (const errc objection = preparing_ || is_forced ? errc::ok : keeper_.check_session(asked);
         objection != errc::ok) {
         return prepared_write{failure{objection, {}}, {}};
     }
     const write_rules rules{
         server_.reconfig_enabled,
         settings_.limits.transaction_size_max,
-        settings_.limits.named_ephemerals_size_max};
+        settings_.limits.named_ephemerals_size_max,
+        server_.flow.write_row_count_max};
     const tree::requester by{request.session, request.who};
     if (type == opcode::close_session) {
-        sessions_.mark_closing(request.session);
+        keeper_.mark_closing(request.session);
     } else if (type != opcode::multi) {
         return prepare_write(preparation_, type, asked.body, by, rules);
     }
     // A session that is resumed meanwhile does not wait for this write, which has no zxid yet.
-    if (preparing_ && type == opcode::multi &&
-        !directory_.is_at(request.session, {asked.from.server, request.connection})) {
+    if (preparing_ && type == opcode::multi && !keeper_.is_at_its_place(asked)) {
         preparing_->refuse(errc::session_moved);
     }
     std::optional<prepared_write> prepared =
         (preparing_ ? *preparing_ : preparing_.emplace())
             .work(preparation_, type, asked.body, by, rules, turns_.preparing_steps());
+    if (prepared && preparing_->is_too_costly()) {
+        complaints_.line(
+            std::chrono::steady_clock::time_point{now_.monotonic},
+            log_level::warning,
+            "multi refused session=0x{:x} reason=\"its nodes and their parents are too many or too "
+            "large\" maxRowsPerWrite={}. Send fewer operations at once, or raise that key on all "
+            "servers",
+            request.session.value,
+            rules.row_count_max
+        );
+    }
     if (prepared) {
         preparing_.reset();
     }
     return prepared;
 }
 
-void service::cancel_preparation() {
+void proposer::cancel_preparation() {
     preparing_.reset();
     preparation_.discard();
 }
 
-void service::propose(const replica::write_request& asked, prepared_write prepared) {
+void proposer::propose(const replica::write_request& asked, prepared_write prepared) {
     transaction made{asked.request.session, std::move(prepared.what)};
     if (asked.own != nullptr) {
         made.session = notes_of(*asked.own).forced_as.value_or(made.session);
@@ -109,7 +117,7 @@ void service::propose(const replica::write_request& asked, prepared_write prepar
 
 /// Release 0.1.0 cannot read the record of a session with ZooKeeper's password. So the first one
 /// needs all members to be upgraded, and follows the `upgrade_mark`.
-bool service::may_keep_way_back() {
+bool proposer::may_keep_way_back() {
     if (!settings_.keeps_way_back) {
         return false;
     }
@@ -135,22 +143,20 @@ bool service::may_keep_way_back() {
     return true;
 }
 
-errc service::check_session(const replica::write_request& asked) {
-    const replica::forwarded_request& request = asked.request;
-    // Its client may know that it is open before this server's own disk has it.
-    const session::session_state* session = sessions_.find(request.session);
-    const bool lives =
-        session != nullptr ? !session->closing : directory_.is_opening(request.session);
-    if (!lives) {
-        return errc::session_expired;
-    }
-    // A client that has moved may still end its session where it was (zookeeper-protocol 2.4).
-    const session_place here{asked.from.server, request.connection};
-    if (directory_.is_at(request.session, here)) {
-        directory_.note_write(request.session);
-        return errc::ok;
-    }
-    return type_of(request) == opcode::close_session ? errc::ok : errc::session_moved;
+void proposer::forget_proposals() {
+    preparing_.reset();
+    preparation_.clear();
+}
+
+void proposer::start_reaping() {
+    started_ = now_;
+    reap_due_ = now_.monotonic + settings_.reaper.check_interval;
+}
+
+/// Pending nodes that are applied equal those of the tree, so forgetting them can wait.
+void proposer::release_pending() {
+    std::size_t steps = turns_.limits().connection_steps;
+    has_to_release_ = !preparation_.on_applied(last_applied(), steps);
 }
 
 } // namespace conclave::zookeeper

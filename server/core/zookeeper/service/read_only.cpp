@@ -1,7 +1,8 @@
 /// Read-only mode: without a leader, clients that ask for it may read the last applied state
 /// (zookeeper-protocol 2.5). Their sessions are this server's alone and end with the mode.
 #include "server/core/zookeeper/service/reads.hpp"
-#include "server/core/zookeeper/service/service.hpp"
+#include "server/core/zookeeper/service/request_flow.hpp"
+#include "server/core/zookeeper/service/session_keeper.hpp"
 #include "server/core/zookeeper/service/writes.hpp"
 
 #include <algorithm>
@@ -18,7 +19,7 @@ constexpr std::chrono::milliseconds entry_delay_min{2000};
 
 /// Enters read-only mode after some time without a leader. A server without history has no state to
 /// show, and a quarantined one must not show its state.
-void service::enter_read_only_if_due() {
+void session_keeper::enter_read_only_if_due() {
     const replica::ensemble_place place = host_.place();
     const bool is_possible = settings_.read_only_enabled && history_.password_key().has_value() &&
                              !place.is_stopped && !place.is_new;
@@ -37,7 +38,7 @@ void service::enter_read_only_if_due() {
 
 /// Closes the connections of clients, so that they look for a server that accepts writes; that may
 /// be this one.
-void service::leave_read_only() {
+void session_keeper::leave_read_only() {
     if (!is_read_only_) {
         return;
     }
@@ -51,7 +52,7 @@ void service::leave_read_only() {
     local_sessions_ = session::session_table{{settings_.tick}};
 }
 
-void service::open_local_session(connection& from, std::int32_t timeout_ms) {
+void session_keeper::open_local_session(connection& from, std::int32_t timeout_ms) {
     const session_id opened = draw_session();
     local_sessions_.open(opened, std::chrono::milliseconds{timeout_ms}, now_.monotonic);
     from.timeout_ms = timeout_ms;
@@ -61,7 +62,7 @@ void service::open_local_session(connection& from, std::int32_t timeout_ms) {
 
 /// Closes the connection of a client with a session of the ensemble, so that it tries another
 /// server. The session may exist although it is not applied here, so it is not refused.
-void service::resume_local_session(
+void session_keeper::resume_local_session(
     connection& from, const connect_request& request, std::int32_t timeout_ms
 ) {
     if (knows_password(request)) {
@@ -80,21 +81,21 @@ void service::resume_local_session(
 }
 
 /// Answers a request that needs a leader.
-void service::refuse_to_write(connection& from, const request_header& header, turn at) {
+void session_keeper::refuse_to_write(connection& from, const request_header& header, turn at) {
     const bool is_known = is_write(header.type) || header.type == opcode::sync;
     if (!is_known) {
-        answer(from, header, at, {header.id, zxid{-1}, errc::unimplemented});
+        requests_.answer(from, header, at, {header.id, zxid{-1}, errc::unimplemented});
         return clients_.close_after_output(from);
     }
     if (header.type != opcode::close_session) {
-        return answer(from, header, at, {header.id, last_applied(), errc::not_read_only});
+        return requests_.answer(from, header, at, {header.id, last_applied(), errc::not_read_only});
     }
     local_sessions_.close(from.session);
-    answer(from, header, at, {header.id, last_applied(), errc::ok});
+    requests_.answer(from, header, at, {header.id, last_applied(), errc::ok});
     clients_.close_after_output(from);
 }
 
-void service::expire_local_sessions() {
+void session_keeper::expire_local_sessions() {
     for (const session_id id : host_.expiry().expired(local_sessions_, now_.monotonic)) {
         local_sessions_.close(id);
         if (connection* const owner = clients_.of_session(id)) {

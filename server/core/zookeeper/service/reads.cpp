@@ -16,7 +16,7 @@ errc exists(reading& read, const read_request& request) {
     if (request.path.find('\0') != bytes_view::npos) {
         return errc::bad_arguments;
     }
-    const auto node = read.context.nodes.find(node_path(request.path));
+    const auto node = read.find(node_path(request.path));
     if (node && !read.may(*node, permission::read)) {
         return errc::no_auth;
     }
@@ -86,13 +86,20 @@ errc with(bytes_view body, Answer answer) {
 
 } // namespace
 
+std::optional<tree::node_view> reading::find(bytes_view path) {
+    const std::optional<tree::node_view> node = context.nodes.find(path);
+    node_steps += path.size() / rows::path_bytes_per_step +
+                  (node ? node->data.value_or("").size() / rows::bytes_per_step : 0);
+    return node;
+}
+
 bool reading::may(const tree::node_view& node, std::int32_t needed) {
-    acl_steps += tree::steps_of_acl(node.acl);
+    node_steps += tree::steps_of_acl(node.acl);
     return tree::is_allowed(node.acl, needed, from.who, context.access);
 }
 
 result<tree::node_view> reading::node_at(bytes_view path, std::int32_t needed) {
-    const std::optional<tree::node_view> node = context.nodes.find(path);
+    const std::optional<tree::node_view> node = find(path);
     if (!node) {
         return unexpected{errc::no_node};
     }

@@ -18,6 +18,7 @@ struct read_context {
     const tree::access_settings& access;
     std::size_t multi_read_size_max; ///< see limit_settings
     replica::prefix_budgets& budgets;
+    std::size_t& unpaid_size; ///< of the reader
     time_point now;
     zxid changed_at;      ///< of the last entry that may have changed the nodes
     bool is_held = false; ///< no such entry is applied until this read is over
@@ -29,8 +30,9 @@ struct reading {
     const connection& from;
     bytes& out;
     jute::writer to{out};
-    std::size_t acl_steps = 0;   ///< that its checks have taken
-    tree::disk_allowance disk{}; ///< for `long_read::work`
+    std::size_t node_steps = 0; ///< for the checksums and ACLs of its nodes
+
+    [[nodiscard]] std::optional<tree::node_view> find(bytes_view path);
 
     [[nodiscard]] bool may(const tree::node_view& node, std::int32_t needed);
 

@@ -1,5 +1,6 @@
 /// The request `reconfig`, and the node that shows the members (zookeeper-protocol 7.4, 7.5).
-#include "server/core/zookeeper/service/service.hpp"
+#include "server/core/zookeeper/service/proposer.hpp"
+#include "server/core/zookeeper/service/session_keeper.hpp"
 #include "server/core/zookeeper/tree/reserved.hpp"
 
 #include <conclave/assert.hpp>
@@ -8,21 +9,21 @@
 
 namespace conclave::zookeeper {
 
-bool service::changes_members(const replica::forwarded_request& request) const {
+bool proposer::changes_members(const replica::forwarded_request& request) const {
     return type_of(request) == opcode::reconfig && !host_.place().is_alone;
 }
 
-bool service::lets_anyone_reconfigure() const {
+bool proposer::lets_anyone_reconfigure() const {
     return server_.reconfig_enabled &&
            preparation_.may_write(tree::config_path, {session_id{}, {}});
 }
 
 /// The checks in ZooKeeper's order (zookeeper-protocol 5.2).
-result<zab::membership> service::check_reconfig(const replica::write_request& asked) {
+result<zab::membership> proposer::check_reconfig(const replica::write_request& asked) {
     if (!server_.reconfig_enabled) {
         return unexpected{errc::reconfig_disabled};
     }
-    if (const errc objection = check_session(asked); objection != errc::ok) {
+    if (const errc objection = keeper_.check_session(asked); objection != errc::ok) {
         return unexpected{objection};
     }
     reconfig_request lists;
@@ -54,39 +55,6 @@ result<zab::membership> service::check_reconfig(const replica::write_request& as
         return unexpected{errc::bad_arguments};
     }
     return *std::move(next);
-}
-
-void service::show_members(const zab::entry& committed, bytes_view text) {
-    changed_at_ = committed.at;
-    set_time_of_nodes();
-    if (const auto shown = state_.show_members(committed, bytes{text}, *this); !shown) {
-        replica::diverged(committed.at, shown.error().reason);
-    }
-    send_events();
-}
-
-/// The reply shows the node as it is now.
-void service::on_members_changed(replica::own_write& own) {
-    audit(own, {});
-    connection* from = clients_.find(connection_id{own.client});
-    const waiting_request* waiting = from == nullptr || from->close_after_output
-                                         ? nullptr
-                                         : from->waiting.find(own.request.sequence);
-    if (waiting == nullptr) {
-        ++counters_.replies_without_receiver;
-        return;
-    }
-    from->write_size -= notes_of(own).size;
-    const std::optional<tree::node_view> node = state_.nodes().find(tree::config_path);
-    CONCLAVE_ASSERT(node);
-    bytes reply;
-    {
-        const jute::frame_scope frame{reply};
-        jute::writer to{reply};
-        to(reply_header{waiting->header.id, last_applied(), errc::ok});
-        to(node->data, node->to_stat());
-    }
-    answer_waiting(*from, own.request.sequence, std::move(reply));
 }
 
 } // namespace conclave::zookeeper

@@ -1,40 +1,65 @@
 /// Requests of established connections: carried out at once, or in their turn.
 #include "server/core/replica/containment.hpp"
 #include "server/core/zookeeper/service/audit.hpp"
+#include "server/core/zookeeper/service/budget_delays.hpp"
+#include "server/core/zookeeper/service/logins.hpp"
+#include "server/core/zookeeper/service/request_flow.hpp"
 #include "server/core/zookeeper/service/request_path.hpp"
-#include "server/core/zookeeper/service/service.hpp"
+#include "server/core/zookeeper/service/session_keeper.hpp"
+#include "server/core/zookeeper/service/statistics.hpp"
+#include "server/core/zookeeper/service/watch_events.hpp"
+#include "server/core/zookeeper/tree/reserved.hpp"
 
 #include <algorithm>
+#include <cstring>
 #include <utility>
 
 #include "conclave/assert.hpp"
 
 namespace conclave::zookeeper {
 
-void service::on_request(connection& from, bytes_view frame) {
+namespace {
+
+/// The paths of a write count when it is prepared.
+std::size_t steps_of_request(opcode type, bytes_view body) {
+    return 1 + body.size() / (is_write(type) ? rows::bytes_per_step : rows::path_bytes_per_step);
+}
+
+/// Unlike `find`, this takes no longer for a text with many slashes.
+bool names_quota(bytes_view body) {
+    return ::memmem(body.data(), body.size(), tree::quota_path.data(), tree::quota_path.size()) !=
+           nullptr;
+}
+
+} // namespace
+
+void request_flow::on_request(connection& from, bytes_view frame, time_point arrived) {
     if (frame.size() < header_size) {
         return clients_.close_after_output(from);
     }
     request_header header;
     jute::reader in{frame};
     in(header);
-    spend(from, 1 + frame.size() / rows::bytes_per_step, header.type, in.rest());
-    ++from.unsampled_count;
+    spend(from, steps_of_request(header.type, in.rest()), header.type, in.rest());
+    ++from.account.unsampled_count;
     // A login is no sign of life (9.2).
     if (from.phase == connection_phase::established && !is_authentication(header.type)) {
-        note_activity(from);
+        keeper_.note_activity(from);
     }
-    if ((budgets_.empty() && !from.is_delayed) || !try_delay(from, header, frame)) {
-        take_request(from, header, frame);
+    if ((delays_.budgets().empty() && !from.is_delayed) ||
+        !delays_.try_delay(from, header, frame, arrived)) {
+        take_request(from, header, frame, arrived);
     }
 }
 
-void service::take_request(connection& from, const request_header& header, bytes_view frame) {
+void request_flow::take_request(
+    connection& from, const request_header& header, bytes_view frame, time_point arrived
+) {
     const bytes_view body = frame.substr(header_size);
     const bool has_session = from.phase == connection_phase::established;
-    const turn at{frame_arrived_, between(frame_arrived_, now_.monotonic), false};
+    const turn at{arrived, between(arrived, now_.monotonic), false};
     if (header.type == opcode::auth && has_session) {
-        return authenticate(from, header, body, at);
+        return logins_.authenticate(from, header, body, at);
     }
     // A write that will be refused waits for its turn too: its reply must not show an earlier state
     // than the replies before it.
@@ -50,12 +75,12 @@ void service::take_request(connection& from, const request_header& header, bytes
     }
     if (!may_read_now(header.type, body)) {
         defer(from, header, frame, at);
-        return await_turn(from);
+        return turns_.await_turn(from.account);
     }
     perform(from, header, body, at);
 }
 
-void service::defer(connection& of, const request_header& header, bytes_view frame, turn at) {
+void request_flow::defer(connection& of, const request_header& header, bytes_view frame, turn at) {
     const bool is_long = may_run_long(
         nodes(), header.type, frame.substr(header_size), turns_.limits().connection_steps
     );
@@ -63,20 +88,22 @@ void service::defer(connection& of, const request_header& header, bytes_view fra
     enqueue(of, {state::deferred, header, at.arrived, bytes{frame}, 0, at.decoding, is_long}, at);
 }
 
-void service::perform(connection& from, const request_header& header, bytes_view body, turn at) {
+void request_flow::perform(
+    connection& from, const request_header& header, bytes_view body, turn at
+) {
     const request_access access = info_of(header.type).access;
-    observations_.note_request(header.type, body, access == request_access::write);
+    statistics_.observed().note_request(header.type, body, access == request_access::write);
     if (header.type == opcode::auth) {
-        authenticate(from, header, body, at);
+        logins_.authenticate(from, header, body, at);
     } else if (header.type == opcode::sasl) {
-        submit_token(from, header, body, at);
-    } else if (!satisfies_enforced_authentication(from)) {
+        logins_.submit_token(from, header, body, at);
+    } else if (!logins_.satisfies_enforced_authentication(from)) {
         answer(from, header, at, {header.id, zxid{}, errc::session_closed_require_auth});
         clients_.close_after_output(from);
     } else if (access == request_access::read) {
         answer_read(from, header, body, at);
     } else if (from.is_local) {
-        refuse_to_write(from, header, at);
+        keeper_.refuse_to_write(from, header, at);
     } else if (access == request_access::write) {
         submit_write(from, header, body, at);
     } else if (header.type == opcode::sync) {
@@ -89,11 +116,12 @@ void service::perform(connection& from, const request_header& header, bytes_view
 
 /// Precondition: nothing of this connection waits before the request, so the reply goes straight to
 /// the outbox.
-void service::answer_read(
+void request_flow::answer_read(
     connection& from, const request_header& header, bytes_view body, turn at
 ) {
     std::unique_ptr<long_read> read = begin_long_read(header.type, body);
-    if (read == nullptr || work_on(from, *read, header.type, body)) {
+    if (read == nullptr ||
+        (!turns_.is_memory_exhausted() && work_on(from, *read, header.type, body))) {
         return reply_to_read(from, header, body, at, read.get());
     }
     bytes frame;
@@ -101,24 +129,26 @@ void service::answer_read(
     frame += body;
     using state = waiting_request::state;
     enqueue(from, {state::running, header, at.arrived, std::move(frame), 0, at.decoding, true}, at);
+    turns_.resize_read(from.account, from.account.read_size, read->size() + 2 * body.size());
     long_reads_.emplace(from.id, std::move(read));
-    await_turn(from);
+    turns_.await_turn(from.account);
 }
 
-read_context service::context_for(const connection& reader) {
+read_context request_flow::context_for(connection& reader) {
     return {
         state_.nodes(),
-        watches_,
+        events_.watches(),
         settings_.preparation.access,
         settings_.limits.multi_read_size_max,
-        budgets_,
+        delays_.budgets(),
+        reader.account.unpaid_size,
         now_.monotonic,
         changed_at_,
         holder_ == reader.id};
 }
 
 /// `found`: null unless it is a long read, whose work is done.
-void service::reply_to_read(
+void request_flow::reply_to_read(
     connection& from, const request_header& header, bytes_view body, turn at, long_read* found
 ) {
     const xid answered_as = header.type == opcode::ping ? ping_xid : header.id;
@@ -141,17 +171,20 @@ void service::reply_to_read(
         append_reply(out, {answered_as, last_applied(), outcome});
     }
     const std::size_t size = out.size() - start;
-    if (const std::size_t steps = read.acl_steps + size / rows::sent_bytes_per_step; steps != 0) {
+    if (const std::size_t steps = read.node_steps + size / rows::sent_bytes_per_step; steps != 0) {
         spend(from, steps, header.type, body);
     }
-    if (!budgets_.empty() && header.type != opcode::multi_read) { // that one pays by operation
-        budgets_.pay_answer(path_of_request(header.type, body), size, now_.monotonic);
+    if (!delays_.budgets().empty() &&
+        header.type != opcode::multi_read) { // that one pays by operation
+        delays_.budgets().pay_answer(
+            path_of_request(header.type, body), size, now_.monotonic, from.account.unpaid_size
+        );
     }
-    note_reply(from, header, at.arrived, size);
-    note_read(from, header, body, at);
+    statistics_.note_reply(from, header, at.arrived, size);
+    statistics_.note_read(from, header, body, at);
 }
 
-void service::submit_write(
+void request_flow::submit_write(
     connection& from, const request_header& header, bytes_view body, turn at
 ) {
     if (refuses_write(header.type, body)) {
@@ -169,12 +202,13 @@ void service::submit_write(
     }
 }
 
-bool service::refuses_write(opcode type, bytes_view body) const {
-    return (host_.refuses_growth() && adds_data(type, body)) || !host_.has_room_for(body.size());
+bool request_flow::refuses_write(opcode type, bytes_view body) const {
+    return (host_.room().refuses_growth() && adds_data(type, body)) ||
+           !host_.room().has_room_for(body.size());
 }
 
 /// On its way to the leader, which may be this server. The outcome comes back in `complete`.
-std::uint64_t service::submit(connection& from, opcode type, bytes_view body, turn at) {
+std::uint64_t request_flow::submit(connection& from, opcode type, bytes_view body, turn at) {
     auto notes = std::make_unique<write_notes>();
     notes->arrived = at.arrived;
     notes->decoding = at.decoding;
@@ -182,13 +216,16 @@ std::uint64_t service::submit(connection& from, opcode type, bytes_view body, tu
     // The many operations of a multi take longer than one value of their size.
     constexpr std::size_t size_per_write = 1024; // its own work takes as long as so many bytes
     notes->size = size_per_write + (type == opcode::multi ? 2 * body.size() : body.size());
-    turns_.note_write(from.turn, body.size(), from.write_size, now_.monotonic);
-    from.write_size += notes->size;
+    if (type != opcode::set_data && names_quota(body)) {
+        notes->size += turns_.size_of_unknown_cost(); // it may count a subtree
+    }
+    turns_.note_write(from.account, body.size(), now_.monotonic);
+    from.account.write_size += notes->size;
     if (server_.is_audited) {
         notes->audited = audit_of_request(type, body);
     }
     replica::own_write write;
-    write.owner = this;
+    write.owner = &service_;
     write.client = from.id.value;
     write.notes = std::move(notes);
     write.request.session = from.session;
@@ -200,7 +237,7 @@ std::uint64_t service::submit(connection& from, opcode type, bytes_view body, tu
 
 /// The path is echoed; the barrier says when. Precondition: nothing of this connection waits before
 /// the request.
-void service::submit_sync(
+void request_flow::submit_sync(
     connection& from, const request_header& header, bytes_view body, turn at
 ) {
     jute::reader in{body};
@@ -211,17 +248,13 @@ void service::submit_sync(
     }
     bytes echo;
     jute::writer{echo}(request.path);
-    const std::uint64_t token = host_.request_barrier({this, from.id.value});
+    const std::uint64_t token = host_.request_barrier({&service_, from.id.value});
     using state = waiting_request::state;
     enqueue(from, {state::barrier, header, at.arrived, std::move(echo), token, at.decoding}, at);
 }
 
-/// The barrier is that of a question about a session, or of a sync of the connection `subject`.
-void service::on_barrier(std::uint64_t token, std::uint64_t subject, bool is_confirmed) {
-    if (auto question = directory_.take_for_barrier(token)) {
-        return answer_unknown_session(*question, is_confirmed);
-    }
-    connection* const from = clients_.find(connection_id{subject});
+void request_flow::answer_sync(std::uint64_t token, connection_id of) {
+    connection* const from = clients_.find(of);
     if (from == nullptr) {
         return;
     }
@@ -236,8 +269,9 @@ void service::on_barrier(std::uint64_t token, std::uint64_t subject, bool is_con
     answer_waiting(*from, token, std::move(reply));
 }
 
-void service::enqueue(connection& of, waiting_request request, turn at) {
+void request_flow::enqueue(connection& of, waiting_request request, turn at) {
     ++waiting_count_;
+    waiting_size_ += request.content.size();
     if (at.is_first) {
         of.waiting.put_back(std::move(request));
     } else {
@@ -245,8 +279,14 @@ void service::enqueue(connection& of, waiting_request request, turn at) {
     }
 }
 
+waiting_request request_flow::pop(connection& of) {
+    --waiting_count_;
+    waiting_size_ -= of.waiting.front().content.size();
+    return of.waiting.pop();
+}
+
 /// A reply that is a header alone.
-void service::answer(
+void request_flow::answer(
     connection& to, const request_header& header, turn at, const reply_header& reply
 ) {
     bytes frame;
@@ -255,68 +295,75 @@ void service::answer(
 }
 
 /// Replies at once, or after the earlier requests of the connection are answered.
-void service::answer_in_turn(connection& to, const request_header& header, turn at, bytes reply) {
+void request_flow::answer_in_turn(
+    connection& to, const request_header& header, turn at, bytes reply
+) {
     if (at.is_first || to.waiting.empty()) {
         to.outbox += reply;
-        return note_reply(to, header, at.arrived, reply.size());
+        return statistics_.note_reply(to, header, at.arrived, reply.size());
     }
     using state = waiting_request::state;
     enqueue(to, {state::answered, header, at.arrived, std::move(reply), 0, at.decoding}, at);
 }
 
-void service::answer_waiting(connection& to, std::uint64_t sequence, bytes reply) {
+void request_flow::answer_waiting(connection& to, std::uint64_t sequence, bytes reply) {
+    waiting_size_ -= to.waiting.content_size();
     to.waiting.answer(sequence, std::move(reply));
+    waiting_size_ += to.waiting.content_size();
     drain(to);
 }
 
-/// Sends every answer whose turn has come and carries out requests that waited for their turn,
-/// until enough replies are in the outbox: a request of forty bytes may ask for a megabyte.
-void service::drain(connection& of) {
+/// False if the first request, which is deferred, must wait longer. A request of forty bytes may
+/// ask for a megabyte, so it also waits while enough replies are in the outbox.
+bool request_flow::may_perform_first(connection& of) {
+    // A write that is under way must not be applied before what was asked ahead of it.
+    const bool may_wait = of.waiting.size() == of.waiting.deferred_count();
+    if (!may_wait && of.outbox.size() >= settings_.limits.replies_ahead_of_write_max) {
+        clients_.close_after_output(of);
+        return false;
+    }
+    if (may_wait &&
+        of.outbox.size() + of.unconfirmed_size >= settings_.limits.replies_at_once_max) {
+        of.is_held_back = true;
+        clients_.mark_output(of);
+    }
+    if (of.is_held_back) {
+        return false;
+    }
+    const waiting_request& next = of.waiting.front();
+    if (is_write(next.header.type) && host_.room().lacks_log_room()) {
+        stalled_.push_back(of.id);
+        return false;
+    }
+    if (allowance_of(of) == 0 ||
+        !may_read_now(next.header.type, bytes_view{next.content}.substr(header_size))) {
+        turns_.await_turn(of.account);
+        return false;
+    }
+    return true;
+}
+
+/// Sends every answer whose turn has come, and carries out requests that waited for their turn.
+void request_flow::drain(connection& of) {
     using state = waiting_request::state;
-    while (!of.waiting.empty() && !of.close_after_output) {
+    while (!of.waiting.empty() && !of.close_after_output && !of.awaits_session()) {
         const state front = of.waiting.front().is;
-        if (front != state::answered && front != state::deferred) {
+        if (front != state::answered && (front != state::deferred || !may_perform_first(of))) {
             return;
         }
-        // A write that is under way must not be applied before what was asked ahead of it.
-        const bool may_wait = of.waiting.size() == of.waiting.deferred_count();
-        if (front == state::deferred && !may_wait &&
-            of.outbox.size() >= settings_.limits.replies_ahead_of_write_max) {
-            return clients_.close_after_output(of);
-        }
-        if (front == state::deferred && may_wait &&
-            of.outbox.size() + of.unconfirmed_size >= settings_.limits.replies_at_once_max) {
-            of.is_held_back = true;
-            clients_.mark_output(of);
-        }
-        if (front == state::deferred && of.is_held_back) {
-            return;
-        }
-        if (front == state::deferred && is_write(of.waiting.front().header.type) &&
-            host_.lacks_log_room()) {
-            stalled_.push_back(of.id);
-            return;
-        }
-        if (const waiting_request& next = of.waiting.front();
-            front == state::deferred &&
-            (allowance_of(of) == 0 ||
-             !may_read_now(next.header.type, bytes_view{next.content}.substr(header_size)))) {
-            return await_turn(of);
-        }
-        const waiting_request request = of.waiting.pop();
-        --waiting_count_;
+        const waiting_request request = pop(of);
         if (front == state::answered) {
             of.outbox += request.content;
-            note_reply(of, request.header, request.arrived, request.content.size());
-        } else {
-            const bytes_view body = bytes_view{request.content}.substr(header_size);
-            spend(of, 1, request.header.type, body);
-            const bool was_ending = of.close_when_answered;
-            perform(of, request.header, body, {request.arrived, request.decoding, true});
-            if (of.close_when_answered && !was_ending) {
-                // A failed login, or the end of the session: later requests are dropped.
-                drop_waiting(of, request.header.type == opcode::close_session ? 1 : 0);
-            }
+            statistics_.note_reply(of, request.header, request.arrived, request.content.size());
+            continue;
+        }
+        const bytes_view body = bytes_view{request.content}.substr(header_size);
+        spend(of, steps_of_request(request.header.type, body), request.header.type, body);
+        const bool was_ending = of.close_when_answered;
+        perform(of, request.header, body, {request.arrived, request.decoding, true});
+        if (of.close_when_answered && !was_ending) {
+            // A failed login, or the end of the session: later requests are dropped.
+            drop_waiting(of, request.header.type == opcode::close_session ? 1 : 0);
         }
     }
     if (of.close_when_answered && of.waiting.empty()) {
@@ -325,20 +372,114 @@ void service::drain(connection& of) {
 }
 
 /// All but the first `kept`.
-void service::drop_waiting(connection& of, std::size_t kept) {
+void request_flow::drop_waiting(connection& of, std::size_t kept) {
     const std::size_t count_before = of.waiting.size();
+    waiting_size_ -= of.waiting.content_size();
     of.waiting.keep_first(kept);
+    waiting_size_ += of.waiting.content_size();
     waiting_count_ -= static_cast<std::int64_t>(count_before - of.waiting.size());
 }
 
-void service::go_on(connection_id with, instant now) {
+void request_flow::go_on(connection_id with, instant now) {
     host_.begin_input(now);
     connection* const held = clients_.find(with);
-    if (held != nullptr && std::exchange(held->is_held_back, false)) {
+    if (held != nullptr && (held->is_held_back || held->awaits_room)) {
         held->unconfirmed_size = 0;
+        if (std::exchange(held->awaits_room, false)) {
+            turns_.await_turn(held->account);
+        }
+        held->is_held_back = false;
         drain(*held);
         host_.end_input();
     }
+}
+
+/// Continues with the connections whose next write had to wait for room in the log.
+void request_flow::continue_stalled() {
+    for (const connection_id id : std::exchange(stalled_, {})) {
+        if (connection* waiting = clients_.find(id)) {
+            drain(*waiting);
+        }
+    }
+}
+
+void request_flow::complete(const replica::own_write& request, const unfinished_entry& applied) {
+    const write_notes& notes = notes_of(request);
+    const write_result& outcome = applied.progress.outcome;
+    const zxid at = applied.at;
+    const connection_id client{request.client};
+    connection* from = clients_.find(client);
+    if (from == nullptr || from->close_after_output) {
+        counters_.replies_without_receiver += client != connection_id{} ? 1 : 0;
+        return;
+    }
+    from->account.write_size -= notes.size;
+    turns_.charge(from->account, 2 * applied.step_count); // preparing has cost about as much
+    from->account.unsampled_count += std::max<std::size_t>(outcome.changes.size(), 1) - 1;
+    if (from->phase == connection_phase::opening) {
+        if (outcome.error != errc::ok) {
+            return clients_.close_after_output(*from); // its next attempt draws another id
+        }
+        keeper_.establish(*from, applied.what.session, at);
+        return drain(*from);
+    }
+    if (outcome.error == errc::session_moved) {
+        return clients_.close_after_output(*from); // the client has gone to another server long ago
+    }
+    const waiting_request* waiting = from->waiting.find(request.request.sequence);
+    if (waiting == nullptr) {
+        return;
+    }
+    if (notes.is_resumption) {
+        return keeper_.end_wait_for_earlier_writes(*from);
+    }
+    if (waiting != &from->waiting.front()) {
+        bytes reply;
+        append_write_reply(reply, waiting->header, applied.operations, outcome, at);
+        return answer_waiting(*from, request.request.sequence, std::move(reply));
+    }
+    // Its turn has come: no need for a copy.
+    const waiting_request answered = pop(*from);
+    const std::size_t size_before = from->outbox.size();
+    append_write_reply(from->outbox, answered.header, applied.operations, outcome, at);
+    statistics_.note_reply(
+        *from, answered.header, answered.arrived, from->outbox.size() - size_before
+    );
+    drain(*from);
+}
+
+/// The reply shows the node as it is now.
+void request_flow::on_members_changed(replica::own_write& own) {
+    statistics_.audit(own, {});
+    connection* from = clients_.find(connection_id{own.client});
+    const waiting_request* waiting = from == nullptr || from->close_after_output
+                                         ? nullptr
+                                         : from->waiting.find(own.request.sequence);
+    if (waiting == nullptr) {
+        ++counters_.replies_without_receiver;
+        return;
+    }
+    from->account.write_size -= notes_of(own).size;
+    const std::optional<tree::node_view> node = state_.nodes().find(tree::config_path);
+    CONCLAVE_ASSERT(node);
+    bytes reply;
+    {
+        const jute::frame_scope frame{reply};
+        jute::writer to{reply};
+        to(reply_header{waiting->header.id, last_applied(), errc::ok});
+        to(node->data, node->to_stat());
+    }
+    answer_waiting(*from, own.request.sequence, std::move(reply));
+}
+
+/// Only reads wait before an accepted write. Nothing after the last one has had an effect.
+void request_flow::close_after_accepted_writes(connection& which) {
+    const std::size_t kept = which.waiting.count_up_to_last_write();
+    if (kept == 0) {
+        return clients_.close_after_output(which);
+    }
+    drop_waiting(which, kept);
+    clients_.close_when_answered(which);
 }
 
 } // namespace conclave::zookeeper

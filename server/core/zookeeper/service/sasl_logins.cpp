@@ -1,7 +1,9 @@
 /// SASL logins (zookeeper-protocol 9.2). A token waits for its turn and then holds back all later
 /// requests until it is checked, as a sync does. So the request after the last token has the new
 /// identity, and a request after a rejected token is never executed.
-#include "server/core/zookeeper/service/service.hpp"
+#include "server/core/zookeeper/service/logins.hpp"
+#include "server/core/zookeeper/service/request_flow.hpp"
+#include "server/core/zookeeper/service/statistics.hpp"
 
 #include <conclave/text.hpp>
 
@@ -23,7 +25,7 @@ bytes token_reply(xid id, errc error, std::optional<bytes_view> token = std::nul
 } // namespace
 
 /// Precondition: all earlier requests of the connection are answered.
-void service::submit_token(
+void logins::submit_token(
     connection& from, const request_header& header, bytes_view body, turn at
 ) {
     std::optional<bytes_view> token;
@@ -39,7 +41,7 @@ void service::submit_token(
         );
     }
     if (!has_sasl) {
-        return answer_in_turn(from, header, at, token_reply(header.id, errc::ok));
+        return requests_.answer_in_turn(from, header, at, token_reply(header.id, errc::ok));
     }
     if (from.has_login_ended) {
         return reject_login(from, header, at, "a connection can log in only once");
@@ -48,34 +50,37 @@ void service::submit_token(
         return reject_login(from, header, at, "the token is too large");
     }
     using state = waiting_request::state;
-    enqueue(from, {state::barrier, header, at.arrived, {}, host_.draw_sequence(), at.decoding}, at);
-    logins_.push_back({from.id, bytes{*token}});
+    requests_.enqueue(
+        from, {state::barrier, header, at.arrived, {}, host_.draw_sequence(), at.decoding}, at
+    );
+    tokens_.push_back({from.id, bytes{*token}});
 }
 
-void service::on_login(connection_id of, const sasl::outcome& checked, instant now) {
+void logins::on_login(connection_id of, const sasl::outcome& checked, instant now) {
     host_.begin_input(now);
     connection* const from = clients_.find(of);
     if (from == nullptr || from->close_after_output) {
         return;
     }
     CONCLAVE_ASSERT(!from->waiting.empty() && from->waiting.front().header.type == opcode::sasl);
-    const waiting_request request = from->waiting.pop();
-    --waiting_count_;
+    const waiting_request request = requests_.pop(*from);
     const request_header& header = request.header;
     const turn at{request.arrived, request.decoding, true};
     if (checked) {
         if (checked->is_complete) {
             accept_login(*from, checked->name);
         }
-        answer_in_turn(*from, header, at, token_reply(header.id, errc::ok, checked->token));
+        requests_.answer_in_turn(
+            *from, header, at, token_reply(header.id, errc::ok, checked->token)
+        );
     } else {
         reject_login(*from, header, at, checked.error());
     }
-    drain(*from);
+    requests_.drain(*from);
     host_.end_input();
 }
 
-void service::accept_login(connection& of, const bytes& name) {
+void logins::accept_login(connection& of, const bytes& name) {
     of.has_login_ended = true;
     of.who.push_back({"sasl", name});
     const identity super_user{"super", ""};
@@ -84,17 +89,17 @@ void service::accept_login(connection& of, const bytes& name) {
         of.who.push_back(super_user);
     }
     ++counters_.logins_accepted;
-    audit_login(of, true);
+    statistics_.audit_login(of, true);
 }
 
-void service::reject_login(
+void logins::reject_login(
     connection& of, const request_header& header, turn at, std::string_view reason
 ) {
     constexpr std::size_t reason_size_max = 512; // it may quote names from the token
     of.has_login_ended = true;
     ++counters_.logins_rejected;
     ++counters_.authentications_failed;
-    audit_login(of, false);
+    statistics_.audit_login(of, false);
     complain(
         "SASL login failed peer={}:{} session=0x{:x}: {}",
         of.peer.ip,
@@ -106,10 +111,10 @@ void service::reject_login(
     const bool is_enforced = std::ranges::count(configured.enforced_schemes, "sasl") != 0;
     if (configured.allows_failed_logins && !is_enforced &&
         of.token_count <= settings_.limits.token_count_max) {
-        return answer_in_turn(of, header, at, token_reply(header.id, errc::ok));
+        return requests_.answer_in_turn(of, header, at, token_reply(header.id, errc::ok));
     }
     const errc error = is_enforced ? errc::session_closed_require_auth : errc::auth_failed;
-    answer_in_turn(of, header, at, token_reply(header.id, error));
+    requests_.answer_in_turn(of, header, at, token_reply(header.id, error));
     clients_.close_after_output(of);
 }
 

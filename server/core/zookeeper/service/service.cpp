@@ -1,10 +1,13 @@
 #include "server/core/zookeeper/service/service.hpp"
 
+#include "server/core/zookeeper/service/frames.hpp"
+
 #include <conclave/log_line.hpp>
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <iterator>
 #include <utility>
 
@@ -19,18 +22,17 @@ service::service(
 )
     : settings_(std::move(configured))
     , host_(host)
-    , upgrade_mark_(std::move(mark))
     , state_(rows, server_.fresh_hash_seed, settings_.started_wall_ms)
-    , throttle_(settings_.connection_throttle, server_.boot)
-    , sessions_({settings_.tick})
-    , local_sessions_({settings_.tick})
-    , next_session_(settings_.first_session)
-    , key_budgets_(std::move(key_budgets))
-    , preparation_(state_.nodes(), settings_.preparation)
-    , observations_(settings_.slow_request_threshold) {
-    state_.for_each_session([&](session_id id, std::int32_t timeout_ms) {
-        sessions_.open(id, std::chrono::milliseconds{timeout_ms}, now_.monotonic);
-    });
+    , statistics_(context())
+    , logins_(context(), statistics_, requests_)
+    , keeper_(context(), requests_, delays_)
+    , requests_(context(), events_, statistics_, logins_, keeper_, delays_)
+    , delays_(context(), std::move(key_budgets), events_, statistics_, keeper_, requests_)
+    , proposer_(context(), std::move(mark), statistics_, keeper_) {}
+
+service_context service::context() {
+    return {
+        *this, settings_, host_, state_, applying_, changed_at_, clients_, counters_, complaints_};
 }
 
 // ---- connections ----
@@ -38,30 +40,36 @@ service::service(
 connection_id service::on_connect(peer_address peer, instant now) {
     host_.begin_input(now);
     ++counters_.connections_opened;
-    const connection_id id = clients_.add(std::move(peer), now).id;
-    handshakes_.expect(id, now.monotonic + settings_.limits.handshake_timeout);
+    connection& added = clients_.add(std::move(peer), now);
+    const connection_id id = added.id;
+    added.account.requester = rows::zookeeper_requester(id.value);
+    added.account.take_turn = [this, &added] {
+        requests_.take_turn(added);
+    };
+    keeper_.expect_handshake(id);
     return id;
 }
 
 void service::on_disconnect(connection_id gone) {
-    const connection* const closed = clients_.find(gone);
+    connection* const closed = clients_.find(gone);
     if (closed == nullptr) {
         return;
     }
-    waiting_count_ -= static_cast<std::int64_t>(closed->waiting.size());
-    drop_watches(gone);
-    end_long_read(gone);
-    close_if_asked(*closed);
-    forget_delayed(gone);
+    events_.forget(*closed);
+    requests_.end_long_read(*closed);
+    delays_.close_if_asked(*closed);
+    delays_.forget_delayed(gone);
     if (clients_.of_session(closed->session) == closed) {
-        observations_.note_departure(*closed, now_.wall_ms);
+        statistics_.observed().note_departure(*closed, now_.wall_ms);
     }
+    requests_.drop_waiting(*closed, 0);
+    turns_.close(closed->account);
     clients_.remove(*closed);
 }
 
 void service::on_frame(connection_id from, bytes_view frame, instant now, time_point arrived) {
     host_.begin_input(now);
-    frame_arrived_ = arrived == time_point{} ? now.monotonic : std::min(arrived, now.monotonic);
+    arrived = arrived == time_point{} ? now.monotonic : std::min(arrived, now.monotonic);
     connection* sender = clients_.find(from);
     if (sender == nullptr || sender->phase == connection_phase::closing) {
         return;
@@ -72,13 +80,13 @@ void service::on_frame(connection_id from, bytes_view frame, instant now, time_p
     if (sender->phase == connection_phase::awaiting_handshake) {
         constexpr std::size_t handshake_steps = 30;
         if (profile_.count(handshake_steps)) {
-            sample(*sender, {}, true);
+            statistics_.sample(*sender, {}, true);
         }
-        on_handshake(*sender, frame);
+        keeper_.on_handshake(*sender, frame, arrived);
     } else if (sender->phase == connection_phase::catching_up || (!host_.place().is_serving() && !sender->is_local)) {
         sender->held_frames.emplace_back(frame);
     } else {
-        on_request(*sender, frame);
+        requests_.on_request(*sender, frame, arrived);
     }
     host_.end_input();
 }
@@ -91,74 +99,71 @@ void service::grant(connection_id to, identity proved) {
 }
 
 void service::take_outputs(std::vector<client_output>& frames, std::vector<login_token>& logins) {
-    note_handed_over();
+    statistics_.note_handed_over();
+    reply_size_before_ = counters_.response_bytes;
     clients_.take_output(frames);
-    logins = std::exchange(logins_, {});
+    logins = logins_.take_tokens();
 }
 
 // ---- calls of the replica ----
 
 void service::on_start() {
-    started_ = now_;
-    reap_due_ = now_.monotonic + settings_.reaper.check_interval;
-    load_budgets();
-}
-
-void service::save() {
-    state_.save();
-}
-
-rows::digest service::digest() const {
-    return nodes().current_digest();
+    proposer_.start_reaping();
+    delays_.load_budgets();
 }
 
 bytes service::describe() const {
-    return fmt::format(" sessions={} nodes={}", sessions_.count(), nodes().node_count());
+    return fmt::format(" sessions={} nodes={}", keeper_.sessions().count(), nodes().node_count());
 }
 
-void service::before_sending() {
-    resume_awaited_sessions();
-}
-
-void service::after_sending() {
-    resume_held_handshakes();
-}
-
-/// Continues with the connections whose next request was a write that had to wait for room in the
-/// log.
 void service::end_batch() {
-    if (host_.lacks_log_room()) {
-        return;
+    events_.end_batch();
+    if (!host_.room().lacks_log_room()) {
+        requests_.continue_stalled();
     }
-    for (const connection_id id : std::exchange(stalled_, {})) {
-        if (connection* waiting = clients_.find(id)) {
-            drain(*waiting);
-        }
+}
+
+void service::on_tick() {
+    complaints_.summarize(std::chrono::steady_clock::time_point{now_.monotonic});
+    keeper_.review_sessions();
+}
+
+time_point service::next_deadline(time_point latest) const {
+    return keeper_.next_session_deadline(
+        delays_.next_release(host_.may_propose() ? std::min(latest, proposer_.reap_due()) : latest)
+    );
+}
+
+void service::on_barrier(std::uint64_t token, std::uint64_t subject, bool is_confirmed) {
+    if (!keeper_.take_barrier(token, is_confirmed)) {
+        requests_.answer_sync(token, connection_id{subject});
     }
+}
+
+void service::on_leadership_ended() {
+    proposer_.forget_proposals();
+    keeper_.forget_places();
+}
+
+void service::before_resending(replica::new_contact why) {
+    if (why == replica::new_contact::epoch) {
+        proposer_.cancel_preparation();
+    }
+    keeper_.before_new_contact(why);
 }
 
 // ---- operators ----
 
 void service::begin_stop() {
     for (const connection_id id : clients_.ids()) {
-        close_after_accepted_writes(*clients_.find(id));
+        requests_.close_after_accepted_writes(*clients_.find(id));
     }
-}
-
-bool service::end_session(session_id which, instant now) {
-    host_.begin_input(now);
-    if (!host_.may_propose() || !sessions_.mark_closing(which)) {
-        return false;
-    }
-    log(log_level::info, "session ended by an operator id=0x{:x}", which.value);
-    force_end(which, which);
-    host_.end_input();
-    return true;
 }
 
 void service::reset_statistics() {
     counters_ = {};
-    observations_.reset();
+    reply_size_before_ = counters_.response_bytes;
+    statistics_.observed().reset();
 }
 
 void service::reset_connection_statistics() {
@@ -169,13 +174,8 @@ void service::reset_connection_statistics() {
     });
 }
 
-bool service::serves_clients() const {
-    const replica::ensemble_place place = host_.place();
-    return place.is_serving() && (settings_.leader_serves || !place.is_leading || place.is_alone);
-}
-
 const char* service::mode() const {
-    if (is_read_only_) {
+    if (keeper_.is_read_only()) {
         return "read-only";
     }
     if (host_.place().is_alone) {
@@ -203,14 +203,63 @@ status service::current_status() const {
     current.node_count = state_.nodes().node_count();
     current.ephemeral_count = state_.nodes().ephemeral_count();
     current.data_size = state_.nodes().data_size();
-    current.watch_count = static_cast<std::int64_t>(watches_.watch_count());
-    current.watched_path_count = static_cast<std::int64_t>(watches_.path_count());
-    current.watcher_count = static_cast<std::int64_t>(watches_.watcher_count());
-    current.session_count = static_cast<std::int64_t>(sessions_.count());
+    current.watch_count = static_cast<std::int64_t>(events_.watches().watch_count());
+    current.watched_path_count = static_cast<std::int64_t>(events_.watches().path_count());
+    current.watcher_count = static_cast<std::int64_t>(events_.watches().watcher_count());
+    current.session_count = static_cast<std::int64_t>(keeper_.sessions().count());
     current.connection_count = static_cast<std::int64_t>(clients_.size());
-    current.outstanding = waiting_count_;
-    current.connection_drop_probability = throttle_.drop_probability();
+    current.outstanding = requests_.waiting_count();
+    current.connection_drop_probability = keeper_.drop_probability();
     return current;
+}
+
+bool service::has_work() const {
+    return events_.has_work() || proposer_.has_to_release() || delays_.has_due();
+}
+
+void service::work() {
+    delays_.release_delayed();
+    if (proposer_.has_to_release()) {
+        proposer_.release_pending();
+    }
+    events_.work();
+}
+
+bool service::takes(const replica::forwarded_request& request) const {
+    return request.type < entries::first_order_type;
+}
+
+bytes_view
+service::on_frames(connection_id from, bytes_view frames, instant now, time_point arrived) {
+    // A request of forty bytes may ask for a megabyte.
+    constexpr std::int64_t reply_size_per_batch_max = std::int64_t{4} << 20;
+    std::size_t warm_count = 0;
+    for (bytes_view rest = frames; !rest.empty(); frames = rest, --warm_count) {
+        const bytes_view frame = take_frame(rest);
+        if (counters_.response_bytes - reply_size_before_ >= reply_size_per_batch_max ||
+            !wants_frame(from, frame)) {
+            break;
+        }
+        if (warm_count == 0) {
+            warm_count = frames.size();
+            connection* const sender =
+                nodes().wants_prefetch(rest.empty() ? 1 : rows::prefetch_count_max)
+                    ? clients_.find(from)
+                    : nullptr;
+            std::array<bytes_view, rows::prefetch_count_max> group{frame};
+            std::size_t count = 1;
+            for (bytes_view ahead = rest;
+                 sender != nullptr && count < group.size() && !ahead.empty();) {
+                group.at(count++) = take_frame(ahead);
+            }
+            if (sender != nullptr &&
+                (warm_count = requests_.count_warm(*sender, {group.data(), count})) == 0) {
+                break;
+            }
+        }
+        on_frame(from, frame, now, arrived);
+    }
+    return frames;
 }
 
 } // namespace conclave::zookeeper

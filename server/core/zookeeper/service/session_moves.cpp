@@ -1,6 +1,7 @@
 /// Sessions that move between servers, and signs of life that followers report to the leader (zab
 /// 4.4).
-#include "server/core/zookeeper/service/service.hpp"
+#include "server/core/zookeeper/service/request_flow.hpp"
+#include "server/core/zookeeper/service/session_keeper.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -15,7 +16,7 @@ constexpr request_header resumption_header{xid{0}, opcode::create_session};
 
 } // namespace
 
-bool service::on_message(server_id from, bytes_view frame) {
+bool session_keeper::on_message(server_id from, bytes_view frame) {
     const auto message = replica::decode_message<session_message>(frame);
     if (!message) {
         return false;
@@ -32,7 +33,7 @@ bool service::on_message(server_id from, bytes_view frame) {
     return true;
 }
 
-void service::note_activity(connection& at) {
+void session_keeper::note_activity(connection& at) {
     if (at.is_local) {
         return local_sessions_.touch(at.session, now_.monotonic);
     }
@@ -42,7 +43,7 @@ void service::note_activity(connection& at) {
     }
 }
 
-void service::report_touches() {
+void session_keeper::report_touches() {
     if (!host_.place().is_following) {
         return;
     }
@@ -56,7 +57,7 @@ void service::report_touches() {
 
 /// A report from any server keeps the session alive. A new timeout counts only from the server
 /// where the session lives.
-void service::on_touched(server_id from, const touch_message& what) {
+void session_keeper::on_touched(server_id from, const touch_message& what) {
     for (const touched_session& each : what.sessions) {
         sessions_.touch(each.id, now_.monotonic);
         const session::session_state* const known = sessions_.find(each.id);
@@ -70,7 +71,7 @@ void service::on_touched(server_id from, const touch_message& what) {
     }
 }
 
-void service::on_revalidate(server_id from, const revalidate_message& what) {
+void session_keeper::on_revalidate(server_id from, const revalidate_message& what) {
     if (host_.place().leader != server_.self || what.in != host_.place().current) {
         return;
     }
@@ -98,12 +99,14 @@ void service::on_revalidate(server_id from, const revalidate_message& what) {
 
 /// Nothing here knows the session. It has ended only if this server still leads, which a barrier
 /// proves: under a newer leader it may have been opened.
-void service::confirm_unknown_session(session_directory::question asked) {
-    directory_.await_barrier(host_.request_barrier({this, 0, true}), std::move(asked));
+void session_keeper::confirm_unknown_session(session_directory::question asked) {
+    directory_.await_barrier(host_.request_barrier({&service_, 0, true}), std::move(asked));
 }
 
 /// A server that gets no answer asks the next leader.
-void service::answer_unknown_session(const session_directory::question& asked, bool is_confirmed) {
+void session_keeper::answer_unknown_session(
+    const session_directory::question& asked, bool is_confirmed
+) {
     const auto& [asker, what] = asked;
     if (!is_confirmed || !host_.place().is_leading || what.in != host_.place().current) {
         return;
@@ -118,13 +121,13 @@ void service::answer_unknown_session(const session_directory::question& asked, b
 }
 
 /// The leader's word on where a session lives now.
-void service::take_session(session_id session, session_place by, std::int32_t timeout_ms) {
+void session_keeper::take_session(session_id session, session_place by, std::int32_t timeout_ms) {
     directory_.move(session, by);
     ++counters_.sessions_revalidated;
     sessions_.renegotiate(session, std::chrono::milliseconds{timeout_ms}, now_.monotonic);
 }
 
-void service::on_revalidated(const revalidate_answer& what) {
+void session_keeper::on_revalidated(const revalidate_answer& what) {
     if (!host_.place().is_following || what.in != host_.place().current) {
         return; // of an earlier leader
     }
@@ -156,29 +159,30 @@ void service::on_revalidated(const revalidate_answer& what) {
 /// proposed, and it makes a server that was cut off drop what it still holds of the session, before
 /// that server can forward it to a later leader. A standalone server only has to apply its own
 /// proposals. A server whose log has no room left can do no more.
-void service::await_earlier_writes(connection& of) {
+void session_keeper::await_earlier_writes(connection& of) {
     using state = waiting_request::state;
     const turn first{now_.monotonic, {}, true, true};
-    if (!host_.place().is_alone && host_.has_room_for(0)) {
+    if (!host_.place().is_alone && host_.room().has_room_for(0)) {
         bytes no_operations;
         jute::writer{no_operations}(multi_header{-1, true, -1});
-        const std::uint64_t sequence = submit(of, opcode::multi, no_operations, first);
-        enqueue(of, {state::in_flight, resumption_header, first.arrived, {}, sequence, {}}, first);
+        const std::uint64_t sequence = requests_.submit(of, opcode::multi, no_operations, first);
+        requests_.enqueue(
+            of, {state::in_flight, resumption_header, first.arrived, {}, sequence, {}}, first
+        );
     } else if (of.owned_since > last_applied()) {
         resumed_.emplace(of.owned_since, of.id);
-        enqueue(of, {state::barrier, resumption_header, first.arrived, {}, 0, {}}, first);
+        requests_.enqueue(of, {state::barrier, resumption_header, first.arrived, {}, 0, {}}, first);
     }
 }
 
-void service::end_wait_for_earlier_writes(connection& of) {
-    static_cast<void>(of.waiting.pop()); // it has no reply
-    --waiting_count_;
-    drain(of);
+void session_keeper::end_wait_for_earlier_writes(connection& of) {
+    static_cast<void>(requests_.pop(of)); // it has no reply
+    requests_.drain(of);
 }
 
 /// The connection that a session was given to has ended: the session is where it was before, and
 /// its client may still be there.
-void service::on_declined(server_id from, const revalidate_answer& what) {
+void session_keeper::on_declined(server_id from, const revalidate_answer& what) {
     if (what.is_valid || what.in != host_.place().current) {
         return;
     }
@@ -193,7 +197,7 @@ void service::on_declined(server_id from, const revalidate_answer& what) {
 }
 
 /// Reports all sessions again: earlier reports went to another leader, or were lost with the link.
-void service::touch_all_sessions() {
+void session_keeper::touch_all_sessions() {
     const auto is_established = [](const connection& each) {
         return each.phase == connection_phase::established && !each.is_local;
     };
@@ -205,7 +209,7 @@ void service::touch_all_sessions() {
 
 /// Asks the present leader about sessions again: it must know where they are, an answer may
 /// be lost, and those of an earlier leader do not count.
-void service::ask_again_about_sessions() {
+void session_keeper::ask_again_about_sessions() {
     const auto waits = [](const connection& each) {
         return each.phase == connection_phase::revalidating;
     };
@@ -213,6 +217,87 @@ void service::ask_again_about_sessions() {
         connection* const at = clients_.find(id);
         host_.place().is_following ? ask_leader_about_session(*at)
                                    : clients_.close_after_output(*at);
+    }
+}
+
+bool session_keeper::try_begin_opening(const replica::write_request& asked) {
+    const session_id session = asked.request.session;
+    return sessions_.find(session) == nullptr &&
+           directory_.begin_opening(session, {asked.from.server, asked.request.connection});
+}
+
+bool session_keeper::is_at_its_place(const replica::write_request& asked) {
+    return directory_.is_at(asked.request.session, {asked.from.server, asked.request.connection});
+}
+
+/// @return false if the barrier is not that of a question about a session
+bool session_keeper::take_barrier(std::uint64_t token, bool is_confirmed) {
+    const auto question = directory_.take_for_barrier(token);
+    if (question) {
+        answer_unknown_session(*question, is_confirmed);
+    }
+    return question.has_value();
+}
+
+errc session_keeper::check_session(const replica::write_request& asked) {
+    const replica::forwarded_request& request = asked.request;
+    // Its client may know that it is open before this server's own disk has it.
+    const session::session_state* session = sessions_.find(request.session);
+    const bool lives =
+        session != nullptr ? !session->closing : directory_.is_opening(request.session);
+    if (!lives) {
+        return errc::session_expired;
+    }
+    // A client that has moved may still end its session where it was (zookeeper-protocol 2.4).
+    if (is_at_its_place(asked)) {
+        directory_.note_write(request.session);
+        return errc::ok;
+    }
+    return type_of(request) == opcode::close_session ? errc::ok : errc::session_moved;
+}
+
+/// Updates what this server knows about sessions outside of the replicated state.
+void session_keeper::follow_sessions(const action& what) {
+    if (const auto* open = std::get_if<open_session>(&what)) {
+        sessions_.open(open->id, std::chrono::milliseconds{open->timeout_ms}, now_.monotonic);
+        directory_.on_opened(open->id);
+        ++counters_.sessions_opened;
+    } else if (const auto* close = std::get_if<close_session>(&what)) {
+        sessions_.close(close->id);
+        for (const auto& [asker, what_of] : directory_.on_closed(close->id)) {
+            send(
+                asker, revalidate_answer{what_of.in, what_of.session, what_of.connection, false, {}}
+            );
+        }
+    }
+}
+
+/// Another server did something for a session that is bound here, after it was given to this one:
+/// its client is there now. What this server still holds of it must not be asked for again under
+/// the next leader, who does not know where the session was.
+void session_keeper::leave_moved_session(const transaction& what, zxid at) {
+    const auto* const failed = std::get_if<failure>(&what.what);
+    if (failed != nullptr && failed->error == errc::session_moved) {
+        return; // the other one is late
+    }
+    connection* here = clients_.of_session(what.session);
+    if (here != nullptr && at > here->owned_since) {
+        // After a resumption alone, the old connection may still read, as in ZooKeeper.
+        const auto* const changes = std::get_if<tree_changes>(&what.what);
+        here->is_left_behind = true;
+        if (changes == nullptr || !changes->changes.empty()) {
+            clients_.close_after_output(*here);
+        }
+    }
+}
+
+/// Releases the resumed sessions whose earlier writes are applied by now.
+void session_keeper::resume_awaited_writes() {
+    while (!resumed_.empty() && resumed_.begin()->first <= last_applied()) {
+        if (connection* const waiting =
+                clients_.find(resumed_.extract(resumed_.begin()).mapped())) {
+            end_wait_for_earlier_writes(*waiting);
+        }
     }
 }
 

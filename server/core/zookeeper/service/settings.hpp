@@ -58,8 +58,6 @@ struct limit_settings {
     std::size_t token_size_max = std::size_t{128} << 10U;
     /// Octets of a multiRead's reply from which on no more is added: it is refused.
     std::size_t multi_read_size_max = std::size_t{16} << 20U;
-    /// Bytes of all unfinished listings from which on only the largest and the small ones continue.
-    std::size_t listings_size_max = std::size_t{256} << 20U;
 
     /// Octets of replies for one connection from which on requests that waited wait longer, until
     /// these are on their way.

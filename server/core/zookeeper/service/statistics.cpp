@@ -1,7 +1,8 @@
 /// Statistics and audit events of the service. Nothing here has an influence on what it does.
+#include "server/core/zookeeper/service/statistics.hpp"
+
 #include "server/core/zookeeper/service/audit.hpp"
 #include "server/core/zookeeper/service/request_path.hpp"
-#include "server/core/zookeeper/service/service.hpp"
 
 #include <utility>
 
@@ -17,16 +18,16 @@ bytes path_of(const action& what, const replica::forwarded_request& request) {
 
 } // namespace
 
-void service::sample(connection& by, bytes_view path, bool is_change) {
+void request_statistics::sample(connection& by, bytes_view path, bool is_change) {
     const bytes address = text_of(by.peer);
     profile_.add(
         {false, address, by.session, path, is_change},
-        std::exchange(by.unsampled_count, 0),
+        std::exchange(by.account.unsampled_count, 0),
         now_.monotonic
     );
 }
 
-void service::sample_write(
+void request_statistics::sample_write(
     server_id origin, const replica::own_write* own, session_id session, bytes_view path
 ) {
     if (connection* const by =
@@ -37,7 +38,9 @@ void service::sample_write(
     profile_.add({false, address, session, path, true}, 0, now_.monotonic);
 }
 
-void service::note_applied(const replica::own_write& request, const unfinished_entry& applied) {
+void request_statistics::note_applied(
+    const replica::own_write& request, const unfinished_entry& applied
+) {
     const time_point begun = applied.begun;
     if (request.client == 0) {
         return;
@@ -76,7 +79,7 @@ void service::note_applied(const replica::own_write& request, const unfinished_e
     unsent_replies_.push_back(reply);
 }
 
-void service::note_read(
+void request_statistics::note_read(
     const connection& from, const request_header& header, bytes_view body, turn at
 ) {
     const auto total = between(at.arrived, now_.monotonic);
@@ -100,7 +103,7 @@ void service::note_read(
 }
 
 /// The replies of a batch leave together.
-void service::note_handed_over() {
+void request_statistics::note_handed_over() {
     if (unsent_replies_.empty()) {
         return;
     }
@@ -116,10 +119,12 @@ void service::note_handed_over() {
 }
 
 /// Before it is applied: what the session owns is gone then.
-void service::note_session_end(const transaction& what, zxid at) {
+void request_statistics::note_session_end(
+    const transaction& what, zxid at, const session::session_table& sessions
+) {
     const auto* const close = std::get_if<close_session>(&what.what);
     const session::session_state* const state =
-        close == nullptr ? nullptr : sessions_.find(close->id);
+        close == nullptr ? nullptr : sessions.find(close->id);
     if (state == nullptr || !host_.place().has_started) {
         return;
     }
@@ -147,7 +152,7 @@ void service::note_session_end(const transaction& what, zxid at) {
 }
 
 /// The node was deleted, perhaps by the end of its session.
-void service::audit_ephemeral(bytes_view path) {
+void request_statistics::audit_ephemeral(bytes_view path) {
     const auto* const close =
         applying_ ? std::get_if<close_session>(&applying_->what.what) : nullptr;
     if (close != nullptr && host_.place().has_started) {
@@ -159,7 +164,7 @@ void service::audit_ephemeral(bytes_view path) {
     }
 }
 
-void service::audit(const replica::own_write& request, const write_result& outcome) {
+void request_statistics::audit(const replica::own_write& request, const write_result& outcome) {
     write_notes& notes = notes_of(request);
     if (notes.is_resumption) {
         return;
@@ -172,7 +177,7 @@ void service::audit(const replica::own_write& request, const write_result& outco
     }
 }
 
-void service::audit_login(const connection& by, bool succeeded) {
+void request_statistics::audit_login(const connection& by, bool succeeded) {
     if (server_.is_audited) {
         audit_event login;
         login.operation = "addAuth";
@@ -200,7 +205,7 @@ void note_latency(
 
 } // namespace
 
-void service::note_reply(
+void request_statistics::note_reply(
     connection& to, const request_header& header, time_point arrived, std::size_t size
 ) {
     const std::int64_t latency_ms = (now_.monotonic - arrived) / std::chrono::milliseconds{1};

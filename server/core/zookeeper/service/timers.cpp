@@ -1,6 +1,8 @@
 /// Timers of the service: sessions that expire, nodes that are reaped, and when the next one is
 /// due.
-#include "server/core/zookeeper/service/service.hpp"
+#include "server/core/zookeeper/service/budget_delays.hpp"
+#include "server/core/zookeeper/service/request_flow.hpp"
+#include "server/core/zookeeper/service/session_keeper.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -9,8 +11,7 @@
 
 namespace conclave::zookeeper {
 
-void service::on_tick() {
-    complaints_.summarize(std::chrono::steady_clock::time_point{now_.monotonic});
+void session_keeper::review_sessions() {
     close_silent_handshakes();
     close_abandoned_connections();
     if (host_.is_stuck_on_full_log()) {
@@ -32,12 +33,12 @@ void service::on_tick() {
     }
 }
 
-bool service::may_leave_unread() const {
-    return host_.expiry().is_blocked() || waiting_count_ != 0 || !delayed_.empty() ||
-           turns_.has_work();
+bool session_keeper::may_leave_unread() const {
+    return host_.expiry().is_blocked() || requests_.waiting_count() != 0 || delays_.has_delayed() ||
+           turns_.has_work() || turns_.has_waiting();
 }
 
-void service::expire_sessions() {
+void session_keeper::expire_sessions() {
     for (const session_id id : host_.expiry().expired(sessions_, now_.monotonic)) {
         sessions_.mark_closing(id);
         ++counters_.sessions_expired;
@@ -48,75 +49,23 @@ void service::expire_sessions() {
 
 /// The end waits for its turn among the writes, because it may take many steps. A later leader does
 /// not get it, since no client waits for it.
-void service::force_end(session_id which, session_id as) {
+void session_keeper::force_end(session_id which, session_id as) {
     auto notes = std::make_unique<write_notes>();
     notes->forced_as = as;
     replica::own_write write;
-    write.owner = this;
+    write.owner = &service_;
     write.notes = std::move(notes);
     write.request.session = which;
     write.request.type = static_cast<std::int32_t>(opcode::close_session);
     host_.submit(std::move(write), {});
 }
 
-namespace {
-
-/// One interval's share of what may go in a minute.
-std::size_t reaped_at_once(const reaper_settings& settings) {
-    const auto interval = static_cast<std::size_t>(settings.check_interval.count());
-    constexpr auto minute = static_cast<std::size_t>(std::chrono::milliseconds{60'000}.count());
-    const std::size_t share =
-        interval < minute ? settings.per_minute_max * interval / minute : settings.per_minute_max;
-    return std::max<std::size_t>(share, 1);
-}
-
-} // namespace
-
-/// The wall clock at the start plus the time since then. Unlike the wall clock itself it does not
-/// jump when an operator sets the time.
-std::int64_t service::steady_wall_ms() const {
-    return started_.wall_ms + (now_.monotonic - started_.monotonic) / std::chrono::milliseconds{1};
-}
-
-void service::propose_due() {
-    reap_if_due();
-}
-
-/// Removes containers and TTL nodes. Many take several ticks.
-void service::reap_if_due() {
-    if (now_.monotonic < reap_due_ || preparing_ || applying_) {
-        return;
-    }
-    const std::int64_t never_used_ms = settings_.reaper.container_never_used.count();
-    const std::size_t left_count = reaped_at_once(settings_.reaper) - reaped_count_;
-    const std::size_t count_max = std::min(left_count, turns_.limits().connection_steps / 2 + 1);
-    const std::vector<bytes> paths = nodes().reapable(steady_wall_ms(), never_used_ms, count_max);
-    for (const bytes& path : paths) {
-        preparation_.begin(false);
-        std::optional<tree::delete_node> removal = preparation_.reap(path);
-        if (!removal) {
-            preparation_.discard();
-            continue;
-        }
-        log(log_level::info, "container or TTL node removed path={}", path);
-        tree_changes what;
-        what.changes.emplace_back(*std::move(removal));
-        preparation_.accept(host_.propose_own(encode(transaction{{}, std::move(what)})));
-        ++reaped_count_;
-    }
-    constexpr std::chrono::milliseconds pause{10};
-    const bool has_more =
-        paths.size() == count_max && reaped_count_ < reaped_at_once(settings_.reaper);
-    reap_due_ = now_.monotonic + (has_more ? pause : settings_.reaper.check_interval);
-    reaped_count_ = has_more ? reaped_count_ : 0;
-}
-
-time_point service::next_deadline(time_point latest) const {
+time_point session_keeper::next_session_deadline(time_point latest) const {
     const replica::ensemble_place place = host_.place();
     const replica::expiry_delay& expiry = host_.expiry();
     time_point next = latest;
     if (host_.may_propose()) {
-        next = std::min({next, reap_due_, expiry.next_deadline(sessions_).value_or(next)});
+        next = std::min({next, expiry.next_deadline(sessions_).value_or(next)});
     }
     if (place.is_serving() && may_leave_unread()) {
         next = std::min(next, touch_due_);
@@ -125,14 +74,49 @@ time_point service::next_deadline(time_point latest) const {
     if (place.is_following) {
         next = std::min(next, touches_.next_deadline().value_or(next));
     }
-    for (const delayed_requests& each : delayed_) {
-        next = each.due > now_.monotonic ? std::min(next, each.due) : next;
-    }
     if (place.leaderless_since) {
         const time_point since = std::max(now_.monotonic, *place.leaderless_since);
         next = std::min(next, since + settings_.limits.parking_time);
     }
     return handshakes_.next_deadline(next);
+}
+
+/// Expired, or closed from another connection.
+void session_keeper::close_connection_of(session_id closed, connection_id except) {
+    connection* owner = clients_.of_session(closed);
+    if (owner != nullptr && owner->id != except) {
+        clients_.close_after_output(*owner);
+    }
+}
+
+bool session_keeper::end_session(session_id which, instant now) {
+    host_.begin_input(now);
+    if (!host_.may_propose() || !sessions_.mark_closing(which)) {
+        return false;
+    }
+    log(log_level::info, "session ended by an operator id=0x{:x}", which.value);
+    force_end(which, which);
+    host_.end_input();
+    return true;
+}
+
+/// Their pings wait behind requests that this server does not take yet. That does not excuse a
+/// client that does not read its replies.
+void session_keeper::touch_unread_sessions() {
+    const auto is_unread = [this](const connection& each) {
+        if (each.phase != connection_phase::established || each.is_held_back || each.awaits_room) {
+            return false;
+        }
+        const bool refuses_writes = each.waiting.holds_back_writes() ||
+                                    turns_.has_enough_in_flight(each.account, now_.monotonic);
+        const bool logs_in =
+            !each.waiting.empty() && is_authentication(each.waiting.front().header.type);
+        const bool is_parked = each.account.awaits == replica::account::wait::rows;
+        return !logs_in && (refuses_writes || is_parked || !requests_.can_take(each, {}));
+    };
+    for (const connection_id id : clients_.ids_that(is_unread)) {
+        note_activity(*clients_.find(id));
+    }
 }
 
 } // namespace conclave::zookeeper

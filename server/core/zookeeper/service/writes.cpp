@@ -299,8 +299,7 @@ std::optional<prepared_write> long_preparation::work(
         }
         return prepared_write{std::move(close_), {}};
     }
-    if (!scan(body, steps) ||
-        !try_operations(preparation, body, by, rules.transaction_size_max, steps) ||
+    if (!scan(body, steps) || !try_operations(preparation, body, by, rules, steps) ||
         (failed_ && !preparation.discard(steps))) {
         return std::nullopt;
     }
@@ -372,9 +371,10 @@ bool long_preparation::try_operations(
     tree::preparation& preparation,
     bytes_view body,
     const tree::requester& by,
-    std::size_t size_max,
+    const write_rules& rules,
     std::size_t& steps
 ) {
+    constexpr std::size_t held_bytes_per_row = 64;
     operation_reader reader{preparation, by, body.substr(offset_)};
     for (std::size_t index = changes_.changes.size(); !failed_ && index < operations_.size();
          ++index) {
@@ -385,14 +385,19 @@ bool long_preparation::try_operations(
         multi_header header;
         reader.input()(header);
         result<tree::change> prepared = reader.prepare(operations_[index]);
-        rows::spend(steps, tree::steps_per_change + preparation.take_extra_steps());
+        const std::size_t extra_steps = preparation.take_extra_steps();
+        rows::spend(steps, tree::steps_per_change + extra_steps);
+        row_count_ += 1 + extra_steps;
+        is_too_costly_ =
+            prepared && std::max(row_count_, preparation.tried_size() / held_bytes_per_row) >
+                            rules.row_count_max;
         if (prepared && counts_again(*prepared)) {
             prepared = unexpected{errc::bad_arguments};
         }
         size_ += prepared ? record_size(*prepared) : 0;
         if (!prepared) {
             failed_ = failure{errc::ok, failure_codes(operations_.size(), index, prepared.error())};
-        } else if (size_ > size_max) {
+        } else if (size_ > rules.transaction_size_max || is_too_costly_) {
             failed_ = failure{errc::marshalling_error, {}};
         } else {
             operations_[index] = result_type(operations_[index], *prepared);

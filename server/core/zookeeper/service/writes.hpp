@@ -31,6 +31,7 @@ struct write_rules {
     bool reconfig_enabled = false;
     std::size_t transaction_size_max = std::numeric_limits<std::size_t>::max();
     std::size_t named_ephemerals_size_max = std::numeric_limits<std::size_t>::max();
+    std::size_t row_count_max = std::numeric_limits<std::size_t>::max(); ///< of a multi
 };
 
 /// The path of the first change, or of the first named ephemeral; empty if there is none.
@@ -63,6 +64,9 @@ public:
     /// Lets a multi fail as a whole. `work` takes back what it has staged.
     void refuse(errc with);
 
+    /// True if the multi has exceeded `write_rules::row_count_max`.
+    [[nodiscard]] bool is_too_costly() const { return is_too_costly_; }
+
 private:
     [[nodiscard]] bool close(
         tree::preparation& preparation,
@@ -76,7 +80,7 @@ private:
         tree::preparation& preparation,
         bytes_view body,
         const tree::requester& by,
-        std::size_t size_max,
+        const write_rules& rules,
         std::size_t& steps
     );
 
@@ -92,6 +96,8 @@ private:
     std::vector<opcode> operations_; ///< as asked for; the tried ones as their results are marked
     tree_changes changes_;
     std::set<bytes> counted_; ///< the subtrees of `counts_again`, each with a slash
+    std::size_t row_count_ = 0;
+    bool is_too_costly_ = false;
     std::optional<failure> failed_;
 };
 

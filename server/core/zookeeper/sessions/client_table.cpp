@@ -69,10 +69,15 @@ void client_table::take_output(std::vector<client_output>& into) {
         connection* const to = find(id);
         if (to != nullptr) {
             to->has_output_pending = false;
-            to->unconfirmed_size =
-                to->waiting.deferred_count() != 0 ? to->unconfirmed_size + to->outbox.size() : 0;
+            const bool is_all = to->events.empty();
+            bytes frames = std::exchange(is_all ? to->outbox : to->events.ready(), {});
+            const bool has_more = !is_all || to->waiting.deferred_count() != 0;
+            to->unconfirmed_size = has_more ? to->unconfirmed_size + frames.size() : 0;
             into.push_back(
-                {id, std::exchange(to->outbox, {}), to->close_after_output, to->is_held_back}
+                {id,
+                 std::move(frames),
+                 to->close_after_output && is_all,
+                 to->is_held_back || to->awaits_room}
             );
         }
     }

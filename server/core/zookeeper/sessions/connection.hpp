@@ -3,6 +3,7 @@
 
 #include "server/core/replica/instant.hpp"
 #include "server/core/replica/turn_schedule.hpp"
+#include "server/core/zookeeper/sessions/event_queue.hpp"
 #include "server/core/zookeeper/sessions/watch_table.hpp"
 
 #include <chrono>
@@ -146,18 +147,21 @@ struct connection {
     bool is_left_behind = false; ///< this server, as leader, has given its session to another one
     bool is_held_back = false;   ///< what waits is carried out when the replies so far have left
     bool is_touched = false;     ///< its session goes with the next message to the leader
-    bool awaits_turn = false;    ///< is on the list of those whose first request needs a turn
     bool is_delayed = false;     ///< its requests wait for a budget
-    bytes held_events;           ///< of the entry that is being applied
-    replica::turn_account turn;
-    std::size_t write_size = 0; ///< of its writes in flight, see `turn_limits::write_size_max`
-    std::uint64_t unsampled_count = 0; ///< its operations that the `load_profile` does not have
+    bool awaits_room = false;    ///< for its next events, until those so far have left
+    replica::account account;
+    event_queue events;
 
     /// Bytes of replies that have left the outbox since the network has reported room, while
     /// further reads waited.
     std::size_t unconfirmed_size = 0;
     bytes outbox; ///< whole frames, in the order in which they must leave
     connection_statistics statistics;
+
+    /// Its requests wait until the reply to its handshake has left.
+    [[nodiscard]] bool awaits_session() const {
+        return phase == connection_phase::opening || phase == connection_phase::revalidating;
+    }
 };
 
 } // namespace conclave::zookeeper

@@ -12,6 +12,9 @@ namespace conclave::session {
 
 namespace {
 
+constexpr std::size_t size_per_path = 110;
+constexpr std::size_t size_per_holder = 40;
+
 /// Where `watcher` stands among holders, or where it would stand.
 auto place_of(auto& holders, watcher_id watcher) {
     return std::ranges::lower_bound(holders, watcher, {}, [](const auto& held) {
@@ -73,7 +76,10 @@ void watch_table::add(watcher_id watcher, bytes_view path, watch_kind kind) {
     std::vector<holder>& holders = at->second;
     auto held = place_of(holders, watcher);
     if (held == holders.end() || held->watcher != watcher) {
-        std::vector<row*>& watched = watchers_[watcher];
+        watched_paths& own = watchers_[watcher];
+        own.size += size_per_path + size_per_holder + path.size();
+        size_ += size_per_holder + (holders.empty() ? size_per_path + path.size() : 0);
+        std::vector<row*>& watched = own.rows;
         const auto index = held - holders.begin();
         grow_by_half(holders);
         held = holders.insert(
@@ -91,7 +97,7 @@ void watch_table::add(watcher_id watcher, bytes_view path, watch_kind kind) {
     if (kind == watch_kind::recursive) {
         recursive_root& root = recursive_[at->first];
         root.at = at;
-        ++root.count;
+        recursive_sizes_[path.size()] += root.count++ == 0 ? 1 : 0;
     }
 }
 
@@ -123,15 +129,24 @@ void watch_table::fire_at(bytes_view path, kind_set fired) {
     }
     std::erase_if(holders, [](const holder& held) { return held.kinds == 0; });
     shrink(holders);
-    if (holders.empty()) {
-        paths_.extract(*at);
+    erase_if_unwatched(*at);
+}
+
+void watch_table::erase_if_unwatched(row& which) {
+    if (which.second.empty()) {
+        size_ -= size_per_path + which.first.size();
+        paths_.extract(which);
     }
 }
 
 void watch_table::fire_above(bytes_view path) {
     const std::size_t heard_at_path = heard_.size();
-    for (bytes_view above = path::parent_of(path); !above.empty(); above = path::parent_of(above)) {
-        const auto root = recursive_.find(above);
+    for (auto each = recursive_sizes_.upper_bound(0);
+         each != recursive_sizes_.end() && each->first < path.size();
+         ++each) {
+        const std::size_t size = each->first;
+        const bool is_ancestor = size == 1 || path[size] == '/';
+        const auto root = is_ancestor ? recursive_.find(path.substr(0, size)) : recursive_.end();
         if (root == recursive_.end()) {
             continue;
         }
@@ -174,7 +189,7 @@ bool watch_table::drop(watcher_id watcher, std::size_t& steps) {
         if (steps == 0) {
             return false;
         }
-        remove_at(*owner->second.back(), watcher, selected_by(watch_selection::any));
+        remove_at(*owner->second.rows.back(), watcher, selected_by(watch_selection::any));
     }
     return true;
 }
@@ -220,9 +235,7 @@ bool watch_table::remove_at(row& at, watcher_id watcher, kind_set selected) {
         holders.erase(held);
         shrink(holders);
     }
-    if (holders.empty()) {
-        paths_.extract(at);
-    }
+    erase_if_unwatched(at);
     return true;
 }
 
@@ -233,19 +246,24 @@ void watch_table::take(const row& from, holder& held, kind_set taken) {
         const auto root = recursive_.find(from.first);
         if (--root->second.count == 0) {
             recursive_.erase(root);
+            if (--recursive_sizes_[from.first.size()] == 0) {
+                recursive_sizes_.erase(from.first.size());
+            }
         }
     }
     if (held.kinds == 0) {
         if (counter_ && held.counted_by == counter_number_) {
             counter_(from.first, -1);
         }
-        unlink(held);
+        unlink(from, held);
     }
 }
 
-void watch_table::unlink(const holder& held) {
+void watch_table::unlink(const row& from, const holder& held) {
     const auto owner = watchers_.find(held.watcher);
-    std::vector<row*>& watched = owner->second;
+    owner->second.size -= size_per_path + size_per_holder + from.first.size();
+    size_ -= size_per_holder;
+    std::vector<row*>& watched = owner->second.rows;
     row* const last = watched.back();
     watched[held.position] = last;
     place_of(last->second, held.watcher)->position = held.position;
@@ -254,6 +272,11 @@ void watch_table::unlink(const holder& held) {
     if (watched.empty()) {
         watchers_.erase(owner);
     }
+}
+
+std::size_t watch_table::size_of(watcher_id watcher) const {
+    const auto found = watchers_.find(watcher);
+    return found != watchers_.end() ? found->second.size : 0;
 }
 
 std::size_t watch_table::watcher_count() const {

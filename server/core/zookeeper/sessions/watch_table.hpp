@@ -9,6 +9,7 @@
 #include <conclave/types.hpp>
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <string_view>
 #include <unordered_map>
@@ -34,7 +35,7 @@ enum class watch_selection : std::int32_t {
 /// runs repeat exactly. Memory: a watch costs its path once per path plus a few words per watcher
 /// (under 150 octets for the first watcher of a short path, under 40 for each further one; a unit
 /// test measures both). Paths are taken as they are, valid or not (ZooKeeper's addWatch checks
-/// none). How many watches a connection may set is the caller's bound.
+/// none). The caller bounds `size`.
 class watch_table {
 public:
     watch_table() = default;
@@ -48,9 +49,8 @@ public:
     /// consumes one-shot watches, exactly as the table of zookeeper-protocol 8.3 says. `deleted`
     /// fires data and child watches with one event. The caller reports a create or delete twice:
     /// (created|deleted, path), then (children_changed, parent). `notify` runs after all watches of
-    /// this event are consumed and may change the table, but not trigger again. Without a recursive
-    /// watch anywhere a call costs one hash lookup, else one per component of the path; no memory
-    /// is taken unless more watchers hear of it than ever before.
+    /// this event are consumed and may change the table, but not trigger again. It costs one hash
+    /// lookup, and one for each ancestor that is as long as the path of a recursive watch.
     void trigger(event_type type, bytes_view path, function_ref<void(watcher_id)> notify);
 
     [[nodiscard]] bool contains(watcher_id watcher, bytes_view path, watch_selection which) const;
@@ -77,6 +77,12 @@ public:
     [[nodiscard]] std::size_t watcher_count() const; ///< connections that hold a watch
     [[nodiscard]] std::size_t path_count() const;
     [[nodiscard]] std::size_t watch_count() const; ///< (path, watcher, kind) triples
+
+    /// Estimates the bytes of memory of all watches, and of those that only this watcher would
+    /// need.
+    [[nodiscard]] std::size_t size() const { return size_; }
+
+    [[nodiscard]] std::size_t size_of(watcher_id watcher) const;
 
     /// For listings that must not take long at once: visits the pairs of at least `count` rows
     /// (fewer at the end), in no order, beginning at `position` (0 at first). What was added or
@@ -111,6 +117,11 @@ private:
         std::size_t count{}; ///< never 0
     };
 
+    struct watched_paths {
+        std::vector<row*> rows; ///< unordered, never empty
+        std::size_t size = 0;
+    };
+
     struct count_progress {
         std::size_t segment = 0;
         std::size_t bucket = 0;
@@ -131,15 +142,17 @@ private:
     /// Takes kinds from a holder, with everything that counts them. A holder without kinds must
     /// then be erased.
     void take(const row& from, holder& held, kind_set taken);
-    void unlink(const holder& held);
+    void unlink(const row& from, const holder& held);
+    void erase_if_unwatched(row& which);
     void count(bytes_view path, holder& held);
 
     path_map paths_;
-    std::unordered_map<watcher_id, std::vector<row*>>
-        watchers_; ///< the paths of each, unordered, never empty
+    std::unordered_map<watcher_id, watched_paths> watchers_;
     std::unordered_map<bytes_view, recursive_root>
-        recursive_; ///< keys are views of keys of `paths_`
+        recursive_;                                      ///< keys are views of keys of `paths_`
+    std::map<std::size_t, std::size_t> recursive_sizes_; ///< how many of those keys have each size
     std::size_t watch_count_ = 0;
+    std::size_t size_ = 0;
 
     counter counter_;
     std::uint16_t counter_number_ = 0;

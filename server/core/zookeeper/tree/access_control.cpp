@@ -3,6 +3,7 @@
 #include "server/core/zookeeper/tree/ip_range.hpp"
 
 #include <algorithm>
+#include <unordered_set>
 
 namespace conclave::tree {
 
@@ -28,34 +29,64 @@ void for_each_entry(bytes_view acl, Visitor visit) {
     }
 }
 
-bool matches_ip(bytes_view range_text, const identities& who) {
-    const std::optional<ip_range> range = ip_range::parse(range_text);
-    return range && std::any_of(who.begin(), who.end(), [&](const identity& one) {
-               if (one.scheme != "ip") {
-                   return false;
-               }
-               const std::optional<ip_range> address = ip_range::parse(one.id);
-               return address && range->contains(*address);
-           });
-}
+/// Compares the entries of one list with the identities, in a time that does not follow from the
+/// product of their numbers.
+class entry_matcher {
+public:
+    entry_matcher(const identities& who, const access_settings& settings)
+        : who_(who), settings_(settings) {}
 
-bool matches(
-    bytes_view scheme, bytes_view id, const identities& who, const access_settings& settings
-) {
-    if (scheme == "world") {
-        return id == "anyone";
+    bool matches(bytes_view scheme, bytes_view id) {
+        if (scheme == "world") {
+            return id == "anyone";
+        }
+        if (scheme == "ip") {
+            return matches_ip(id);
+        }
+        if ((scheme == "digest" && !settings_.digest_enabled) || !may_have(id, scheme)) {
+            return false;
+        }
+        return std::ranges::any_of(who_, [&](const identity& one) {
+            // As in ZooKeeper, the SASL user "super" matches every entry of its scheme.
+            return one.scheme == scheme &&
+                   (one.id == id || (scheme == "sasl" && one.id == "super"));
+        });
     }
-    if (scheme == "ip") {
-        return matches_ip(id, who);
+
+private:
+    bool matches_ip(bytes_view range_text) {
+        if (!addresses_) {
+            addresses_.emplace();
+            for (const identity& one : who_) {
+                if (const auto address =
+                        one.scheme == "ip" ? ip_range::parse(one.id) : std::nullopt) {
+                    addresses_->push_back(*address);
+                }
+            }
+        }
+        const std::optional<ip_range> range = ip_range::parse(range_text);
+        return range && std::ranges::any_of(*addresses_, [&](const ip_range& each) {
+                   return range->contains(each);
+               });
     }
-    if (scheme == "digest" && !settings.digest_enabled) {
-        return false;
+
+    bool may_have(bytes_view id, bytes_view scheme) {
+        constexpr std::size_t scanned_count_max = 256;
+        if ((scanned_count_ += who_.size()) <= scanned_count_max) {
+            return true;
+        }
+        if (ids_.empty()) {
+            std::ranges::for_each(who_, [this](const identity& one) { ids_.insert(one.id); });
+        }
+        return ids_.contains(id) || (scheme == "sasl" && ids_.contains("super"));
     }
-    return std::any_of(who.begin(), who.end(), [&](const identity& one) {
-        // As in ZooKeeper, the SASL user "super" matches every entry of its scheme.
-        return one.scheme == scheme && (one.id == id || (scheme == "sasl" && one.id == "super"));
-    });
-}
+
+    const identities& who_;
+    const access_settings& settings_;
+    std::optional<std::vector<ip_range>> addresses_;
+    std::unordered_set<bytes_view> ids_;
+    std::size_t scanned_count_ = 0;
+};
 
 bool is_super(const identities& who) {
     return std::any_of(who.begin(), who.end(), [](const identity& one) {
@@ -73,9 +104,10 @@ bool is_allowed(
     }
     bool is_empty = true;
     bool is_granted = false;
+    entry_matcher matcher{who, settings};
     for_each_entry(acl, [&](std::int32_t permissions, bytes_view scheme, bytes_view id) {
         is_empty = false;
-        is_granted = (permissions & needed) != 0 && matches(scheme, id, who, settings);
+        is_granted = (permissions & needed) != 0 && matcher.matches(scheme, id);
         return !is_granted;
     });
     return is_granted || is_empty;

@@ -132,12 +132,14 @@ result<bytes> make_acl(
     if (is_open(entries)) {
         return bytes{open_acl};
     }
+    // The hash comes first, so that most comparisons end there.
     using entry_key =
-        std::tuple<std::int32_t, std::optional<bytes_view>, std::optional<bytes_view>>;
+        std::tuple<std::size_t, std::int32_t, std::optional<bytes_view>, std::optional<bytes_view>>;
     std::set<entry_key> seen;
     acl_writer list{who, settings};
     for (const acl_record& entry : entries) {
-        if (!seen.emplace(entry.permissions, entry.scheme, entry.id).second) {
+        const std::size_t hash = std::hash<bytes_view>{}(entry.id.value_or(""));
+        if (!seen.emplace(hash, entry.permissions, entry.scheme, entry.id).second) {
             continue;
         }
         if (const auto added = list.add(entry); !added) {

@@ -4,7 +4,7 @@
 
 namespace conclave::tree {
 
-bool descendant_walk::work(const tree& nodes, std::size_t& steps, disk_allowance* disk) {
+bool descendant_walk::work(const tree& nodes, std::size_t& steps) {
     while (!places_.empty() && steps != 0) {
         bytes parent; // the name of a child that has children
         const auto count = [&](bytes_view name, bytes_view record) {
@@ -21,8 +21,8 @@ bool descendant_walk::work(const tree& nodes, std::size_t& steps, disk_allowance
             return parent.empty();
         };
         const bool is_complete =
-            nodes.walk_children(path_, places_.back(), steps, disk, rows::value_part::whole, count);
-        if (disk != nullptr && disk->has_ended_turn()) {
+            nodes.walk_children(path_, places_.back(), steps, rows::value_part::whole, count);
+        if (nodes.turn().has_paused) {
             return false;
         }
         rows::spend(steps, 1 + path_.size() / rows::bytes_per_step);

@@ -14,7 +14,7 @@ public:
     explicit descendant_walk(bytes_view path) : path_(path), root_size_(path.size()) {}
 
     /// @return true once the walk is complete
-    [[nodiscard]] bool work(const tree& nodes, std::size_t& steps, disk_allowance* disk = nullptr);
+    [[nodiscard]] bool work(const tree& nodes, std::size_t& steps);
 
     /// To be called for each event of the tree, also after the walk is complete.
     void on_event(const tree& nodes, event_type type, bytes_view path);

@@ -24,9 +24,13 @@ void pending_changes::put(bytes_view path, pending_node after) {
         if (!is_new) {
             undos_.push_back({&target, target.second.node});
         }
+        tried_size_ = tried_size() + after.acl.size() + static_cast<std::size_t>(after.data_size);
         ++target.second.transactions;
         claims_.push_back(&target);
         ++tried_count_;
+    }
+    if (after.has_applied_acl) {
+        bytes{}.swap(after.acl);
     }
     assign(target, std::move(after));
 }

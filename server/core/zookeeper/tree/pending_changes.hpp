@@ -18,6 +18,8 @@ struct pending_node {
     node_head head;
     bytes acl;
     std::int64_t data_size{};
+    /// Its ACL is the long one of the applied node, and `pending_changes` keeps no copy.
+    bool has_applied_acl = false;
 };
 
 /// An overlay over the applied tree. Changes are tried in a scratch layer that `accept` keeps,
@@ -48,6 +50,9 @@ public:
 
     [[nodiscard]] std::size_t size() const { return nodes_.size(); }
 
+    /// Bytes of the different nodes that the tried changes will write.
+    [[nodiscard]] std::size_t tried_size() const { return tried_count_ != 0 ? tried_size_ : 0; }
+
 private:
     struct slot {
         pending_node node;
@@ -77,6 +82,7 @@ private:
     std::deque<entry*> claims_;         ///< the nodes of each transaction, oldest first
     std::deque<accepted> accepted_;     ///< the transactions of all claims but the tried ones
     std::size_t tried_count_ = 0;       ///< the newest claims: since the last accept or discard
+    std::size_t tried_size_ = 0;
     std::uint64_t trial_ = 1;
     std::vector<undo> undos_; ///< of the tried claims on nodes that were here before
     std::set<std::pair<session_id, bytes_view>> ephemerals_; ///< of the existing nodes in nodes_

@@ -41,20 +41,23 @@ void preparation::clear() {
 }
 
 pending_node preparation::look(bytes_view path) const {
+    constexpr std::size_t copied_acl_size_max = 1024;
     if (path.empty()) {
         path = root_path;
     }
+    pending_node found;
     if (const pending_node* pending = pending_.find(path)) {
-        extra_steps_ += steps_of_acl(pending->acl);
-        return *pending;
-    }
-    const std::optional<node_view> applied = applied_.find(path);
-    if (!applied) {
-        return {};
+        found = *pending;
+        if (found.has_applied_acl) {
+            found.acl = applied_.find(path).value_or(node_view{}).acl;
+        }
+    } else if (const std::optional<node_view> applied = applied_.find(path)) {
+        found = {true, false, applied->head, bytes{applied->acl}, applied->data_size()};
+        found.has_applied_acl = found.acl.size() > copied_acl_size_max;
     }
     extra_steps_ +=
-        steps_of_acl(applied->acl) + applied->data.value_or("").size() / rows::bytes_per_step;
-    return {true, false, applied->head, bytes{applied->acl}, applied->data_size()};
+        steps_of_acl(found.acl) + static_cast<std::size_t>(found.data_size) / rows::bytes_per_step;
+    return found;
 }
 
 bool preparation::allows(const pending_node& node, std::int32_t needed, const requester& by) const {

@@ -78,6 +78,8 @@ public:
     /// The steps that large nodes have cost since the last call.
     [[nodiscard]] std::size_t take_extra_steps() { return std::exchange(extra_steps_, 0); }
 
+    [[nodiscard]] std::size_t tried_size() const { return pending_.tried_size(); }
+
     /// Nodes that are held for changes in flight.
     [[nodiscard]] std::size_t pending_count() const { return pending_.size(); }
 

@@ -48,7 +48,7 @@ result<delete_node> preparation::remove(const delete_request& request, const req
 }
 
 result<set_data> preparation::set(const set_data_request& request, const requester& by) {
-    if (!path::is_valid(request.path)) {
+    if (!path::is_valid(request.path) || is_long_quota_record(request.path, request.data)) {
         return unexpected{errc::bad_arguments};
     }
     pending_node node = look(request.path);
@@ -106,6 +106,7 @@ result<set_acl> preparation::set_access(const set_acl_request& request, const re
     what.acl = *std::move(acl);
     what.aversion = next_version(node.head.aversion);
     node.acl = what.acl;
+    node.has_applied_acl = false;
     node.head.aversion = what.aversion;
     pending_.put(request.path, std::move(node));
     return what;

@@ -97,7 +97,7 @@ result<create_node> preparation::create(
     if (is_sequential(mode)) {
         path += fmt::format("{:010d}", parent.head.child_counter);
     }
-    if (!path::is_valid(path) || is_root_quota(path)) {
+    if (!path::is_valid(path) || is_root_quota(path) || is_long_quota_record(path, request.data)) {
         return unexpected{errc::bad_arguments};
     }
     if (look(path).exists) {

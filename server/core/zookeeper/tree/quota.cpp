@@ -145,6 +145,11 @@ bytes_view prefix_of_quota_stats(bytes_view path) {
     return prefix_of(path, stats_name);
 }
 
+bool is_long_quota_record(bytes_view path, std::optional<bytes_view> data) {
+    return data && data->size() > quota_record_size_max &&
+           !(prefix_of_quota_limits(path).empty() && prefix_of_quota_stats(path).empty());
+}
+
 std::optional<bytes> key_prefix_of_quota(bytes_view prefix) {
     constexpr bytes_view parent = "/zookeeper/keys/";
     constexpr int hexadecimal = 16;

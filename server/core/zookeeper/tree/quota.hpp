@@ -32,6 +32,17 @@ private:
     std::map<bytes, std::int64_t, std::less<>> values_;
 };
 
+/// Each change below a quota parses its statistics, so clients cannot make these longer.
+inline constexpr std::size_t quota_record_size_max = 4096;
+
+/// The steps of parsing and writing a record of that size.
+[[nodiscard]] constexpr std::size_t steps_of_quota(std::int64_t size) {
+    return static_cast<std::size_t>(size) / 64;
+}
+
+/// True if that data would be limits or statistics beyond `quota_record_size_max`.
+[[nodiscard]] bool is_long_quota_record(bytes_view path, std::optional<bytes_view> data);
+
 /// Totals of a subtree. They may be negative: clients can overwrite what the server has counted.
 struct quota_usage {
     std::int64_t count{}; ///< nodes, the prefix itself included

@@ -5,7 +5,6 @@
 #include "server/core/rows/write_buffer.hpp"
 #include "server/core/zookeeper/tree/change.hpp"
 #include "server/core/zookeeper/tree/digest.hpp"
-#include "server/core/zookeeper/tree/disk_allowance.hpp"
 #include "server/core/zookeeper/tree/expiring_index.hpp"
 #include "server/core/zookeeper/tree/node.hpp"
 #include "server/core/zookeeper/tree/node_key.hpp"
@@ -102,7 +101,8 @@ public:
 
     /// The steps that large records have cost since the last call. Each child rewrites its parent.
     [[nodiscard]] std::size_t take_extra_steps() {
-        return 2 * std::exchange(written_size_, 0) / rows::bytes_per_step;
+        return 2 * std::exchange(written_size_, 0) / rows::bytes_per_step +
+               std::exchange(parsing_steps_, 0);
     }
 
     /// Puts the counters and the digest into their row, for the checkpoint that is about to be
@@ -120,13 +120,7 @@ public:
         return rows_.wants_prefetch(rows::table::node, path_count);
     }
 
-    rows::requester_scope fetch_for(rows::requester client) const {
-        return rows_.fetch_for(client);
-    }
-
-    [[nodiscard]] bool is_queued_for_disk(rows::requester client) const {
-        return rows_.is_queued_for_disk(client);
-    }
+    [[nodiscard]] rows::disk_turn& turn() const { return rows_.turn(); }
 
     /// `prefetch` of one node, if that pays. @return true if `find` would wait for the disk
     [[nodiscard]] bool begin_fetch(bytes_view path) const {
@@ -147,16 +141,15 @@ public:
     ) const;
 
     /// Visits children in the order of their places, with their encoded records, until the visitor
-    /// returns false. Each row, also an erased one, counts `row_count` down.
+    /// returns false. Each row, also an erased one, counts `row_count` down. It may pause for the
+    /// disk.
     /// @param after  the place of the last row that was looked at; empty at first
-    /// @param disk  may end the walk before a row on disk; null: it waits for all
     /// @param wanted  the part of each record that the visitor reads
     /// @return true if there are no more children
     [[nodiscard]] bool walk_children(
         bytes_view path,
         bytes& after,
         std::size_t& row_count,
-        disk_allowance* disk,
         rows::value_part wanted,
         function_ref<bool(bytes_view name, bytes_view record)> visit
     ) const;
@@ -279,6 +272,7 @@ private:
     expiring_index expiring_;
     quota_table quotas_;
     std::size_t written_size_ = 0;
+    std::size_t parsing_steps_ = 0;
     std::optional<quota_usage> expected_total_;
 };
 

@@ -117,7 +117,9 @@ void tree::add_usage(bytes_view path, const quota_usage& growth, const apply_con
         return;
     }
     const bytes stats_path = quota_stats_path(armed->first);
-    std::optional<quota_record> record = parse_stats(find(stats_path));
+    const std::optional<node_view> stats = find(stats_path);
+    parsing_steps_ += stats ? steps_of_quota(stats->data_size()) : 0;
+    std::optional<quota_record> record = parse_stats(stats);
     if (!record) {
         return; // limits without statistics, or statistics that a client has spoilt: nothing is
                 // counted

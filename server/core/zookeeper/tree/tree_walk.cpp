@@ -68,11 +68,10 @@ bool tree::walk_children(
     bytes_view path,
     bytes& after,
     std::size_t& row_count,
-    disk_allowance* disk,
     rows::value_part wanted,
     function_ref<bool(bytes_view name, bytes_view record)> visit
 ) const {
-    if (disk == nullptr || !wants_prefetch(1)) {
+    if (!turn().may_pause() || !wants_prefetch(1)) {
         return walk_children_to(std::nullopt, path, after, row_count, wanted, visit);
     }
     const bytes prefix{as_view(node_key::children_prefix(hash_seed_, path))};
@@ -84,7 +83,7 @@ bool tree::walk_children(
     while (wants_more && row_count != 0) {
         const bytes from = prefix + after;
         const auto last_key = rows_.prefetch_scan(rows::table::node, {from, end, wanted});
-        if (last_key && *last_key <= from && !disk->try_wait()) {
+        if (turn().pause_if(last_key && *last_key <= from)) {
             return false;
         }
         if (walk_children_to(last_key, path, after, row_count, wanted, visit_one)) {

@@ -184,7 +184,7 @@ void client_connection::take_turn(const connection_pointer& self) {
 }
 
 void client_connection::tell_room(const connection_pointer& self) {
-    if (phase_ == phase::open && !is_paused_ && std::exchange(tells_room_, false)) {
+    if (phase_ == phase::open && output_.empty() && std::exchange(tells_room_, false)) {
         shard_.run_on_core([self] { self->core_.on_room(self); });
     }
 }
@@ -266,9 +266,9 @@ void client_connection::note_backlog(const connection_pointer& self, bool made_p
         set_deadline(self, limits.stall_timeout);
     } else if (was_paused && !is_paused_) {
         clear_deadline();
-        tell_room(self);
         take_turn(self);
     }
+    tell_room(self);
 }
 
 // ---- end ----

@@ -76,11 +76,8 @@ public:
     /// The core's notes about this connection, which it alone may look at.
     struct core_notes {
         zookeeper::connection_id id;
-        bytes held;                    ///< frames that the replica does not want yet
-        bool is_closing = false;       ///< it was told to close, or is gone
-        bool has_awaited_rows = false; ///< for the first of the held frames
-        bool is_cold = false;          ///< its last frames needed the disk
-        bool has_cold_turn = false;    ///< it has left the queue of the cold ones
+        bytes held;              ///< frames that the replica does not want yet
+        bool is_closing = false; ///< it was told to close, or is gone
     };
 
     core_notes& notes_of_core() { return notes_of_core_; }
@@ -138,7 +135,7 @@ private:
     bool is_reading_ = false;      ///< waits for readability
     bool is_writing_ = false;      ///< waits for writability
     bool is_paused_ = false;       ///< too much is unsent
-    bool tells_room_ = false;      ///< as soon as it is not paused
+    bool tells_room_ = false;      ///< as soon as all is sent
     bool is_watched_ = false;      ///< by the shard's sweep
     bool has_peer_ended_ = false;  ///< it will send nothing more
     core_notes notes_of_core_;

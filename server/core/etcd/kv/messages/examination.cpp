@@ -94,7 +94,8 @@ public:
             .is_read = is_read,
             // Comparisons alone are linearizable: their client did not ask for less.
             .is_serializable = is_read && range_count_ > 0 && serializable_count_ == range_count_,
-            .needs_space = put_count_ > 0};
+            .needs_space = put_count_ > 0,
+            .has_ranges = !is_read && has_ranges_};
     }
 
 private:
@@ -128,6 +129,7 @@ private:
         }
         compare read;
         wire::read_message({encoded.data(), encoded.size()}, read, depth + 1);
+        has_ranges_ = has_ranges_ || !read.range_end.empty();
         return read.key.empty() ? error::empty_key : error::none;
     }
 
@@ -138,6 +140,7 @@ private:
         const encoded_operation read = read_operation(encoded, depth);
         if (const auto* range = std::get_if<range_request>(&read.request)) {
             ++range_count_;
+            has_ranges_ = has_ranges_ || !range->range_end.empty();
             serializable_count_ += range->serializable ? 1 : 0;
             return check(*range);
         }
@@ -148,6 +151,7 @@ private:
         }
         if (const auto* deletion = std::get_if<delete_range_request>(&read.request)) {
             ++deletion_count_;
+            has_ranges_ = has_ranges_ || !deletion->range_end.empty();
             return check(*deletion);
         }
         if (!read.txns.empty()) {
@@ -164,6 +168,7 @@ private:
     std::size_t serializable_count_ = 0;
     std::size_t put_count_ = 0;
     std::size_t deletion_count_ = 0;
+    bool has_ranges_ = false;
     error objection_;
 };
 
@@ -171,6 +176,9 @@ template <class Message>
 examined_request examine_message(bytes_view request, examined_request unless_refused) {
     const auto read = kv::decode<Message>(request);
     unless_refused.objection = read ? check(*read) : error::malformed_request;
+    if constexpr (std::is_same_v<Message, delete_range_request>) {
+        unless_refused.has_ranges = read && !read->range_end.empty();
+    }
     return unless_refused;
 }
 

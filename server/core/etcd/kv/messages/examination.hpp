@@ -33,6 +33,8 @@ struct examined_request {
     bool is_serializable = false; ///< of a read: it may be answered from this server's state as is
     bool needs_space = false;     ///< of a write: it is refused while the quota is exceeded
 
+    bool has_ranges = false; ///< of a write: its cost follows from the state
+
     friend bool operator==(const examined_request&, const examined_request&) = default;
 };
 

@@ -45,8 +45,7 @@ bool compaction::has_work(std::int64_t compacted) const {
 }
 
 void compaction::work(std::int64_t compacted, std::size_t& steps) {
-    awaits_disk_ = false;
-    while (steps != 0 && !awaits_disk_ && has_work(compacted)) {
+    while (steps != 0 && !disk_.has_paused && has_work(compacted)) {
         if (position_.completed == position_.target) {
             position_.target = limit(compacted);
             position_.next = {position_.completed, 0};
@@ -71,8 +70,7 @@ void compaction::collect(std::size_t& steps) {
     std::size_t count = 0;
     const change_place from = collected_to_.next;
     const std::optional<change_place> last = events_.prefetch_heads(from);
-    if (last && !last->exists()) {
-        awaits_disk_ = true;
+    if (disk_.pause_if(last && !last->exists())) {
         return;
     }
     bool is_at_target = true;
@@ -120,8 +118,7 @@ bool compaction::begin_fetch(const needless_change& change) const {
 
 void compaction::erase_fetched(std::size_t& steps) {
     for (; steps != 0 && !next_.empty(); --steps, next_.pop_front()) {
-        if (!next_.front().is_in_memory) {
-            awaits_disk_ = true;
+        if (disk_.pause_if(!next_.front().is_in_memory)) {
             return;
         }
         erase(next_.front());

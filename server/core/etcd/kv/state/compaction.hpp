@@ -47,6 +47,7 @@ public:
     )
         : keys_(rows)
         , events_(rows)
+        , disk_(rows.turn())
         , usage_(used)
         , collected_max_(collected_max)
         , position_(from)
@@ -63,9 +64,6 @@ public:
     /// Erases rows up to the compacted revision. One step reads two changes or erases one.
     /// Precondition: the usage is counted.
     void work(std::int64_t compacted, std::size_t& steps);
-
-    /// True if the last `work` has ended early, because its next rows are being read from disk.
-    [[nodiscard]] bool awaits_disk() const { return awaits_disk_; }
 
     /// Estimates the bytes of the pages from which rows were erased since `on_save`. A checkpoint
     /// has all of them on the heap.
@@ -92,6 +90,7 @@ private:
 
     key_table keys_;
     event_table events_;
+    rows::disk_turn& disk_;
     usage& usage_;
     std::size_t collected_max_;
     position position_;
@@ -99,7 +98,6 @@ private:
     std::priority_queue<needless_change, std::deque<needless_change>, std::greater<>> needless_;
     std::deque<needless_change> next_; ///< taken from `needless_`; their rows are being fetched
     bool is_erasing_ = false;
-    bool awaits_disk_ = false;
     change_place last_erased_;
     std::size_t unsaved_page_size_ = 0;
     std::vector<std::weak_ptr<const std::int64_t>> kept_;

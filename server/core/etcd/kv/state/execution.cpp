@@ -11,11 +11,10 @@ execution::execution(
     const order& what,
     std::size_t answer_size_max,
     rows::write_buffer& rows,
-    disk_wait& wait,
     changes& to,
     std::optional<position> from
 )
-    : versions_(rows, &wait)
+    : versions_(rows)
     , leases_(rows)
     , changes_(to)
     , encoded_request_(what.request)

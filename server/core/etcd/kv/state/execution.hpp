@@ -26,7 +26,6 @@ public:
         const order& what,
         std::size_t answer_size_max,
         rows::write_buffer& rows,
-        disk_wait& wait,
         changes& to,
         std::optional<txn_run::position> from = {}
     );

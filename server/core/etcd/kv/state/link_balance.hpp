@@ -34,7 +34,9 @@ public:
     /// Precondition: `change.previous < at`. A cycle would balance without a key.
     void add_change(const change_place& at, const event_record& change);
 
-    /// @return false if a link may be wrong
+    /// @return false if a link may be wrong. Sound rows give that too if a Txn has deleted a key
+    /// and then changed it twice, because a compaction at its revision leaves the deletion without
+    /// a link.
     [[nodiscard]] bool finish();
 
 private:

@@ -47,15 +47,7 @@ public:
         encoded_request_ = own_request_;
     }
 
-    void allow_pauses(bool is_prefetched) {
-        wait_.set_patience(disk_wait::usual_patience);
-        is_prefetched_ = is_prefetched;
-    }
-
-    [[nodiscard]] disk_wait& wait() { return wait_; }
-
     bool work(std::size_t& steps) {
-        wait_.end();
         if (!has_begun_) {
             has_begun_ = true;
             begin();
@@ -153,10 +145,6 @@ private:
         if (request->revision > 0) {
             failed_ = check_revision(request->revision, seen.revision, seen.compacted);
         }
-        if (is_prefetched_ && request->range_end.empty() && request->revision <= 0 &&
-            from_.unfinished().empty()) {
-            wait_.set_patience(0);
-        }
         part_.emplace<range_walk>(request_.emplace<range_request>(*request), seen, &from_.pages());
     }
 
@@ -211,13 +199,11 @@ private:
     }
 
     state::content& from_;
-    disk_wait wait_;
-    versions keys_{from_.tables(), &wait_};
+    versions keys_{from_.tables()};
     method what_;
     bytes_view encoded_request_;
     response_header header_;
     bool has_begun_ = false;
-    bool is_prefetched_ = false;
     bytes own_request_;
     bytes user_; ///< of a call about leases
     std::size_t size_max_;
@@ -255,18 +241,6 @@ void reading::own_request() {
 
 bool reading::work(std::size_t& steps) {
     return content_->work(steps);
-}
-
-void reading::allow_pauses(bool is_prefetched) {
-    content_->allow_pauses(is_prefetched);
-}
-
-bool reading::awaits_disk() const {
-    return content_->wait().is_waiting();
-}
-
-void reading::on_rows_fetched(bool is_queued) {
-    content_->wait().end(is_queued);
 }
 
 error reading::failed() const {

@@ -42,17 +42,6 @@ public:
     /// @return true once it is finished
     [[nodiscard]] bool work(std::size_t& steps);
 
-    /// Lets `work` return instead of waiting for the disk. `is_prefetched`: the caller has just
-    /// found the newest version of the first key in memory, so a Range of that alone needs no
-    /// check.
-    void allow_pauses(bool is_prefetched = false);
-
-    /// True from such a return until `on_rows_fetched`.
-    [[nodiscard]] bool awaits_disk() const;
-
-    /// See `disk_wait::end`.
-    void on_rows_fetched(bool is_queued);
-
     /// Precondition: it is finished.
     [[nodiscard]] error failed() const;
 

@@ -37,12 +37,10 @@ bool state::has_unfinished() const {
     return !content_->unfinished().empty();
 }
 
-disk_wait& state::wait_of_orders() {
-    return content_->wait_of_orders();
-}
-
-bool state::order_awaits_disk() const {
-    return content_->wait_of_orders().is_waiting();
+void state::for_each_unfinished(function_ref<void(zxid at, const order& each)> visit) const {
+    for (const order_queue::unfinished_order& each : content_->unfinished()) {
+        visit(each.at, each.what);
+    }
 }
 
 std::size_t state::unfinished_size() const {
@@ -71,12 +69,8 @@ rows::key_marks state::prefetch(std::span<const bytes_view> keys, bool with_valu
     return content_->keys().prefetch(keys, with_values);
 }
 
-rows::requester_scope state::fetch_for(rows::requester client) const {
-    return content_->tables().fetch_for(client);
-}
-
-bool state::is_queued_for_disk(rows::requester client) const {
-    return content_->tables().is_queued_for_disk(client);
+rows::disk_turn& state::turn() const {
+    return content_->tables().turn();
 }
 
 bool state::wants_prefetch(std::size_t key_count) const {
@@ -206,10 +200,6 @@ bool state::has_to_sweep() const {
 bool state::has_to_sweep_for(std::int64_t revision) const {
     return !content_->used().is_counted() ||
            (has_to_sweep() && content_->history_removal().reached().completed < revision);
-}
-
-bool state::sweep_awaits_disk() const {
-    return content_->history_removal().awaits_disk();
 }
 
 std::size_t state::swept_page_size() const {

@@ -6,7 +6,6 @@
 #include "server/core/etcd/kv/messages/method.hpp"
 #include "server/core/etcd/kv/state/access_table.hpp"
 #include "server/core/etcd/kv/state/change.hpp"
-#include "server/core/etcd/kv/state/disk_wait.hpp"
 #include "server/core/etcd/kv/state/lease_table.hpp"
 #include "server/core/etcd/kv/state/outcome.hpp"
 #include "server/core/etcd/kv/state/row_check.hpp"
@@ -68,11 +67,7 @@ public:
     void finish_orders();
 
     [[nodiscard]] bool has_unfinished() const;
-
-    /// If it allows that, `apply` and `work` leave an order unfinished while its rows are on disk.
-    [[nodiscard]] disk_wait& wait_of_orders();
-
-    [[nodiscard]] bool order_awaits_disk() const;
+    void for_each_unfinished(function_ref<void(zxid at, const order& each)> visit) const;
 
     /// Bytes of the orders that are unfinished.
     [[nodiscard]] std::size_t unfinished_size() const;
@@ -116,9 +111,8 @@ public:
 
     [[nodiscard]] bool wants_prefetch(std::size_t key_count) const;
 
-    rows::requester_scope fetch_for(rows::requester client) const;
-
-    [[nodiscard]] bool is_queued_for_disk(rows::requester client) const;
+    /// All work pauses before rows on disk if this allows it, and is continued by the next call.
+    [[nodiscard]] rows::disk_turn& turn() const;
 
     /// True if a `prefetch` now checks which rows are on disk.
     [[nodiscard]] bool may_be_on_disk() const { return wants_prefetch(0); }
@@ -184,9 +178,6 @@ public:
     /// The same, until the end of the pass over the history that covers that revision.
     [[nodiscard]] bool has_to_sweep_for(std::int64_t revision) const;
 
-    /// True if the last `sweep` has ended early: call it again when rows have been fetched.
-    [[nodiscard]] bool sweep_awaits_disk() const;
-
     /// Estimates the bytes of the pages that sweeping has changed since the last `save`.
     [[nodiscard]] std::size_t swept_page_size() const;
 
@@ -216,6 +207,7 @@ public:
 private:
     friend class inspection;
     friend class reading;
+    friend class txn_cost;
     class content;
     std::unique_ptr<content> content_;
 };

@@ -4,6 +4,7 @@
 #include "server/core/etcd/kv/state/access_changes.hpp"
 #include "server/core/etcd/kv/state/call_summary.hpp"
 #include "server/core/etcd/kv/state/rights.hpp"
+#include "server/core/etcd/kv/state/steps.hpp"
 #include "server/core/rows/checked_row.hpp"
 #include "server/core/rows/missing_row.hpp"
 
@@ -43,6 +44,12 @@ outcome denial_of(const order& what, error reason) {
     return result;
 }
 
+/// A Put finds its row, and then writes it.
+std::size_t steps_of_short_order(const order& what) {
+    const bool may_be_long = what.what == method::put && what.request.size() >= long_key_size;
+    return 1 + (may_be_long ? 2 * steps_of_shared_row(summarize(what.what, what.request).key) : 0);
+}
+
 } // namespace
 
 state::content::content(rows::write_buffer& rows, std::size_t answer_size_max)
@@ -68,7 +75,7 @@ state::content::content(
         has_saved_progress_ = true;
         changes_.resume(progress->changed);
         const order_queue::unfinished_order& first = unfinished_.front();
-        running_.emplace(first.what, 0, rows_, wait_, changes_, progress->reached);
+        running_.emplace(first.what, 0, rows_, changes_, progress->reached);
     }
     if (saved) {
         usage_.load(stamp_of_history());
@@ -112,10 +119,10 @@ state::content::apply(zxid at, const order& what, bool wants_answer, std::size_t
         return std::nullopt;
     }
     if (std::optional<outcome> result = carry_out(what, wants_answer)) {
-        --steps;
+        spend(steps, steps_of_short_order(what));
         return result;
     }
-    running_.emplace(what, wants_answer ? answer_size_max_ : 0, rows_, wait_, changes_);
+    running_.emplace(what, wants_answer ? answer_size_max_ : 0, rows_, changes_);
     if (running_->work(steps)) {
         return finish_running();
     }
@@ -129,22 +136,19 @@ std::optional<state::finished_order> state::content::work(std::size_t& steps) {
         return std::nullopt;
     }
     const order_queue::unfinished_order& first = unfinished_.front();
-    wait_.end();
     if (!running_) {
         if (pause_for_put(first.what, first.wants_answer)) {
             fetch_for_queued();
             return std::nullopt;
         }
         if (std::optional<outcome> result = carry_out(first.what, first.wants_answer)) {
-            --steps;
+            spend(steps, steps_of_short_order(first.what));
             return pop(*std::move(result));
         }
-        running_.emplace(
-            first.what, first.wants_answer ? answer_size_max_ : 0, rows_, wait_, changes_
-        );
+        running_.emplace(first.what, first.wants_answer ? answer_size_max_ : 0, rows_, changes_);
     }
     if (!running_->work(steps)) {
-        if (wait_.is_waiting()) {
+        if (versions_.is_paused()) {
             fetch_for_queued();
         }
         return std::nullopt;
@@ -156,13 +160,12 @@ std::optional<state::finished_order> state::content::work(std::size_t& steps) {
 }
 
 bool state::content::pause_for_put(const order& what, bool wants_answer) {
-    const versions keys{rows_, &wait_};
-    if (what.what != method::put || !keys.may_pause() ||
+    if (what.what != method::put || !versions_.may_pause() ||
         !may_be_permitted(access_, what.what, what.user, what.request)) {
         return false;
     }
     const auto asked = decode<put_request>(what.request);
-    return asked && keys.pause_for(asked->key, needs_of(*asked, wants_answer));
+    return asked && versions_.pause_for(asked->key, needs_of(*asked, wants_answer));
 }
 
 /// Otherwise the orders would wait for the disk one after the other.

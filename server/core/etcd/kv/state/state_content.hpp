@@ -77,8 +77,6 @@ public:
 
     [[nodiscard]] usage& used() { return usage_; }
 
-    [[nodiscard]] disk_wait& wait_of_orders() { return wait_; }
-
 private:
     content(
         rows::write_buffer& rows,
@@ -116,7 +114,6 @@ private:
     compaction compaction_;
     order_queue unfinished_;
     page_counts pages_;
-    disk_wait wait_;
     std::optional<execution> running_; ///< the first one of `unfinished_`
     bool has_saved_progress_ = false;
 };

@@ -112,7 +112,7 @@ bool versions::walk(
         if (pause_for(range.first(), needs)) {
             return false;
         }
-        --steps;
+        spend(steps, 1 + steps_of_shared_row(range.first()));
         if (const std::optional<key_row> row = keys_.find(range.first())) {
             static_cast<void>(visit(range.first(), *row));
         }
@@ -122,8 +122,11 @@ bool versions::walk(
         --steps;
         return true;
     }
-    return may_pause() ? walk_with_pauses(range, needs, next, steps, visit)
-                       : walk_at_once(range, next, steps, visit);
+    const std::size_t row_steps = steps_of_shared_row(next.empty() ? range.first() : next);
+    const bool is_complete = may_pause() ? walk_with_pauses(range, needs, next, steps, visit)
+                                         : walk_at_once(range, next, steps, visit);
+    spend(steps, row_steps);
+    return is_complete;
 }
 
 bool versions::walk_at_once(const key_range& range, bytes& next, std::size_t& steps, visitor visit)
@@ -155,7 +158,7 @@ bool versions::walk_with_pauses(
     const bytes_view from = next.empty() ? range.first() : next;
     const std::optional<bytes_view> last = keys_.prefetch_scan(from, range.end());
     if (last && (last->empty() || *last < from)) {
-        return !wait_->begin_if(true) && walk_at_once(range, next, steps, visit);
+        return !disk_.pause_if(true) && walk_at_once(range, next, steps, visit);
     }
     bool is_complete = true;
     const auto stop_at = [&](bytes key) {
@@ -168,8 +171,7 @@ bool versions::walk_with_pauses(
             return false;
         }
         const key_needs needed = needs;
-        if (steps == 0 ||
-            wait_->begin_if(row != nullptr && look_ahead().add_changes(*row, needs))) {
+        if (steps == 0 || disk_.pause_if(row != nullptr && look_ahead().add_changes(*row, needs))) {
             needs = needed;
             return stop_at(bytes{key});
         }

@@ -2,7 +2,6 @@
 #pragma once
 
 #include "server/core/etcd/kv/messages/key_range.hpp"
-#include "server/core/etcd/kv/state/disk_wait.hpp"
 #include "server/core/etcd/kv/state/event_table.hpp"
 #include "server/core/etcd/kv/state/key_fetch.hpp"
 #include "server/core/etcd/kv/state/key_table.hpp"
@@ -25,9 +24,7 @@ struct key_version {
 /// Steps are counted down for each key and change that is looked at.
 class versions {
 public:
-    /// With `wait`, which must outlive this, a walk pauses before rows that are on disk.
-    explicit versions(rows::write_buffer& rows, disk_wait* wait = nullptr)
-        : keys_(rows), events_(rows), wait_(wait) {}
+    explicit versions(rows::write_buffer& rows) : keys_(rows), events_(rows), disk_(rows.turn()) {}
 
     [[nodiscard]] const key_table& keys() const { return keys_; }
 
@@ -54,19 +51,18 @@ public:
 
     /// True if the work may pause, and rows are often on disk at present.
     [[nodiscard]] bool may_pause() const {
-        return wait_ != nullptr && wait_->is_allowed() &&
-               (keys_.may_be_on_disk() || events_.may_be_on_disk());
+        return disk_.may_pause() && (keys_.may_be_on_disk() || events_.may_be_on_disk());
     }
 
-    [[nodiscard]] bool is_paused() const { return wait_ != nullptr && wait_->is_waiting(); }
+    [[nodiscard]] bool is_paused() const { return disk_.has_paused; }
 
     /// Both return true if the work must pause, because the disk is reading these rows.
     [[nodiscard]] bool pause_for(bytes_view key, key_needs needs = {}) const {
-        return may_pause() && wait_->begin_if(look_ahead().add(key, needs));
+        return may_pause() && disk_.pause_if(look_ahead().add(key, needs));
     }
 
     [[nodiscard]] bool pause_for(const change_place& at, rows::value_part wanted) const {
-        return may_pause() && wait_->begin_if(events_.begin_fetch(at, wanted));
+        return may_pause() && disk_.pause_if(events_.begin_fetch(at, wanted));
     }
 
     [[nodiscard]] key_fetch look_ahead() const { return {keys_, events_}; }
@@ -91,7 +87,7 @@ private:
 
     key_table keys_;
     event_table events_;
-    disk_wait* wait_;
+    rows::disk_turn& disk_;
 };
 
 } // namespace conclave::kv

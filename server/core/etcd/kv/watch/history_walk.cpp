@@ -193,7 +193,7 @@ bool history_walk::read_changes(change_place end, std::size_t& steps, receiver r
 
 void history_walk::gather(const change& what, std::size_t& steps) {
     matches_.clear();
-    index_.find(what.now.key, matches_);
+    index_.find(what.now.key, what.type == event_type::put, matches_);
     for (bytes& each : encoded_) {
         each.clear();
     }

@@ -21,7 +21,7 @@ void watch_index::add(watch& added) {
 
 watch_group* watch_index::find_group(const watch& added) {
     if (!added.range->keys().is_one_key()) {
-        return ranges_.find(*added.range, added.need);
+        return ranges_of(added.need).find(*added.range, added.need);
     }
     const auto [begin, end] = table_of(added.range->key).equal_range(added.range->key);
     const auto found =
@@ -34,7 +34,7 @@ watch_group& watch_index::add_group(const watch& first) {
     watch_group& added =
         first.range->keys().is_one_key()
             ? table_of(key).emplace(key, watch_group{first.range, first.need})->second
-            : ranges_.add(first.range, first.need);
+            : ranges_of(first.need).add(first.range, first.need);
     added.number = static_cast<std::uint32_t>(groups_.size());
     groups_.push_back(&added);
     return added;
@@ -56,7 +56,7 @@ void watch_index::erase(const watch_group& empty) {
     groups_[empty.number] = groups_.back();
     groups_.pop_back();
     if (!empty.range->keys().is_one_key()) {
-        ranges_.erase(empty);
+        ranges_of(empty.need).erase(empty);
         return;
     }
     key_table& in = table_of(empty.range->key);
@@ -64,10 +64,11 @@ void watch_index::erase(const watch_group& empty) {
     in.erase(std::find_if(begin, end, [&](const auto& each) { return &each.second == &empty; }));
 }
 
-void watch_index::find(bytes_view key, std::vector<watch_group*>& into) {
+void watch_index::find(bytes_view key, bool is_put, std::vector<watch_group*>& into) {
     const auto [begin, end] = table_of(key).equal_range(key);
     std::for_each(begin, end, [&](auto& each) { into.push_back(&each.second); });
-    ranges_.find_all(key, into);
+    ranges_of({}).find_all(key, into);
+    ranges_of({.puts = is_put, .deletions = !is_put}).find_all(key, into);
 }
 
 } // namespace conclave::kv

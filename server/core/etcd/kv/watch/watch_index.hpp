@@ -5,6 +5,7 @@
 #include "server/core/etcd/kv/watch/watch.hpp"
 #include "server/core/rows/segmented_map.hpp"
 
+#include <array>
 #include <cstddef>
 #include <unordered_map>
 #include <vector>
@@ -28,9 +29,9 @@ public:
     /// @return false if the group is gone
     bool remove(watch& removed);
 
-    /// Appends the groups whose range contains the key, always in the same order. Groups do not
-    /// move.
-    void find(bytes_view key, std::vector<watch_group*>& into);
+    /// Appends the groups whose range contains the key, always in the same order. Ranges whose
+    /// filter drops such an event cost nothing. Groups do not move.
+    void find(bytes_view key, bool is_put, std::vector<watch_group*>& into);
 
     [[nodiscard]] std::size_t watch_count() const { return watch_count_; }
 
@@ -51,12 +52,16 @@ private:
 
     [[nodiscard]] key_table& table_of(bytes_view key) { return keys_.of(hash_(key)); }
 
+    [[nodiscard]] range_tree& ranges_of(watch_need need) {
+        return ranges_.at((need.puts ? 2 : 0) + (need.deletions ? 1 : 0));
+    }
+
     [[nodiscard]] watch_group& add_group(const watch& first);
     void erase(const watch_group& empty);
 
     key_hash hash_;
     rows::hash_segments<key_table> keys_{key_table{0, hash_}, load_factor_min};
-    range_tree ranges_;
+    std::array<range_tree, 4> ranges_; ///< by their filters
     std::vector<watch_group*> groups_; ///< all of them, each at its number
     std::size_t watch_count_ = 0;
 };

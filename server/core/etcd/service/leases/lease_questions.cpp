@@ -21,11 +21,18 @@ void lease_questions::send_again() {
 
 std::optional<lease_questions::question> lease_questions::take(std::uint64_t number) {
     const auto found = questions_.extract(number);
-    return found.empty() ? std::nullopt : std::optional{found.mapped()};
+    if (found.empty()) {
+        return std::nullopt;
+    }
+    numbers_.erase({found.mapped().from, number});
+    return found.mapped();
 }
 
 void lease_questions::forget(kv::call_id from) {
-    std::erase_if(questions_, [from](const auto& each) { return each.second.from == from; });
+    for (auto next = numbers_.lower_bound({from, 0}); next != numbers_.end() && next->first == from;
+         next = numbers_.erase(next)) {
+        questions_.erase(next->second);
+    }
 }
 
 } // namespace conclave::etcd

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "conclave/types.hpp"
@@ -34,7 +35,10 @@ public:
     explicit lease_questions(std::uint64_t boot)
         : next_number_((boot << 32U) + 1), first_unsent_(next_number_) {}
 
-    void add(question asked) { questions_.emplace(next_number_++, std::move(asked)); }
+    void add(question asked) {
+        numbers_.emplace(asked.from, next_number_);
+        questions_.emplace(next_number_++, std::move(asked));
+    }
 
     [[nodiscard]] bool has_unsent() const { return first_unsent_ != next_number_; }
 
@@ -54,6 +58,7 @@ public:
 
 private:
     std::map<std::uint64_t, question> questions_;
+    std::set<std::pair<kv::call_id, std::uint64_t>> numbers_; ///< of all of them
     std::uint64_t next_number_;
     std::uint64_t first_unsent_;
 };

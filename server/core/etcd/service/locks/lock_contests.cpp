@@ -5,6 +5,7 @@
 #include "server/core/etcd/kv/messages/watch_messages.hpp"
 #include "server/core/etcd/kv/state/reading.hpp"
 #include "server/core/etcd/service/locks/lock_service.hpp"
+#include "server/core/rows/steps.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -167,7 +168,7 @@ void lock_service::show_leader(const lock_queue& of, client_call& observer) {
     std::size_t steps = std::numeric_limits<std::size_t>::max();
     static_cast<void>(one_key.work(steps)); // the steps suffice
     const bytes answer = one_key.take_answer();
-    shown_size_ += answer.size();
+    shown_size_ += std::max(answer.size(), rows::bytes_per_step);
     const auto found = kv::decode<kv::range_response>(answer).value();
     // If the key is gone at that revision, the event that names the next leader is still to come.
     if (found.kvs.empty() || found.kvs.front().create_revision != of.holder()->create_revision) {

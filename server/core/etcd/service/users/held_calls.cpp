@@ -5,9 +5,15 @@
 
 namespace conclave::etcd {
 
+void held_calls::count(kv::call_id of, std::size_t size, bool is_added) {
+    size_ = is_added ? size_ + size : size_ - size;
+    count_(of.connection, size, is_added);
+}
+
 void held_calls::add(const kv::call& what) {
-    size_ += calls_.emplace(what.id, held_call{kept_call{what}, {}, ++last_number_})
-                 .first->second.call.size();
+    const auto added =
+        calls_.emplace(what.id, held_call{kept_call{what}, {}, ++last_number_}).first;
+    count(what.id, added->second.call.size(), true);
     arrivals_.emplace(last_number_, what.id);
 }
 
@@ -17,7 +23,7 @@ bool held_calls::add_message(kv::call_id to, bytes_view message) {
         return false;
     }
     found->second.messages.emplace_back(message);
-    size_ += sizeof(bytes) + message.size();
+    count(to, sizeof(bytes) + message.size(), true);
     return true;
 }
 
@@ -54,9 +60,9 @@ void held_calls::forget(kv::call_id gone) {
 held_calls::held_call held_calls::remove(call_map::iterator which) {
     held_call removed = std::move(calls_.extract(which).mapped());
     arrivals_.erase(removed.number);
-    size_ -= removed.call.size();
+    count(removed.call.id, removed.call.size(), false);
     for (const bytes& each : removed.messages) {
-        size_ -= sizeof(bytes) + each.size();
+        count(removed.call.id, sizeof(bytes) + each.size(), false);
     }
     return removed;
 }

@@ -3,6 +3,7 @@
 
 #include "server/core/etcd/service/users/kept_call.hpp"
 
+#include <functional>
 #include <map>
 #include <vector>
 
@@ -17,6 +18,11 @@ public:
         std::vector<bytes> messages{}; ///< of a stream, which have arrived meanwhile
         std::uint64_t number = 0;      ///< in the order of arrival
     };
+
+    /// Gets the bytes that a connection holds more, or less.
+    using counter = std::function<void(std::uint32_t connection, std::size_t size, bool is_added)>;
+
+    explicit held_calls(counter count = [](auto...) {}) : count_(std::move(count)) {}
 
     void add(const kv::call& what);
 
@@ -47,7 +53,9 @@ private:
     using call_map = std::map<kv::call_id, held_call>;
 
     held_call remove(call_map::iterator which);
+    void count(kv::call_id of, std::size_t size, bool is_added);
 
+    counter count_;
     call_map calls_;
     std::size_t size_ = 0;
     std::map<std::uint64_t, kv::call_id> arrivals_; ///< all of `calls_`, by their numbers

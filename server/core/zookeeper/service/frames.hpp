@@ -4,7 +4,7 @@
 #include <conclave/jute.hpp>
 #include <conclave/types.hpp>
 
-namespace conclave::net {
+namespace conclave::zookeeper {
 
 /// Takes the first frame off. Precondition: it is whole.
 [[nodiscard]] inline bytes_view take_frame(bytes_view& frames) {
@@ -16,4 +16,4 @@ namespace conclave::net {
     return payload;
 }
 
-} // namespace conclave::net
+} // namespace conclave::zookeeper
