@@ -90,7 +90,8 @@ public:
         const auto promise = [](const record* of) {
             return of->share > 1 ? 0.2 : of->share;
         };
-        return vary(std::ranges::max({draw(), draw(), draw()}, {}, promise)->input, random);
+        const std::array drawn{draw(), draw(), draw()};
+        return vary((*std::ranges::max_element(drawn, {}, promise))->input, random);
     }
 
     /// Prints the findings, and the costs above a fifth of their limit. @return false for a finding
