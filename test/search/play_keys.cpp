@@ -99,7 +99,11 @@ public:
         }
         const std::size_t range_count =
             what_.what() == action::txn_ranges && !has_option(1) ? what_.operation_count : 1;
-        on_.allow_heap(std::min(range_count * count_ * item_size(), kv::default_answer_size_max));
+        // One answer needs up to twice its size (docs/etcd.md), and reserves once more while it
+        // grows.
+        on_.allow_heap(
+            3 * std::min(range_count * count_ * item_size(), kv::default_answer_size_max)
+        );
         std::size_t left = calls_size_max;
         for (std::uint32_t client = 2; client < 2 + what_.client_count && left != 0; ++client) {
             size_ = 0;

@@ -34,6 +34,9 @@ public:
         return true;
     }
 
+    /// Bytes of the copy that is being made.
+    [[nodiscard]] std::size_t size() const { return larger_.capacity(); }
+
 private:
     static constexpr std::size_t small_size_max = std::size_t{512} << 10U;
     static constexpr std::size_t room_size_min = std::size_t{4} << 20U;

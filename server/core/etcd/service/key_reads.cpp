@@ -166,8 +166,7 @@ void key_reads::try_read(
         return;
     }
     lane& of = lanes_[what.id.connection];
-    if (of.running.size() ==
-        running_per_connection_max) { // its turn comes later, from the beginning
+    if (!may_run_another(of)) { // its turn comes later, from the beginning
         return add_waiting(&lane::long_ones, keep(what, known_fields));
     }
     constexpr std::size_t key_size_max = 1024;
@@ -176,10 +175,17 @@ void key_reads::try_read(
     of.running.push_back(
         {what.id, std::move(begun), bytes{key}, what.what == kv::method::txn, keys_.compacted()}
     );
+    of.running.back().held_size = of.running.back().what.size();
+    turns_.schedule().resize_read(account_of(what.id.connection), 0, of.running.back().held_size);
     if (!is_inner(what.id)) {
         unreported_.push_back(what.id);
     }
     turns_.schedule().await_turn(account_of(what.id.connection));
+}
+
+bool key_reads::may_run_another(const lane& of) const {
+    return of.running.size() < running_per_connection_max &&
+           !turns_.schedule().is_memory_exhausted();
 }
 
 void key_reads::add_waiting(read_queue lane::*to, waiting_read what) {
@@ -202,8 +208,7 @@ void key_reads::take_turn(std::uint32_t connection, const kv::response_header& a
     }
     lane& of = found->second;
     bool may_run = continue_one(of);
-    if (!of.long_ones.empty() && of.running.size() < running_per_connection_max &&
-        may_begin(connection, true)) {
+    if (!of.long_ones.empty() && may_run_another(of) && may_begin(connection, true)) {
         const waiting_read next = std::move(of.long_ones.extract(of.long_ones.begin()).mapped());
         turns_.release(connection, next.size());
         try_read(next.view(), as, next.known_fields, false);
@@ -248,14 +253,10 @@ bool key_reads::continue_one(lane& of) {
         return false;
     }
     next->step_count += settings_.steps_at_once;
-    if (must_give_way(of, *next) || advance(
-                                        next->from,
-                                        next->what,
-                                        [&] {
-                                            return kv::call_summary{next->key, false};
-                                        },
-                                        true
-                                    )) {
+    const auto describe = [&] {
+        return kv::call_summary{next->key, false};
+    };
+    if (must_give_way(of, *next) || advance(next->from, next->what, describe, true)) {
         end_running(of, next);
     } else {
         of.running.splice(of.running.end(), of.running, next);

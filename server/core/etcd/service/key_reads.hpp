@@ -137,6 +137,7 @@ private:
         bytes_view known_fields,
         bool is_prefetched
     );
+    [[nodiscard]] bool may_run_another(const lane& of) const;
     void add_waiting(read_queue lane::*to, waiting_read what);
     void begin_untried(std::uint32_t connection, lane& of, const kv::response_header& as);
     [[nodiscard]] bool continue_one(lane& of);

@@ -228,7 +228,8 @@ public:
     [[nodiscard]] bool needs_stable_state() const override { return true; }
 
     [[nodiscard]] std::size_t size() const override {
-        return made_ ? made_->reply.capacity() + (made_->listing ? made_->listing->after.size() : 0)
+        return made_ ? made_->reply.capacity() + made_->growth.size() +
+                           (made_->listing ? made_->listing->after.size() : 0)
                      : 0;
     }
 

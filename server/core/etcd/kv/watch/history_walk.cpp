@@ -159,6 +159,18 @@ void history_walk::read(change_place end, std::size_t& steps, receiver receive) 
         admit(steps, receive);
     }
     keep_history();
+    for (bytes& each : encoded_) {
+        if (each.capacity() > limits_.batch_size) {
+            bytes{}.swap(each);
+        }
+    }
+}
+
+bool history_walk::holds_large_events() const {
+    return gathered_size_ >= limits_.batch_size ||
+           std::ranges::any_of(gathered_, [this](const gathered_events& each) {
+               return each.shared && each.shared->size() >= limits_.batch_size;
+           });
 }
 
 /// @return true if there is no other change before `end`

@@ -79,6 +79,8 @@ public:
     /// No events wait for steps to be sent, and no watch waits to be admitted.
     [[nodiscard]] bool is_settled() const { return deliveries_.empty() && !has_due_watch(); }
 
+    [[nodiscard]] bool holds_large_events() const;
+
     void remove(watch& removed);
 
     /// Removes one of the watches and returns it. Precondition: there is one, and all that was

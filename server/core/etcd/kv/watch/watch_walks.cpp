@@ -66,6 +66,12 @@ void watch_walks::continue_walk(history_walk& walk, std::size_t& steps, receiver
     const change_place end{newest_.position().revision, 0};
     walk.read(end, steps, receive);
     std::size_t last_steps = limits_.steps_per_turn; // else it might always get here with none
+    if (walk.position() != end && walk.holds_large_events()) {
+        // There may be thousands of walks, so none keeps a large event until its next turn.
+        walk.read({walk.position().revision + 1, 0}, last_steps, receive);
+        static_cast<void>(walk.is_between_revisions() && walk.send_gathered(last_steps, receive));
+        return;
+    }
     if (walk.position() != end || !walk.send_gathered(last_steps, receive)) {
         return;
     }
