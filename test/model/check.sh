@@ -3,7 +3,7 @@
 # should, what came out, how many states, how long. The exit code is 0 if each run came out as it
 # should, 1 if not, 77 if there is no spin.
 #
-#   check.sh         the quick runs, with 2 epochs (3 where a mutant needs them): about a minute
+#   check.sh         the quick runs, with 2 epochs (3 where a mutant needs them): about four minutes
 #   check.sh full    the quick and the large runs, with 3 and 4 epochs: an hour, and 3 GB of memory
 #
 # When a run comes out wrong, its folder is kept, with the commands that show the trace.
@@ -100,6 +100,9 @@ holds 'two operators with different wishes' large \
     EPOCHS=2 CLIENTS=0 CHANGES=2 FROM=7 TO_A=11 TO_B=3
 holds 'a wiped disk is replaced' large EPOCHS=2 CLIENTS=0 FROM=7 TO_A=19 WIPE
 
+holds 'shortcuts of three voters' large SHORTCUTS EPOCHS=2 CLIENTS=1 CHANGES=0
+holds 'shortcuts while two voters become three' large SHORTCUTS EPOCHS=2 CLIENTS=0 FROM=3 TO_A=7
+
 echo "-- probes: what must be reachable"
 reached 'a change succeeds' EPOCHS=2 CLIENTS=0 NEVER_SUCCEEDS
 reached 'a successor activates' EPOCHS=2 CLIENTS=0 NEVER_ACTIVATED_BY_SUCCESSOR
@@ -123,6 +126,16 @@ harmful 'a wiped disk votes at once and is replaced' small \
 harmful 'grant without freshness' small EPOCHS=2 CLIENTS=0 NO_FRESHNESS
 harmful 'an epoch granted twice' small EPOCHS=2 CLIENTS=0 GRANT_TWICE
 harmful 'acknowledging below the promise' small EPOCHS=2 CLIENTS=0 ACK_BELOW_PROMISE
+shortcuts=(SHORTCUTS EPOCHS=2 CLIENTS=1 CHANGES=0)
+harmful 'commit offered before durable' small "${shortcuts[@]}" OFFER_BEFORE_DURABLE
+harmful 'commit offered before the EpochStart' small "${shortcuts[@]}" OFFER_BEFORE_EPOCH_START
+harmful 'commit offered without a quorum' small "${shortcuts[@]}" FROM=15 OFFER_WITHOUT_QUORUM
+harmful 'commit offered during a change' small SHORTCUTS EPOCHS=2 CLIENTS=0 OFFER_DURING_CHANGE
+harmful 'barrier ignores offered commits' small "${shortcuts[@]}" BARRIER_AT_COMMIT
+harmful 'barrier of a follower that has voted again' small \
+    "${shortcuts[@]}" ASKER_WITH_LATER_PROMISE
+harmful 'barrier of two that are no quorum' small \
+    SHORTCUTS EPOCHS=2 CLIENTS=0 FROM=3 TO_A=12 ASKER_WITHOUT_QUORUM
 
 if [ "$mode" = full ]; then
     echo "-- large"

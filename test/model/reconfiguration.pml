@@ -12,6 +12,10 @@
  * WIPED_DISK_VOTES, NO_FRESHNESS, GRANT_TWICE, ACK_BELOW_PROMISE, COMMIT_OLD_EPOCH.
  * CHANGE_BEFORE_COMMIT is a relaxation that is safe in all runs, see README.md.
  *
+ * SHORTCUTS adds what servers know: commits that the leader offers to a follower (2.7), and one
+ * barrier (4.1). Its mutants: OFFER_BEFORE_DURABLE, OFFER_BEFORE_EPOCH_START, OFFER_DURING_CHANGE,
+ * OFFER_WITHOUT_QUORUM, BARRIER_AT_COMMIT, ASKER_WITH_LATER_PROMISE, ASKER_WITHOUT_QUORUM.
+ *
  * With HARM_ONLY a commit that no quorum holds is no violation yet; only what follows from it is:
  * a later leader without it, two leaders, new members that cannot elect.
  *
@@ -475,7 +479,13 @@ inline check_activation(e) {
     CHANGE_TO(e, TO_B) \
     ACTIVATE(e)
 
-#define EPOCH(e) CAMPAIGN(e) FOLLOW(e) LEAD(e)
+#ifdef SHORTCUTS
+#include "shortcuts.pml"
+#else
+#define SHORTCUT(e)
+#endif
+
+#define EPOCH(e) CAMPAIGN(e) FOLLOW(e) LEAD(e) SHORTCUT(e)
 
 proctype server_of(byte me) {
     byte e;
