@@ -194,9 +194,13 @@ bool replica_driver::serve_snapshots(const core::outputs& wanted) {
 }
 
 void replica_driver::store_piece(const zab::snapshot_piece& piece) {
-    CONCLAVE_ASSERT(piece.offset == 0 && piece.is_last);
-    disk_.incoming = stored_snapshot{piece.of.at, memory_tables::restored_from(piece.content)};
-    replica_->transfers().on_snapshot_stored(piece.number, piece.content.size(), now_);
+    received_snapshot_.resize(piece.offset);
+    received_snapshot_ += piece.content;
+    if (piece.is_last) {
+        disk_.incoming =
+            stored_snapshot{piece.of.at, memory_tables::restored_from(received_snapshot_)};
+    }
+    replica_->transfers().on_snapshot_stored(piece.number, received_snapshot_.size(), now_);
 }
 
 void replica_driver::deliver() {

@@ -200,6 +200,7 @@ private:
     std::shared_ptr<const rows::change_set> checkpoint_;
     std::optional<zxid> log_needed_from_;
     std::map<server_id, bytes> snapshots_; ///< that others receive
+    bytes received_snapshot_;
 };
 
 template <class Message>

@@ -117,6 +117,22 @@ void catch_up::on_history_gone(server_id peer, zab::attachment number, instant n
 
 // ---- following ----
 
+void catch_up::report_progress(time_point now) {
+    constexpr std::chrono::seconds interval{5};
+    if (core_->current_role() != zab::role::following_syncing) {
+        return next_report_.reset();
+    }
+    if (next_report_ && now >= *next_report_) {
+        log(log_level::info,
+            "catching up leader={} received_bytes={} applied_zxid=0x{:x}",
+            core_->leader().value,
+            core_->received_size(),
+            host_.history().last_applied().at.value);
+        next_report_.reset();
+    }
+    next_report_ = next_report_.value_or(now + interval);
+}
+
 void catch_up::on_snapshot_stored(zab::attachment number, std::uint64_t offset, instant now) {
     host_.begin_input(now);
     core_->snapshot_stored(number, offset);

@@ -46,6 +46,9 @@ public:
     void on_start();
     void on_serving();
 
+    /// Logs now and then that this server has a leader, and cannot serve yet.
+    void report_progress(time_point now);
+
     /// True if this server has started without data, and has not yet applied all that its first
     /// leader had committed. Its state would show existing data as missing.
     [[nodiscard]] bool is_new() const;
@@ -70,6 +73,7 @@ private:
     host& host_;
     const std::unique_ptr<zab::core>& core_;
     snapshot_transfers snapshots_;
+    std::optional<time_point> next_report_;
     std::optional<zxid> new_until_; ///< nothing: no leader has said it yet
 };
 

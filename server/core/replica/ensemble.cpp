@@ -15,6 +15,7 @@ void replica::on_link_up(server_id peer, instant now, std::uint16_t version) {
     link_versions_[peer] = version;
     second_ensemble_.forget(peer);
     history_.versions().note_link(peer, version);
+    follow_versions();
     if (version >= 2) {
         port_.send(peer, encode_message(configured_members_message{settings_.ensemble}));
     }
@@ -46,6 +47,17 @@ void replica::on_link_refused(server_id peer, link_refusal why, instant now) {
     if (why.is_other_ensemble && why.may_have_data) {
         second_ensemble_.note(peer, std::move(why.sentence), now.monotonic);
     }
+}
+
+void replica::on_peer_traffic(server_id from, instant now) {
+    now_ = now;
+    core_->advance(now.monotonic, now.wall_ms);
+    core_->note_traffic(from);
+    pump();
+}
+
+void replica::follow_versions() {
+    core_->allow_shortcuts(!has_member_before(peer_version_of_shortcuts));
 }
 
 bool replica::on_peer_frame(server_id from, bytes_view frame, instant now) {
@@ -150,6 +162,7 @@ void replica::follow_role() {
     if (preparing_ && (!is_leading() || preparing_->in != core_->current_epoch())) {
         preparing_.reset(); // its server asks the next leader
     }
+    catch_up_.report_progress(now_.monotonic);
     if (!is_serving()) {
         if (!leaderless_since_) {
             leaderless_since_ = now_.monotonic;
@@ -199,6 +212,7 @@ void replica::begin_serving() {
         served_epoch_.value,
         last_applied().value,
         fields);
+    follow_versions();
     catch_up_.on_serving();
     member_changes_.on_serving();
     if (is_new_epoch) {

@@ -145,9 +145,10 @@ struct report_message {
 /// Of the protocol between servers, which a handshake agrees on for each link. Version 2 has added
 /// `configured_members_message`; version 3 the writes of etcd clients, the messages about leases
 /// and `report_message`; version 4 the orders of `kv::rules_of_access`, and the caller of an order;
-/// version 5 large orders.
+/// version 5 large orders; version 6 commits that count the disk of their receiver.
 inline constexpr std::uint16_t peer_version_min = 1;
-inline constexpr std::uint16_t peer_version_max = 5;
+inline constexpr std::uint16_t peer_version_max = 6;
+inline constexpr std::uint16_t peer_version_of_shortcuts = 6;
 
 using peer_message = std::variant<
     zab::message,

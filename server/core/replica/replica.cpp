@@ -119,6 +119,9 @@ void replica::start(instant now) {
     core.times.bootstrap = settings_.bootstraps_at_once ? time_point{} : settings_.bootstrap_wait;
     core.times.empty_start = settings_.empty_start_wait;
     core.times.lease = settings_.election_timeout;
+    core.times.heartbeat =
+        std::min<time_point>(settings_.heartbeat_max, settings_.election_timeout / 10);
+    core.times.gather = std::min(core.times.gather, core.times.heartbeat / 2);
     take_over_lone_data();
     core_ = std::make_unique<zab::core>(std::move(core), std::move(*recovery_).finish());
     recovery_.reset();

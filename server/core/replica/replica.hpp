@@ -67,6 +67,9 @@ public:
     /// Takes the results of the outputs about old entries and snapshots.
     [[nodiscard]] catch_up& transfers() { return catch_up_; }
 
+    /// A part of a frame of that server has arrived.
+    void on_peer_traffic(server_id from, instant now);
+
     void on_persisted(zab::operation_id operation, instant now);
 
     /// The disk has read some of the rows that `rows::table_reader::prefetch` has found missing.
@@ -253,6 +256,7 @@ private:
 
     // ensemble.cpp
     void on_message(server_id from, peer_message message);
+    void follow_versions();
     void follow_role();
     void note_election();
     void begin_serving();

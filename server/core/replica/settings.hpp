@@ -87,6 +87,7 @@ struct settings {
     std::chrono::nanoseconds bootstrap_wait = std::chrono::seconds{10}; ///< see `zab::timing`
     std::chrono::nanoseconds empty_start_wait{};                        ///< the same
     std::chrono::milliseconds election_timeout{1000}; ///< the `lease` of `zab::timing`
+    std::chrono::milliseconds heartbeat_max{100};     ///< between two heartbeats
     /// The data continue with the members of `ensemble`, whichever members the log names.
     bool forces_members = false;
     epoch epoch_floor; ///< see `zab::core_settings`

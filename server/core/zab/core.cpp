@@ -89,6 +89,20 @@ void core::receive(server_id from, message what) {
     std::visit([&](const auto& each) { on(from, each); }, what);
 }
 
+/// The follower of a long message repeats its acknowledgement, which the leader takes for the same
+/// sign of life. No rule of safety relies on contact.
+void core::note_traffic(server_id from) {
+    if (is_following(role_) && from == leader_) {
+        following_.leader_contact = now_;
+        if (now_ - following_.answered_at >= 2 * settings_.times.heartbeat) {
+            acknowledge(true);
+        }
+    } else if (const auto peer = leading_.followers.find(from); peer != leading_.followers.end()) {
+        peer->second.moved = now_;
+        leading_.contacts[from] = now_;
+    }
+}
+
 void core::persisted(operation_id operation) {
     const epoch promised_before = durability_.promised();
     const zxid covered_before = durability_.covered();
@@ -109,6 +123,8 @@ void core::persisted(operation_id operation) {
     }
     if (is_leading(role_)) {
         advance_commit();
+    } else if (is_following(role_)) {
+        follow_commit();
     }
     deliver();
 }

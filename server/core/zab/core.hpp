@@ -88,6 +88,8 @@ struct core_limits {
     std::size_t batch_size = std::size_t{1} << 20; ///< bytes, unless one entry is larger
     std::size_t window_count = 64;                 ///< messages not yet acknowledged
     std::size_t window_size = std::size_t{16} << 20;
+    /// Bytes on their way that even the slowest link must take, see `link_window`.
+    std::size_t link_size_min = std::size_t{16} << 10;
     std::size_t memory_size = std::size_t{16} << 20; ///< of applied entries kept for followers
     std::size_t memory_count = 50'000;
     std::size_t snapshot_window = std::size_t{4} << 20; ///< bytes of a snapshot sent and not stored
@@ -200,6 +202,12 @@ public:
     void link_down(server_id peer, link_loss why);
     void receive(server_id from, message what);
 
+    /// A part of a message has arrived. On a slow link, heartbeats and their answers wait after it.
+    void note_traffic(server_id from);
+
+    /// True while all members know the rules that save a follower its second round trip (2.7, 4.1).
+    void allow_shortcuts(bool allows) { allows_shortcuts_ = allows; }
+
     /// The peer has answered, but there is no link with it.
     void link_refused(server_id peer, bool may_have_data);
 
@@ -310,6 +318,9 @@ public:
         return role_ == role::following_syncing ||
                (role_ == role::following && !following_.has_caught_up);
     }
+
+    /// Bytes of entries and snapshots from the leader that it follows.
+    [[nodiscard]] std::uint64_t received_size() const { return following_.received_size; }
 
     /// The epoch that this server leads or follows; none without a leader.
     [[nodiscard]] epoch current_epoch() const { return epoch_; }
@@ -426,8 +437,9 @@ private:
     bool take_entry(position& cursor, const shared_entry& next);
     void note_gap();
     void attach_anew();
+    void follow_commit();
     [[nodiscard]] zxid acknowledgeable() const;
-    void acknowledge();
+    void acknowledge(bool may_repeat = false);
     void advance_following();
 
     // core_leader.cpp
@@ -446,7 +458,10 @@ private:
     void on(server_id from, const acknowledge_message& what);
     void welcome(server_id peer, attachment number, const follower_state& state);
     void replicate();
-    void feed(progress& peer, bool is_round_wanted);
+    void feed(progress& peer);
+    [[nodiscard]] bool feed_from_log(progress& peer);
+    [[nodiscard]] std::size_t batch_size_for(const progress& peer) const;
+    [[nodiscard]] zxid offer_commit(const progress& to);
     void time_answer_of(const progress& peer);
     void send_batch(progress& peer, std::vector<shared_entry> entries);
     void send_beat(progress& peer);
@@ -462,7 +477,10 @@ private:
     // core_barrier.cpp
     void on(server_id from, const barrier_message& what);
     void on(server_id from, const barrier_answer& what);
+    struct waiting_barrier;
+    [[nodiscard]] waiting_barrier begin_barrier(server_id from, std::uint64_t number);
     void confirm_barriers();
+    [[nodiscard]] bool try_confirm(const waiting_barrier& which);
     void forward_barriers();
     void fail_barriers();
 
@@ -506,6 +524,7 @@ private:
     bytes epoch_start_body_;
     bool is_impaired_ = is_witness();
     bool is_congested_ = false;
+    bool allows_shortcuts_ = false;
     std::set<server_id> links_;
     std::map<server_id, storage_id> linked_storages_; ///< from their statuses
     std::map<server_id, founder_facts> founders_;
@@ -543,7 +562,6 @@ private:
     time_point next_hand_over_{};                ///< of an impaired leader
     std::deque<waiting_barrier> barriers_;       ///< of a leader: those of all servers
     std::deque<std::uint64_t> own_barriers_;     ///< of a follower: tokens that wait
-    std::uint64_t barrier_number_ = 0;           ///< newest token sent to the leader
 
     // Outputs, until they are taken.
     std::vector<log_record> records_;

@@ -13,7 +13,13 @@ namespace {
 
 /// 2.7: what is under way to a follower is bounded, wherever it is read from.
 bool has_room(const progress& peer, const core_limits& limits) {
-    return peer.in_flight.size() < limits.window_count && peer.in_flight_size < limits.window_size;
+    return peer.in_flight.size() < limits.window_count &&
+           peer.in_flight_size < limits.window_size && peer.link.has_room();
+}
+
+std::size_t wire_size_of(const entry& which) {
+    constexpr std::size_t head_size = 65;
+    return head_size + which.body.size();
 }
 
 } // namespace
@@ -50,6 +56,7 @@ void core::welcome(server_id peer, attachment number, const follower_state& stat
     fresh.number = number;
     fresh.state = state;
     fresh.moved = now_;
+    fresh.link = {settings_.limits.link_size_min, settings_.times.lease / 4};
     std::optional<zxid> common = history_.common_place(state.epochs);
     if (!common) {
         common = state.committed; // every leader's log has that
@@ -89,22 +96,46 @@ zxid core::feed_limit(const progress& peer) const {
     return decides ? history_.last().at : committed_;
 }
 
+/// Returns the zxid up to which the log is committed as soon as that follower has it on its disk.
+/// If the two servers are a quorum, this is all that is durable here, and the follower need not
+/// wait for the way of its acknowledgement and back (2.7). Only entries of this epoch and of one
+/// membership are counted in that way.
+zxid core::offer_commit(const progress& to) {
+    const zxid durable = durability_.covered();
+    const bool is_settled = committed_ >= zxid{epoch_, 0} && !members().is_joint &&
+                            history_.membership_changes().back().at <= committed_;
+    if (durable <= committed_ || !allows_shortcuts_ || !is_settled ||
+        !has_quorum_of([&](server_id id) { return id == to.id; })) {
+        return committed_;
+    }
+    leading_.offered = durable;
+    return durable;
+}
+
 void core::replicate() {
-    const bool barriers_wait =
-        std::any_of(barriers_.begin(), barriers_.end(), [&](const waiting_barrier& each) {
-            return each.needs > round_;
-        });
-    const bool is_round_wanted = barriers_wait && role_ == role::leading;
+    bool is_round_wanted =
+        role_ == role::leading && !barriers_.empty() && barriers_.back().needs > round_;
+    for (auto& [id, peer] : leading_.followers) {
+        feed(peer);
+        is_round_wanted = is_round_wanted || peer.link.wants_round();
+    }
     if (is_round_wanted) {
         begin_round();
     }
     for (auto& [id, peer] : leading_.followers) {
-        feed(peer, is_round_wanted);
+        const bool has_news =
+            peer.mode == feeding::streaming && peer.told_committed < offer_commit(peer);
+        if (is_round_wanted || has_news || !peer.is_probed) {
+            send_beat(peer);
+        }
     }
 }
 
-void core::feed(progress& peer, bool is_round_wanted) {
-    const zxid limit = feed_limit(peer);
+std::size_t core::batch_size_for(const progress& peer) const {
+    return std::min(settings_.limits.batch_size, peer.link.message_size());
+}
+
+void core::feed(progress& peer) {
     if (peer.mode == feeding::snapshot) {
         if (!peer.is_reading && peer.snapshot_of.at.at == zxid{}) {
             ++counters_.attached_snapshot;
@@ -118,28 +149,24 @@ void core::feed(progress& peer, bool is_round_wanted) {
                 at_least.value);
             snapshot_requests_.push_back({peer.id, peer.number, at_least});
         }
-    } else if (peer.sent.at < history_.memory_base().at && peer.sent.at < limit) {
-        if (!peer.is_reading && has_room(peer, settings_.limits)) {
-            ++counters_.attached_reading;
-            peer.mode = feeding::reading;
-            peer.is_reading = true;
-            history_requests_.push_back({peer.id, peer.number, peer.sent.at});
-        }
-    } else {
-        peer.mode = feeding::streaming;
+        return feed_snapshot(peer);
     }
+    if (feed_from_log(peer)) {
+        return;
+    }
+    peer.mode = feeding::streaming;
+    const zxid limit = feed_limit(peer);
     // Only one message is in flight until the follower has confirmed that its log matches.
     const std::size_t window = peer.matched > zxid{} ? settings_.limits.window_count : 1;
-    while (peer.mode == feeding::streaming && peer.sent.at < limit &&
-           peer.in_flight.size() < window && has_room(peer, settings_.limits)) {
+    while (peer.sent.at < limit && peer.in_flight.size() < window &&
+           has_room(peer, settings_.limits)) {
         std::vector<shared_entry> batch;
         std::size_t size = 0;
         for (std::size_t index = history_.index_behind(peer.sent.at);
              index < history_.memory_count() && history_[index]->at <= limit &&
-             batch.size() < settings_.limits.batch_count &&
-             (batch.empty() || size < settings_.limits.batch_size);
+             batch.size() < settings_.limits.batch_count && size < batch_size_for(peer);
              ++index) {
-            size += history_[index]->body.size();
+            size += wire_size_of(*history_[index]);
             batch.push_back(history_[index]);
         }
         if (batch.empty()) {
@@ -147,34 +174,60 @@ void core::feed(progress& peer, bool is_round_wanted) {
         }
         send_batch(peer, std::move(batch));
     }
-    const bool has_news = peer.mode == feeding::streaming && peer.told_committed < committed_;
-    if (is_round_wanted || has_news || !peer.is_probed) {
-        send_beat(peer);
+}
+
+/// @return false if the follower needs no entry that is older than those in memory
+bool core::feed_from_log(progress& peer) {
+    std::deque<shared_entry>& unsent = peer.read_entries;
+    while (!unsent.empty() && has_room(peer, settings_.limits)) {
+        std::vector<shared_entry> batch;
+        for (std::size_t size = 0; !unsent.empty() && size < batch_size_for(peer);
+             unsent.pop_front()) {
+            size += wire_size_of(*unsent.front());
+            batch.push_back(std::move(unsent.front()));
+        }
+        send_batch(peer, std::move(batch));
     }
+    if (!unsent.empty()) {
+        return true;
+    }
+    if (peer.sent.at >= history_.memory_base().at || peer.sent.at >= feed_limit(peer)) {
+        return false;
+    }
+    if (!peer.is_reading && has_room(peer, settings_.limits)) {
+        ++counters_.attached_reading;
+        peer.mode = feeding::reading;
+        peer.is_reading = true;
+        history_requests_.push_back({peer.id, peer.number, peer.sent.at});
+    }
+    return true;
 }
 
 void core::send_batch(progress& peer, std::vector<shared_entry> entries) {
-    append_message what{epoch_, peer.number, peer.sent, std::move(entries), committed_, round_};
+    peer.told_committed = offer_commit(peer);
+    append_message what{
+        epoch_, peer.number, peer.sent, std::move(entries), peer.told_committed, round_};
     std::size_t size = 0;
     for (const shared_entry& each : what.entries) {
-        size += each->body.size();
+        size += wire_size_of(*each);
     }
     if (peer.in_flight.empty()) {
         peer.moved = now_;
     }
     peer.sent = what.entries.back()->where();
-    peer.in_flight.push_back({peer.sent.at, size});
+    peer.in_flight.push_back({peer.sent.at, size, peer.link.note_sent(size, now_)});
     peer.in_flight_size += size;
-    peer.told_committed = committed_;
+    peer.link.note_round(round_, now_);
     peer.is_probed = true;
     send(peer.id, std::move(what));
 }
 
 /// Sends a heartbeat, which also tells how far the log is committed.
 void core::send_beat(progress& peer) {
-    append_message what{epoch_, peer.number, peer.sent, {}, committed_, round_};
+    peer.told_committed = offer_commit(peer);
+    append_message what{epoch_, peer.number, peer.sent, {}, peer.told_committed, round_};
     what.is_bare = peer.mode == feeding::snapshot;
-    peer.told_committed = committed_;
+    peer.link.note_round(round_, now_);
     peer.is_probed = true;
     send(peer.id, std::move(what));
 }
@@ -191,7 +244,7 @@ void core::history_read(server_id peer, attachment number, std::vector<shared_en
     }
     const bool fits = !entries.empty() && entries.front()->previous == to->sent.at;
     if (fits) {
-        send_batch(*to, std::move(entries));
+        to->read_entries.assign(entries.begin(), entries.end());
     }
 }
 
@@ -218,22 +271,28 @@ void core::on(server_id from, const acknowledge_message& what) {
     if (peer == nullptr) {
         return;
     }
+    if (what.durable == peer->matched && what.beat == peer->beat) {
+        note_traffic(from);
+    }
     if (what.durable > peer->matched) {
         peer->matched = what.durable;
         peer->moved = now_;
     }
     peer->applied = std::max(peer->applied, what.applied);
     while (!peer->in_flight.empty() && peer->in_flight.front().last <= peer->matched) {
+        peer->link.on_durable(peer->in_flight.front().place, now_);
         peer->in_flight_size -= peer->in_flight.front().size;
         peer->in_flight.pop_front();
     }
     if (what.beat > peer->beat) {
         time_answer_of(*peer);
         peer->beat = what.beat;
-        for (const auto& [number, began] : leading_.rounds) {
-            if (number == what.beat) {
-                leading_.contacts[from] = began;
-            }
+        peer->link.on_answer(what.beat, now_);
+        const auto answered = std::ranges::partition_point(leading_.rounds, [&](const auto& each) {
+            return each.first < what.beat;
+        });
+        if (answered != leading_.rounds.end() && answered->first == what.beat) {
+            leading_.contacts[from] = std::max(leading_.contacts[from], answered->second);
         }
     }
     advance_commit();

@@ -14,7 +14,7 @@ namespace conclave::zab {
 void core::ask_to_follow(server_id leader) {
     attachment_ = attachment{attachment_.value + 1};
     looking_.asked_leader = leader;
-    looking_.asked_until = now_ + 3 * settings_.times.heartbeat;
+    looking_.asked_until = now_ + 3 * settings_.times.lease / 10;
     send(leader, follow_message{attachment_, own_state()});
 }
 
@@ -110,8 +110,8 @@ void core::on(server_id from, const append_message& what) {
         return;
     }
     if (following_.matched) {
-        raise_commit(std::min(what.committed, following_.matched->at));
-        following_.leader_commit = what.committed;
+        following_.leader_commit = std::max(following_.leader_commit, what.committed);
+        follow_commit();
         if (!following_.missed_until) {
             following_.missed_until = what.committed;
             following_.missed_at = now_;
@@ -120,6 +120,14 @@ void core::on(server_id from, const append_message& what) {
         serve_if_ready();
     }
     following_.acknowledge_is_due = true;
+}
+
+/// The leader may count this server's disk before it has its acknowledgement (2.7).
+void core::follow_commit() {
+    if (following_.matched) {
+        const zxid held = std::min(following_.matched->at, durability_.covered());
+        raise_commit(std::min(following_.leader_commit, held));
+    }
 }
 
 /// The position after which the entries of a message belong; nothing if this log does not reach it.
@@ -221,6 +229,7 @@ bool core::take_entry(position& cursor, const shared_entry& next) {
         durability_.truncate(cursor.at);
         history_.truncate(cursor);
     }
+    following_.received_size += next->body.size();
     append_here(next);
     cursor = next->where();
     return true;
@@ -248,7 +257,7 @@ zxid core::acknowledgeable() const {
 }
 
 /// Acknowledges only what is durable, the vote for this epoch included (F2, I17).
-void core::acknowledge() {
+void core::acknowledge(bool may_repeat) {
     following_.acknowledge_is_due = false;
     const bool may_tell = durability_.promised() == epoch_ && promised_.to == epoch_;
     if (!may_tell) {
@@ -256,13 +265,14 @@ void core::acknowledge() {
     }
     const zxid durable = acknowledgeable();
     const round beat = following_.heard_beat;
-    if (durable == following_.acknowledged && beat == following_.answered_beat) {
+    if (!may_repeat && durable == following_.acknowledged && beat == following_.answered_beat) {
         return;
     }
     if (std::exchange(following_.acknowledged, durable) < durable) {
         following_.acknowledged_at = now_;
     }
     following_.answered_beat = beat;
+    following_.answered_at = now_;
     send(leader_, acknowledge_message{epoch_, attachment_, durable, applied_, beat});
 }
 

@@ -27,13 +27,9 @@ void core::snapshot_read(
         return;
     }
     to->is_reading = false;
-    to->snapshot_sent += content.size();
-    to->snapshot_is_sent = is_last;
-    snapshot_message piece{epoch_, number, {}, offset, std::move(content), is_last};
-    if (offset == 0) {
-        piece.of = to->snapshot_of;
-    }
-    send(peer, std::move(piece));
+    to->snapshot_part = std::move(content);
+    to->snapshot_part_sent = 0;
+    to->snapshot_is_read = is_last;
     feed_snapshot(*to);
 }
 
@@ -44,10 +40,26 @@ void core::snapshot_failed(server_id peer, attachment number) {
     }
 }
 
+/// Cuts what it has read into pieces that suit the link.
 void core::feed_snapshot(progress& peer) {
+    while (peer.snapshot_part && peer.link.has_room()) {
+        bytes content =
+            peer.snapshot_part->substr(peer.snapshot_part_sent, peer.link.message_size());
+        const std::uint64_t offset =
+            std::exchange(peer.snapshot_sent, peer.snapshot_sent + content.size());
+        peer.link.note_sent(content.size(), now_);
+        if ((peer.snapshot_part_sent += content.size()) == peer.snapshot_part->size()) {
+            peer.snapshot_part.reset();
+        }
+        const bool is_last = peer.snapshot_is_read && !peer.snapshot_part;
+        const base_state of = offset == 0 ? peer.snapshot_of : base_state{};
+        send(
+            peer.id, snapshot_message{epoch_, peer.number, of, offset, std::move(content), is_last}
+        );
+    }
     const bool is_full =
         peer.snapshot_sent - peer.snapshot_stored >= settings_.limits.snapshot_window;
-    if (peer.is_reading || peer.snapshot_is_sent || is_full) {
+    if (peer.is_reading || peer.snapshot_part || peer.snapshot_is_read || is_full) {
         return;
     }
     peer.is_reading = true;
@@ -92,6 +104,7 @@ void core::on(server_id from, const snapshot_message& what) {
     if (!is_next || !has_room) {
         return;
     }
+    following_.received_size += what.content.size();
     snapshot.size += what.content.size();
     snapshot.is_whole = what.is_last;
     pieces_.push_back({what.number, snapshot.of, what.offset, what.content, what.is_last});

@@ -182,7 +182,7 @@ struct append_message {
     attachment number;
     position previous; ///< chain of zeros: not at hand; the chain of the first entry proves it
     std::vector<shared_entry> entries;
-    zxid committed;
+    zxid committed; ///< as far as the receiver has it on its disk
     round beat;
     bool is_bare{}; ///< says nothing about places: the follower gets older history first
 

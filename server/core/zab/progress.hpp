@@ -1,6 +1,7 @@
 /// What a leader knows of a server that follows it. Private to this folder.
 #pragma once
 
+#include "server/core/zab/link_window.hpp"
 #include "server/core/zab/message.hpp"
 
 #include <chrono>
@@ -35,16 +36,21 @@ struct progress {
     struct batch {
         zxid last;
         std::size_t size;
+        link_window::mark place;
     };
 
     std::deque<batch> in_flight;
     std::size_t in_flight_size = 0;
-    bool is_reading = false; ///< a read of the log or of the snapshot is under way
+    link_window link;
+    std::deque<shared_entry> read_entries; ///< from the log, and not sent yet
+    bool is_reading = false;               ///< a read of the log or of the snapshot is under way
 
     base_state snapshot_of;
     std::uint64_t snapshot_sent = 0;
     std::uint64_t snapshot_stored = 0;
-    bool snapshot_is_sent = false;
+    std::optional<bytes> snapshot_part; ///< that is read, and not sent to its end
+    std::size_t snapshot_part_sent = 0;
+    bool snapshot_is_read = false;
 };
 
 } // namespace conclave::zab

@@ -65,13 +65,15 @@ struct following_state {
     round answered_beat;
     zxid acknowledged;
     time_point acknowledged_at{}; ///< when that last rose
+    time_point answered_at{};     ///< when it last sent an acknowledgement
     bool acknowledge_is_due = false;
     time_point leader_contact{};
     time_point attached_at{};
     bool leader_is_lost = false; ///< its link broke, so another server may have the vote
     std::optional<incoming_snapshot> snapshot;
-    bool barrier_is_forwarded = false; ///< the leader has not answered the newest one
-    time_point next_inquiry{};         ///< of a witness, for the statuses of the others
+    std::deque<std::uint64_t> forwarded_barriers; ///< numbers of the unanswered messages
+    std::uint64_t received_size = 0;
+    time_point next_inquiry{}; ///< of a witness, for the statuses of the others
 };
 
 /// Leadership goes to another server (zab 2.10).
@@ -88,6 +90,7 @@ struct leading_state {
     std::map<server_id, time_point> contacts; ///< start of the newest round that each answered
     std::deque<std::pair<round, time_point>> rounds; ///< with the start of each; those of a lease
     time_point next_beat{};
+    zxid offered; ///< a follower that has the log up to here on its disk may know it as committed
     std::optional<leadership_transfer> transfer;
 };
 

@@ -28,8 +28,9 @@ struct world::server {
     zxid committed_seen;
     zab::role role_seen{};
     zab::position last_seen;
-    std::map<server_id, nanoseconds> arrival; ///< of the newest message to each, when in order
-    std::map<std::uint64_t, zxid> barriers;   ///< token: what was acknowledged when it was asked
+    std::map<server_id, nanoseconds> arrival;    ///< of the newest message to each, when in order
+    std::map<server_id, nanoseconds> busy_until; ///< of the link to each
+    std::map<std::uint64_t, zxid> barriers;      ///< by token: the acknowledged zxid at the request
     std::optional<checkpoint> incoming;
     std::set<server_id> linked;
 };

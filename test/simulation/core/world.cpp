@@ -121,9 +121,11 @@ world_result world::run() {
     }
     heal_everything();
     // Ten times T_elect to agree, and longer only for who must fetch a long history in small
-    // pieces.
+    // pieces: the smallest window carries one entry in a round trip, to voters and then to
+    // observers.
     const nanoseconds patience = now_ + seconds{15};
-    const nanoseconds end = now_ + seconds{600};
+    const nanoseconds end =
+        now_ + seconds{600} + 4 * plan_.distance * static_cast<std::int64_t>(next_request_);
     while (step() && now_ < end && (now_ < patience || !everybody_is_level())) {
     }
     check_agreement();

@@ -20,6 +20,8 @@ struct fault_plan {
     double loss = 0;
     double duplication = 0;
     double slow_message = 0;
+    nanoseconds distance{};   ///< the least delay of a message
+    nanoseconds byte_takes{}; ///< on a link, which carries one byte after the other
     double slow_disk = 0;
     nanoseconds crash_every{};
     nanoseconds power_loss_every{};

@@ -9,6 +9,24 @@ namespace conclave::simulation {
 using std::chrono::microseconds;
 using std::chrono::milliseconds;
 
+namespace {
+
+/// About the number of bytes of its frame.
+std::int64_t size_of(const zab::message& what) {
+    constexpr std::size_t head_size = 65;
+    std::size_t size = head_size;
+    if (const auto* const append = std::get_if<zab::append_message>(&what)) {
+        for (const zab::shared_entry& each : append->entries) {
+            size += head_size + each->body.size();
+        }
+    } else if (const auto* const piece = std::get_if<zab::snapshot_message>(&what)) {
+        size += piece->content.size();
+    }
+    return static_cast<std::int64_t>(size);
+}
+
+} // namespace
+
 bool world::is_connected(server_id one, server_id other) const {
     return !cut_.contains({one, other});
 }
@@ -59,7 +77,9 @@ void world::transmit(server& from, zab::outgoing what) {
             deliver(std::move(message));
         });
     };
-    nanoseconds at = now_ + takes;
+    nanoseconds& busy_until = from.busy_until[to.id];
+    busy_until = std::max(busy_until, now_) + size_of(what.what) * plan_.byte_takes;
+    nanoseconds at = busy_until + plan_.distance + takes;
     if (!plan_.is_datagram || is_healing_) {
         at = std::max(at, from.arrival[to.id] + nanoseconds{1});
         from.arrival[to.id] = at;

@@ -18,6 +18,8 @@ void world::draw_plan() {
     plan_.loss = chance() < 0.6 ? chance() * 0.1 : 0;
     plan_.duplication = chance() < 0.5 ? chance() * 0.1 : 0;
     plan_.slow_message = chance() < 0.5 ? chance() * 0.05 : 0;
+    plan_.distance = maybe(0.3, milliseconds{1}, milliseconds{40});
+    plan_.byte_takes = maybe(0.3, nanoseconds{100}, microseconds{8}); // 80 to 1 Mbit/s
     plan_.slow_disk = chance() < 0.5 ? chance() * 0.1 : 0;
     plan_.crash_every = maybe(0.7, milliseconds{500}, seconds{6});
     plan_.power_loss_every = maybe(0.2, seconds{4}, seconds{20});
@@ -26,7 +28,7 @@ void world::draw_plan() {
     plan_.checkpoint_every = maybe(0.8, milliseconds{100}, seconds{2});
     plan_.transfer_every = maybe(0.3, seconds{1}, seconds{8});
     plan_.reconfiguration_every = maybe(0.4, milliseconds{500}, seconds{5});
-    plan_.wipe_every = maybe(0.15, seconds{5}, seconds{15});
+    plan_.wipe_every = maybe(0.3, seconds{2}, seconds{10});
     plan_.propose_every = between(microseconds{500}, milliseconds{40});
     plan_.barrier_every = between(milliseconds{2}, milliseconds{100});
     plan_.log_kept = below(40);

@@ -61,9 +61,11 @@ void world::start(server& of) {
     settings.limits.memory_count = 5 + below(60);
     settings.limits.batch_count = 1 + below(20);
     settings.limits.window_count = 1 + below(8);
+    settings.limits.link_size_min = std::size_t{256} << (settings.seed % 8);
     of.committed_seen = recovered->base.at.at;
     of.last_seen = end;
     of.core = std::make_unique<zab::core>(settings, *std::move(recovered));
+    of.core->allow_shortcuts(of.boot % 5 != 0); // as if a member of an earlier release were known
     trace(of, fmt::format("start boot={} last=0x{:x}", of.boot, of.last_seen.at.value));
     tell_links(of);
     input(of, [&](zab::core& core) { core.start(clock_of(of), now_ / milliseconds{1}, {}); });
@@ -162,8 +164,7 @@ void world::apply(server& of) {
         of.applied = next->where();
         of.applied_time = next->time_ms;
         of.core->applied(next->at);
-        if (next->kind == zab::entry_kind::application && next->from.server == of.id &&
-            next->from.boot == of.boot) {
+        if (next->kind == zab::entry_kind::application) { // a client of any server may read it
             oracle_.on_acknowledged(next->at);
         }
     }

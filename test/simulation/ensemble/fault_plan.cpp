@@ -91,6 +91,8 @@ fault_plan draw_plan(random_source random) {
     if (plan.reconfigure == 0) { // an operator could remove the last sound voter
         plan.damage_every = maybe(0.25, milliseconds{100}, seconds{2});
     }
+    plan.distance = maybe(0.25, milliseconds{1}, milliseconds{40});
+    plan.byte_takes = maybe(0.25, nanoseconds{100}, nanoseconds{8000}); // 80 to 1 Mbit/s
     return plan;
 }
 

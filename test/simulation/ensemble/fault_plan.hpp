@@ -29,6 +29,9 @@ struct fault_plan {
     nanoseconds wipe_every{};
     nanoseconds damage_every{};
 
+    nanoseconds distance{};   ///< the least delay of a frame between servers
+    nanoseconds byte_takes{}; ///< on a link, which carries one byte after the other
+
     double link_reset = 0;   ///< per frame between servers
     double slow_message = 0; ///< per frame between servers
     double slow_disk = 0;    ///< per write

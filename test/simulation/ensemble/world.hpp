@@ -48,6 +48,7 @@ private:
         struct end {
             std::uint64_t told_up = 0;    ///< the generation that this end knows to be up, if not 0
             nanoseconds newest_arrival{}; ///< of what this end sent
+            nanoseconds busy_until{};     ///< with the bytes that this end sent
             std::deque<bytes> held;       ///< sent by this end, held by a partition
         };
 
@@ -138,6 +139,7 @@ private:
     [[nodiscard]] link& link_of(server_id one, server_id other);
     void dial(server_id one, server_id other);
     void dial_everybody(server_id from);
+    void show_traffic(server_id from, server_id to, std::uint64_t generation);
     void break_link(server_id one, server_id other, zab::link_loss how);
     void tell_link_up(server& at, server_id peer, std::uint64_t generation);
     void tell_link_down(server& at, server_id peer, std::uint64_t generation, zab::link_loss how);

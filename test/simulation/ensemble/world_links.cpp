@@ -49,6 +49,7 @@ void world::dial(server_id one, server_id other) {
     const std::uint64_t generation = ++between.generation;
     for (const auto& [at, peer] : {std::pair{one, other}, std::pair{other, one}}) {
         between.ends[at].held.clear();
+        between.ends[at].busy_until = {};
         server& here = *servers_.at(at);
         events_.after(
             network_random_.between(microseconds{10}, milliseconds{2}),
@@ -135,13 +136,34 @@ void world::carry(server_id from, server_id to, std::uint64_t generation, bytes 
     const nanoseconds takes = is_slow
                                   ? network_random_.between(milliseconds{1}, milliseconds{700})
                                   : network_random_.between(microseconds{30}, microseconds{300});
-    sender.newest_arrival = std::max(events_.now() + takes, sender.newest_arrival + nanoseconds{1});
+    const nanoseconds begins = std::max(sender.busy_until, events_.now());
+    sender.busy_until = begins + std::ssize(frame) * plan_.byte_takes;
+    constexpr milliseconds part_takes{100};
+    for (nanoseconds at = begins + part_takes; at < sender.busy_until; at += part_takes) {
+        events_.after(at + plan_.distance - events_.now(), [=, this] {
+            show_traffic(from, to, generation);
+        });
+    }
+    sender.newest_arrival = std::max(
+        sender.busy_until + plan_.distance + takes, sender.newest_arrival + nanoseconds{1}
+    );
     events_.after(
         sender.newest_arrival - events_.now(),
         [this, from, to, generation, frame = std::move(frame)]() mutable {
             arrive(from, to, generation, std::move(frame));
         }
     );
+}
+
+/// A part of a long frame arrives.
+void world::show_traffic(server_id from, server_id to, std::uint64_t generation) {
+    link& between = link_of(from, to);
+    if (between.is_up && between.ends[to].told_up == generation && can_reach(from, to)) {
+        server& at = *servers_.at(to);
+        input(at, [this, &at, from](core::server& here) {
+            here.on_peer_traffic(from, clock_of(at));
+        });
+    }
 }
 
 void world::arrive(server_id from, server_id to, std::uint64_t generation, bytes frame) {

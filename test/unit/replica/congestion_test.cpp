@@ -113,11 +113,11 @@ TEST_CASE("congestion: writes behind an unfinished deletion count as unapplied",
     slow.hold_checkpoints = true;
     all.must(kv::method::delete_range, kv::delete_range_request{"key-", "key."});
 
-    CHECK(put_keys(all, 20) == 5);
+    CHECK(put_keys(all, 20) == 4); // the fifth reaches the limit, and is not acknowledged
 
     slow.hold_checkpoints = false;
     all.run_for(200ms);
-    CHECK(key_count_at(slow) == 6);
+    CHECK(key_count_at(slow) == 5);
 }
 
 TEST_CASE("congestion: Txns of a few turns do not make reads wait for a checkpoint", "[replica]") {

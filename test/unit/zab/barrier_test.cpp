@@ -35,15 +35,15 @@ TEST_CASE("barrier: every server can ask, and waits for what was committed", "[z
     }
 }
 
-TEST_CASE("barrier: those that wait at one server share a message", "[zab][barrier]") {
+TEST_CASE("barrier: a follower has a bounded number of messages under way", "[zab][barrier]") {
     ensemble servers{voters(3)};
     servers.begin();
     servers.hold(2, 1);
     std::vector<std::uint64_t> tokens;
-    for (int count = 0; count < 12; ++count) {
+    for (int count = 0; count < 1100; ++count) {
         tokens.push_back(servers.barrier(2));
     }
-    CHECK(servers.waiting(2, 1) == 1); // the others wait for its answer
+    CHECK(servers.waiting(2, 1) == 1024); // the others wait for an answer
     servers.release(2, 1);
     servers.stabilize();
     for (const std::uint64_t token : tokens) {
