@@ -174,9 +174,9 @@ key_topic ensemble_keys(draft& into) {
          "state; required in its files, and shown by the four-letter word `conf`."},
         {number("syncLimit", values.sync_limit_ticks, 1).any_number(),
          "No effect. ZooKeeper's limit, in ticks, for the lag of a server; as initLimit."},
-        {number("electionTimeout", values.core.election_timeout, 1'000, 50'000),
+        {number("electionTimeout", values.core.election_timeout, 200, 50'000),
          "Time in milliseconds without contact after which a follower gives up its leader, and a "
-         "leader without a quorum steps down. 1000 to 50000. Raise it on all servers if slow "
+         "leader without a quorum steps down. 200 to 50000. Raise it on all servers if slow "
          "networks or disks cause elections."},
         {yes_or_no("leaderServes", values.core.leader_serves),
          "Let the leader serve clients (yes or no). With no, it closes their connections and "

@@ -297,7 +297,8 @@ private:
                 replica_.etcd().is_published(),
                 replica_.is_serving(),
                 ensemble_->network().is_dropped(),
-                awaits_vote()};
+                awaits_vote(),
+                replica_.current_ensemble_status().role == zab::role::following_syncing};
             for (const net::peer_status& each : ensemble_->network().status()) {
                 if (each.link) {
                     now.linked.push_back(each.id);

@@ -22,6 +22,7 @@ struct member_view {
     bool is_dropped = false; ///< by --force-new-cluster on another member
     bool awaits_vote =
         false; ///< it is to vote, but the members do not count its data directory yet
+    bool is_catching_up = false; ///< with a leader, so that it does not serve yet
     std::vector<server_id> linked{};
     std::vector<bytes> bootstrap_obstacles{}; ///< sentences for the operator
 };

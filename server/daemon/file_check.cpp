@@ -4,6 +4,7 @@
 #include "server/daemon/tls_settings.hpp"
 #include "server/ports/sasl/mechanism.hpp"
 #include "server/system/tls/context.hpp"
+#include "server/system/tls/trial.hpp"
 
 #include <fmt/format.h>
 
@@ -89,6 +90,13 @@ void check_audit_file(const configuration::settings& configured) {
 
 /// Only warns: the files of the other servers may give this one another host.
 void check_own_certificate(const tls::context& keys, const configuration::settings& configured) {
+    if (const std::string failure = tls::try_handshake(keys, keys, ""); !failure.empty()) {
+        log(log_level::warning,
+            "servers with the same ssl.quorum.trustStore.location will refuse the certificate in "
+            "ssl.quorum.keyStore.location: {}. It must be valid for servers and clients, and have "
+            "a trusted authority",
+            failure);
+    }
     const auto is_covered = [&keys](const peer_address& each) {
         return each.host == "0.0.0.0" || each.host == "::" ||
                tls::is_for_host(SSL_CTX_get0_certificate(keys.native()), each.host);

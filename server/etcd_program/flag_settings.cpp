@@ -163,7 +163,7 @@ private:
             texts_of(flags_.urls("advertise-client-urls", default_client_url));
     }
 
-    /// Heartbeats keep their interval: more of them than asked for do no harm.
+    /// More heartbeats than asked for do no harm.
     void set_times() {
         constexpr std::int64_t heartbeat_count_min = 5;
         const std::int64_t usual = values_.core.election_timeout.count();
@@ -178,7 +178,12 @@ private:
                 heartbeat
             );
         }
-        set_key("electionTimeout", std::to_string(std::max(timeout, usual)), "election-timeout");
+        constexpr std::int64_t timeout_min = 200;
+        set_key(
+            "electionTimeout", std::to_string(std::max(timeout, timeout_min)), "election-timeout"
+        );
+        values_.core.heartbeat_max =
+            std::chrono::milliseconds{std::clamp<std::int64_t>(heartbeat, 10, 100)};
         const std::chrono::milliseconds progress =
             duration_of(flags_.text("watch-progress-notify-interval"));
         if (progress.count() != 0) {

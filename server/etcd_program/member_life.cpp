@@ -80,8 +80,9 @@ void member_life::follow_members(const zab::membership& applied) {
 void member_life::report_missing_leader(const member_view& now) {
     using namespace std::chrono_literals;
     const auto time = std::chrono::steady_clock::now();
-    if (now.has_leader || complaint_due_ == decltype(time){}) {
-        complaint_due_ = now.has_leader ? decltype(time){} : time + 10s;
+    const bool knows_leader = now.has_leader || now.is_catching_up;
+    if (knows_leader || complaint_due_ == decltype(time){}) {
+        complaint_due_ = knows_leader ? decltype(time){} : time + 10s;
     } else if (time >= complaint_due_) {
         complaint_due_ = time + 60s;
         for (const bytes& each : now.bootstrap_obstacles) {

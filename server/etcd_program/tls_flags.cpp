@@ -6,6 +6,9 @@
 #include "server/etcd_program/start_failure.hpp"
 #include "server/system/tls/context.hpp"
 #include "server/system/tls/self_signed.hpp"
+#include "server/system/tls/trial.hpp"
+
+#include <conclave/log_line.hpp>
 
 #include <algorithm>
 #include <cstdlib>
@@ -70,8 +73,16 @@ std::vector<std::string> protocols_of(const given_flags& flags) {
 /// In Go the list has no effect on TLS 1.3, while here a version without a suite is closed.
 std::vector<std::string> suites_of(const given_flags& flags) {
     std::vector<std::string> suites = text::parse_words(flags.text("cipher-suites"));
-    if (suites.empty()) {
-        return suites;
+    if (suites.empty()) { // those of Go, which all have forward secrecy
+        for (const char* cipher :
+             {"AES_128_GCM_SHA256",
+              "AES_256_GCM_SHA384",
+              "CHACHA20_POLY1305",
+              "AES_128_CBC_SHA",
+              "AES_256_CBC_SHA"}) {
+            suites.push_back(std::string{"TLS_ECDHE_ECDSA_WITH_"} + cipher);
+            suites.push_back(std::string{"TLS_ECDHE_RSA_WITH_"} + cipher);
+        }
     }
     // OpenSSL no longer has these.
     std::erase_if(suites, [](const std::string& each) {
@@ -97,6 +108,7 @@ bool set_side(
     configuration::tls_options& into
 ) {
     into.is_from_flags = true;
+    into.has_go_rules = true;
     into.protocols = protocols_of(flags);
     into.cipher_suites = suites_of(flags);
     if (side.is_self_signed(flags)) {
@@ -182,6 +194,28 @@ void write_self_signed(
     write_private_file(to.location, made.certificate);
 }
 
+/// Only warns: the other members may trust other authorities.
+void warn_of_refusal(
+    const given_flags& flags, const configuration::settings& configured, tls::settings files
+) {
+    const tls::context of_acceptor{files};
+    if (!configured.named.dialing_keys.location.empty()) {
+        files.key_store = configured.named.dialing_keys;
+    }
+    const std::vector<url> urls = flags.urls("initial-advertise-peer-urls", {});
+    const bool checks_host = configured.quorum_tls.verifies_host_name && !urls.empty();
+    const std::string failure = tls::try_handshake(
+        tls::context{files}, of_acceptor, checks_host ? urls.front().at.host : ""
+    );
+    if (!failure.empty()) {
+        log(log_level::warning,
+            "other members with the same --peer-trusted-ca-file will refuse the certificate of "
+            "this one: {}. It must be valid for servers and clients, have a trusted authority, and "
+            "name the host of --initial-advertise-peer-urls",
+            failure);
+    }
+}
+
 } // namespace
 
 void set_tls(const given_flags& flags, configuration::settings& into) {
@@ -223,7 +257,7 @@ void prepare_certificates(const given_flags& flags, const configuration::setting
                 flags, members->key_store, flags.urls("listen-peer-urls", default_peer_url)
             );
         }
-        const tls::context usable{*members};
+        warn_of_refusal(flags, configured, *members);
     }
 }
 

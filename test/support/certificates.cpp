@@ -99,6 +99,9 @@ credentials::credentials(const certificate_request& request, const credentials* 
     if (!request.alternative_names.empty()) {
         add_extension(made, signer, NID_subject_alt_name, request.alternative_names);
     }
+    for (const auto& [kind, value] : request.extensions) {
+        add_extension(made, signer, kind, value);
+    }
     EVP_PKEY* const signing_key = issuer == nullptr ? key_.get() : issuer->key_.get();
     must(X509_sign(made, signing_key, EVP_sha256()) != 0);
 }

@@ -35,6 +35,7 @@ struct certificate_request {
     std::string alternative_names = "IP:127.0.0.1,DNS:localhost"; ///< as in openssl.cnf
     bool is_authority = false;
     bool is_expired = false;
+    std::vector<std::pair<int, std::string>> extensions{}; ///< further ones, by their NID
 };
 
 inline certificate_request for_subject(const std::string& common_name) {

@@ -1,5 +1,6 @@
 #include "server/system/tls/context.hpp"
 
+#include "server/system/tls/go_rules.hpp"
 #include "server/system/tls/store.hpp"
 
 #include <fmt/format.h>
@@ -173,6 +174,20 @@ void believe(SSL_CTX* to, const trust& whom, bool checks_revocation) {
     SSL_CTX_set_verify_depth(to, chain_length_max);
 }
 
+int verify_also_as_go(X509_STORE_CTX* check, void* /*argument*/) {
+    constexpr std::array bits_by_level{0, 80, 112, 128, 192, 256};
+    const auto* const on = static_cast<const SSL*>(
+        X509_STORE_CTX_get_ex_data(check, SSL_get_ex_data_X509_STORE_CTX_idx())
+    );
+    const auto level = static_cast<std::size_t>(std::clamp(SSL_get_security_level(on), 0, 5));
+    if (X509_verify_cert(check) != 1 &&
+        !has_chain_for_go(check, SSL_is_server(on) == 1, bits_by_level.at(level))) {
+        return 0;
+    }
+    X509_STORE_CTX_set_error(check, X509_V_OK);
+    return 1;
+}
+
 int verify_mode(client_auth wanted) {
     switch (wanted) {
     case client_auth::none:
@@ -209,7 +224,8 @@ int choose_protocol(
 
 } // namespace
 
-context::context(const settings& from) : native_(SSL_CTX_new(TLS_method())) {
+context::context(const settings& from)
+    : native_(SSL_CTX_new(TLS_method())), has_go_rules_(from.has_go_rules) {
     SSL_CTX* const made = native_.get();
     must(made != nullptr, "set up TLS");
     set_behaviour(made);
@@ -226,6 +242,9 @@ context::context(const settings& from) : native_(SSL_CTX_new(TLS_method())) {
             )};
         }
         believe(made, whom, from.checks_revocation);
+        if (has_go_rules_ && !from.checks_revocation) {
+            SSL_CTX_set_cert_verify_callback(made, &verify_also_as_go, nullptr);
+        }
     }
     SSL_CTX_set_verify(made, verify_mode(from.authentication), nullptr);
     if (from.application_protocols != nullptr) {

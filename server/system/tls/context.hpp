@@ -19,8 +19,11 @@ public:
 
     [[nodiscard]] SSL_CTX* native() const { return native_.get(); }
 
+    [[nodiscard]] bool has_go_rules() const { return has_go_rules_; }
+
 private:
     context_pointer native_;
+    bool has_go_rules_;
 };
 
 } // namespace conclave::tls

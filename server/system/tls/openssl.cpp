@@ -5,6 +5,11 @@
 
 namespace conclave::tls {
 
+bool is_address(const std::string& host) {
+    return std::unique_ptr<ASN1_OCTET_STRING, freed_by<ASN1_OCTET_STRING_free>>{
+               a2i_IPADDRESS(host.c_str())} != nullptr;
+}
+
 bool is_for_host(X509* certificate, const std::string& host) {
     return certificate != nullptr &&
            (X509_check_ip_asc(certificate, host.c_str(), 0) == 1 ||

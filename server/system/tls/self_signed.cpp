@@ -27,9 +27,9 @@ void add_extension(X509* to, int kind, const std::string& value) {
 std::string alternative_names(const std::vector<std::string>& hosts) {
     std::string names;
     for (const std::string& each : hosts) {
-        const std::unique_ptr<ASN1_OCTET_STRING, freed_by<ASN1_OCTET_STRING_free>> address{
-            a2i_IPADDRESS(each.c_str())};
-        names.append(names.empty() ? "" : ",").append(address ? "IP:" : "DNS:").append(each);
+        names.append(names.empty() ? "" : ",")
+            .append(is_address(each) ? "IP:" : "DNS:")
+            .append(each);
     }
     return names;
 }

@@ -1,5 +1,6 @@
 #include "server/system/tls/session.hpp"
 
+#include "server/system/tls/go_rules.hpp"
 #include "server/system/tls/socket_bio.hpp"
 #include "server/system/tls/subject_name.hpp"
 
@@ -15,6 +16,10 @@ namespace conclave::tls {
 
 namespace {
 
+std::string without_last_dot(const std::string& host) {
+    return host.ends_with('.') ? host.substr(0, host.size() - 1) : host;
+}
+
 /// Why the certificate of the other side was not believed.
 std::string verification_text(const SSL* of) {
     const long result = SSL_get_verify_result(of);
@@ -27,8 +32,8 @@ std::string verification_text(const SSL* of) {
 
 } // namespace
 
-session::session(const context& shared, int descriptor, side own)
-    : native_(SSL_new(shared.native())) {
+session::session(const context& shared, int descriptor, side own, const std::string& dialed_host)
+    : native_(SSL_new(shared.native())), has_go_rules_(shared.has_go_rules()) {
     bio_pointer socket = make_socket_bio(descriptor);
     if (native_ == nullptr || socket == nullptr) {
         throw std::runtime_error{"cannot set up a TLS session: " + take_error_text()};
@@ -37,6 +42,9 @@ session::session(const context& shared, int descriptor, side own)
     SSL_set_bio(native_.get(), both_ways, both_ways);
     own == side::acceptor ? SSL_set_accept_state(native_.get())
                           : SSL_set_connect_state(native_.get());
+    if (own == side::dialer && !dialed_host.empty() && !is_address(dialed_host)) {
+        SSL_set_tlsext_host_name(native_.get(), without_last_dot(dialed_host).c_str());
+    }
 }
 
 /// What the last call of OpenSSL means.
@@ -132,7 +140,11 @@ progress session::end_output() {
 }
 
 bool session::is_peer_named(const std::string& host) const {
-    return is_for_host(SSL_get0_peer_certificate(native_.get()), host);
+    X509* const certificate = SSL_get0_peer_certificate(native_.get());
+    const std::string name = without_last_dot(host);
+    return is_for_host(certificate, host) ||
+           (has_go_rules_ && certificate != nullptr &&
+            (is_for_host(certificate, name) || has_name_for_go(certificate, name)));
 }
 
 bool session::is_peer_nameless() const {

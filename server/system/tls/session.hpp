@@ -34,7 +34,8 @@ class session {
 public:
     enum class side { acceptor, dialer };
 
-    session(const context& shared, int descriptor, side own);
+    /// A dialer sends `dialed_host` in its handshake, if that is a name.
+    session(const context& shared, int descriptor, side own, const std::string& dialed_host = {});
 
     /// To be called until it is done, before anything else.
     [[nodiscard]] progress shake_hands();
@@ -72,6 +73,7 @@ private:
     progress outcome_of(int returned);
 
     ssl_pointer native_;
+    bool has_go_rules_;
     std::optional<bytes> peer_subject_;
     std::string failure_;
     bool holds_input_ = false;

@@ -35,6 +35,8 @@ struct settings {
     /// its length, as in "\x02h2". A constant, because it is read during each handshake. Null: it
     /// does not say. A client that offers none of them is accepted all the same.
     const char* application_protocols = nullptr;
+
+    bool has_go_rules = false; ///< it also accepts the chains and names that Go accepts
 };
 
 } // namespace conclave::tls

@@ -104,6 +104,10 @@ void ensemble_links::on_peer_frame(server_id peer, link_generation generation, b
     }
 }
 
+void ensemble_links::on_peer_traffic(server_id peer) {
+    replica_.on_peer_traffic(peer, open_batch_());
+}
+
 void ensemble_links::on_dial_refused(server_id peer) {
     if (!links_.contains(peer)) {
         replica_.on_link_down(peer, zab::link_loss::refused, open_batch_());

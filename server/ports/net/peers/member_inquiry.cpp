@@ -1,6 +1,7 @@
 #include "server/ports/net/peers/member_inquiry.hpp"
 
 #include "server/ports/net/peers/peer_frame.hpp"
+#include "server/ports/net/sockets/name_lookup.hpp"
 
 #include <boost/asio/connect.hpp>
 
@@ -19,14 +20,16 @@ constexpr std::size_t roster_size_max = std::size_t{4} << 20U;
 class inquiry final : public std::enable_shared_from_this<inquiry> {
 public:
     inquiry(asio::io_context& context, listen_address at, const peer_stream_factory& make_stream)
-        : at_(std::move(at)), make_stream_(make_stream), resolver_(context), socket_(context) {}
+        : at_(std::move(at)), make_stream_(make_stream), context_(context), socket_(context) {}
 
     void start() {
-        resolver_.async_resolve(
+        lookup_.emplace(
+            context_,
             at_.host,
-            std::to_string(at_.port),
-            [self = shared_from_this()](error_code failed, const tcp::resolver::results_type& all) {
-                failed ? self->fail(failed) : self->connect(all);
+            at_.port,
+            tcp::resolver::flags{},
+            [this](const error_code& failed, const name_lookup::results& all) {
+                failed ? fail(failed) : connect(all);
             }
         );
     }
@@ -46,6 +49,7 @@ private:
 
     void secure() {
         stream_ = make_stream_(std::move(socket_));
+        stream_->set_dialed_host(at_.host);
         stream_->start(peer_side::dialer, [self = shared_from_this()](error_code failed) {
             failed ? self->fail(failed) : self->ask();
         });
@@ -115,7 +119,8 @@ private:
 
     const listen_address at_;
     const peer_stream_factory& make_stream_;
-    tcp::resolver resolver_;
+    asio::io_context& context_;
+    std::optional<name_lookup> lookup_;
     tcp_socket socket_; ///< until it is connected
     std::unique_ptr<peer_stream> stream_;
     bytes unsent_;

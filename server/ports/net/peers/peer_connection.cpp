@@ -123,6 +123,9 @@ void peer_connection::on_read(error_code failed, std::size_t size) {
         take_frames();
         reader_.compact();
     }
+    if (phase_ == phase::open && reader_.is_within_frame()) {
+        owner_->on_partial_frame(*this);
+    }
     if (phase_ != phase::closed) {
         read();
     }

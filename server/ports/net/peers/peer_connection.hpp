@@ -54,6 +54,8 @@ public:
 
     virtual void on_frame(peer_connection& from, bytes_view payload) = 0;
 
+    virtual void on_partial_frame(peer_connection& /*from*/) {}
+
     virtual void on_writable(peer_connection& which) = 0;
 
     /// Once at most, and last.

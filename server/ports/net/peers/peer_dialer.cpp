@@ -17,7 +17,7 @@ peer_dialer::peer_dialer(
     , peer_(peer)
     , limits_(limits)
     , pause_(limits.dial_pause_min)
-    , resolver_(context)
+    , context_(context)
     , socket_(context)
     , timer_(context) {}
 
@@ -29,7 +29,7 @@ void peer_dialer::set_endpoints(const std::vector<peer_endpoint>& endpoints) {
     leads_elsewhere_ = false;
     ways_.clear();
     for (const peer_endpoint& each : endpoints) {
-        ways_.push_back(std::make_shared<way>(way{each, {}, false}));
+        ways_.push_back(std::make_shared<way>(way{each, {}, nullptr}));
     }
     if (phase_ != phase::resting && phase_ != phase::stopped && phase_ != phase::shaking) {
         pause_ = limits_.dial_pause_min;
@@ -71,7 +71,9 @@ void peer_dialer::on_link_lost(std::chrono::steady_clock::duration lasted) {
 void peer_dialer::stop() {
     give_up_attempt();
     phase_ = phase::stopped;
-    resolver_.cancel();
+    for (const std::shared_ptr<way>& each : ways_) {
+        each->lookup.reset();
+    }
 }
 
 // ---- one round ----
@@ -96,31 +98,26 @@ void peer_dialer::resolve() {
         return next_address();
     }
     phase_ = phase::resolving;
-    if (!ways_[at_]->is_being_resolved) {
-        look_up(ways_[at_]);
+    if (!ways_[at_]->lookup) {
+        look_up(*ways_[at_]);
     }
     wait(limits_.resolve_timeout, [](peer_dialer& me) { me.on_resolved(asio::error::timed_out); });
 }
 
 /// An answer that comes too late for this round serves the next one.
-void peer_dialer::look_up(const std::shared_ptr<way>& which) {
-    which->is_being_resolved = true;
-    resolver_.async_resolve(
-        which->to.host,
-        std::to_string(which->to.port),
-        [self = shared_from_this(),
-         which](const error_code& failed, const resolver::results_type& found) {
-            which->is_being_resolved = false;
-            if (!failed) {
-                which->known.clear();
-                for (const auto& each : found) {
-                    which->known.push_back(each.endpoint());
-                }
-            }
-            if (self->phase_ == phase::resolving && self->ways_[self->at_] == which) {
-                self->on_resolved(failed);
-            }
+void peer_dialer::look_up(way& which) {
+    const auto take = [this, &which](const error_code& failed, const name_lookup::results& found) {
+        const auto self = shared_from_this(); // the owner may let it go
+        which.lookup.reset();
+        if (!failed) {
+            which.known.assign(found.begin(), found.end());
         }
+        if (phase_ == phase::resolving && ways_[at_].get() == &which) {
+            on_resolved(failed);
+        }
+    };
+    which.lookup = std::make_unique<name_lookup>(
+        context_, which.to.host, which.to.port, tcp::resolver::flags{}, take
     );
 }
 
@@ -183,7 +180,7 @@ void peer_dialer::on_connected(error_code failed, const tcp::endpoint& to) {
     tcp_socket connected = std::exchange(socket_, tcp_socket{socket_.get_executor()});
     give_up_attempt();
     phase_ = phase::shaking;
-    owner_.on_connected(peer_, std::move(connected), to);
+    owner_.on_connected(ways_[at_]->to, std::move(connected), to);
 }
 
 void peer_dialer::pause() {

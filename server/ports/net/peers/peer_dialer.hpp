@@ -3,8 +3,7 @@
 
 #include "server/ports/net/peers/peer_settings.hpp"
 #include "server/ports/net/sockets/asio.hpp"
-
-#include <boost/asio/ip/basic_resolver.hpp>
+#include "server/ports/net/sockets/name_lookup.hpp"
 
 #include <deque>
 #include <memory>
@@ -19,7 +18,8 @@ namespace conclave::net {
 class peer_dialer_owner {
 public:
     /// A connection is there; `on_handshake_failed` or `on_link_up` must follow.
-    virtual void on_connected(server_id peer, tcp_socket socket, const tcp::endpoint& remote) = 0;
+    virtual void
+    on_connected(const peer_endpoint& to, tcp_socket socket, const tcp::endpoint& remote) = 0;
 
     /// One address, or the name, led nowhere.
     virtual void
@@ -36,8 +36,7 @@ protected:
 /// first link; the name is resolved anew each time. Between rounds there is a pause that grows, and
 /// is short again after a link that has lasted.
 ///
-/// A name is resolved on the thread that Asio keeps for this, one at a time for all dialers of a
-/// context; when it takes too long or fails, the addresses of the last answer are dialed instead.
+/// If the look-up of a name takes too long or fails, the addresses of the last answer are dialed.
 ///
 /// One thread; kept alive by what it waits for. The owner is not used after `stop`.
 class peer_dialer final : public std::enable_shared_from_this<peer_dialer> {
@@ -76,20 +75,18 @@ public:
     void stop();
 
 private:
-    using resolver = asio::ip::basic_resolver<tcp, executor>;
-
     /// An endpoint and where it was last found.
     struct way {
         peer_endpoint to;
         std::vector<tcp::endpoint> known;
-        bool is_being_resolved = false;
+        std::unique_ptr<name_lookup> lookup; ///< null unless one is under way
     };
 
     enum class phase { resting, pausing, resolving, connecting, shaking, stopped };
 
     void next_endpoint();
     void resolve();
-    void look_up(const std::shared_ptr<way>& which);
+    void look_up(way& which);
     void on_resolved(const error_code& failed);
     void next_address();
     void connect(const tcp::endpoint& to);
@@ -115,7 +112,7 @@ private:
     bool leads_elsewhere_ = false;
 
     std::chrono::milliseconds pause_;
-    resolver resolver_;
+    asio::io_context& context_;
     tcp_socket socket_;
     timer timer_;
     std::minstd_rand random_{std::random_device{}()};

@@ -38,6 +38,9 @@ public:
     /// `frame` is valid during the call; its checksum was right. Never empty.
     virtual void on_peer_frame(server_id peer, link_generation generation, bytes_view frame) = 0;
 
+    /// Bytes have arrived that are no whole frame yet.
+    virtual void on_peer_traffic(server_id /*peer*/) {}
+
     /// Every address of the server refuses connections: the host is up and the process is not.
     /// Reported once per round of dialing.
     virtual void on_dial_refused(server_id peer) = 0;

@@ -46,7 +46,6 @@ peer_listeners::peer_listeners(
     , attempt_count_max_(configured.listen_attempt_count_max)
     , on_accepted_(std::move(on_accepted))
     , complaints_(configured.limits.complaint_interval)
-    , resolver_(context)
     , retry_(context) {}
 
 void peer_listeners::set(const std::vector<listen_address>& at) {
@@ -75,7 +74,9 @@ void peer_listeners::set(const std::vector<listen_address>& at) {
 void peer_listeners::stop() {
     is_stopped_ = true;
     on_accepted_ = nullptr;
-    resolver_.cancel();
+    for (const place_pointer& each : places_) {
+        each->lookup.reset();
+    }
     retry_.cancel();
     for (const listener_pointer& each : listeners_) {
         each->stop();
@@ -102,30 +103,23 @@ void peer_listeners::try_to_listen(const place_pointer& which) {
     look_up(which);
 }
 
-/// On the thread that Asio keeps for this: a name server may take long to answer, or never do.
+/// A name server may take long to answer, or never do.
 void peer_listeners::look_up(const place_pointer& which) {
-    if (std::exchange(which->is_being_resolved, true)) {
-        return;
-    }
-    resolver_.async_resolve(
-        which->at.host,
-        std::to_string(which->at.port),
-        tcp::resolver::passive,
-        [self = shared_from_this(),
-         which](const error_code& failed, const resolver::results_type& found) {
-            which->is_being_resolved = false;
-            if (std::find(self->places_.begin(), self->places_.end(), which) ==
-                self->places_.end()) {
-                return; // not wanted any more
-            }
+    const auto take =
+        [this, &wanted = *which](const error_code& failed, const name_lookup::results& found) {
+            wanted.lookup.reset();
             if (failed) {
-                which->problem = unknown_name_text(which->at, failed);
+                wanted.problem = unknown_name_text(wanted.at, failed);
             } else {
-                self->listen_on(*which, endpoints_of(found));
+                listen_on(wanted, endpoints_of(found));
             }
-            self->on_tried();
-        }
-    );
+            on_tried();
+        };
+    if (!which->lookup) {
+        which->lookup = std::make_unique<name_lookup>(
+            context_, which->at.host, which->at.port, tcp::resolver::passive, take
+        );
+    }
 }
 
 void peer_listeners::listen_on(place& which, const std::vector<tcp::endpoint>& found) {

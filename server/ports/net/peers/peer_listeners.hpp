@@ -4,8 +4,7 @@
 #include "server/ports/net/peers/peer_complaints.hpp"
 #include "server/ports/net/peers/peer_listener.hpp"
 #include "server/ports/net/peers/peer_settings.hpp"
-
-#include <boost/asio/ip/basic_resolver.hpp>
+#include "server/ports/net/sockets/name_lookup.hpp"
 
 #include <memory>
 #include <string>
@@ -22,8 +21,7 @@ namespace conclave::net {
 /// A socket is opened once, however many wanted addresses lead to it; one that nobody wants any
 /// more stays open until a wanted one is.
 ///
-/// One thread; names are resolved on the one that Asio keeps for this. Kept alive by what it waits
-/// for. Calls nobody after `stop`.
+/// One thread; kept alive by what it waits for. It makes no call after `stop`.
 class peer_listeners final : public std::enable_shared_from_this<peer_listeners> {
 public:
     peer_listeners(
@@ -49,7 +47,6 @@ public:
 
 private:
     using clock = std::chrono::steady_clock;
-    using resolver = asio::ip::basic_resolver<tcp, executor>;
     using listener_pointer = std::shared_ptr<peer_listener>;
 
     /// A wanted address, and the sockets that take its connections.
@@ -58,8 +55,8 @@ private:
         std::vector<listener_pointer> listeners;
         std::string problem; ///< of the last attempt; empty if all went well
         std::string logged_problem;
-        std::uint32_t taken_count = 0; ///< attempts that found the port taken
-        bool is_being_resolved = false;
+        std::uint32_t taken_count = 0;         ///< attempts that found the port taken
+        std::unique_ptr<name_lookup> lookup{}; ///< null unless one is under way
     };
 
     using place_pointer = std::shared_ptr<place>;
@@ -85,7 +82,6 @@ private:
     std::uint32_t attempt_count_max_;
     peer_listener::accepted on_accepted_;
     peer_complaints complaints_;
-    resolver resolver_;
     timer retry_;
     std::vector<place_pointer> places_;       ///< those that are wanted
     std::vector<listener_pointer> listeners_; ///< all that are open

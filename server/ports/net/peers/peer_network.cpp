@@ -151,24 +151,28 @@ void peer_network::on_accepted(tcp_socket socket, const tcp::endpoint& remote) {
     begin(std::move(socket), remote, peer_side::acceptor, {});
 }
 
-void peer_network::on_connected(server_id peer, tcp_socket socket, const tcp::endpoint& remote) {
+void peer_network::on_connected(
+    const peer_endpoint& to, tcp_socket socket, const tcp::endpoint& remote
+) {
     ++counters_.dialed;
-    dialed_addresses_[peer] = remote.address();
-    begin(std::move(socket), remote, peer_side::dialer, peer);
+    dialed_addresses_[to.id] = remote.address();
+    begin(std::move(socket), remote, peer_side::dialer, to);
 }
 
 void peer_network::begin(
-    tcp_socket socket, const tcp::endpoint& remote, peer_side side, server_id dialed
+    tcp_socket socket, const tcp::endpoint& remote, peer_side side, const peer_endpoint& dialed
 ) {
     prepare_peer_socket(socket, settings_.limits.vanished_timeout);
+    std::unique_ptr<peer_stream> stream = make_stream_(std::move(socket));
+    stream->set_dialed_host(dialed.host);
     peer_connection_owner& connection_owner = *this;
     const auto added = std::make_shared<peer_connection>(
         context_,
-        make_stream_(std::move(socket)),
+        std::move(stream),
         remote,
         side,
         settings_.own,
-        dialed,
+        dialed.id,
         settings_.limits,
         links_,
         connection_owner
@@ -270,6 +274,10 @@ void peer_network::on_open(const peer_connection_pointer& which) {
 
 void peer_network::on_frame(peer_connection& from, bytes_view payload) {
     events_.on_peer_frame(from.peer(), from.generation(), payload);
+}
+
+void peer_network::on_partial_frame(peer_connection& from) {
+    events_.on_peer_traffic(from.peer());
 }
 
 void peer_network::on_writable(peer_connection& which) {

@@ -110,17 +110,21 @@ private:
     // peer_connection_owner
     void on_open(const peer_connection_pointer& which) override;
     void on_frame(peer_connection& from, bytes_view payload) override;
+    void on_partial_frame(peer_connection& from) override;
     void on_writable(peer_connection& which) override;
     void on_failed(const peer_connection_pointer& which, const peer_failure& why) override;
 
     // peer_dialer_owner
-    void on_connected(server_id peer, tcp_socket socket, const tcp::endpoint& remote) override;
+    void
+    on_connected(const peer_endpoint& to, tcp_socket socket, const tcp::endpoint& remote) override;
     void on_dial_failed(server_id peer, const std::string& address, const std::string& sentence)
         override;
     void on_dial_refused(server_id peer) override;
 
     void on_accepted(tcp_socket socket, const tcp::endpoint& remote);
-    void begin(tcp_socket socket, const tcp::endpoint& remote, peer_side side, server_id dialed);
+    void begin(
+        tcp_socket socket, const tcp::endpoint& remote, peer_side side, const peer_endpoint& dialed
+    );
     void limit_handshakes();
     [[nodiscard]] std::vector<peer_connection_pointer>::const_iterator
     choose_handshake_to_end() const;

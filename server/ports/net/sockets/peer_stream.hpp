@@ -29,6 +29,9 @@ public:
     peer_stream(const peer_stream&) = delete;
     peer_stream& operator=(const peer_stream&) = delete;
 
+    /// A gateway may choose its target by this name, which TLS sends.
+    virtual void set_dialed_host(const std::string& /*host*/) {}
+
     /// First of all: agrees with the other side on what protects the stream.
     virtual void start(peer_side side, started done) = 0;
 

@@ -32,6 +32,8 @@ public:
         raw_.non_blocking(true, ignored);
     }
 
+    void set_dialed_host(const std::string& host) override { dialed_host_ = host; }
+
     void start(peer_side side, started done) override {
         side_ = side;
         if (side == peer_side::acceptor) {
@@ -140,7 +142,8 @@ private:
                                                                     : tls::session::side::dialer;
         const tls_keys& used =
             side_ == peer_side::dialer && keys_.for_dialing ? *keys_.for_dialing : *keys_.own;
-        session_ = std::make_unique<tls::session>(used.current(), raw_.native_handle(), own);
+        session_ =
+            std::make_unique<tls::session>(used.current(), raw_.native_handle(), own, dialed_host_);
         wait_for_turn(std::move(done));
     }
 
@@ -229,6 +232,7 @@ private:
     std::shared_ptr<tls::handshake_turns> turns_;
     tls::handshake_turns::ticket turn_;
     peer_side side_{};
+    std::string dialed_host_;
     std::unique_ptr<tls::session> session_; ///< until it is open
     std::string failure_;
     std::optional<stream_socket> open_;

@@ -2,40 +2,13 @@
 
 #include "server/daemon/tls_settings.hpp"
 #include "server/system/sockets/sockets.hpp"
-#include "server/system/tls/session.hpp"
+#include "server/system/tls/trial.hpp"
 
 #include <fmt/format.h>
 
-#include <array>
 #include <stdexcept>
-#include <sys/socket.h>
 
 namespace conclave {
-
-namespace {
-
-/// @param host  that the certificate must name; empty: any
-/// @return the reason of the failure, or an empty text
-std::string try_handshake(const tls::context& keys, const std::string& host) {
-    std::array<int, 2> ends{-1, -1};
-    if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends.data()) != 0) {
-        return {};
-    }
-    const std::array closing{fence::descriptor{ends[0]}, fence::descriptor{ends[1]}};
-    tls::session dialer{keys, ends[0], tls::session::side::dialer};
-    tls::session acceptor{keys, ends[1], tls::session::side::acceptor};
-    constexpr int round_count = 4; // TLS 1.2 needs three
-    for (int round = 0; round < round_count; ++round) {
-        for (tls::session* const each : {&dialer, &acceptor}) {
-            if (each->shake_hands() == tls::progress::failed) {
-                return each->failure();
-            }
-        }
-    }
-    return host.empty() || dialer.is_peer_named(host) ? "" : "it does not name the host " + host;
-}
-
-} // namespace
 
 std::string objection_to_peer_keys(const configuration::settings& configured) {
     if (!configured.quorum_uses_tls || configured.members.servers.size() <= 1) {
@@ -49,7 +22,7 @@ std::string objection_to_peer_keys(const configuration::settings& configured) {
     } catch (const std::runtime_error&) {
         return {};
     }
-    const std::string failure = try_handshake(*keys, checks_host ? host : "");
+    const std::string failure = tls::try_handshake(*keys, *keys, checks_host ? host : "");
     return failure.empty()
                ? failure
                : fmt::format(

@@ -1,0 +1,18 @@
+/// The rules by which Go, and so etcd, accepts certificates that OpenSSL refuses.
+#pragma once
+
+#include "server/system/tls/openssl.hpp"
+
+#include <string_view>
+
+namespace conclave::tls {
+
+/// Go tries each authority of a name by its signature, and ignores the key usage of the first
+/// certificate. It does not look at revocation lists.
+/// @param security_bits  that all keys and signatures must have
+[[nodiscard]] bool has_chain_for_go(X509_STORE_CTX* check, bool is_of_client, int security_bits);
+
+/// Go also honours a wildcard before a single label, as in "*.etcd".
+[[nodiscard]] bool has_name_for_go(X509* certificate, std::string_view host);
+
+} // namespace conclave::tls
