@@ -1,0 +1,88 @@
+#!/usr/bin/python3
+"""Servers that are far from each other, or have slow links: distance_test.py CONCLAVED"""
+
+import os
+import time
+
+import harness
+import log_files
+from distance import Distance, has_tun
+from ensembles import Ensemble, enrol
+from harness import await_that, main
+from machines import MachineNode, in_own_network, make_machines, server_lines
+
+SHORT_LOG = {"checkpointIntervalMs": 100, "preAllocSize": 1, "logRetentionInKb": 0}
+
+
+class FarApart(harness.TestCase):
+
+    def start(self, settings=None):
+        if not has_tun():
+            self.skipTest("this system lacks TUN devices")
+        machines = make_machines(self)
+        self.links = Distance(self, machines)
+        lines = {**server_lines(self.links.addresses), "tickTime": 2000, **(settings or {})}
+        self.nodes = [enrol(MachineNode(self, machine, lines), number) for number, machine in enumerate(machines, 1)]
+        for node in self.nodes:
+            node.launch()
+        await_that(lambda: all(map(Ensemble.mode, self.nodes)) and Ensemble.all_vote(self), "all servers serve and vote")
+        self.leader = next(node for node in self.nodes if Ensemble.mode(node) == "leader")
+        self.follower = next(node for node in self.nodes if node is not self.leader)
+
+    def least_round_trips(self, call):
+        def timed():
+            began = time.monotonic()
+            call()
+            return (time.monotonic() - began) / self.links.round_trip_s
+        return min(timed() for _ in range(5))
+
+    def test_writes_and_syncs_take_one_round_trip_at_each_member(self):
+        self.start()
+        sessions = [self.session(node) for node in (self.leader, self.follower)]
+        self.links.round_trip_s = 0.2
+        for session in sessions:
+            self.assertEqual(round(self.least_round_trips(lambda: session.must("setData", path="/", data=b"", version=-1))), 1)
+            self.assertEqual(round(self.least_round_trips(lambda: session.must("sync", path="/"))), 1)
+
+    def catch_up_at_one_megabit(self, is_ready=lambda: True):
+        """One of the values alone takes twice the election timeout."""
+        self.follower.stop()
+        session = self.session(self.leader)
+        for number, size in enumerate([2000] * 200 + [250_000]):
+            session.must("create", path=f"/{number}", data=os.urandom(size))
+        await_that(is_ready, "the leader is prepared")
+        self.links.round_trip_s, self.links.bits_per_second, self.links.loss = 0.04, 1e6, 0.01
+        self.follower.launch()
+        await_that(lambda: " serving role=follower" in self.follower.log(), "the follower has caught up")
+        self.assertEqual(len(self.session(self.follower).must("getData", path="/200")["data"]), 250_000)
+        self.assert_says(self.follower.log(), r"catching up leader=\d received_bytes=[1-9]")
+        self.assertNotIn("stepped down", self.leader.log())
+
+    def test_a_follower_catches_up_over_a_slow_link(self):
+        self.start()
+        self.catch_up_at_one_megabit()
+
+    def test_a_snapshot_passes_a_slow_link(self):
+        self.start(SHORT_LOG)
+        first_segment = log_files.segments(self.leader)[0]
+        session = self.session(self.leader)
+
+        def has_lost_the_beginning():
+            for _ in range(200):    # more than the leader keeps in memory
+                session.must("setData", path="/", data=bytes(100_000), version=-1)
+            return first_segment not in log_files.segments(self.leader)
+        self.catch_up_at_one_megabit(has_lost_the_beginning)
+        self.assertIn("snapshot begun", self.leader.log())
+
+    def test_a_large_write_passes_a_slow_link_without_an_election(self):
+        self.start()
+        session = self.session(self.follower)
+        self.links.round_trip_s, self.links.bits_per_second = 0.04, 1e6
+        session.must("create", path="/large", data=bytes(300_000))
+        for node in self.nodes:
+            self.assertNotRegex(node.log(), "leader_silent|no_quorum_contact")
+
+
+if __name__ == "__main__":
+    in_own_network()
+    main()
