@@ -93,8 +93,9 @@ void check_own_certificate(const tls::context& keys, const configuration::settin
     if (const std::string failure = tls::try_handshake(keys, keys, ""); !failure.empty()) {
         log(log_level::warning,
             "servers with the same ssl.quorum.trustStore.location will refuse the certificate in "
-            "ssl.quorum.keyStore.location: {}. It must be valid for servers and clients, and have "
-            "a trusted authority",
+            "ssl.quorum.keyStore.location: {}. It must be unexpired, be valid for servers and "
+            "clients, and have "
+            "its chain to a trusted authority in the file",
             failure);
     }
     const auto is_covered = [&keys](const peer_address& each) {

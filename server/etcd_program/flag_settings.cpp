@@ -179,6 +179,11 @@ private:
             );
         }
         constexpr std::int64_t timeout_min = 200;
+        if (timeout < timeout_min) {
+            out_.warn(
+                {}, fmt::format("--election-timeout={} is raised to {}", timeout, timeout_min)
+            );
+        }
         set_key(
             "electionTimeout", std::to_string(std::max(timeout, timeout_min)), "election-timeout"
         );

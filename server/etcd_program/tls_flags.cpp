@@ -210,7 +210,8 @@ void warn_of_refusal(
     if (!failure.empty()) {
         log(log_level::warning,
             "other members with the same --peer-trusted-ca-file will refuse the certificate of "
-            "this one: {}. It must be valid for servers and clients, have a trusted authority, and "
+            "this one: {}. It must be unexpired, be valid for servers and clients, have its chain "
+            "to a trusted authority in the file, and "
             "name the host of --initial-advertise-peer-urls",
             failure);
     }

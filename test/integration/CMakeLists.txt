@@ -122,8 +122,8 @@ if(TARGET conclaved AND CONCLAVE_PYTHON3)
     # It measures the memory and the deadlines of a server under floods.
     set_tests_properties(integration-hostile PROPERTIES RUN_SERIAL ON)
     # They keep the election timeout of 1 s, which a stall of the machine can exceed (ensembles.py).
-    set_tests_properties(integration-chaos integration-chaos-fresh integration-partition upgrade-0.1.0 upgrade-0.2.0
-        PROPERTIES RUN_SERIAL ON)
+    set_tests_properties(integration-chaos integration-chaos-fresh integration-distance integration-partition
+        upgrade-0.1.0 upgrade-0.2.0 PROPERTIES RUN_SERIAL ON)
 
     # It starts one server without a configuration, which takes the default port.
     set_tests_properties(integration-start PROPERTIES RESOURCE_LOCK default-port)

@@ -7,8 +7,9 @@ import time
 import harness
 import log_files
 from distance import Distance, has_tun
-from ensembles import Ensemble, enrol
+from ensembles import Ensemble, enrol, pause, resume
 from harness import await_that, main
+from histories import Workload
 from machines import MachineNode, in_own_network, make_machines, server_lines
 
 SHORT_LOG = {"checkpointIntervalMs": 100, "preAllocSize": 1, "logRetentionInKb": 0}
@@ -21,7 +22,7 @@ class FarApart(harness.TestCase):
             self.skipTest("this system lacks TUN devices")
         machines = make_machines(self)
         self.links = Distance(self, machines)
-        lines = {**server_lines(self.links.addresses), "tickTime": 2000, **(settings or {})}
+        lines = {**server_lines(self.links.addresses), "tickTime": 2000, "electionTimeout": 1000, **(settings or {})}
         self.nodes = [enrol(MachineNode(self, machine, lines), number) for number, machine in enumerate(machines, 1)]
         for node in self.nodes:
             node.launch()
@@ -43,6 +44,20 @@ class FarApart(harness.TestCase):
         for session in sessions:
             self.assertEqual(round(self.least_round_trips(lambda: session.must("setData", path="/", data=b"", version=-1))), 1)
             self.assertEqual(round(self.least_round_trips(lambda: session.must("sync", path="/"))), 1)
+
+    def test_histories_stay_linearizable_through_partitions_and_pauses(self):
+        self.start({"electionTimeout": 300})
+        self.links.round_trip_s = 0.04
+        load = Workload(self, self, harness.seed(), clients=9)
+        for number, node in enumerate(self.nodes, 1):
+            self.links.silent = {number}
+            load.await_more()
+            self.links.silent = set()
+            load.await_more()
+            pause(node)
+            load.await_more(30)
+            resume(node)
+        load.finish()
 
     def catch_up_at_one_megabit(self, is_ready=lambda: True):
         """One of the values alone takes twice the election timeout."""
@@ -81,6 +96,35 @@ class FarApart(harness.TestCase):
         session.must("create", path="/large", data=bytes(300_000))
         for node in self.nodes:
             self.assertNotRegex(node.log(), "leader_silent|no_quorum_contact")
+
+    def test_a_follower_returns_while_a_large_entry_is_on_its_way(self):
+        self.start()
+        self.links.round_trip_s, self.links.bits_per_second = 0.04, 1e6
+        self.links.silent = {self.nodes.index(self.follower) + 1}
+        self.session(self.leader).start("create", path="/large", data=bytes(300_000))
+        await_that(lambda: "leader_silent" in self.follower.log(), "the follower gives up its leader")
+        self.links.silent = set()
+        await_that(lambda: self.follower.log().count(" serving role=follower") == 2, "the follower serves again")
+
+    def test_a_session_outlives_the_forwarded_writes_of_others(self):
+        self.start()
+        owner, writer = self.session(self.follower, timeout_ms=4000), self.session(self.follower)
+        owner.must("create", path="/lock", data=b"", flags=1)
+        self.links.round_trip_s, self.links.bits_per_second = 0.04, 1e6
+        for number in range(20):    # they take twice the timeout
+            writer.start("create", path=f"/{number}", data=bytes(50_000))
+        for _ in range(20):
+            self.assertEqual(writer.reply()["err"], 0)
+            owner.must("exists", path="/lock")
+        self.session(self.leader).must("exists", path="/lock")
+
+    def test_a_session_moves_to_the_leader_before_that_has_applied_its_opening(self):
+        self.start()
+        self.links.round_trip_s = 0.2
+        opened = self.session(self.follower)
+        moved = harness.Session(self.leader, resume=opened)
+        self.addCleanup(moved.close)
+        moved.must("create", path="/moved", data=b"")
 
 
 if __name__ == "__main__":

@@ -17,6 +17,7 @@ namespace conclave::replica {
 struct peer_output {
     server_id to;
     bytes frame;
+    bool may_wait = false; ///< after later frames without this mark, so that signs of life pass
 };
 
 struct outputs {

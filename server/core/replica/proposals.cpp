@@ -63,15 +63,14 @@ void replica::send_unsent() {
         return;
     }
     // A link with too much output is closed, and everything would be sent again.
-    const std::size_t window = 16 * settings_.flow.forward_size_max;
-    while (is_following() && writes_.has_unsent() &&
-           (writes_.size() < window || writes_.sent_size() < window)) {
-        port_.send(
-            core_->leader(),
-            encode_message(writes_.take_message(
-                core_->current_epoch(), settings_.boot, settings_.flow.forward_size_max
-            ))
+    const flow_limits& flow = settings_.flow;
+    std::size_t sent_size = writes_.size() < flow.forward_window ? 0 : writes_.sent_size();
+    while (is_following() && writes_.has_unsent() && sent_size < flow.forward_window) {
+        bytes frame = encode_message(
+            writes_.take_message(core_->current_epoch(), settings_.boot, flow.forward_size_max)
         );
+        sent_size += frame.size();
+        pending_.peers.push_back({core_->leader(), std::move(frame), true});
     }
 }
 

@@ -121,7 +121,7 @@ void replica::start(instant now) {
     core.times.lease = settings_.election_timeout;
     core.times.heartbeat =
         std::min<time_point>(settings_.heartbeat_max, settings_.election_timeout / 10);
-    core.times.gather = std::min(core.times.gather, core.times.heartbeat / 2);
+    core.times.gather = std::min<time_point>(core.times.gather, settings_.election_timeout / 8);
     take_over_lone_data();
     core_ = std::make_unique<zab::core>(std::move(core), std::move(*recovery_).finish());
     recovery_.reset();

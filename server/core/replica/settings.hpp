@@ -24,7 +24,9 @@ struct flow_limits {
     std::size_t uncommitted_size_max = std::size_t{64} << 20U; ///< octets of proposals in flight
     std::size_t dirty_backlog_max = std::size_t{256} << 20U;   ///< octets not yet in a checkpoint
     /// Octets of requests from which on a message to the leader is full.
-    std::size_t forward_size_max = std::size_t{1} << 20U;
+    std::size_t forward_size_max = std::size_t{16} << 10U;
+    /// Bytes of requests that were sent to the leader, and are not applied yet.
+    std::size_t forward_window = std::size_t{16} << 20U;
     /// Bytes of the pages that a compaction changes for one checkpoint.
     std::size_t swept_page_size_max = std::size_t{48} << 20U;
     /// Rows that start a checkpoint: see `rows::change_set::scattered_count`.

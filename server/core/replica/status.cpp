@@ -49,6 +49,7 @@ ensemble_status replica::current_ensemble_status() const {
     told.quarantine = core_->quarantine();
     told.second_ensemble = second_ensemble_.describe(now_.monotonic);
     told.began = history_.began();
+    told.received_size = core_->received_size();
     if (leaderless_since_) {
         told.leaderless_ms = (now_.monotonic - *leaderless_since_) / std::chrono::milliseconds{1};
     }

@@ -109,6 +109,7 @@ struct ensemble_status {
     bytes second_ensemble; ///< a sentence about a member with other data; empty if there is none
     beginning began;
     std::int64_t leaderless_ms = 0;
+    std::uint64_t received_size = 0; ///< of entries and snapshots from its leader
     std::size_t in_flight_count = 0; ///< writes of this server that are not applied yet
     std::size_t in_flight_size = 0;
     std::size_t forwarded_count = 0; ///< of other servers, while it leads

@@ -97,6 +97,12 @@ void core::note_traffic(server_id from) {
         if (now_ - following_.answered_at >= 2 * settings_.times.heartbeat) {
             acknowledge(true);
         }
+    } else if (role_ == role::looking && from == looking_.asked_leader) {
+        // The welcome, and each newer status, waits after data for an earlier attachment.
+        looking_.asked_until = std::max(looking_.asked_until, now_ + settings_.times.lease);
+        if (const auto heard = looking_.statuses.find(from); heard != looking_.statuses.end()) {
+            heard->second.at = now_;
+        }
     } else if (const auto peer = leading_.followers.find(from); peer != leading_.followers.end()) {
         peer->second.moved = now_;
         leading_.contacts[from] = now_;

@@ -68,7 +68,8 @@ struct timing {
     /// After so long without contact, a follower gives up its leader, and a leader without a quorum
     /// steps down.
     std::chrono::nanoseconds lease = std::chrono::milliseconds{1000};
-    /// How long the best candidate waits for voters that have not answered.
+    /// How long the best candidate waits for voters that have not answered. The next best one waits
+    /// two to four times as long.
     std::chrono::nanoseconds gather = std::chrono::milliseconds{50};
     /// How long the first election of an ensemble waits for voters that have not answered, because
     /// one of them may hold its data.
@@ -393,7 +394,7 @@ private:
     void send_status(server_id to, bool wants_answer);
     void on(server_id from, const status_message& what);
     void advance_election();
-    bool follow_living_leader();
+    [[nodiscard]] const status_message* status_with_leader() const;
     [[nodiscard]] bool should_campaign();
     [[nodiscard]] bool quorum_is_looking() const;
     [[nodiscard]] bool may_bootstrap();
@@ -427,7 +428,7 @@ private:
     void send_vote();
 
     // core_follower.cpp
-    void ask_to_follow(server_id leader);
+    void ask_to_follow(server_id leader, epoch in);
     void on(server_id from, const welcome_message& what);
     void on(server_id from, const append_message& what);
     void on(server_id from, const snapshot_message& what);

@@ -219,6 +219,7 @@ void core::on(server_id from, const campaign_message& what) {
     }
     attachment_ = attachment{attachment_.value + 1};
     looking_.asked_leader = from;
+    looking_.asked_epoch = {};
     looking_.asked_until = now_ + settings_.times.lease + random_wait(settings_.times.lease / 2);
     unsent_vote_ = promise_message{what.asked, denial::none, attachment_, {}};
     if (durability_.promised() == promised_.to) {

@@ -97,18 +97,18 @@ zxid core::feed_limit(const progress& peer) const {
 }
 
 /// Returns the zxid up to which the log is committed as soon as that follower has it on its disk.
-/// If the two servers are a quorum, this is all that is durable here, and the follower need not
-/// wait for the way of its acknowledgement and back (2.7). Only entries of this epoch and of one
-/// membership are counted in that way.
+/// If the two servers are a quorum, this is all that is sent and durable here, and the follower
+/// need not wait for the way of its acknowledgement and back (2.7). Only entries of this epoch and
+/// of one membership are counted in that way.
 zxid core::offer_commit(const progress& to) {
-    const zxid durable = durability_.covered();
+    const zxid durable = std::min(durability_.covered(), to.sent.at);
     const bool is_settled = committed_ >= zxid{epoch_, 0} && !members().is_joint &&
                             history_.membership_changes().back().at <= committed_;
     if (durable <= committed_ || !allows_shortcuts_ || !is_settled ||
         !has_quorum_of([&](server_id id) { return id == to.id; })) {
         return committed_;
     }
-    leading_.offered = durable;
+    leading_.offered = std::max(leading_.offered, durable);
     return durable;
 }
 
@@ -204,9 +204,10 @@ bool core::feed_from_log(progress& peer) {
 }
 
 void core::send_batch(progress& peer, std::vector<shared_entry> entries) {
+    const position previous = std::exchange(peer.sent, entries.back()->where());
     peer.told_committed = offer_commit(peer);
     append_message what{
-        epoch_, peer.number, peer.sent, std::move(entries), peer.told_committed, round_};
+        epoch_, peer.number, previous, std::move(entries), peer.told_committed, round_};
     std::size_t size = 0;
     for (const shared_entry& each : what.entries) {
         size += wire_size_of(*each);
@@ -214,7 +215,6 @@ void core::send_batch(progress& peer, std::vector<shared_entry> entries) {
     if (peer.in_flight.empty()) {
         peer.moved = now_;
     }
-    peer.sent = what.entries.back()->where();
     peer.in_flight.push_back({peer.sent.at, size, peer.link.note_sent(size, now_)});
     peer.in_flight_size += size;
     peer.link.note_round(round_, now_);
@@ -271,10 +271,9 @@ void core::on(server_id from, const acknowledge_message& what) {
     if (peer == nullptr) {
         return;
     }
-    if (what.durable == peer->matched && what.beat == peer->beat) {
-        note_traffic(from);
-    }
-    if (what.durable > peer->matched) {
+    leading_.contacts[from] = now_;
+    const bool is_repeated = what.durable == peer->matched && what.beat == peer->beat;
+    if (what.durable > peer->matched || is_repeated) {
         peer->matched = what.durable;
         peer->moved = now_;
     }
@@ -288,12 +287,6 @@ void core::on(server_id from, const acknowledge_message& what) {
         time_answer_of(*peer);
         peer->beat = what.beat;
         peer->link.on_answer(what.beat, now_);
-        const auto answered = std::ranges::partition_point(leading_.rounds, [&](const auto& each) {
-            return each.first < what.beat;
-        });
-        if (answered != leading_.rounds.end() && answered->first == what.beat) {
-            leading_.contacts[from] = std::max(leading_.contacts[from], answered->second);
-        }
     }
     advance_commit();
     confirm_barriers();

@@ -11,10 +11,11 @@
 
 namespace conclave::zab {
 
-void core::ask_to_follow(server_id leader) {
+void core::ask_to_follow(server_id leader, epoch in) {
     attachment_ = attachment{attachment_.value + 1};
     looking_.asked_leader = leader;
-    looking_.asked_until = now_ + 3 * settings_.times.lease / 10;
+    looking_.asked_epoch = in;
+    looking_.asked_until = now_ + settings_.times.lease;
     send(leader, follow_message{attachment_, own_state()});
 }
 

@@ -71,7 +71,7 @@ void core::begin_round() {
     round_ = round{round_.value + 1};
     leading_.rounds.emplace_back(round_, now_);
     while (leading_.rounds.front().second + settings_.times.lease < now_) {
-        leading_.rounds.pop_front(); // an answer to it would prove nothing
+        leading_.rounds.pop_front();
     }
     leading_.next_beat = now_ + settings_.times.heartbeat;
 }

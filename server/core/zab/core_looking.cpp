@@ -42,7 +42,7 @@ void core::forget_leader(std::string_view reason) {
     looking_ = {};
     looking_.status_interval = settings_.times.heartbeat;
     looking_.next_status = now_;
-    looking_.campaign_wait = random_wait(settings_.times.heartbeat);
+    looking_.campaign_wait = random_wait(2 * settings_.times.gather);
     candidate_ = {};
     following_ = {};
     leading_ = {};
@@ -119,23 +119,27 @@ void core::advance_election() {
             std::min(looking_.status_interval * 2, settings_.times.heartbeat * 4);
     }
     if (looking_.asked_leader != server_id{}) {
-        if (now_ < looking_.asked_until) {
+        const status_message* const best = status_with_leader();
+        const bool is_named = best != nullptr && best->leader == looking_.asked_leader &&
+                              best->epoch_led == looking_.asked_epoch;
+        if (now_ < looking_.asked_until && (is_named || looking_.asked_epoch == epoch{})) {
             return;
         }
         log(log_level::debug, "leader did not answer leader={}", looking_.asked_leader.value);
         distrusted_[looking_.asked_leader] = now_ + settings_.times.lease;
         looking_.asked_leader = {};
     }
-    if (!follow_living_leader() && should_campaign()) {
+    if (const status_message* const best = status_with_leader()) {
+        ask_to_follow(best->leader, best->epoch_led);
+    } else if (should_campaign()) {
         campaign("own_turn", false);
     }
 }
 
-/// Follows the leader of the highest epoch that any server knows. A leader that did not answer is
+/// Finds the leader of the highest epoch that any server knows. A leader that did not answer is
 /// believed to be alive only if it says so itself (2.4, step 2).
-bool core::follow_living_leader() {
-    server_id best;
-    epoch best_epoch;
+const status_message* core::status_with_leader() const {
+    const status_message* best = nullptr;
     for (const auto& [from, heard] : looking_.statuses) {
         const status_message& what = heard.what;
         const auto silence = now_ - heard.at + std::chrono::milliseconds{what.leader_silence_ms};
@@ -146,16 +150,11 @@ bool core::follow_living_leader() {
             silence >= settings_.times.lease || !is_linked(what.leader)) {
             continue;
         }
-        if (best == server_id{} || what.epoch_led > best_epoch) {
-            best = what.leader;
-            best_epoch = what.epoch_led;
+        if (best == nullptr || what.epoch_led > best->epoch_led) {
+            best = &what;
         }
     }
-    if (best == server_id{}) {
-        return false;
-    }
-    ask_to_follow(best);
-    return true;
+    return best;
 }
 
 /// Whether to ask for votes now (2.4, step 3).
@@ -255,7 +254,7 @@ bool core::is_own_turn() const {
     if (better == 0) {
         return all_voters_answered() || now_ >= since + settings_.times.gather;
     }
-    return now_ >= since + better * settings_.times.heartbeat + looking_.campaign_wait;
+    return now_ >= since + better * 2 * settings_.times.gather + looking_.campaign_wait;
 }
 
 std::vector<server_id> core::other_voters() const {

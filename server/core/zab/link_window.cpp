@@ -27,6 +27,10 @@ void link_window::on_answer(round heard, time_point now) {
     }
     const std::chrono::nanoseconds delay = now - newest->sent_at;
     delay_min_ = std::min(delay_min_.value_or(delay), delay);
+    if (size_ == size_min_ && newest->unconfirmed_size <= 2 * size_min_) {
+        // So few bytes do not explain a long delay: the way has become longer.
+        delay_min_ = std::max(*delay_min_, delay - queue_time_ / 2);
+    }
     const std::size_t carried = estimate(*newest, delay);
     const bool is_late = delay > *delay_min_ + queue_time_;
     size_ = is_late ? std::clamp(carried, size_min_, size_) : std::max(size_, carried);

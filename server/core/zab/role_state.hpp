@@ -29,6 +29,7 @@ struct looking_state {
     std::optional<time_point> quorum_seen; ///< since when a quorum is looking for a leader
     time_point campaign_wait{};            ///< random part of the wait for better candidates
     server_id asked_leader;                ///< a request to follow, or a vote, was sent there
+    epoch asked_epoch;                     ///< that it was said to lead; none after a vote
     time_point asked_until{};
 };
 
@@ -87,7 +88,7 @@ struct leadership_transfer {
 /// Invariant: a follower counts only with what it answered since it last asked to follow.
 struct leading_state {
     std::map<server_id, progress> followers;
-    std::map<server_id, time_point> contacts; ///< start of the newest round that each answered
+    std::map<server_id, time_point> contacts;        ///< when each has last answered
     std::deque<std::pair<round, time_point>> rounds; ///< with the start of each; those of a lease
     time_point next_beat{};
     zxid offered; ///< a follower that has the log up to here on its disk may know it as committed

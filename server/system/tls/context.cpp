@@ -4,6 +4,7 @@
 #include "server/system/tls/store.hpp"
 
 #include <fmt/format.h>
+#include <openssl/err.h>
 
 #include <algorithm>
 #include <array>
@@ -180,8 +181,11 @@ int verify_also_as_go(X509_STORE_CTX* check, void* /*argument*/) {
         X509_STORE_CTX_get_ex_data(check, SSL_get_ex_data_X509_STORE_CTX_idx())
     );
     const auto level = static_cast<std::size_t>(std::clamp(SSL_get_security_level(on), 0, 5));
-    if (X509_verify_cert(check) != 1 &&
-        !has_chain_for_go(check, SSL_is_server(on) == 1, bits_by_level.at(level))) {
+    ERR_set_mark();
+    const bool is_valid = X509_verify_cert(check) == 1 ||
+                          has_chain_for_go(check, SSL_is_server(on) == 1, bits_by_level.at(level));
+    ERR_pop_to_mark(); // or the next wait for input would count as a failure
+    if (!is_valid) {
         return 0;
     }
     X509_STORE_CTX_set_error(check, X509_V_OK);

@@ -1,6 +1,5 @@
 #include "server/system/tls/go_rules.hpp"
 
-#include <openssl/err.h>
 #include <openssl/x509v3.h>
 
 #include <algorithm>
@@ -122,10 +121,7 @@ private:
 } // namespace
 
 bool has_chain_for_go(X509_STORE_CTX* check, bool is_of_client, int security_bits) {
-    ERR_set_mark(); // a failed attempt is not the cause of a later error
-    const bool has_chain = chain_search{check, is_of_client, security_bits}.has_chain();
-    ERR_pop_to_mark();
-    return has_chain;
+    return chain_search{check, is_of_client, security_bits}.has_chain();
 }
 
 bool has_name_for_go(X509* certificate, std::string_view host) {

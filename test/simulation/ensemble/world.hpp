@@ -48,8 +48,9 @@ private:
         struct end {
             std::uint64_t told_up = 0;    ///< the generation that this end knows to be up, if not 0
             nanoseconds newest_arrival{}; ///< of what this end sent
-            nanoseconds busy_until{};     ///< with the bytes that this end sent
-            std::deque<bytes> held;       ///< sent by this end, held by a partition
+            nanoseconds newest_that_may_wait{};
+            nanoseconds busy_until{}; ///< with the bytes that this end sent
+            std::deque<bytes> held;   ///< sent by this end, held by a partition
         };
 
         std::map<server_id, end> ends;
@@ -143,8 +144,8 @@ private:
     void break_link(server_id one, server_id other, zab::link_loss how);
     void tell_link_up(server& at, server_id peer, std::uint64_t generation);
     void tell_link_down(server& at, server_id peer, std::uint64_t generation, zab::link_loss how);
-    void transmit(server& from, server_id to, bytes frame);
-    void carry(server_id from, server_id to, std::uint64_t generation, bytes frame);
+    void transmit(server& from, replica::peer_output what);
+    void carry(server_id from, std::uint64_t generation, replica::peer_output what);
     void arrive(server_id from, server_id to, std::uint64_t generation, bytes frame);
     void release_held(server_id from, server_id to);
     void note_sessions(server& at, server_id from, bytes_view frame);

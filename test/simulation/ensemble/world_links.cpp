@@ -114,42 +114,46 @@ void world::tell_link_down(
     });
 }
 
-void world::transmit(server& from, server_id to, bytes frame) {
+void world::transmit(server& from, replica::peer_output what) {
+    const server_id to = what.to;
     link& between = link_of(from.id, to);
     const std::uint64_t generation = between.ends[from.id].told_up;
     if (generation == 0 || !between.is_up || between.generation != generation) {
         return;
     }
-    if (frame.size() > frame_size_max) {
-        violated("server {} sends a message of {} octets", from.id.value, frame.size());
+    if (what.frame.size() > frame_size_max) {
+        violated("server {} sends a message of {} octets", from.id.value, what.frame.size());
     }
     if (!is_healing_ && network_random_.chance(plan_.link_reset)) {
         ++reached_.link_resets;
         return break_link(from.id, to, zab::link_loss::silent);
     }
-    carry(from.id, to, generation, std::move(frame));
+    carry(from.id, generation, std::move(what));
 }
 
-void world::carry(server_id from, server_id to, std::uint64_t generation, bytes frame) {
+void world::carry(server_id from, std::uint64_t generation, replica::peer_output what) {
+    const server_id to = what.to;
     link::end& sender = link_of(from, to).ends[from];
     const bool is_slow = !is_healing_ && network_random_.chance(plan_.slow_message);
     const nanoseconds takes = is_slow
                                   ? network_random_.between(milliseconds{1}, milliseconds{700})
                                   : network_random_.between(microseconds{30}, microseconds{300});
     const nanoseconds begins = std::max(sender.busy_until, events_.now());
-    sender.busy_until = begins + std::ssize(frame) * plan_.byte_takes;
+    sender.busy_until = begins + std::ssize(what.frame) * plan_.byte_takes;
     constexpr milliseconds part_takes{100};
     for (nanoseconds at = begins + part_takes; at < sender.busy_until; at += part_takes) {
         events_.after(at + plan_.distance - events_.now(), [=, this] {
             show_traffic(from, to, generation);
         });
     }
-    sender.newest_arrival = std::max(
-        sender.busy_until + plan_.distance + takes, sender.newest_arrival + nanoseconds{1}
+    nanoseconds& newest = what.may_wait ? sender.newest_that_may_wait : sender.newest_arrival;
+    newest = std::max(
+        sender.busy_until + plan_.distance + takes,
+        std::max(newest, sender.newest_arrival) + nanoseconds{1}
     );
     events_.after(
-        sender.newest_arrival - events_.now(),
-        [this, from, to, generation, frame = std::move(frame)]() mutable {
+        newest - events_.now(),
+        [this, from, to, generation, frame = std::move(what.frame)]() mutable {
             arrive(from, to, generation, std::move(frame));
         }
     );

@@ -57,6 +57,7 @@ core::settings world::settings_of(const server& of) {
         made.limits.named_ephemerals_size_max = 16;
         made.limits.replies_at_once_max = 300;
         made.flow.forward_size_max = 400;
+        made.flow.forward_window = 6400;
         made.limits.touch_count_max = 1;
     }
     keys_.configure(made);
@@ -282,7 +283,7 @@ void world::flush(server& of) {
         prune_log(of, *out.log_needed_from);
     }
     for (replica::peer_output& each : out.peers) {
-        transmit(of, each.to, std::move(each.frame));
+        transmit(of, std::move(each));
     }
     for (const zab::history_request& each : out.history) {
         read_history(of, each);

@@ -98,8 +98,8 @@ TEST_CASE("leadership: a follower that does not serve yet says so", "[admin][why
     facts.ensemble.role = zab::role::following_syncing;
     CHECK(leadership_json(facts)["answer"] == "there is a leader: server 2 in epoch 7");
     CHECK(
-        reasons_for_no_leader(facts).at(1) ==
-        "this server serves when it and a quorum have caught up with server 2"
+        reasons_for_no_leader(facts).at(1) == "this server serves when it and a quorum have caught "
+                                              "up with server 2; it has received 0 bytes"
     );
 }
 

@@ -68,7 +68,9 @@ TEST_CASE("etcd flags: a retention is hours or a duration or revisions", "[flags
 
 TEST_CASE("etcd flags: only a longer election timeout counts", "[flags]") {
     CHECK(settings_of(flags_of({"--election-timeout=5000"})).values.core.election_timeout == 5s);
-    CHECK(settings_of(flags_of({"--election-timeout=500"})).values.core.election_timeout == 1s);
+    CHECK(settings_of(flags_of({"--election-timeout=500"})).values.core.election_timeout == 500ms);
+    const given_flags hasty = flags_of({"--election-timeout=100", "--heartbeat-interval=10"});
+    CHECK(settings_of(hasty).values.core.election_timeout == 200ms);
 }
 
 TEST_CASE("etcd flags: the shorter corruption check sets the scrub", "[flags]") {

@@ -138,6 +138,18 @@ TEST_CASE("peer output: octets leave in order in any portions", "[net][peer]") {
     CHECK(output.size() == 0);
 }
 
+TEST_CASE("peer output: other frames overtake those that may wait", "[net][peer]") {
+    const bytes first(40'000, '1');
+    const bytes second(40'000, '2');
+    net::peer_output output;
+    output.push({std::make_shared<const bytes>(first)}, true);
+    output.push({std::make_shared<const bytes>(second)}, true);
+    std::vector<boost::asio::const_buffer> being_written;
+    output.gather(being_written);
+    output.push({std::make_shared<const bytes>("alive")});
+    CHECK(drained(output, 1000) == on_the_wire(first) + on_the_wire("alive") + on_the_wire(second));
+}
+
 TEST_CASE("peer output: pieces are shared and not copied", "[net][peer]") {
     const auto piece = std::make_shared<const bytes>(1000, 'x');
     net::peer_output one;

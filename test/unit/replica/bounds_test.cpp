@@ -203,6 +203,7 @@ TEST_CASE("bounds: all that waits for a leader goes to it in messages of some si
 TEST_CASE("bounds: a link is not filled with requests beyond its queue", "[bounds]") {
     core::settings configured;
     configured.flow.forward_size_max = 1000;
+    configured.flow.forward_window = 16'000;
     replica_ensemble servers{3, configured};
     for (const std::uint32_t id : {1, 2, 3}) {
         servers.start(id);

@@ -17,7 +17,8 @@ struct filled_link {
             window.note_sent(1000, now);
         }
         REQUIRE(window.wants_round());
-        const std::chrono::nanoseconds delay = 40ms + size * 1'000'000'000ns / bytes_per_second;
+        const std::chrono::nanoseconds delay =
+            round_trip + size * 1'000'000'000ns / bytes_per_second;
         exchange_round(delay);
         return delay;
     }
@@ -28,6 +29,7 @@ struct filled_link {
     }
 
     link_window window{16'000, 250ms};
+    std::chrono::nanoseconds round_trip = 40ms;
     std::chrono::nanoseconds now{};
     std::uint64_t round_count = 0;
 };
@@ -52,6 +54,16 @@ TEST_CASE("link window: it shrinks when the link becomes slow", "[zab]") {
     }
     CHECK(link.fill(125'000) > 1s);
     CHECK(link.fill(125'000) < 400ms);
+}
+
+TEST_CASE("link window: it grows again when the way becomes longer", "[zab]") {
+    filled_link link;
+    link.exchange_round(40ms);
+    link.round_trip = 400ms;
+    for (int count = 0; count < 30; ++count) {
+        link.fill(10'000'000);
+    }
+    CHECK(link.window.message_size() > 100'000);
 }
 
 } // namespace conclave::zab

@@ -40,6 +40,24 @@ TEST_CASE("shortcut: a barrier covers what only a follower knows to be committed
     CHECK(servers.barrier_of(token)->at == one);
 }
 
+TEST_CASE("shortcut: a barrier does not wait for entries that were not sent", "[zab]") {
+    ensemble_options options;
+    options.limits.window_count = 1;
+    ensemble servers{voters(3), options};
+    servers.begin();
+    servers.hold_disk(2);
+    servers.hold_disk(3);
+    const zxid sent = servers.propose(1, "sent");
+    servers.stabilize();
+    servers.propose(1, "not sent");
+    servers.stabilize();
+
+    const std::uint64_t token = servers.barrier(1);
+    servers.stabilize();
+    REQUIRE(servers.barrier_of(token) != nullptr);
+    CHECK(servers.barrier_of(token)->at == sent);
+}
+
 TEST_CASE("shortcut: the leader's answer alone confirms a follower's barriers", "[zab]") {
     const std::uint32_t count = GENERATE(3, 5);
     ensemble servers{voters(count)};

@@ -536,8 +536,9 @@ replica::unfinished_entries service::unfinished() const {
     if (unfinished_orders_.empty()) {
         return {};
     }
-    const bool is_stalled =
-        stall_of_orders_.has_lasted(3 * host_.configured().election_timeout, now_.monotonic);
+    const std::chrono::milliseconds patience =
+        3 * std::max(host_.configured().election_timeout, std::chrono::milliseconds{1000});
+    const bool is_stalled = stall_of_orders_.has_lasted(patience, now_.monotonic);
     return {unfinished_orders_.front().at, keys_.unfinished_size(), is_stalled, !wants_calls()};
 }
 

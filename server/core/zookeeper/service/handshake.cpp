@@ -161,15 +161,15 @@ void session_keeper::resume_session_for(
         return ask_leader_about_session(from);
     }
     const session::session_state* known = sessions_.find(request.session);
-    if (known == nullptr && !directory_.is_opening(request.session)) {
+    if (known == nullptr) { // a follower may have applied its opening first
         from.phase = connection_phase::revalidating;
         from.session = request.session;
         return confirm_unknown_session(
             {server_.self, {host_.place().current, request.session, from.id.value, from.timeout_ms}}
         );
     }
-    if (known == nullptr || known->closing) {
-        return clients_.close_after_output(from); // not decided yet, or not here: it comes again
+    if (known->closing) {
+        return clients_.close_after_output(from); // not decided yet: it comes again
     }
     take_session(request.session, {server_.self, from.id.value}, timeout_ms);
     resume(from, request.session, host_.place().newest);

@@ -115,9 +115,18 @@ void session_keeper::answer_unknown_session(
         return send(asker, revalidate_answer{what.in, what.session, what.connection, false, {}});
     }
     connection* const from = clients_.find(connection_id{what.connection});
-    if (from != nullptr && from->phase == connection_phase::revalidating) {
-        refuse_session(*from);
+    if (from == nullptr || from->phase != connection_phase::revalidating) {
+        return;
     }
+    const session::session_state* const known = sessions_.find(what.session);
+    if (known == nullptr && !directory_.is_opening(what.session)) {
+        return refuse_session(*from);
+    }
+    if (known == nullptr || known->closing) {
+        return clients_.close_after_output(*from); // not decided yet: it comes again
+    }
+    take_session(what.session, {server_.self, what.connection}, what.timeout_ms);
+    begin_session(*from, host_.place().newest);
 }
 
 /// The leader's word on where a session lives now.

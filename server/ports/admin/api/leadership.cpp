@@ -261,8 +261,10 @@ std::vector<bytes> reasons_for_syncing(const leadership_facts& facts) {
         return {
             "this server does not serve yet",
             fmt::format(
-                "this server serves when it and a quorum have caught up with server {}",
-                known.leader.value
+                "this server serves when it and a quorum have caught up with server {}; it has "
+                "received {} bytes",
+                known.leader.value,
+                known.received_size
             )};
     }
     if (known.role != zab::role::leading_syncing) {

@@ -48,7 +48,10 @@ member_state state_of(
         return is_heard ? member_state::looking : member_state::down;
     }
     if (member.id == facts.known.leader) {
-        return is_heard ? member_state::in_sync : member_state::down;
+        // On a slow link its reports wait after the data that this server lacks.
+        const bool sends_data = facts.known.role == zab::role::following_syncing &&
+                                contact != nullptr && contact->is_linked;
+        return is_heard || sends_data ? member_state::in_sync : member_state::down;
     }
     const follower_report* const follower = follower_in(facts, member.id);
     if (!is_heard) {

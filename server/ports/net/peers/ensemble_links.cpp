@@ -77,9 +77,8 @@ void ensemble_links::deliver(std::vector<replica::peer_output>& frames) {
     for (replica::peer_output& each : frames) {
         const auto link = links_.find(each.to);
         if (link != links_.end()) {
-            network_.send(
-                each.to, link->second, {std::make_shared<const bytes>(std::move(each.frame))}
-            );
+            const peer_frame frame{std::make_shared<const bytes>(std::move(each.frame))};
+            network_.send(each.to, link->second, frame, each.may_wait);
         }
     }
     frames.clear();

@@ -248,7 +248,7 @@ void peer_connection::end_after_output(const peer_failure& why) {
 
 // ---- output ----
 
-bool peer_connection::send(const peer_frame& frame) {
+bool peer_connection::send(const peer_frame& frame, bool may_wait) {
     if (phase_ != phase::open) {
         return false;
     }
@@ -276,7 +276,7 @@ bool peer_connection::send(const peer_frame& frame) {
         );
         return false;
     }
-    output_.push(frame);
+    output_.push(frame, may_wait);
     ++traffic_.frames_out;
     is_above_soft_size_ = is_above_soft_size_ || output_.size() >= limits_.queue_soft_size;
     request_flush();

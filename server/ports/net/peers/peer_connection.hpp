@@ -93,7 +93,7 @@ public:
     void start();
 
     /// False if it is not open, or has just failed because too much is unsent.
-    bool send(const peer_frame& frame);
+    bool send(const peer_frame& frame, bool may_wait = false);
 
     /// Ends it now and reports that soon.
     void fail(peer_failure why);

@@ -28,6 +28,7 @@ void peer_dialer::set_endpoints(const std::vector<peer_endpoint>& endpoints) {
     endpoints_ = endpoints;
     leads_elsewhere_ = false;
     ways_.clear();
+    to_dial_.clear();
     for (const peer_endpoint& each : endpoints) {
         ways_.push_back(std::make_shared<way>(way{each, {}, nullptr}));
     }

@@ -109,9 +109,12 @@ void peer_network::set_cluster(const unique_id& cluster, std::optional<epoch> or
     }
 }
 
-bool peer_network::send(server_id peer, link_generation generation, const peer_frame& frame) {
+bool peer_network::send(
+    server_id peer, link_generation generation, const peer_frame& frame, bool may_wait
+) {
     const peer_link* const link = links_.find(peer);
-    return link != nullptr && link->generation == generation && link->connection->send(frame);
+    return link != nullptr && link->generation == generation &&
+           link->connection->send(frame, may_wait);
 }
 
 std::uint16_t peer_network::version_with(server_id peer) const {

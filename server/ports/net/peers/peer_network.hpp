@@ -75,8 +75,10 @@ public:
     /// else is sent before the executor comes round. False, and nothing is sent, if the link is
     /// gone, or is dropped now because the peer is too slow or the frame larger than
     /// `frame_size_max` (`on_link_down` follows in all cases).
-    /// Precondition: the frame has a payload.
-    bool send(server_id peer, link_generation generation, const peer_frame& frame);
+    /// Precondition: the frame has a payload. `may_wait`: other frames overtake it.
+    bool send(
+        server_id peer, link_generation generation, const peer_frame& frame, bool may_wait = false
+    );
 
     /// Of the protocol, as both sides of the link speak it. Precondition: there is a link.
     [[nodiscard]] std::uint16_t version_with(server_id peer) const;

@@ -11,14 +11,21 @@ namespace {
 /// As many as one system call is given.
 constexpr std::size_t buffer_count_max = 64;
 
+/// Frames that may wait are taken while fewer bytes are before them: a quarter second at 1 Mbit/s.
+constexpr std::size_t short_queue_size = std::size_t{32} << 10U;
+
 } // namespace
 
 std::size_t peer_output::cost_of(const peer_frame& frame) {
     return peer_frame_head{}.size() + size_of(frame) + frame.size() * piece_cost;
 }
 
-void peer_output::push(const peer_frame& frame) {
+void peer_output::push(const peer_frame& frame, bool may_wait) {
     CONCLAVE_ASSERT(size_of(frame) != 0);
+    if (may_wait) {
+        waiting_size_ += cost_of(frame);
+        return waiting_.push_back(frame);
+    }
     size_ += cost_of(frame);
     peer_frame_head head = head_of(frame);
     std::size_t head_size = head.size();
@@ -28,7 +35,11 @@ void peer_output::push(const peer_frame& frame) {
     }
 }
 
-void peer_output::gather(std::vector<boost::asio::const_buffer>& into) const {
+void peer_output::gather(std::vector<boost::asio::const_buffer>& into) {
+    for (; !waiting_.empty() && size_ < short_queue_size; waiting_.pop_front()) {
+        waiting_size_ -= cost_of(waiting_.front());
+        push(waiting_.front());
+    }
     into.clear();
     std::size_t skipped = sent_;
     const auto add = [&](const char* data, std::size_t size) {

@@ -66,6 +66,8 @@ void prepare_peer_socket(tcp_socket& socket, std::chrono::milliseconds vanished_
     const auto seconds = std::chrono::ceil<std::chrono::seconds>(vanished_timeout).count();
     error_code ignored; // as in `set_tcp_option`
     socket.set_option(tcp::no_delay{true}, ignored);
+    constexpr int unsent_size_max = 32 << 10; // no frame overtakes what the kernel has taken
+    set_tcp_option(socket, TCP_NOTSENT_LOWAT, unsent_size_max);
     socket.set_option(tcp_socket::keep_alive{true}, ignored);
     set_tcp_option(socket, TCP_USER_TIMEOUT, static_cast<int>(vanished_timeout.count()));
     set_tcp_option(socket, TCP_KEEPIDLE, 1);

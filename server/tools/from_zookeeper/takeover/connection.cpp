@@ -119,7 +119,8 @@ void connection::secure(const credentials& own, const std::string& host) {
     if (own.keys == nullptr) {
         return;
     }
-    tls_.emplace(*own.keys, socket_.get(), tls::session::side::dialer, host);
+    const bool may_be_sent = host.find('_') == std::string::npos; // Java refuses such a name
+    tls_.emplace(*own.keys, socket_.get(), tls::session::side::dialer, may_be_sent ? host : "");
     complete([&] { return tls::transfer{tls_->shake_hands(), 0}; });
     if (problem_.empty() && own.verifies_host_name && !tls_->is_peer_named(host)) {
         fail(fmt::format("TLS failed: the certificate of the server is not for {}", host));
