@@ -281,8 +281,7 @@ void key_calls::answer_order(finished_order& what) {
 }
 
 void key_calls::on_barrier(reached_barrier which, time_point now) {
-    if (which.what_for == barrier_use::lease_questions &&
-        which.at > owner_.orders_finished_up_to()) {
+    if (which.what_for == barrier_use::lease_questions) {
         lease_calls_.answer_renewals_early(which.token, now);
     }
     barriers_.push_back(which);

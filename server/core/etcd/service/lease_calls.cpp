@@ -128,8 +128,9 @@ void lease_calls::on_lease_questions(
     leases_.receive(from, what, now);
 }
 
-/// A long order or entry can take longer than a lease lives. The renewal of a lease that no order
-/// ends does not wait for it, neither here nor at the server that has asked.
+/// A long order, or the entries on a slow link, can take longer than a lease lives. The renewal of
+/// a lease that no order ends does not wait for them, neither here nor at the server that has
+/// asked.
 void lease_calls::answer_renewals_early(std::uint64_t token, time_point now) {
     const auto may_end = [this](kv::lease_id each) {
         return owner_.is_being_revoked(each);

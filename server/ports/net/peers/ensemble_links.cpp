@@ -28,6 +28,7 @@ ensemble_links::ensemble_links(
     : addresses_(std::move(addresses))
     , replica_(server)
     , open_batch_(std::move(open_batch))
+    , frame_size_max_(configured.limits.frame_size_max)
     , network_(context, std::move(configured), *this, std::move(make_stream)) {}
 
 void ensemble_links::start() {
@@ -75,10 +76,8 @@ void ensemble_links::adopt_cluster() {
 
 void ensemble_links::deliver(std::vector<replica::peer_output>& frames) {
     for (replica::peer_output& each : frames) {
-        const auto link = links_.find(each.to);
-        if (link != links_.end()) {
-            const peer_frame frame{std::make_shared<const bytes>(std::move(each.frame))};
-            network_.send(each.to, link->second, frame, each.may_wait);
+        if (const auto found = links_.find(each.to); found != links_.end()) {
+            send(found->second, std::move(each));
         }
     }
     frames.clear();
@@ -86,10 +85,40 @@ void ensemble_links::deliver(std::vector<replica::peer_output>& frames) {
     network_.require_version(replica_.peer_version_needed());
 }
 
+/// A message above the limit stays whole, so that the link names the cause when it ends.
+void ensemble_links::send(const link& on, replica::peer_output what) {
+    const auto send_frame = [&](bytes content) {
+        const peer_frame frame{std::make_shared<const bytes>(std::move(content))};
+        network_.send(what.to, on.generation, frame, what.may_wait);
+    };
+    if (!what.may_wait || !on.takes_pieces || what.frame.size() > frame_size_max_) {
+        return send_frame(std::move(what.frame));
+    }
+    for (bytes& each : cut_into_pieces(std::move(what.frame))) {
+        send_frame(std::move(each));
+    }
+}
+
+/// @return false if the frame is not valid
+bool ensemble_links::receive(server_id from, bytes_view frame) {
+    if (!is_piece(frame)) {
+        return replica_.on_peer_frame(from, frame, open_batch_());
+    }
+    piece_joiner& incoming = links_.at(from).incoming;
+    if (!incoming.add(frame)) {
+        return false;
+    }
+    const std::optional<bytes> message = incoming.take_message();
+    return !message || replica_.on_peer_frame(from, *message, open_batch_());
+}
+
 void ensemble_links::on_link_up(server_id peer, link_generation generation) {
     static_assert(peer_version_max == replica::peer_version_max);
-    links_[peer] = generation;
-    replica_.on_link_up(peer, open_batch_(), network_.version_with(peer));
+    const std::uint16_t version = network_.version_with(peer);
+    links_.insert_or_assign(
+        peer, link{generation, version >= peer_version_of_pieces, piece_joiner{frame_size_max_}}
+    );
+    replica_.on_link_up(peer, open_batch_(), version);
 }
 
 void ensemble_links::on_link_down(server_id peer, link_generation, link_loss how) {
@@ -98,7 +127,7 @@ void ensemble_links::on_link_down(server_id peer, link_generation, link_loss how
 }
 
 void ensemble_links::on_peer_frame(server_id peer, link_generation generation, bytes_view frame) {
-    if (!replica_.on_peer_frame(peer, frame, open_batch_())) {
+    if (!receive(peer, frame)) {
         network_.drop(peer, generation, "it sent a frame that is not a valid message");
     }
 }

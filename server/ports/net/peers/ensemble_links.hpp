@@ -2,6 +2,7 @@
 #pragma once
 
 #include "server/core/server.hpp"
+#include "server/ports/net/peers/frame_pieces.hpp"
 #include "server/ports/net/peers/peer_addresses.hpp"
 #include "server/ports/net/peers/peer_network.hpp"
 
@@ -43,6 +44,12 @@ public:
     [[nodiscard]] const peer_network& network() const { return network_; }
 
 private:
+    struct link {
+        link_generation generation;
+        bool takes_pieces;
+        piece_joiner incoming;
+    };
+
     void on_link_up(server_id peer, link_generation generation) override;
     void on_link_down(server_id peer, link_generation generation, link_loss how) override;
     void on_peer_frame(server_id peer, link_generation generation, bytes_view frame) override;
@@ -51,6 +58,8 @@ private:
     void on_link_refused(server_id peer, const replica::link_refusal& why) override;
     void on_writable(server_id peer, link_generation generation) override;
 
+    void send(const link& on, replica::peer_output what);
+    [[nodiscard]] bool receive(server_id from, bytes_view frame);
     void adopt_cluster();
     void use_addresses();
 
@@ -58,8 +67,9 @@ private:
     std::pair<zxid, bool> followed_; ///< the members that the network knows, and whether both sides
     core::server& replica_;
     std::function<replica::instant()> open_batch_;
+    std::size_t frame_size_max_;
     peer_network network_;
-    std::map<server_id, link_generation> links_;
+    std::map<server_id, link> links_;
     bool is_cluster_known_ = false;
 };
 
