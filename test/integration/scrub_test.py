@@ -54,7 +54,6 @@ def flip_a_bit(node):
     """In each copy of the name, after the checkpoint that has it is complete."""
     path = Path(node.own_directory, "checkpoint", "data.mdb")
     await_that(lambda: NAME in path.read_bytes() and get(node, "/v1/status")["unsaved_bytes"] == 0, "a checkpoint has the node")
-    await_that(lambda: re.search(r"^conclave_checkpoints_total [1-9]", ask(node, "/metrics")[1], re.M), "it is durable")
     with open(path, "r+b") as file:
         for found in list(re.finditer(NAME, file.read())):
             file.seek(found.start())

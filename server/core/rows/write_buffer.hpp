@@ -125,6 +125,8 @@ public:
 
     [[nodiscard]] std::size_t active_size() const { return active_->size(); }
 
+    [[nodiscard]] std::size_t frozen_size() const { return has_frozen() ? frozen_->size() : 0; }
+
     [[nodiscard]] std::size_t active_row_count() const { return active_->row_count(); }
 
     [[nodiscard]] std::size_t active_scattered_count() const { return active_->scattered_count(); }
