@@ -95,8 +95,7 @@ class Keys(WithBudgets):
     def test_a_call_may_wait_longer_than_the_time_limit_of_the_server(self):
         self.must("setquota", "-kv", "-writeRate", "10", "/slow/ ü")
         began = time.monotonic()
-        self.keys.call("kv/txn", success=[put("/slow/ ü%d".encode() % each) for each in range(85)])
-        self.keys.call_once("kv/put", {"key": "/slow/ ü".encode()})
+        self.keys.call_once("kv/txn", {"success": [put("/slow/ ü%d".encode() % each) for each in range(86)]})
         self.assertGreater(time.monotonic() - began, 8)
         self.assertEqual(self.budget_of(r"/slow/\x20ü")["delayed_count"], 1)
 

@@ -80,6 +80,7 @@ quit
 """
 
 QUIT_AFTER_A_MISTAKE = "get /missing\nquit\n"
+EVENT = re.compile(r"\n(WATCHER::|WatchedEvent .*)\n")
 
 
 def exact():
@@ -103,9 +104,10 @@ def run_script(shell, script):
 
 def comparable(text, server):
     """Lines in which two runs may differ only if the shells do. ZooKeeper 3.9 adds the zxid to events, which 3.8 did
-    not; identities come in no particular order."""
+    not; identities come in no particular order. Another thread of zkCli prints events, at any place of the other output,
+    so they are compared as a sequence of their own."""
     lines = []
-    for line in text.replace(server.connect_string, "SERVER").splitlines():
+    for line in EVENT.sub("", text).replace(server.connect_string, "SERVER").splitlines() + EVENT.findall(text):
         line = re.sub(r"^(WatchedEvent .*) zxid: -?\d+$", r"\1", normalised(line))
         line = re.sub(r"^(ephemeralOwner) = 0x[0-9a-f]{5,}$", r"\1 = <session>", line)
         if not line.startswith("SLF4J:"):

@@ -1,4 +1,4 @@
-"""A copy of this system that a test can change: an overlay in memory, with a network and processes of its own."""
+"""A copy of this system that a test can change: an overlay in memory, with a network, processes and a /tmp of its own."""
 
 import subprocess
 from pathlib import Path
@@ -13,6 +13,7 @@ mount -t overlay -o "lowerdir=/,upperdir=$0/upper,workdir=$0/work" none "$0/root
 mount -t proc none "$0/root/proc"
 mount --bind /dev "$0/root/dev"
 mount -t tmpfs none "$0/root/run"
+mount -t tmpfs none "$0/root/tmp"
 mount --bind "$1" "$0/root/mnt"
 rm -f "$0/root/var/lib/man-db/auto-update"
 ip link set lo up
