@@ -94,8 +94,7 @@ void check_own_certificate(const tls::context& keys, const configuration::settin
         log(log_level::warning,
             "servers with the same ssl.quorum.trustStore.location will refuse the certificate in "
             "ssl.quorum.keyStore.location: {}. It must be unexpired, be valid for servers and "
-            "clients, and have "
-            "its chain to a trusted authority in the file",
+            "clients, and have its chain to a trusted authority in the file",
             failure);
     }
     const auto is_covered = [&keys](const peer_address& each) {

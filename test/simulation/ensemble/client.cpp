@@ -215,7 +215,7 @@ nanoseconds client::act(nanoseconds now) {
     }
     if (is_local_) {
         ask_in_read_only_mode(now);
-    } else if (is_asking_ && waiting_.size() < 1000) {
+    } else if (is_asking_ && waiting_.size() < plan_.backlog_max) {
         for (std::uint64_t count = 1 + random_.below(plan_.burst_max); count > 0; --count) {
             ask_something(now);
         }

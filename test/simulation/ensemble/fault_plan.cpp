@@ -93,6 +93,9 @@ fault_plan draw_plan(random_source random) {
     }
     plan.distance = maybe(0.25, milliseconds{1}, milliseconds{40});
     plan.byte_takes = maybe(0.25, nanoseconds{100}, nanoseconds{8000}); // 80 to 1 Mbit/s
+    if (plan.has_slow_links()) {
+        plan.backlog_max = 50;
+    }
     return plan;
 }
 

@@ -49,6 +49,8 @@ struct fault_plan {
     // Clients.
     nanoseconds think{};         ///< between two bursts of one client
     std::uint64_t burst_max = 1; ///< requests sent at once
+    /// Unanswered requests at which a client pauses. Each may cost a trip between servers.
+    std::size_t backlog_max = 1000;
     std::uint64_t cold_paths = 0;
     double move = 0;         ///< per burst: the client goes to another server
     double silence = 0;      ///< per burst: the client is not heard for a while
@@ -67,6 +69,8 @@ struct fault_plan {
     simulation::drawn_limits drawn; ///< the limits that stop input
 
     [[nodiscard]] std::uint32_t server_count() const { return voters + observers + spares; }
+
+    [[nodiscard]] bool has_slow_links() const { return distance + byte_takes != nanoseconds{}; }
 };
 
 [[nodiscard]] fault_plan draw_plan(random_source random);

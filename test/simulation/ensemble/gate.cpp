@@ -24,13 +24,13 @@ namespace {
 /// the simulator moves that seed, the search only takes longer.
 std::uint64_t first_seed_of(std::string_view mutant) {
     static const std::map<std::string_view, std::uint64_t> last_found{
-        {"moved session asks again under the next leader", 41},
-        {"session not applied here is over", 22},
+        {"moved session asks again under the next leader", 48},
+        {"session not applied here is over", 23},
         {"resumption leaves no entry in the history", 35},
         {"one checkpoint for each zxid", 217},
         {"deletion at the compacted revision removed", 17},
-        {"listing not corrected before its cursor", 206},
-        {"read sees a part of an entry", 217},
+        {"listing not corrected before its cursor", 297},
+        {"read sees a part of an entry", 268},
         {"fairness: batch never full", 17}};
     const auto found = last_found.find(mutant);
     // The world of seed 1 takes half a minute, and most faults would repeat it.

@@ -96,7 +96,9 @@ nanoseconds key_client::act(nanoseconds now) {
         misbehave();
     }
     if (connection_ && is_asking_) {
-        ask_in_burst();
+        if (calls_.size() < plan_.backlog_max) {
+            ask_in_burst();
+        }
         ask_about_watches();
         renew_leases(now);
     }

@@ -11,10 +11,11 @@ namespace conclave::ensemble {
 struct key_plan {
     std::uint32_t clients = 0; ///< 0: the run has ZooKeeper clients only
 
-    nanoseconds think{};         ///< between two bursts of one client
-    std::uint64_t burst_max = 1; ///< calls begun at once
-    double reads = 0.5;          ///< share of the calls
-    double serializable = 0;     ///< share of the reads
+    nanoseconds think{};                ///< between two bursts of one client
+    std::uint64_t burst_max = 1;        ///< calls begun at once
+    std::size_t backlog_max = SIZE_MAX; ///< unanswered calls at which a client pauses
+    double reads = 0.5;                 ///< share of the calls
+    double serializable = 0;            ///< share of the reads
     std::uint64_t cold_keys = 0;
     bool has_long_keys = false; ///< some differ only after hundreds of bytes
     double compact = 0;         ///< per write: it is a compaction

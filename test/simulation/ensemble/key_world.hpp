@@ -40,6 +40,8 @@ public:
 
     // ---- the beginning ----
 
+    void limit_backlog(std::size_t call_count) { plan_.backlog_max = call_count; }
+
     /// `has_full_disks`: they refuse writes at times. `is_fixed`: no server ever joins or leaves.
     void begin(bool has_full_disks, bool is_fixed);
 
@@ -139,7 +141,7 @@ private:
     void check_watches(const server& of) const;
 
     random_source random_;
-    const key_plan plan_;
+    key_plan plan_;
     key_server_host& host_;
     const server_map& servers_;
     schedule& events_;

@@ -20,6 +20,9 @@ world::world(world_options options)
     , plan_(draw_plan(random_.split()))
     , journal_(events_, options.is_traced)
     , keys_(options.seed, *this, servers_, events_, journal_, reached_) {
+    if (plan_.has_slow_links()) {
+        keys_.limit_backlog(plan_.backlog_max);
+    }
     for (std::uint32_t id = 1; id <= plan_.server_count(); ++id) {
         add_server(id);
     }
