@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Builds the release and etcd 3.7, measures them beside Debian's ZooKeeper, and writes the tables and charts of
-# docs/performance.md and of README.md. It needs Go, and root for the sections profile and beyond_memory.
+# Builds the release and etcd 3.7, measures them beside ZooKeeper 3.9, and writes the tables and charts of
+# docs/performance.md and of README.md. It needs Go, micromamba, and root for the sections profile, distance and beyond_memory.
 #
 #   scripts/measure.sh                       everything
 #   scripts/measure.sh --only sizes --print  one section, without writing files; test/bench/measure.py --help has all options

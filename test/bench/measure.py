@@ -21,8 +21,8 @@ sys.path.append(str(pages.ROOT / "test/interop/etcd"))
 
 from etcd_programs import FOLDER as ETCD_FOLDER  # noqa: E402
 
-SECTIONS = ("requests", "profile", "sizes", "failures", "lists", "beyond_memory", "greedy", "footprint", "moves", "logins",
-            "clients", "admin")
+SECTIONS = ("requests", "profile", "sizes", "failures", "distance", "lists", "beyond_memory", "greedy", "footprint", "moves",
+            "logins", "clients", "admin")
 DESCRIPTORS = 20_000
 
 

@@ -8,7 +8,7 @@ import struct
 
 LOOPBACK = "127.0.0.1"
 SESSION_TIMEOUT_MS = 30_000
-CREATE, GET_DATA, SET_DATA = 1, 4, 5
+CREATE, GET_DATA, SET_DATA, SYNC = 1, 4, 5, 9
 NODE_EXISTS = -110
 
 
@@ -30,8 +30,8 @@ class ZooKeeperSession:
         self.xid = 0
 
     @classmethod
-    async def open(cls, port):
-        session = cls(*await asyncio.open_connection(LOOPBACK, port))
+    async def open(cls, port, host):
+        session = cls(*await asyncio.open_connection(host, port))
         try:
             session.send(struct.pack(">iqiqi16s?", 0, 0, SESSION_TIMEOUT_MS, 0, 16, bytes(16), False))
             granted_ms, identity = struct.unpack_from(">iq", await session.frame(), 4)
@@ -79,6 +79,10 @@ class ZooKeeperSession:
         size, = struct.unpack_from(">i", body)
         return body[4:4 + max(size, 0)]
 
+    async def read_newest(self, key):
+        await self.call(SYNC, text_field(key))
+        return await self.read(key)
+
     def close(self):
         self.writer.close()
 
@@ -91,8 +95,8 @@ class EtcdGateway:
         self.writer = writer
 
     @classmethod
-    async def open(cls, port):
-        return cls(*await asyncio.open_connection(LOOPBACK, port))
+    async def open(cls, port, host):
+        return cls(*await asyncio.open_connection(host, port))
 
     async def call(self, path, fields):
         body = json.dumps(fields).encode()
@@ -121,6 +125,8 @@ class EtcdGateway:
         if not found:
             raise Refused(f"no {key}")
         return base64.b64decode(found[0].get("value", ""))
+
+    read_newest = read  # a Range is linearizable by default
 
     def close(self):
         self.writer.close()

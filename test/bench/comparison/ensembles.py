@@ -7,9 +7,10 @@ import signal
 import socket
 import subprocess
 import time
+from typing import NamedTuple
 
 from comparison import clients, processes
-from comparison.servers import CONFIGURATION, ZooKeeper, conclave_version, free_port, zookeeper_version
+from comparison.servers import CONFIGURATION, ZooKeeper, conclave_version, free_port
 
 SIZE = 3
 START_PATIENCE_S = 1200
@@ -21,11 +22,20 @@ def path_of_last_node(size, root="/bench"):
     return f"{root}/d{(size - 1) // 1000:06}/n{size - 1:09}"
 
 
+class Site(NamedTuple):
+    """The machine of a server."""
+
+    client_host: str = clients.LOOPBACK
+    peer_host: str = clients.LOOPBACK
+    launcher: list[str] = []  # runs a command there
+
+
 class Member:
     """One server of an ensemble and its directory."""
 
-    def __init__(self, number, directory):
+    def __init__(self, number, directory, site):
         self.number = number
+        self.site = site
         self.directory = pathlib.Path(directory)
         self.client_port = free_port()
         self.session_port = self.client_port  # for ZooKeeper clients, of a server that has two ports
@@ -36,7 +46,8 @@ class Member:
 
     def launch(self):
         with open(self.directory / "output.log", "ab") as log:
-            self.process = subprocess.Popen(self.command, stdout=log, stderr=log, stdin=subprocess.DEVNULL)
+            self.process = subprocess.Popen(
+                [*self.site.launcher, *self.command], stdout=log, stderr=log, stdin=subprocess.DEVNULL)
 
     def end(self, how):
         if self.process is not None:
@@ -66,13 +77,15 @@ class Ensemble:
         self.bench = bench
         self.directory = pathlib.Path(directory)
         self.members = []
+        self.timeout_ms = None  # after which a silent leader is given up; None: the default
         self.has_keys = self.client is clients.EtcdGateway
         self.read_operation, self.write_operation = ("etcd-range", "etcd-put") if self.has_keys else ("get", "set")
 
-    def start_fresh(self, size=SIZE):
+    def start_fresh(self, size=SIZE, sites=None):
         self.stop()
         shutil.rmtree(self.directory, ignore_errors=True)
-        self.members = [Member(number, self.directory / str(number)) for number in range(1, size + 1)]
+        self.members = [Member(number, self.directory / str(number), site)
+                        for number, site in enumerate(sites or [Site()] * size, 1)]
         for member in self.members:
             (member.directory / "data").mkdir(parents=True)
             self.configure(member)
@@ -91,6 +104,9 @@ class Ensemble:
         for member in members:
             await self.first_answer(member, lambda client: client.create("/ready"))
 
+    async def connect(self, member):
+        return await self.client.open(member.client_port, member.site.client_host)
+
     async def first_answer(self, member, call):
         """The result of the first call that succeeds, each on a new connection."""
         give_up_at = time.monotonic() + START_PATIENCE_S
@@ -99,7 +115,7 @@ class Ensemble:
                 raise SystemExit(f"{self.name} {member.number} has ended, see {member.directory}/output.log")
             client = None
             try:
-                client = await asyncio.wait_for(self.client.open(member.client_port), ATTEMPT_PATIENCE_S)
+                client = await asyncio.wait_for(self.connect(member), ATTEMPT_PATIENCE_S)
                 return await asyncio.wait_for(call(client), ATTEMPT_PATIENCE_S)
             except (OSError, asyncio.TimeoutError):
                 await asyncio.sleep(0.01)
@@ -123,7 +139,7 @@ class Ensemble:
 
     def run(self, *arguments, members=None):
         """A run of the benchmark against some of the members; CPU time is that of all that run."""
-        servers = ",".join(f"127.0.0.1:{member.client_port}" for member in members or self.members if member.is_running())
+        servers = ",".join(f"{each.site.client_host}:{each.client_port}" for each in members or self.members if each.is_running())
         pids = ",".join(str(member.process.pid) for member in self.members if member.is_running())
         return self.bench.run("--servers", servers, "--pid", pids, *arguments)
 
@@ -137,16 +153,18 @@ class Ensemble:
 
     def leads(self, member):
         try:
-            with socket.create_connection((clients.LOOPBACK, member.session_port), timeout=2) as link:
+            with socket.create_connection((member.site.client_host, member.session_port), timeout=2) as link:
                 link.sendall(b"srvr")
                 return b"Mode: leader" in b"".join(iter(lambda: link.recv(4096), b""))
         except OSError:
             return False
 
-    def write_configuration(self, member):
+    def write_configuration(self, member, timeouts):
         lines = [CONFIGURATION.format(
-            data=member.directory / "data", client_port=member.session_port, admin_port=member.admin_port)]
-        lines += [f"server.{each.number}=127.0.0.1:{each.peer_ports[0]}:{each.peer_ports[1]}\n" for each in self.members]
+            data=member.directory / "data", host=member.site.client_host, client_port=member.session_port,
+            admin_port=member.admin_port), timeouts]
+        lines += [f"server.{each.number}={each.site.peer_host}:{each.peer_ports[0]}:{each.peer_ports[1]}\n"
+                  for each in self.members]
         path = member.directory / "zoo.cfg"
         path.write_text("".join(lines), encoding="ascii")
         (member.directory / "data" / "myid").write_text(str(member.number), encoding="ascii")
@@ -154,8 +172,6 @@ class Ensemble:
 
 
 class ZooKeeperEnsemble(Ensemble):
-    """Debian's package."""
-
     name = "ZooKeeper"
 
     def __init__(self, bench, directory):
@@ -163,11 +179,11 @@ class ZooKeeperEnsemble(Ensemble):
         self.single = ZooKeeper()
 
     def configure(self, member):
-        member.command = self.single.command_for(member.directory, self.write_configuration(member))
+        timeouts = f"tickTime={self.timeout_ms // 2}\nsyncLimit=2\n" if self.timeout_ms else ""
+        member.command = self.single.command_for(member.directory, self.write_configuration(member, timeouts))
 
-    @staticmethod
-    def version():
-        return zookeeper_version()
+    def version(self):
+        return self.single.version
 
     def settings(self):
         return self.single.settings()
@@ -185,7 +201,8 @@ class ConclaveEnsemble(Ensemble):
             raise SystemExit(f"there is no {program}; build it first")
 
     def configure(self, member):
-        member.command = [str(self.program), str(self.write_configuration(member))]
+        timeouts = f"electionTimeout={self.timeout_ms}\n" if self.timeout_ms else ""
+        member.command = [str(self.program), str(self.write_configuration(member, timeouts))]
 
     def version(self):
         return conclave_version(self.program)
@@ -209,19 +226,21 @@ class EtcdEnsemble(Ensemble):
             raise SystemExit(f"there is no program {program}; test/interop/etcd/etcd_programs.py builds one")
 
     def configure(self, member):
-        names = ",".join(f"m{each.number}=http://127.0.0.1:{each.peer_ports[0]}" for each in self.members)
-        client_url = f"http://127.0.0.1:{member.client_port}"
-        peer_url = f"http://127.0.0.1:{member.peer_ports[0]}"
+        names = ",".join(f"m{each.number}=http://{each.site.peer_host}:{each.peer_ports[0]}" for each in self.members)
+        client_url = f"http://{member.site.client_host}:{member.client_port}"
+        peer_url = f"http://{member.site.peer_host}:{member.peer_ports[0]}"
         member.command = [
             self.program, "--name", f"m{member.number}", "--data-dir", str(member.directory / "data"),
             "--listen-client-urls", client_url, "--advertise-client-urls", client_url,
             "--listen-peer-urls", peer_url, "--initial-advertise-peer-urls", peer_url,
             "--initial-cluster", names, "--initial-cluster-token", str(self.directory), *self.arguments,
         ]
+        if self.timeout_ms:
+            member.command += [f"--election-timeout={self.timeout_ms}", f"--heartbeat-interval={self.timeout_ms // 10}"]
 
     def leads(self, member):
         async def ask():
-            client = await self.client.open(member.client_port)
+            client = await self.connect(member)
             try:
                 return await client.call("/v3/maintenance/status", {})
             finally:

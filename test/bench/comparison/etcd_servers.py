@@ -15,4 +15,5 @@ class ConclaveForEtcdClients(ConclaveEnsemble):
         member.session_port = free_port()
         super().configure(member)
         with open(member.directory / "zoo.cfg", "a", encoding="ascii") as configuration:
-            configuration.write(f"etcd.clientPort={member.client_port}\netcd.quotaBackendBytes={self.quota}\n")
+            configuration.write(f"etcd.clientPort={member.client_port}\netcd.clientPortAddress={member.site.client_host}\n"
+                                f"etcd.quotaBackendBytes={self.quota}\n")

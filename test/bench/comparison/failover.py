@@ -2,6 +2,7 @@
 theirs is lost, as any client would."""
 
 import asyncio
+import signal
 import time
 
 WRITER_COUNT = 9
@@ -36,7 +37,7 @@ async def write_for_ever(ensemble, number, record):
         member = ensemble.members[at % len(ensemble.members)]
         client = None
         try:
-            client = await asyncio.wait_for(ensemble.client.open(member.client_port), DEADLINE_S)
+            client = await asyncio.wait_for(ensemble.connect(member), DEADLINE_S)
             while not record.is_over:
                 await asyncio.wait_for(client.write(key, b"x" * 100), DEADLINE_S)
                 record.acknowledged_at.append(time.monotonic())
@@ -51,14 +52,14 @@ async def write_for_ever(ensemble, number, record):
                 client.close()
 
 
-async def kill_under_load(ensemble, leader):
+async def kill_under_load(ensemble, leader, how):
     record = Record()
     for number in range(WRITER_COUNT):
         await ensemble.first_answer(ensemble.members[0], lambda client, n=number: client.create(f"/failover{n}"))
     writers = [asyncio.create_task(write_for_ever(ensemble, number, record)) for number in range(WRITER_COUNT)]
     await asyncio.sleep(LEAD_TIME_S)
     killed_at = time.monotonic()
-    leader.process.kill()
+    leader.process.send_signal(how)
     recovered_count = len(record.acknowledged_at) + RECOVERY_COUNT
     while len(record.acknowledged_at) < recovered_count:
         if time.monotonic() > killed_at + WATCH_S:
@@ -71,11 +72,11 @@ async def kill_under_load(ensemble, leader):
     return record, killed_at
 
 
-def measure(ensemble):
-    """Figures of one fail-over; the ensemble must be complete."""
+def measure(ensemble, how):
+    """Figures of one fail-over after the signal `how`; the ensemble must be complete."""
     leader = ensemble.leader()
-    record, killed_at = asyncio.run(kill_under_load(ensemble, leader))
-    leader.process.wait()
+    record, killed_at = asyncio.run(kill_under_load(ensemble, leader, how))
+    leader.end(signal.SIGKILL)
     gap_s = record.longest_gap_s(killed_at)
     survivors_lost = sum(1 for when, member in record.losses if when >= killed_at and member is not leader)
     return {"failover_gap_ms": gap_s * 1000, "failover_connections_lost": survivors_lost}

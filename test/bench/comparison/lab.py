@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 from comparison.bench import Bench
-from comparison.ensembles import ConclaveEnsemble, Ensemble, EtcdEnsemble, Member, ZooKeeperEnsemble
+from comparison.ensembles import ConclaveEnsemble, Ensemble, EtcdEnsemble, Member, Site, ZooKeeperEnsemble
 from comparison.etcd_servers import ConclaveForEtcdClients
 from comparison.figures import KEYS, ZNODES
 
@@ -41,11 +41,14 @@ class Lab:
         return (ConclaveEnsemble if system == ZNODES else ConclaveForEtcdClients)(bench, directory, self.programs / "conclaved")
 
     @contextlib.contextmanager
-    def running(self, system: str, size: int = 1) -> Iterator[Ensemble]:
+    def running(
+        self, system: str, size: int = 1, sites: list[Site] | None = None, timeout_ms: int | None = None
+    ) -> Iterator[Ensemble]:
         """Starts servers without data. After a failure, their files stay."""
         servers = self.make(system)
+        servers.timeout_ms = timeout_ms
         try:
-            servers.start_fresh(size)
+            servers.start_fresh(size, sites)
             yield servers
         finally:
             servers.stop()

@@ -19,6 +19,7 @@ HEADLINES = {
     "— bytes to disk per write": ("sizes", "1,000,000", "bytes to disk per write"),
     "— largest heap": ("sizes", "1,000,000", "largest heap"),
     "— first answer after `kill -9`": ("sizes", "1,000,000", "first answer after `kill -9`"),
+    "a write at a follower, with 40 ms between the servers": ("distance", "round trips of 40 ms", "write at a follower"),
     "write outage after `kill -9` of the leader; clients retry after 250 ms": ("failures", "leader killed", "write outage"),
 }
 

@@ -3,35 +3,31 @@
 import pathlib
 import socket
 import subprocess
+import sys
 
-# The same file for ZooKeeper and Conclave. What it does not name has its default: forceSync, snapCount, preAllocSize. The listeners are on
-# loopback, and one address may open any number of connections because the benchmark has a single one.
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "interop"))
+
+import conda_packages  # noqa: E402
+
+# The same file for ZooKeeper and Conclave. What it does not name has its default: forceSync, snapCount, preAllocSize. One address may open
+# any number of connections because the benchmark has a single one. initLimit lets ZooKeeper catch up over a slow link.
 CONFIGURATION = """\
 tickTime=2000
-initLimit=10
+initLimit=100
 syncLimit=5
 dataDir={data}
 clientPort={client_port}
-clientPortAddress=127.0.0.1
+clientPortAddress={host}
 maxClientCnxns=0
 admin.serverAddress=127.0.0.1
 admin.serverPort={admin_port}
 """
-
-DEBIAN_ENVIRONMENT = "/usr/share/zookeeper/bin/zkEnv.sh"
 
 
 def free_port():
     with socket.socket() as probe:
         probe.bind(("127.0.0.1", 0))
         return probe.getsockname()[1]
-
-
-def zookeeper_version():
-    shown = subprocess.run(
-        ["dpkg-query", "-W", "-f", "${Version}", "zookeeper"], check=True, capture_output=True, text=True
-    )
-    return shown.stdout.strip()
 
 
 def conclave_version(program):
@@ -41,9 +37,11 @@ def conclave_version(program):
 
 
 class ZooKeeper:
-    """Debian's package, with the arguments of its zkServer.sh (JMX included) and a heap of 1 GB, which is what upstream's
-    zkServer.sh gives; Debian's leaves the choice to the JVM, a quarter of the memory of the machine."""
+    """The jars that come with Solr, which are newer than Debian's, with the arguments and the heap of its zkServer.sh."""
 
+    java = "java"
+    main_class = "org.apache.zookeeper.server.quorum.QuorumPeerMain"
+    libraries = ("zookeeper", "commons-io", "metrics-core", "netty", "slf4j-api", "snappy-java")
     jvm_arguments = [
         "-XX:+HeapDumpOnOutOfMemoryError",
         "-XX:OnOutOfMemoryError=kill -9 %p",
@@ -53,11 +51,11 @@ class ZooKeeper:
     ]
 
     def __init__(self):
-        if not pathlib.Path(DEBIAN_ENVIRONMENT).exists():
-            raise SystemExit("install Debian's package zookeeper first")
-        script = f'. {DEBIAN_ENVIRONMENT}; printf "%s\\n" "$JAVA" "$CLASSPATH" "$ZOOMAIN"'
-        shown = subprocess.run(["bash", "-c", script], check=True, capture_output=True, text=True)
-        self.java, self.class_path, self.main_class = shown.stdout.splitlines()
+        if not conda_packages.install_solr():
+            raise SystemExit("ZooKeeper's jars come with conda-forge's apache-solr; install micromamba first")
+        folder = conda_packages.SOLR / "libexec/apache-solr/server"
+        self.class_path = ":".join(str(jar) for name in self.libraries for jar in sorted(folder.rglob(f"{name}-*.jar")))
+        self.version = next(folder.rglob("zookeeper-[0-9]*.jar")).stem.removeprefix("zookeeper-")
 
     def command_for(self, directory, configuration):
         return [

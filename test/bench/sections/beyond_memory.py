@@ -8,7 +8,7 @@ import subprocess
 import time
 from collections.abc import Iterator
 
-from comparison.ensembles import Member, path_of_last_node
+from comparison.ensembles import Member, Site, path_of_last_node
 from comparison.etcd_servers import ConclaveForEtcdClients
 from comparison.figures import KEYS, ZNODES, Figure
 from comparison.heaps import largest_heaps_kb
@@ -89,7 +89,7 @@ class Trial:
         yield from self.run_tool("doctor", data)
 
     def add_follower(self) -> Figure:
-        second = Member(2, self.servers.directory / "2")
+        second = Member(2, self.servers.directory / "2", Site())
         self.servers.members.append(second)
         self.configure()
         self.first.launch()

@@ -9,8 +9,8 @@ from comparison.figures import Figure
 from comparison.lab import SYSTEMS, Lab, Report, seconds_to_serve
 
 
-def kill_leader(servers: Ensemble) -> Report:
-    report: Report = failover.measure(servers)
+def kill_leader(servers: Ensemble, how: signal.Signals = signal.SIGKILL) -> Report:
+    report: Report = failover.measure(servers, how)
     for member in servers.members:
         if not member.is_running():
             member.launch()
@@ -42,3 +42,7 @@ def measure(lab: Lab) -> Iterator[Figure]:
     for system in SYSTEMS:
         with lab.running(system, 3) as servers:
             yield from measure_system(lab, system, servers)
+    for system in SYSTEMS:
+        with lab.running(system, 3, timeout_ms=200) as servers:
+            report = lab.median(lambda: kill_leader(servers, signal.SIGSTOP))
+            yield Figure("leader falls silent, with a timeout of 200 ms", "write outage", system, report["failover_gap_ms"], "ms")

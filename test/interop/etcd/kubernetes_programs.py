@@ -5,41 +5,32 @@ They stay in ~/.cache/conclave/kubernetes/VERSION. A test that needs them requir
 Exits with 77, which ctest calls skipped, where micromamba is not installed.
 """
 
-import fcntl
-import shutil
-import subprocess
 import sys
+from pathlib import Path
 
-from etcd_programs import CACHE
 from etcd_servers import SKIPPED
+
+sys.path.append(str(Path(__file__).resolve().parents[1]))
+
+from conda_packages import CACHE, install, is_installed  # noqa: E402
 
 VERSION = "1.34.3"
 FOLDER = CACHE / "kubernetes" / VERSION
-COMPLETE = FOLDER / "complete"
 
 
 def kubernetes_program(name):
     """The path of `kubeadm` or `kube-apiserver`. Without them the whole test ends as skipped: call it before unittest.main."""
-    if not COMPLETE.exists():
+    if not is_installed(FOLDER):
         print(f"skipped: Kubernetes {VERSION} is not in {FOLDER}: run {__file__}")
         sys.exit(SKIPPED)
     return str(FOLDER / "bin" / name)
 
 
 def main():
-    FOLDER.parent.mkdir(parents=True, exist_ok=True)
-    with open(FOLDER.parent / "lock", "wb") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)  # another checkout may be installing them
-        if COMPLETE.exists():
-            return 0
-        if shutil.which("micromamba") is None:
-            print("skipped: micromamba is not installed")
-            return SKIPPED
-        shutil.rmtree(FOLDER, ignore_errors=True)  # left by an interrupted installation
-        subprocess.run(["micromamba", "create", "--yes", "--quiet", "--prefix", FOLDER, "--override-channels",
-                        "--channel", "conda-forge", f"kubernetes-server={VERSION}"], check=True)
-        COMPLETE.touch()
-    return 0
+    if install(FOLDER, f"kubernetes-server={VERSION}"):
+        return 0
+    print("skipped: micromamba is not installed")
+    return SKIPPED
 
 
 if __name__ == "__main__":
