@@ -57,7 +57,8 @@ ensemble_status replica::current_ensemble_status() const {
     told.in_flight_size = writes_.size();
     told.forwarded_count = forwarded_.count();
     told.barrier_count = core_->barrier_count();
-    told.unsaved_size = rows_.active_size() + rows_.frozen_size();
+    told.unsaved_size = rows_.active_size();
+    told.saving_size = rows_.frozen_size();
     told.other_lines = member_changes_.other_lines();
     told.counted = core_->statistics();
     told.heartbeat_times = core_->heartbeat_times();

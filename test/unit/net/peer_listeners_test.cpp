@@ -69,7 +69,7 @@ TEST_CASE("peer listeners: an unknown name is waited for", "[net][peer]") {
     const log_capture captured;
     listening server{loop, 1};
     server.sockets->set({{"no-such-host.invalid", 1}});
-    REQUIRE(loop.await([&] { return captured.count("other servers cannot connect") >= 2; }));
+    REQUIRE(loop.await([&] { return captured.count("to this one yet: cannot listen on") >= 2; }));
     CHECK(captured.count("not listening for servers yet") == 1);
     CHECK_THAT(
         server.sockets->trouble(),

@@ -329,7 +329,7 @@ void add_ensemble(prometheus::exposition& out, const replica::ensemble_status& e
     out.gauge(
         "conclave_unsaved_bytes",
         "Size of the changes that are not in a checkpoint yet",
-        ensemble.unsaved_size
+        ensemble.unsaved_size + ensemble.saving_size
     );
     out.head("conclave_elections_total", "counter", "Election and replication events");
     zab::core_counters::for_each(ensemble.counted, [&out](bytes_view name, std::uint64_t count) {

@@ -249,7 +249,7 @@ json status_json(const measured_facts& measured) {
         {"received_total", counted.packets_received},
         {"sent_total", counted.packets_sent},
         {"sessions_expired_total", counted.sessions_expired},
-        {"unsaved_bytes", measured.ensemble.unsaved_size},
+        {"unsaved_bytes", measured.ensemble.unsaved_size + measured.ensemble.saving_size},
         {"checkpoint_size_bytes", measured.sizes.data},
         {"log_size_bytes", measured.sizes.log},
         {"etcd", key_status_json(measured.keys)},
