@@ -282,7 +282,8 @@ void key_calls::answer_order(finished_order& what) {
 
 void key_calls::on_barrier(reached_barrier which, time_point now) {
     if (which.what_for == barrier_use::lease_questions) {
-        lease_calls_.answer_renewals_early(which.token, now);
+        const bool others_wait = which.at > owner_.orders_finished_up_to();
+        lease_calls_.answer_renewals_early(which.token, others_wait, now);
     }
     barriers_.push_back(which);
     on_applied(now);

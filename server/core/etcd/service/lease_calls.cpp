@@ -131,11 +131,11 @@ void lease_calls::on_lease_questions(
 /// A long order, or the entries on a slow link, can take longer than a lease lives. The renewal of
 /// a lease that no order ends does not wait for them, neither here nor at the server that has
 /// asked.
-void lease_calls::answer_renewals_early(std::uint64_t token, time_point now) {
+void lease_calls::answer_renewals_early(std::uint64_t token, bool others_wait, time_point now) {
     const auto may_end = [this](kv::lease_id each) {
         return owner_.is_being_revoked(each);
     };
-    send_answers(leases_.answer_renewals(token, now, may_end), zxid{});
+    send_answers(leases_.answer_renewals(token, now, may_end, others_wait), zxid{});
 }
 
 void lease_calls::send_answers(std::vector<lease_registry::addressed_answers> all) {

@@ -48,7 +48,7 @@ public:
     void take_late_answers();
     void on_lease_questions(server_id from, const lease_questions_message& what, time_point now);
     /// The barrier of these questions is confirmed, and this server leads.
-    void answer_renewals_early(std::uint64_t token, time_point now);
+    void answer_renewals_early(std::uint64_t token, bool others_wait, time_point now);
     /// The leader's part: revokes leases that have expired, and compacts if that is configured.
     void propose_due(const replica::expiry_delay& by, time_point now);
     /// When `propose_due` has something to do.

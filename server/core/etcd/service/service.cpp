@@ -212,7 +212,7 @@ void service::on_barrier(std::uint64_t token, std::uint64_t subject, bool /*is_c
 void service::on_barrier_confirmed(std::uint64_t token, std::uint64_t subject) {
     if (static_cast<barrier_use>(subject) == barrier_use::lease_questions &&
         host_.place().is_leading) {
-        calls_.lease_part().answer_renewals_early(token, now_.monotonic);
+        calls_.lease_part().answer_renewals_early(token, true, now_.monotonic);
     }
 }
 

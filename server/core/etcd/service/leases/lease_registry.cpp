@@ -108,17 +108,25 @@ lease_registry::answer(std::uint64_t token, replica::time_point now) {
 }
 
 std::vector<lease_registry::addressed_answers> lease_registry::answer_renewals(
-    std::uint64_t token, replica::time_point now, function_ref<bool(kv::lease_id)> may_end
+    std::uint64_t token,
+    replica::time_point now,
+    function_ref<bool(kv::lease_id)> may_end,
+    bool may_overtake
 ) {
     std::vector<addressed_answers> answers;
+    std::set<server_id> waiting;
     const auto try_answer = [&](const asked_lease& each) {
         const kv::lease_id id{each.what.lease};
         const replica::expiring_state* const known = leases_.find(id);
-        const bool lives = each.what.renews && known != nullptr && !known->closing && !may_end(id);
-        if (lives) {
+        const bool lives = known != nullptr && !known->closing && !may_end(id);
+        if (each.what.renews && !lives && !may_overtake) {
+            waiting.insert(each.from);
+        }
+        const bool is_due = each.what.renews && lives && !waiting.contains(each.from);
+        if (is_due) {
             add_answer(answers, each.from, answer_of(each.what, now));
         }
-        return lives;
+        return is_due;
     };
     if (const auto confirmed = asked_.find(token); confirmed != asked_.end()) {
         std::erase_if(confirmed->second, try_answer);

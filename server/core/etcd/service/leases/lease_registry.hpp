@@ -67,9 +67,14 @@ public:
     answer(std::uint64_t token, replica::time_point now);
 
     /// Answers only the renewals of leases that live. The barrier is confirmed, but orders before
-    /// it are unfinished; `may_end` tells whether one of those revokes a lease.
+    /// it may be unfinished; `may_end` tells whether one of those revokes a lease. Unless
+    /// `may_overtake`, the renewals of each server keep their order, as those of a stream of etcd
+    /// do.
     [[nodiscard]] std::vector<addressed_answers> answer_renewals(
-        std::uint64_t token, replica::time_point now, function_ref<bool(kv::lease_id)> may_end
+        std::uint64_t token,
+        replica::time_point now,
+        function_ref<bool(kv::lease_id)> may_end,
+        bool may_overtake
     );
 
     /// The end of the lease is proposed.
