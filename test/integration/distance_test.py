@@ -17,11 +17,14 @@ SHORT_LOG = {"checkpointIntervalMs": 100, "preAllocSize": 1, "logRetentionInKb":
 
 class FarApart(harness.TestCase):
 
-    def start(self, settings=None):
+    def start(self, settings=None, is_slow=False):
+        """A link that becomes slow later would lose whole seconds of packets, because TCP has learned another rate."""
         if not has_tun():
             self.skipTest("this system lacks TUN devices")
         machines = make_machines(self)
         self.links = Distance(self, machines)
+        if is_slow:
+            self.links.round_trip_s, self.links.bits_per_second = 0.04, 1e6
         lines = {**server_lines(self.links.addresses), "tickTime": 2000, "electionTimeout": 1000, **(settings or {})}
         self.nodes = [enrol(MachineNode(self, machine, lines), number) for number, machine in enumerate(machines, 1)]
         for node in self.nodes:
@@ -90,16 +93,14 @@ class FarApart(harness.TestCase):
         self.assertIn("snapshot begun", self.leader.log())
 
     def test_a_large_write_passes_a_slow_link_without_an_election(self):
-        self.start()
+        self.start(is_slow=True)
         session = self.session(self.follower)
-        self.links.round_trip_s, self.links.bits_per_second = 0.04, 1e6
         session.must("create", path="/large", data=bytes(300_000))
         for node in self.nodes:
             self.assertNotRegex(node.log(), "leader_silent|no_quorum_contact")
 
     def test_a_follower_returns_while_a_large_entry_is_on_its_way(self):
-        self.start()
-        self.links.round_trip_s, self.links.bits_per_second = 0.04, 1e6
+        self.start(is_slow=True)
         self.links.silent = {self.nodes.index(self.follower) + 1}
         self.session(self.leader).start("create", path="/large", data=bytes(300_000))
         await_that(lambda: "leader_silent" in self.follower.log(), "the follower gives up its leader")
@@ -107,10 +108,9 @@ class FarApart(harness.TestCase):
         await_that(lambda: self.follower.log().count(" serving role=follower") == 2, "the follower serves again")
 
     def test_a_session_outlives_the_forwarded_writes_of_others(self):
-        self.start()
+        self.start(is_slow=True)
         owner, writer = self.session(self.follower, timeout_ms=4000), self.session(self.follower)
         owner.must("create", path="/lock", data=b"", flags=1)
-        self.links.round_trip_s, self.links.bits_per_second = 0.04, 1e6
         for number in range(20):    # they take twice the timeout
             writer.start("create", path=f"/{number}", data=bytes(50_000))
         for _ in range(20):
