@@ -114,8 +114,8 @@ struct ensemble_status {
     std::size_t in_flight_size = 0;
     std::size_t forwarded_count = 0; ///< of other servers, while it leads
     std::size_t barrier_count = 0;   ///< that wait for a quorum, while it leads
-    std::size_t unsaved_size = 0;    ///< octets that wait for the next checkpoint
-    std::size_t saving_size = 0;     ///< octets of the checkpoint that is being written
+    std::size_t unsaved_size = 0;    ///< bytes that wait for the next checkpoint
+    std::size_t saving_size = 0;     ///< bytes of the checkpoint that is being written
     std::vector<member_status> members;
     bytes other_lines; ///< how the server lines of the configuration differ; empty if they do not
     zab::core_counters counted;

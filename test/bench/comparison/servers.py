@@ -9,8 +9,8 @@ sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "interop"))
 
 import conda_packages  # noqa: E402
 
-# The same file for ZooKeeper and Conclave. What it does not name has its default: forceSync, snapCount, preAllocSize. One address may open
-# any number of connections because the benchmark has a single one. initLimit lets ZooKeeper catch up over a slow link.
+# The same file for ZooKeeper and Conclave. Other keys keep their defaults: forceSync, snapCount, preAllocSize. One address may
+# open any number of connections because the benchmark has a single one. initLimit lets ZooKeeper catch up over a slow link.
 CONFIGURATION = """\
 tickTime=2000
 initLimit=100

@@ -41,7 +41,8 @@ def measure_system(lab: Lab, system: str, servers: Ensemble, links: Distance) ->
         ("write at a follower", follower, 1, True), ("newest read at a follower", follower, 1, False),
         ("the same from 16 clients", follower, 16, False),
     ):
-        yield Figure("round trips of 40 ms", quantity, system, asyncio.run(median_ms(servers, member, client_count, writes)), "ms")
+        time_ms = asyncio.run(median_ms(servers, member, client_count, writes))
+        yield Figure("round trips of 40 ms", quantity, system, time_ms, "ms")
 
     links.round_trip_s, count = 0, lab.scaled(15_000)
     follower.end(signal.SIGKILL)

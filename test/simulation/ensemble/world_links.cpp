@@ -122,7 +122,7 @@ void world::transmit(server& from, replica::peer_output what) {
         return;
     }
     if (what.frame.size() > frame_size_max) {
-        violated("server {} sends a message of {} octets", from.id.value, what.frame.size());
+        violated("server {} sends a message of {} bytes", from.id.value, what.frame.size());
     }
     if (!is_healing_ && network_random_.chance(plan_.link_reset)) {
         ++reached_.link_resets;
