@@ -218,10 +218,11 @@ time_point replica::next_deadline() const {
     return next;
 }
 
+/// Events can outlast `pump`: a single voter confirms waiting barriers as it begins to serve.
 bool replica::has_work() const {
     return core_ != nullptr &&
-           (has_to_apply() || (preparing_ && core_->can_propose()) || turns_.has_work() ||
-            std::ranges::any_of(services_, &service::has_work));
+           (has_to_apply() || core_->has_events() || (preparing_ && core_->can_propose()) ||
+            turns_.has_work() || std::ranges::any_of(services_, &service::has_work));
 }
 
 void replica::on_idle(instant now) {

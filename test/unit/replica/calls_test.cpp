@@ -217,6 +217,33 @@ TEST_CASE("calls: a renewed lease lives on", "[replica][calls][lease]") {
     CHECK(server.log_of(stream).take<kv::lease_keep_alive_response>()->ttl == 0);
 }
 
+TEST_CASE("calls: a read from before the election needs no further input", "[replica][calls]") {
+    const instant now = replica_driver::first_instant;
+    test::memory_tables tables;
+    core::server server{{}, tables};
+    server.start(now);
+    kv::range_request asked;
+    asked.key = "key";
+    const bytes request = kv::encode(asked);
+    const kv::call begun{{1, 1}, method::range, request, false, {}, {}};
+    REQUIRE_FALSE(server.is_serving());
+    server.etcd().on_calls({&begun, 1}, now);
+
+    std::size_t answer_count = 0;
+    for (bool is_busy = true; is_busy;) {
+        core::outputs taken;
+        server.take_outputs(taken, now);
+        answer_count += taken.calls.size();
+        is_busy = !taken.records.empty() || server.has_work();
+        if (!taken.records.empty()) {
+            server.on_persisted(taken.operation, now);
+        } else if (is_busy) {
+            server.on_idle(now);
+        }
+    }
+    CHECK(answer_count == 1);
+}
+
 // ---- ensembles ----
 
 TEST_CASE("calls: any server takes writes and shows them at once", "[replica][calls][ensemble]") {
