@@ -9,6 +9,8 @@ from pathlib import Path
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache"), "conclave")
 SOLR_VERSION = "10.0.0"
 SOLR = CACHE / "solr" / SOLR_VERSION
+VAULT_VERSION = "2.0.1"
+VAULT = CACHE / "vault" / VAULT_VERSION
 
 
 def is_installed(folder):
@@ -30,3 +32,7 @@ def install(folder, *packages):
 
 def install_solr():
     return install(SOLR, f"apache-solr={SOLR_VERSION}")
+
+
+def install_vault():
+    return install(VAULT, f"vault={VAULT_VERSION}")
