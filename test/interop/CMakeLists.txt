@@ -73,7 +73,7 @@ if(TARGET conclaved AND CONCLAVE_PYTHON3)
     endforeach()
 
     # Whole applications, and the test suites of other clients (applications/README.md). They have short timeouts of their own.
-    foreach(name IN ITEMS clickhouse client-suites etcd-node node patroni)
+    foreach(name IN ITEMS clickhouse client-suites etcd-node node patroni solr vault)
         string(REPLACE "-" "_" script ${name})
         conclave_interop_test(application-${name} 1800
             applications/${script}_test.py $<TARGET_FILE:conclaved> ${scratch}/application-${name})
