@@ -65,7 +65,7 @@ test_packages=(
 )
 bench_packages=(linux-perf python3-matplotlib util-linux-extra)
 application_packages=(
-    clickhouse-server golang-github-samuel-go-zookeeper-dev golang-go patroni postgresql python3-etcd python3-fixtures
+    clickhouse-server golang-github-samuel-go-zookeeper-dev golang-go patroni postgresql procps python3-etcd python3-fixtures
     python3-mock python3-objgraph python3-psycopg2 python3-pytest python3-testtools
 )
 command -v npm >/dev/null || application_packages+=(nodejs npm) # Debian's conflict with those of other vendors

@@ -92,6 +92,13 @@ class OfAnEnsemble(harness.TestCase):
         open_port(*made.nodes)
         return made.start()
 
+    def test_each_member_lists_all_client_urls_before_the_first_write(self):
+        nodes = self.ensemble().nodes
+        urls = [[f"http://{harness.LOOPBACK}:{node.settings['etcd.clientPort']}"] for node in nodes]
+        for node in nodes:
+            client = keys_of(self, node)
+            await_that(lambda: [each.get("clientURLs") for each in client.call("cluster/member/list")["members"]] == urls, urls)
+
     def assert_all_hold(self, ensemble, expected):
         for node in ensemble.nodes:
             client = keys_of(self, node)

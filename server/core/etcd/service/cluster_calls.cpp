@@ -69,10 +69,28 @@ bool key_calls::is_published() const {
 
 /// The first write of an etcd client shuts earlier releases out, so a server of an ensemble that
 /// may have such members does not make it.
+bool key_calls::may_publish() const {
+    return keys_.is_active() || replica::has_named_members(server_.ensemble);
+}
+
 void key_calls::publish_client_urls() {
-    if ((!keys_.is_active() && !replica::has_named_members(server_.ensemble)) || is_published()) {
-        return;
+    if (may_publish() && !is_published()) {
+        owner_.submit_order({}, method::publish, kv::server_caller, own_row());
     }
+}
+
+/// Clients such as Vault replace their addresses with the list of members before their first write.
+bytes key_calls::introduction() const {
+    return may_publish() ? bytes{} : own_row();
+}
+
+void key_calls::on_introduction(server_id from, bytes_view row) {
+    if (!row.empty()) {
+        introductions_[from] = row;
+    }
+}
+
+bytes key_calls::own_row() const {
     kv::member own = keys_.find_member(own_number_).value_or(kv::member{own_number_});
     const bytes name = own_name();
     own.name = {name};
@@ -80,14 +98,18 @@ void key_calls::publish_client_urls() {
     for (const bytes& each : settings_.client_urls) {
         own.client_urls.push_back({each});
     }
-    owner_.submit_order({}, method::publish, kv::server_caller, kv::encode(own));
+    return kv::encode(own);
 }
 
 /// With `added`, it is the answer to MemberAdd.
 void key_calls::list_members(kv::call_id for_whom, server_id added) {
     member_list all{cluster_, settings_.peer_scheme};
     for (const zab::member& each : host_.history().members().stable.members) {
-        all.add(each, keys_.find_member(member_number(cluster_, each)));
+        std::optional<kv::member> row = keys_.find_member(member_number(cluster_, each));
+        if (const auto told = introductions_.find(each.id); !row && told != introductions_.end()) {
+            row = kv::decode<kv::member>(told->second);
+        }
+        all.add(each, row);
         if (each.id == server_.self) {
             all.correct_last(own_name(), settings_.client_urls);
         }

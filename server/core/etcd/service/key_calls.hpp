@@ -119,6 +119,8 @@ public:
     /// Tells all members where clients reach this one, unless they know it.
     void publish_client_urls();
     [[nodiscard]] bool is_published() const;
+    [[nodiscard]] bytes introduction() const;
+    void on_introduction(server_id from, bytes_view row);
 
     /// The id by which etcd clients know that server.
     [[nodiscard]] std::uint64_t number_of(server_id member) const;
@@ -219,6 +221,8 @@ private:
     // cluster_calls.cpp
     void settle_numbers(std::uint64_t cluster_by_secret);
     [[nodiscard]] bytes own_name() const;
+    [[nodiscard]] bytes own_row() const;
+    [[nodiscard]] bool may_publish() const;
     [[nodiscard]] newcomer choose_newcomer() const;
     void list_members(kv::call_id for_whom, server_id added = {});
     void change_members(const kv::call& what);
@@ -232,6 +236,7 @@ private:
     service& owner_;
     std::uint64_t cluster_ = 0;
     std::uint64_t own_number_ = 0;
+    std::map<server_id, bytes> introductions_;
     call_turns turns_{
         schedule_, host_.profile(), host_.time_of_input(), [this](std::uint32_t connection) {
             reads_.take_turn(connection, header());

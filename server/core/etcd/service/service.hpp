@@ -67,6 +67,12 @@ public:
     /// True if the replicated state has the name and the client URLs of this server.
     [[nodiscard]] bool is_published() const { return calls_.is_published(); }
 
+    /// Until the first write of an etcd client, members publish nothing, and tell each other their
+    /// names and client URLs outside of the log. Returns an encoded `kv::member`; empty afterwards.
+    [[nodiscard]] bytes introduction() const { return calls_.introduction(); }
+
+    void on_introduction(server_id from, bytes_view row) { calls_.on_introduction(from, row); }
+
     /// The name that the token or certificate of a call proves, for operators; empty: none.
     [[nodiscard]] bytes user_of(const kv::call& what) const { return calls_.user_of(what); }
 

@@ -10,6 +10,9 @@ namespace conclave::admin {
 void ensemble_watch::collect(replica::instant now) {
     for (const replica::heard_report& each : server_.reports().take_reports()) {
         others_.learn(each);
+        if (const member_contact* const sender = others_.find(each.from)) {
+            server_.etcd().on_introduction(each.from, sender->last.etcd_member);
+        }
     }
     others_.follow(links_ ? links_() : std::vector<link_facts>{}, now);
     others_.forget_old_clients(now.monotonic, [this](session_id id) { // /v1/why/sessions names them
@@ -74,6 +77,7 @@ void ensemble_watch::report(replica::instant now) {
     own.is_witness = server_.is_witness();
     own.started_wall_ms = now.wall_ms - status.uptime_ms;
     own.connection_count = status.connection_count;
+    own.etcd_member = own.is_witness ? bytes{} : server_.etcd().introduction();
     own.console = console_;
     own.version = version_;
     own.followers = followers_in(known, now.monotonic);

@@ -27,6 +27,9 @@ bool is_any_address(bytes_view host) {
 bytes encode(const member_report& from) {
     bytes content;
     jute::writer{content}(from, from.is_witness);
+    if (!from.etcd_member.empty()) {
+        jute::writer{content}(from.etcd_member);
+    }
     return content;
 }
 
@@ -36,6 +39,7 @@ std::optional<member_report> decode_member_report(bytes_view content) {
     in(read);
     if (in.ok() && !in.rest().empty()) {
         in(read.is_witness);
+        jute::reader{in.rest()}(read.etcd_member); // stays empty if it is missing
     }
     return in.ok() && read.role <= zab::role::stopped ? std::optional{std::move(read)}
                                                       : std::nullopt;

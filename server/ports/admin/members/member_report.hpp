@@ -48,6 +48,7 @@ struct member_report {
     std::vector<follower_report> followers; ///< of a leader
     std::vector<client_report> clients;     ///< some of them; all of them in turn
     bool is_witness{}; ///< follows `fields`; releases before 0.4.0 do not send it
+    bytes etcd_member; ///< see `etcd::service::introduction`; comes last, unless it is empty
 
     static void fields(auto& archive, auto& record) {
         auto role = static_cast<std::uint8_t>(record.role);
