@@ -153,6 +153,7 @@ struct settings {
         "org.apache.zookeeper.metrics.impl.DefaultMetricsProvider"; ///< ask `has_metrics_port`
     std::string metrics_host = "127.0.0.1";
     std::uint16_t metrics_port = 7000; ///< 0: any that is free
+    bool metrics_port_is_public = false;
 
     etcd_options etcd;
     named_member_options named;

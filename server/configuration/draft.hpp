@@ -29,6 +29,7 @@ struct draft {
     origins given; ///< by canonical key, without the prefix `zookeeper.`
 
     std::optional<std::uint16_t> client_port;
+    bool has_all_files = true; ///< false: the server lines are in a file that was not read
     bool client_port_is_off = false;
     std::string client_port_address;
     std::optional<std::uint16_t> secure_client_port;

@@ -142,11 +142,14 @@ loaded load(const std::string& path, load_options options) {
     into.values.configuration_file = path;
     read_entries(*text, path, into, out, options);
     if (!options.reads_other_files) {
+        into.has_all_files = into.values.dynamic_configuration_file.empty();
         return finish_as_any_server(into, out);
     }
     read_dynamic_file(into, out, options);
     inspect_data_directories(into, out);
-    return finish(std::move(into), out);
+    loaded outcome = finish(std::move(into), out);
+    outcome.properties.assign(options.properties.begin(), options.properties.end());
+    return outcome;
 }
 
 namespace {

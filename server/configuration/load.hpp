@@ -24,6 +24,7 @@ struct load_options {
 struct loaded {
     settings values;
     std::vector<diagnostic> diagnostics; ///< all of them, in the order of discovery
+    std::vector<std::string> properties{}; ///< of `load_options`, to load the file again
 
     /// False if any diagnostic is an error.
     [[nodiscard]] bool usable() const;

@@ -119,6 +119,10 @@ key_topic admin_keys(draft& into) {
          "Address of that port. * means all IPv4 addresses."},
         {java_number("metricsProvider.httpPort", values.metrics_port, 0, 65'535),
          "Number of that port. 0: any free port."},
+        {flag("metricsProvider.public", values.metrics_port_is_public),
+         "That port also answers /livez and /readyz, and needs no token despite "
+         "admin.requireAuthorization. For probes and scrapers that must not reach the admin "
+         "endpoint."},
     };
     return {"The admin endpoint", std::move(keys)};
 }

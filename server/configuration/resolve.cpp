@@ -31,6 +31,7 @@ public:
         settle_directories();
         settle_session_timeouts();
         settle_limits();
+        settle_declared_members();
         settle_server();
         settle_listeners();
         settle_etcd(from_, out_);
@@ -103,6 +104,49 @@ private:
         }
     }
 
+    void settle_declared_members() {
+        core::settings& core = values_.core;
+        if (!core.has_declared_members) {
+            return;
+        }
+        const auto imply = [this](std::string_view key, bool& value, bool needed) {
+            if (std::exchange(value, needed) != needed && from_.given.has(key)) {
+                out_.error(
+                    at(key),
+                    fmt::format("{}={} contradicts declaredMembers=true; remove it", key, !needed)
+                );
+            }
+        };
+        imply("bootstrapNeedsAllMembers", core.needs_all_members, true);
+        imply("standaloneEnabled", core.reconfiguration.standalone_enabled, false);
+        imply("reconfigEnabled", core.reconfig_enabled, false);
+        imply("etcd.reconfigEnabled", core.keys.reconfig_enabled, false);
+        if (values_.members.servers.empty() && from_.has_all_files) {
+            out_.error(
+                at("declaredMembers"),
+                "declaredMembers=true, but there is no server line; add one for each server"
+            );
+        }
+    }
+
+    [[nodiscard]] bool is_leaving() const {
+        return values_.core.has_declared_members && is_ensemble(values_) &&
+               !values_.members.servers.contains(values_.server);
+    }
+
+    /// A server that leaves must keep voting until it is removed, also after a restart.
+    void allow_missing_own_line(const place& lines) {
+        out_.warn(
+            lines,
+            fmt::format(
+                "the file myid says {0}, but there is no server.{0} line, so this server leaves "
+                "the "
+                "ensemble; if it is to stay, correct myid, or add the line",
+                values_.server.value
+            )
+        );
+    }
+
     void settle_server() {
         const ensemble_options options{
             values_.core.reconfiguration.multi_address_enabled,
@@ -129,6 +173,8 @@ private:
                     servers.size()
                 )
             );
+        } else if (is_leaving()) {
+            allow_missing_own_line(at(first_line));
         } else if (is_ensemble(values_) && !servers.contains(values_.server)) {
             out_.error(
                 at(first_line),
@@ -181,7 +227,7 @@ private:
         if (found != servers.end()) {
             return &found->second;
         }
-        return servers.size() == 1 ? &servers.begin()->second : nullptr;
+        return servers.size() == 1 && !is_leaving() ? &servers.begin()->second : nullptr;
     }
 
     void settle_listeners() {
@@ -195,7 +241,9 @@ private:
             take_secure_part(*own->secure_client);
         }
         const bool port_is_given = from_.client_port.has_value() || line_has_client;
-        if (!from_.client_port_is_off && (port_is_given || !from_.secure_client_port)) {
+        // The removed line may have named another port, or only one with TLS.
+        const bool has_default_port = !from_.secure_client_port && !is_leaving();
+        if (!from_.client_port_is_off && (port_is_given || has_default_port)) {
             settle_host(listener, "clientPort", port_is_given);
             values_.listeners = {std::move(listener)};
         }

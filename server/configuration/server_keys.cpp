@@ -153,6 +153,10 @@ key_topic ensemble_keys(draft& into) {
         {custom("server.*", add_member_line)},
         {custom("group.*", add_member_line)},
         {custom("weight.*", add_member_line)},
+        {flag("declaredMembers", values.core.has_declared_members),
+         "The running server reads its server lines again when they change, and the members follow "
+         "the lines of a majority, one server at a time (docs/members.md). Implies "
+         "bootstrapNeedsAllMembers=true and standaloneEnabled=false, and excludes reconfig."},
         {flag("bootstrapNeedsAllMembers", values.core.needs_all_members).set_in_sample("true"),
          "Servers without data begin an ensemble only after all listed servers have reported that "
          "they have no data and list the same servers. It can stay set for good. With false, the "

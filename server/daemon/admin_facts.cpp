@@ -28,6 +28,9 @@ admin::configuration_facts make_configuration_facts(const configuration::setting
         admin::membership_facts& member = facts.membership.emplace();
         member.init_limit_ticks = configured.init_limit_ticks;
         member.sync_limit_ticks = configured.sync_limit_ticks;
+        if (!configured.members.servers.contains(configured.server)) {
+            return facts; // it leaves the declared members
+        }
         const ensemble_server& own = configured.members.servers.at(configured.server);
         member.election_port = own.addresses.front().election_port;
         member.quorum_port = own.addresses.front().quorum_port;

@@ -180,7 +180,7 @@ public:
                 new_mark_.set();
             }
             ensemble_ = std::make_unique<ensemble_services>(
-                configured, settings_.boot, storage_, upkeep_, *scrubber_, replica_, loop_
+                read, settings_.boot, storage_, upkeep_, *scrubber_, replica_, loop_
             );
         }
         if (mechanism_) {
@@ -226,6 +226,7 @@ public:
         signals_.async_wait([this](const boost::system::error_code& error, int number) {
             if (!error) {
                 log(log_level::info, "stopping signal={}", number);
+                has_new_founders_ = false;
                 stop();
             }
         });
@@ -256,7 +257,14 @@ public:
 
     [[nodiscard]] bool has_other_voters() const { return replica_.has_other_voters(); }
 
-    [[nodiscard]] bool is_stopping() const { return is_stopping_; }
+    [[nodiscard]] bool is_stopping() const { return is_stopping_ && !has_new_founders_; }
+
+    /// It has stopped in order to start again with `listed`.
+    [[nodiscard]] bool has_new_founders() const { return has_new_founders_; }
+
+    [[nodiscard]] server_list listed() const {
+        return ensemble_ ? ensemble_->listed() : configured_.members;
+    }
 
     [[nodiscard]] damage_log findings() const {
         const admin::scrub_facts now = scrubber_->facts();
@@ -509,8 +517,17 @@ private:
                 }
                 new_mark_.keep_if(replica_.is_new());
                 look_after_storage();
+                follow_declared_members();
             }
         });
+    }
+
+    void follow_declared_members() {
+        if (settings_.has_declared_members && !is_stopping_ &&
+            !ensemble_->follow_declared_members()) {
+            has_new_founders_ = true;
+            stop();
+        }
     }
 
     void report_state() {
@@ -549,6 +566,7 @@ private:
     boost::asio::steady_timer observer_timer_{loop_.context()};
     bool has_started_ = false;
     bool is_stopping_ = false;
+    bool has_new_founders_ = false;
     bool has_etcd_clients_ = false; ///< during a stop: not all of their connections are closed
     std::unique_ptr<audit_log> audit_;
     etcd_snapshots etcd_snapshots_{storage_, replica_, loop_.context(), [this] {
@@ -567,8 +585,10 @@ private:
     std::unique_ptr<admin::endpoint> endpoint_; ///< first to go, but after the loop has ended
 };
 
-daemon::daemon(const configuration::loaded& read)
-    : read_(read), configured_(read.values), has_other_voters_(names_other_voters(configured_)) {
+daemon::daemon(configuration::loaded read)
+    : read_(std::move(read))
+    , configured_(read_.values)
+    , has_other_voters_(names_other_voters(configured_)) {
     raise_descriptor_limit(configured_);
     open();
 }
@@ -589,6 +609,13 @@ void daemon::open() {
             on_damaged_checkpoint(problem.what());
         }
     }
+}
+
+void daemon::close() {
+    findings_ = parts_->findings();
+    server_list listed = parts_->listed();
+    parts_.reset();
+    read_.values.members = std::move(listed);
 }
 
 /// The next start is that of a witness, unless that one has just failed too.
@@ -625,7 +652,12 @@ void daemon::run(const member_observer& observer) {
         try {
             parts_->run(observer);
             if (!parts_->needs_restart()) {
-                return;
+                if (!parts_->has_new_founders()) {
+                    return;
+                }
+                close();
+                open();
+                continue;
             }
             parts_->keep_proved_copy();
             reason = parts_->quarantine();
@@ -638,8 +670,7 @@ void daemon::run(const member_observer& observer) {
         }
         has_other_voters_ = configuration::is_ensemble(configured_) && parts_->has_other_voters();
         const bool is_stopping = parts_->is_stopping();
-        findings_ = parts_->findings();
-        parts_.reset(); // first of all: they own the data directory and the ports
+        close(); // first of all: the parts own the data directory and the ports
         if (is_log_intact) {
             on_damaged_checkpoint(reason);
         } else if (!reason.empty()) {

@@ -32,9 +32,9 @@ using member_observer = std::function<std::optional<std::chrono::milliseconds>(c
 
 class daemon {
 public:
-    /// Opens the disk, recovers the state, opens the listening sockets. `read` must outlive this.
+    /// Opens the disk, recovers the state, opens the listening sockets.
     /// @throws std::exception with a sentence for the operator
-    explicit daemon(const configuration::loaded& read);
+    explicit daemon(configuration::loaded read);
     ~daemon();
     daemon(const daemon&) = delete;
     daemon& operator=(const daemon&) = delete;
@@ -49,10 +49,11 @@ private:
     class parts;
 
     void open();
+    void close();
     void on_damaged_checkpoint(const std::string& problem);
     void set_aside(const std::string& last_reason);
 
-    const configuration::loaded& read_;
+    configuration::loaded read_; ///< its server lines change only while there are no parts
     const configuration::settings& configured_; ///< of `read_`
     bool is_first_start_ = true;
     bool has_other_voters_; ///< as last known

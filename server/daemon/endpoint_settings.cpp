@@ -80,6 +80,7 @@ admin::endpoint_settings make_endpoint_settings(const configuration::loaded& rea
     if (configuration::has_metrics_port(configured)) {
         made.metrics_door = admin::http_door{configured.metrics_host, configured.metrics_port};
     }
+    made.is_metrics_door_public = configured.metrics_port_is_public;
     made.limits = configured.admin_limits;
     made.limits.connection_count_max = plan_descriptors(configured).admin_count_max;
     made.command_url = configured.admin_command_url;

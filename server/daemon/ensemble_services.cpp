@@ -4,6 +4,8 @@
 #include "server/daemon/takeover_guard.hpp"
 #include "server/daemon/tls_settings.hpp"
 
+#include <conclave/log_line.hpp>
+
 #include <boost/asio/post.hpp>
 
 #include <functional>
@@ -21,7 +23,7 @@ bool has_ended_with_proof(const fence::takeover_folder& takeover) {
 } // namespace
 
 ensemble_services::ensemble_services(
-    const configuration::settings& configured,
+    const configuration::loaded& read,
     std::uint64_t boot,
     storage& disk,
     storage_upkeep& upkeep,
@@ -31,17 +33,17 @@ ensemble_services::ensemble_services(
 )
     : replica_(replica)
     , loop_(loop)
-    , takeover_{configured.data_directory}
+    , takeover_{read.values.data_directory}
     , is_takeover_proved_(has_ended_with_proof(takeover_))
-    , membership_file_(configured)
+    , membership_file_(read.values)
     , links_(
           loop.context(),
-          make_peer_settings(configured, disk.identity().storage, boot),
-          make_peer_addresses(configured),
+          make_peer_settings(read.values, disk.identity().storage, boot),
+          make_peer_addresses(read.values),
           replica,
           [&loop] { return loop.begin_input(); },
           make_peer_streams(
-              configured, [&loop]() -> auto& { return loop.tls_context(); }, loop.context()
+              read.values, [&loop]() -> auto& { return loop.tls_context(); }, loop.context()
           )
       )
     , history_(
@@ -50,7 +52,9 @@ ensemble_services::ensemble_services(
           [&disk] { return disk.durable_sequence(); },
           std::bind_front(&net::core_loop::on_history, &loop)
       )
-    , snapshots_(disk.checkpoint(), disk.incoming_path(), make_snapshot_reports(upkeep, scrub)) {
+    , snapshots_(disk.checkpoint(), disk.incoming_path(), make_snapshot_reports(upkeep, scrub))
+    , listed_(read.values.members)
+    , declared_file_(read) {
     loop.join_ensemble(links_, history_, snapshots_, [this](const bytes& text) {
         // A quorum has elected the newest copy.
         std::error_code ignored; // the file has no effect once there is an ensemble
@@ -69,6 +73,40 @@ snapshot_reports ensemble_services::make_snapshot_reports(storage_upkeep& upkeep
         std::bind_front(&storage_upkeep::on_damaged, &upkeep),
         std::bind_front(&scrubber::request_proof, &scrub),
         std::bind_front(&ensemble_services::may_replace_state, this)};
+}
+
+bool ensemble_services::follow_declared_members() {
+    if (looking_.valid() &&
+        looking_.wait_for(std::chrono::seconds{}) == std::future_status::timeout) {
+        return true;
+    }
+    const std::optional<declared_lines> found = looking_.valid() ? looking_.get() : std::nullopt;
+    // With this policy, a process at its limit of threads reads the file in `get`.
+    looking_ = std::async(std::launch::async | std::launch::deferred, [this] {
+        return declared_file_.look();
+    });
+    return !found || adopt(*found);
+}
+
+bool ensemble_services::adopt(const declared_lines& lines) {
+    if (!lines) {
+        log(log_level::warning, "the declared members stay as they are: {}", lines.error());
+        replica_.declare_members(std::nullopt, loop_.begin_input());
+        return true;
+    }
+    const zab::membership members = replica::membership_of(*lines);
+    if (const server_list before = std::exchange(listed_, *lines); before != listed_) {
+        log(log_level::info,
+            "declared members read voters={} observers={}",
+            members.voter_count(),
+            members.members.size() - members.voter_count());
+        if (replica_.members().version() == zxid{}) {
+            return false;
+        }
+    }
+    replica_.declare_members(members, loop_.begin_input());
+    links_.declare(make_peer_endpoints(listed_));
+    return true;
 }
 
 void ensemble_services::keep_proved_copy() const {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "server/core/server.hpp"
+#include "server/daemon/declared_file.hpp"
 #include "server/daemon/history_service.hpp"
 #include "server/daemon/membership_file.hpp"
 #include "server/daemon/snapshot_service.hpp"
@@ -10,6 +11,8 @@
 #include "server/daemon/takeover_guard/takeover_record.hpp"
 #include "server/ports/net/core_loop.hpp"
 #include "server/ports/net/peers/ensemble_links.hpp"
+
+#include <future>
 
 namespace conclave {
 
@@ -21,7 +24,7 @@ class ensemble_services {
 public:
     /// All arguments must outlive this, and `loop` must not run afterwards.
     ensemble_services(
-        const configuration::settings& configured,
+        const configuration::loaded& read,
         std::uint64_t boot,
         storage& disk,
         storage_upkeep& upkeep,
@@ -34,14 +37,23 @@ public:
     /// @throws std::runtime_error if the replica has such a copy in quarantine
     void keep_proved_copy() const;
 
+    /// Passes changed server lines to the replica and the links. Call it at intervals, and only
+    /// with `declaredMembers`.
+    /// @return false if the new lines need a new start of the replica
+    [[nodiscard]] bool follow_declared_members();
+
+    /// Returns the newest usable server lines.
+    [[nodiscard]] const server_list& listed() const { return listed_; }
+
     [[nodiscard]] const net::peer_network& network() const { return links_.network(); }
 
 private:
+    [[nodiscard]] bool adopt(const declared_lines& lines);
     [[nodiscard]] snapshot_reports make_snapshot_reports(storage_upkeep& upkeep, scrubber& scrub);
     [[nodiscard]] bool may_replace_state(const zab::base_state& with);
     [[nodiscard]] bool has_proved_copy() const;
 
-    const core::server& replica_;
+    core::server& replica_;
     net::core_loop& loop_;
     fence::takeover_folder takeover_;
     bool is_takeover_proved_;
@@ -49,6 +61,9 @@ private:
     net::ensemble_links links_;
     history_service history_;
     snapshot_service snapshots_;
+    server_list listed_;
+    declared_file declared_file_; ///< belongs to `looking_` while that runs
+    std::future<std::optional<declared_lines>> looking_;
 };
 
 } // namespace conclave

@@ -28,7 +28,7 @@ void write_members(const configuration::configuration_files& files, const bytes&
 membership_file::membership_file(const configuration::settings& configured)
     : files_{
           configured.configuration_file,
-          configured.dynamic_configuration_file,
+          configured.core.has_declared_members ? "" : configured.dynamic_configuration_file,
           configured.server,
           configured.members} {}
 

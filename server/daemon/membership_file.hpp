@@ -17,7 +17,7 @@ namespace conclave {
 /// Core thread; files are written on another one, one after the other.
 class membership_file {
 public:
-    /// Without a dynamic file there is nothing to keep.
+    /// Without a dynamic file there is nothing to keep. A declared list is never written.
     explicit membership_file(const configuration::settings& configured);
 
     /// `text` as in /zookeeper/config.

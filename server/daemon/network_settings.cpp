@@ -46,15 +46,22 @@ net::peer_network_settings make_peer_settings(
     return made;
 }
 
-net::peer_addresses make_peer_addresses(const configuration::settings& configured) {
+std::vector<net::peer_endpoint> make_peer_endpoints(const server_list& members) {
     std::vector<net::peer_endpoint> made;
-    for (const auto& [id, server] : configured.members.servers) {
+    for (const auto& [id, server] : members.servers) {
         for (const configuration::peer_address& each : server.addresses) {
             made.push_back({id, each.host, each.quorum_port});
         }
     }
-    net::peer_addresses all{
-        configured.server, std::move(made), configured.quorum_listens_on_all_addresses};
+    return made;
+}
+
+net::peer_addresses make_peer_addresses(const configuration::settings& configured) {
+    const std::vector<net::peer_endpoint> listed = make_peer_endpoints(configured.members);
+    net::peer_addresses all{configured.server, listed, configured.quorum_listens_on_all_addresses};
+    if (configured.core.has_declared_members) {
+        all.declare(listed);
+    }
     std::vector<net::listen_address> listeners;
     for (const configuration::endpoint& each : configured.named.peer_listeners) {
         listeners.push_back({each.host, each.port});

@@ -23,4 +23,6 @@ namespace conclave {
 /// The addresses in the server lines.
 [[nodiscard]] net::peer_addresses make_peer_addresses(const configuration::settings& configured);
 
+[[nodiscard]] std::vector<net::peer_endpoint> make_peer_endpoints(const server_list& members);
+
 } // namespace conclave

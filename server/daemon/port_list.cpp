@@ -42,7 +42,8 @@ list_ports(const configuration::settings& configured, const missing_ports& missi
             "metrics",
             {endpoint{configured.metrics_host, configured.metrics_port}});
     }
-    if (configuration::is_ensemble(configured)) {
+    if (configuration::is_ensemble(configured) &&
+        configured.members.servers.contains(configured.server)) {
         for (const peer_address& each :
              configured.members.servers.at(configured.server).addresses) {
             const std::string host =

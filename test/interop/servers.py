@@ -106,7 +106,7 @@ def dying_with_parent(command):
     return ["/usr/bin/setpriv", "--pdeathsig=KILL", *command]
 
 
-def await_that(condition, what, timeout_s=WAIT_S):
+def await_that(condition, what, timeout_s=WAIT_S, poll_s=POLL_S):
     """The first true value of `condition()`; the test fails with `what` if there is none in time."""
     deadline = time.monotonic() + timeout_s
     while True:
@@ -115,7 +115,7 @@ def await_that(condition, what, timeout_s=WAIT_S):
             return value
         if time.monotonic() > deadline:
             raise AssertionError(f"not within {timeout_s} s: {what}")
-        time.sleep(POLL_S)
+        time.sleep(poll_s)
 
 
 def word(server, text):
@@ -161,12 +161,16 @@ class Server:
     def command(self, configuration):
         raise NotImplementedError
 
-    def launch(self):
-        """Starts the process without waiting for it to serve."""
-        os.makedirs(self.data_directory, exist_ok=True)
+    def write_configuration(self):
         configuration = os.path.join(self.directory, "zoo.cfg")
         with open(configuration, "w", encoding="utf-8") as file:
             file.writelines(f"{key}={value}\n" for key, value in self.settings.items() if value is not None)
+        return configuration
+
+    def launch(self):
+        """Starts the process without waiting for it to serve."""
+        os.makedirs(self.data_directory, exist_ok=True)
+        configuration = self.write_configuration()
         with open(self.log_path, "ab") as log:
             self.process = subprocess.Popen(
                 dying_with_parent(self.command(configuration)),

@@ -225,6 +225,25 @@ void add_takeovers(shell& in, const std::vector<asked_server>& asked, answer::ta
     }
 }
 
+/// Shows how far the members are from the declared ones, once for each different report.
+void remark_on_declared_members(shell& in, const std::vector<asked_server>& asked) {
+    std::vector<client::server_address> running;
+    for (const asked_server& each : asked) {
+        const std::string version = line_value(each.said.text, "Zookeeper version");
+        if (!each.said.failed && (version.empty() || !versions_in(version).second.empty())) {
+            running.push_back(each.at);
+        }
+    }
+    std::set<std::string> shown{""};
+    for (const whole_answer& each : ask_client_ports(in, running, "admn", answer_limit)) {
+        if (const auto [line, is_new] = shown.insert(line_value(each.text, "Members")); is_new) {
+            const std::string sentence = text::without_controls(*line);
+            const bool has_only_rows = in.output().chosen_look() == look::json;
+            has_only_rows ? in.output().remark(sentence) : in.print(answer::done{sentence});
+        }
+    }
+}
+
 } // namespace
 
 outcome<> status(shell& in, const arguments&) {
@@ -259,6 +278,7 @@ outcome<> status(shell& in, const arguments&) {
     const std::size_t server_count = table.rows.size();
     add_takeovers(in, servers, table);
     in.print(table);
+    remark_on_declared_members(in, servers);
     if (down_count > 0) {
         return failed_as(
             exit_code::not_connected,

@@ -17,16 +17,6 @@ bool is_same_seat(const zab::member& one, const zab::member& other) {
            one.weight == other.weight;
 }
 
-bool lists_same_servers(const zab::membership& one, const zab::membership& other) {
-    return std::equal(
-        one.members.begin(),
-        one.members.end(),
-        other.members.begin(),
-        other.members.end(),
-        is_same_seat
-    );
-}
-
 bool is_unspecified(const std::string& host) {
     return host == "0.0.0.0" || host == "::";
 }
@@ -55,6 +45,10 @@ bytes with_addresses(bytes_view line, std::vector<conclave::peer_address> addres
 
 } // namespace
 
+bool lists_same_servers(const zab::membership& one, const zab::membership& other) {
+    return std::ranges::equal(one.members, other.members, is_same_seat);
+}
+
 configured_members::configured_members(server_id self, zab::membership own) : self_(self) {
     lists_.emplace(self, std::move(own));
 }
@@ -67,6 +61,11 @@ void configured_members::learn(server_id from, zab::membership list) {
 void configured_members::forget(server_id gone) {
     is_settled_ = false;
     lists_.erase(gone);
+}
+
+const zab::membership* configured_members::list_of(server_id server) const {
+    const auto found = lists_.find(server);
+    return found == lists_.end() ? nullptr : &found->second;
 }
 
 bool configured_members::agrees_with(const zab::membership& list) const {
@@ -90,15 +89,13 @@ bytes configured_members::address_of(const zab::member& which, const bytes& othe
     return agreed ? with_addresses(which.address, *std::move(agreed)) : otherwise;
 }
 
-zab::membership configured_members::founders() const {
-    zab::membership made = own();
-    for (zab::member& each : made.members) {
+zab::membership configured_members::with_agreed_addresses(zab::membership list) const {
+    for (zab::member& each : list.members) {
         each.address = address_of(each, each.address);
     }
-    return made;
+    return list;
 }
 
-/// Whether the files of a quorum of `members` list the same servers as `list`.
 bool configured_members::agree_on(const zab::membership& list, const zab::membership& members)
     const {
     return members.is_quorum([&](const zab::member& each) {

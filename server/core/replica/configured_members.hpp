@@ -10,8 +10,11 @@
 
 namespace conclave::replica {
 
+/// True if both have the same ids, roles, groups and weights. Addresses do not count.
+[[nodiscard]] bool lists_same_servers(const zab::membership& one, const zab::membership& other);
+
 /// The server lines of all configuration files that this server knows: its own, and those that the
-/// other servers sent when their links came up.
+/// other servers sent when their links came up or their files changed.
 ///
 /// Invariant: holds one list for each linked server that sends one, and the own list always.
 /// Owner: the replica; core thread only. Proposes nothing: the leader decides when a change is due.
@@ -24,12 +27,23 @@ public:
 
     [[nodiscard]] const zab::membership& own() const { return lists_.at(self_); }
 
+    /// Returns null if the server has no link, or has sent no list.
+    [[nodiscard]] const zab::membership* list_of(server_id server) const;
+
     /// True if `list` has the servers of the own one, in the same roles.
     [[nodiscard]] bool agrees_with(const zab::membership& list) const;
 
-    /// The own list, where each server has the address by which the others know it: its own line
-    /// may name an address that is good for listening only, such as 0.0.0.0.
-    [[nodiscard]] zab::membership founders() const;
+    /// True if the files of a quorum of `members` list the same servers as `list`.
+    [[nodiscard]] bool agree_on(const zab::membership& list, const zab::membership& members) const;
+
+    /// Returns the list in the files of a quorum of `in_force` and of a quorum of itself, or null.
+    [[nodiscard]] const zab::membership* agreed_list(const zab::membership& in_force) const;
+
+    /// Gives each server the address by which the others know it: its own line may name an address
+    /// that is good for listening only, such as 0.0.0.0.
+    [[nodiscard]] zab::membership with_agreed_addresses(zab::membership list) const;
+
+    [[nodiscard]] zab::membership founders() const { return with_agreed_addresses(own()); }
 
     /// The membership that the files ask for in place of `in_force`, without storages. Nothing if
     /// there is no difference, or while the files of a quorum of either membership do not list the
@@ -52,8 +66,6 @@ public:
 
 private:
     [[nodiscard]] bytes address_of(const zab::member& which, const bytes& otherwise) const;
-    [[nodiscard]] bool agree_on(const zab::membership& list, const zab::membership& members) const;
-    [[nodiscard]] const zab::membership* agreed_list(const zab::membership& in_force) const;
 
     server_id self_;
     std::map<server_id, zab::membership> lists_;

@@ -16,9 +16,7 @@ void replica::on_link_up(server_id peer, instant now, std::uint16_t version) {
     second_ensemble_.forget(peer);
     history_.versions().note_link(peer, version);
     follow_versions();
-    if (version >= 2) {
-        port_.send(peer, encode_message(configured_members_message{settings_.ensemble}));
-    }
+    member_changes_.send_own_lines(peer, version);
     core_->advance(now.monotonic, now.wall_ms);
     core_->link_up(peer);
     note_disk_of(peer, false); // until its first report
@@ -44,7 +42,7 @@ void replica::on_link_refused(server_id peer, link_refusal why, instant now) {
         return why.may_have_data ? core_->postpone_empty_start(now.monotonic) : void();
     }
     core_->link_refused(peer, why.may_have_data);
-    if (why.is_other_ensemble && why.may_have_data) {
+    if (why.is_other_ensemble && why.may_have_data && !member_changes_.is_newcomer(peer)) {
         second_ensemble_.note(peer, std::move(why.sentence), now.monotonic);
     }
 }
@@ -54,6 +52,14 @@ void replica::on_peer_traffic(server_id from, instant now) {
     core_->advance(now.monotonic, now.wall_ms);
     core_->note_traffic(from);
     pump();
+}
+
+void replica::declare_members(std::optional<zab::membership> listed, instant now) {
+    now_ = now;
+    member_changes_.on_own_lines(std::move(listed));
+    for (const auto& [peer, version] : link_versions_) {
+        member_changes_.send_own_lines(peer, version);
+    }
 }
 
 void replica::follow_versions() {

@@ -1,5 +1,7 @@
 #include "server/core/replica/member_changes.hpp"
 
+#include "server/core/replica/peer_message.hpp"
+
 #include <conclave/log_line.hpp>
 
 #include <algorithm>
@@ -44,6 +46,13 @@ void member_changes::on_server_lines(server_id from, zab::membership listed) {
     core_->readdress_founders(configured_.founders());
 }
 
+/// A witness has no state, so no declared change may count on it.
+void member_changes::send_own_lines(server_id to, std::uint16_t version) {
+    if (version >= 2 && !(settings_.has_declared_members && settings_.is_witness())) {
+        host_.send(to, encode_message(configured_members_message{configured_.own()}));
+    }
+}
+
 void member_changes::on_serving() {
     next_warning_.reset();
     configured_.compare_again();
@@ -51,7 +60,10 @@ void member_changes::on_serving() {
 }
 
 void member_changes::on_tick() {
-    adopt_configured_members();
+    if (!configured_.is_settled() && !host_.place().is_alone && host_.place().is_leading &&
+        core_->can_change_membership()) {
+        settings_.has_declared_members ? approach_declared_members() : adopt_configured_members();
+    }
     give_awaited_vote();
 }
 
@@ -91,10 +103,6 @@ bool member_changes::may_files_change(const zab::membership& in_force) const {
 /// Changes the members to those of the configuration files: at once if this server was standalone
 /// before and a quorum of them follows it, else once the files of a quorum agree (decision 10).
 void member_changes::adopt_configured_members() {
-    if (configured_.is_settled() || host_.place().is_alone || !host_.place().is_leading ||
-        !core_->can_change_membership()) {
-        return;
-    }
     const zab::membership& now = core_->members().stable;
     const zxid version{core_->current_epoch(), 0};
     std::optional<zab::membership> next;
@@ -122,14 +130,17 @@ void member_changes::adopt_configured_members() {
     core_->propose_membership(zab::origin{settings_.self, settings_.boot, 0}, *std::move(next));
 }
 
-/// All servers serve meanwhile, so an operator could believe that the new ones vote.
-void member_changes::warn_of_delay() {
+bool member_changes::is_warning_due() {
     constexpr std::chrono::seconds patience{30};
     const time_point now = host_.time_of_input().monotonic;
-    if (!next_warning_) {
-        next_warning_ = now + patience;
-    } else if (now >= *next_warning_) {
-        next_warning_ = now + 10 * patience;
+    const bool is_due = next_warning_ && now >= *next_warning_;
+    next_warning_ = is_due ? now + 10 * patience : next_warning_.value_or(now + patience);
+    return is_due;
+}
+
+/// All servers serve meanwhile, so an operator could believe that the new ones vote.
+void member_changes::warn_of_delay() {
+    if (is_warning_due()) {
         log(log_level::warning,
             "the members of the configuration files are not in force yet voters={} change=\"{}\": "
             "no majority of them has caught up with this leader. Start them, or reduce the writes",
@@ -165,7 +176,7 @@ void member_changes::warn_of_other_lines() {
     zab::membership expected = members_in_force();
     const bool is_settled = expected.version > zxid{} && !host_.history().members().is_joint &&
                             !ran_alone(expected) && !host_.place().is_alone &&
-                            !has_named_members(expected);
+                            !has_named_members(expected) && !settings_.has_declared_members;
     const zab::member* const own = configured_.own().find(settings_.self);
     const bool is_joining =
         own != nullptr && !may_files_change(expected) && expected.find(settings_.self) == nullptr;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "server/core/replica/configured_members.hpp"
+#include "server/core/replica/declared_status.hpp"
 #include "server/core/replica/host.hpp"
 #include "server/core/zab/core.hpp"
 
@@ -12,6 +13,8 @@
 #include <vector>
 
 namespace conclave::replica {
+
+struct declared_step;
 
 /// Owner: the replica; core thread only.
 class member_changes {
@@ -35,6 +38,12 @@ public:
     /// Another server has sent the members of its configuration file.
     void on_server_lines(server_id from, zab::membership listed);
 
+    /// The own file has these members now; nothing if it is unusable.
+    void on_own_lines(std::optional<zab::membership> listed);
+
+    /// `version`: of the protocol on the link.
+    void send_own_lines(server_id to, std::uint16_t version);
+
     void on_link_down(server_id peer) { configured_.forget(peer); }
 
     /// This server has begun to lead or to follow.
@@ -50,6 +59,11 @@ public:
     /// How the own server lines differ from the members, as last logged.
     [[nodiscard]] const bytes& other_lines() const { return other_lines_; }
 
+    [[nodiscard]] declared_status declared() const;
+
+    /// True for a declared server whose foreign data need not take this one out of service.
+    [[nodiscard]] bool is_newcomer(server_id peer) const;
+
 private:
     [[nodiscard]] const zab::membership& members_in_force() const {
         return host_.history().members().stable;
@@ -59,8 +73,14 @@ private:
     [[nodiscard]] bool may_files_change(const zab::membership& in_force) const;
     void adopt_configured_members();
     void give_awaited_vote();
+    [[nodiscard]] bool is_warning_due();
     void warn_of_delay();
     void warn_of_other_lines();
+
+    // member_changes_declared.cpp
+    void approach_declared_members();
+    [[nodiscard]] declared_step plan_declared_step(const zab::membership& from) const;
+    [[nodiscard]] bytes own_obstacle() const;
 
     host& host_;
     const settings& settings_;
@@ -70,6 +90,7 @@ private:
     std::optional<own_write> awaiting_activation_;
     std::optional<bytes> announcement_;
     bytes other_lines_;
+    bool is_file_unusable_ = false;          ///< the own list is the last usable one
     std::optional<time_point> next_warning_; ///< while a change of the files cannot be proposed
 };
 

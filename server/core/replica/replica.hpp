@@ -118,6 +118,10 @@ public:
     /// Hands leadership to that voter. @return false unless it follows this server
     bool hand_over(server_id to, instant now);
 
+    /// The configuration file lists these members now; nothing if it is unusable. While the log
+    /// names no members, those of the start count for elections: restart the replica instead.
+    void declare_members(std::optional<zab::membership> listed, instant now);
+
     // ---- queries ----
 
     [[nodiscard]] bool is_leading() const;

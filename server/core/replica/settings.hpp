@@ -76,6 +76,7 @@ struct settings {
     secret fresh_password_key{}; ///< random; used if this server founds the ensemble
     std::uint64_t fresh_hash_seed = 0;
     bool reconfig_enabled = false;
+    bool has_declared_members = false; ///< the members follow the files at all times (decision 21)
     reconfig_rules reconfiguration;
     /// It has no data because it never had any: it may help to found an ensemble.
     bool may_found = true;

@@ -60,6 +60,7 @@ ensemble_status replica::current_ensemble_status() const {
     told.unsaved_size = rows_.active_size();
     told.saving_size = rows_.frozen_size();
     told.other_lines = member_changes_.other_lines();
+    told.declared = member_changes_.declared();
     told.counted = core_->statistics();
     told.heartbeat_times = core_->heartbeat_times();
     for (const server_id id : core_->members().servers()) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "server/core/replica/beginning.hpp"
+#include "server/core/replica/declared_status.hpp"
 #include "server/core/replica/digest_point.hpp"
 #include "server/core/replica/instant.hpp"
 #include "server/core/replica/latency_histogram.hpp"
@@ -118,6 +119,7 @@ struct ensemble_status {
     std::size_t saving_size = 0;     ///< bytes of the checkpoint that is being written
     std::vector<member_status> members;
     bytes other_lines; ///< how the server lines of the configuration differ; empty if they do not
+    declared_status declared;
     zab::core_counters counted;
     std::map<server_id, zab::round_trips> heartbeat_times; ///< from the times in which it has led
 };

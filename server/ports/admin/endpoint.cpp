@@ -136,7 +136,9 @@ endpoint::refuse(const http_request& head, const route_table::match& to) const {
     if (is_metrics_door(head) && head.path == every_path) {
         return http_response{204, "", "", {{"Allow", "GET, HEAD, OPTIONS"}}};
     }
-    if (to.allowed.empty() || (is_metrics_door(head) && head.path != "/metrics")) {
+    const bool is_public = is_metrics_door(head) && settings_.is_metrics_door_public;
+    const bool is_probe = is_public && (head.path == "/livez" || head.path == "/readyz");
+    if (to.allowed.empty() || (is_metrics_door(head) && head.path != "/metrics" && !is_probe)) {
         return problem(404, "unknown path; /v1/openapi.json lists the API");
     }
     if (head.method == "OPTIONS") {
@@ -153,7 +155,8 @@ endpoint::refuse(const http_request& head, const route_table::match& to) const {
         note_refusal(head, {}, "adminAuth");
         return refusal_of(verdict::not_authenticated, token_file_for(head, settings_.credentials));
     }
-    const verdict decided = authorize(settings_.access, *by, to.found->needs);
+    const verdict decided =
+        authorize(settings_.access, *by, is_public ? operation::probe : to.found->needs);
     if (decided != verdict::allowed && head.method != "GET" && head.method != "HEAD") {
         note_refusal(head, by->who, "adminRequest");
     }

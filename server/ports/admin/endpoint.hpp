@@ -23,6 +23,7 @@ namespace conclave::admin {
 struct endpoint_settings {
     std::optional<http_door> door;         ///< for everything
     std::optional<http_door> metrics_door; ///< for /metrics alone, as ZooKeeper's provider has it
+    bool is_metrics_door_public = false;   ///< it also has the probes, and asks for no token
     http_limits limits;
     bytes command_url = "/commands";
     access_policy access;

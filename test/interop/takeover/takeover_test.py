@@ -17,14 +17,15 @@ from moves import JavaWriter, KazooWriter, Move, NewServer, OldServer, conclaved
 import browser
 import harness
 from certificates import Authority
+from declared_members_test import PUBLIC_PORT
 from ensembles import enrol, server_lines
 from import_test import NODE_SETTINGS, tree_of, write_everything
 from servers import LOOPBACK, all_vote, await_that, free_port
 
 
-def fetch(server, path):
+def fetch(server, path, address=None):
     try:
-        with urllib.request.urlopen(f"http://{server.admin}{path}") as answer:
+        with urllib.request.urlopen(f"http://{address or server.admin}{path}") as answer:
             return answer.status, answer.read().decode()
     except urllib.error.HTTPError as refusal:
         return refusal.code, refusal.read().decode()
@@ -228,8 +229,11 @@ class FollowTest(TakeoverCase):
     def test_the_copy_equals_zookeeper_after_leader_changes_a_restart_and_a_reconfiguration(self):
         settings = {**NODE_SETTINGS, "skipACL": "yes", "maxSessionTimeout": 900_000}
         move = self.move({**settings, "reconfigEnabled": "true"})
-        early = self.new_server(settings).follow(move.connect_string)
+        port = free_port()
+        early = self.new_server({**settings, **PUBLIC_PORT, "metricsProvider.httpPort": port}).follow(move.connect_string)
         early.await_ready()
+        self.assertEqual([fetch(early, path, f"{LOOPBACK}:{port}")[0] for path in ("/livez", "/readyz", "/v1/takeover")],
+                         [200, 503, 503])
         write_everything(self.session(move.old_leader(), timeout_ms=900_000))
         move.add_writer(KazooWriter)
         late = self.new_server(settings).follow(move.connect_string)

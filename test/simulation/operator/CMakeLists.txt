@@ -1,5 +1,5 @@
 # An operator who does not follow the manual.
-add_library(conclave-operator-world STATIC alarms.cpp machines.cpp starts.cpp)
+add_library(conclave-operator-world STATIC alarms.cpp declared_lists.cpp machines.cpp starts.cpp)
 target_link_libraries(conclave-operator-world PUBLIC conclave-ensemble-world PRIVATE conclave-warnings)
 
 conclave_simulator(simulate-operator main.cpp conclave-operator-world)

@@ -25,6 +25,7 @@ machines::machines(std::uint32_t count, core::settings configured, ensemble::ran
 
 void machines::start(std::uint32_t id) {
     machine& at = all_.at(id);
+    ++at.start_count;
     core::settings own = configured_;
     own.self = server_id{id};
     own.storage = at.storage;
@@ -37,6 +38,7 @@ void machines::start(std::uint32_t id) {
         line.id = server_id{each};
         line.address = test::replica_ensemble::address_of(each);
     }
+    own.ensemble = at.declared.value_or(own.ensemble);
     at.running = std::make_unique<test::replica_driver>(at.disk, own);
 }
 
@@ -45,6 +47,18 @@ void machines::kill(std::uint32_t id) {
     for (const auto& [other, each] : all_) {
         unlink(id, other);
     }
+}
+
+void machines::declare(std::uint32_t id, const zab::membership& listed) {
+    machine& at = all_.at(id);
+    if (std::exchange(at.declared, listed) == listed || !at.running) {
+        return;
+    }
+    if (at.running->server().members().version() == zxid{}) { // as the daemon does
+        kill(id);
+        return start(id);
+    }
+    at.running->server().declare_members(listed, at.running->now());
 }
 
 void machines::replace_disk(std::uint32_t id) {
@@ -77,10 +91,11 @@ void machines::step() {
 bool machines::dials(std::uint32_t from, std::uint32_t to) {
     const machine& own = all_.at(from);
     const machine& other = all_.at(to);
+    const bool is_listed =
+        own.declared ? own.declared->find(server_id{to}) != nullptr : to <= own.listed_count;
     return own.listed_count != 0 && other.listed_count != 0 && !own.is_cut_off &&
            !other.is_cut_off &&
-           (to <= own.listed_count || own.running->server().members().find(server_id{to}) != nullptr
-           );
+           (is_listed || own.running->server().members().find(server_id{to}) != nullptr);
 }
 
 void machines::review_link(std::uint32_t from, std::uint32_t to) {

@@ -7,15 +7,18 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <optional>
 #include <utility>
 
 namespace conclave::operating {
 
 struct machine {
     std::uint32_t listed_count = 0; ///< its file lists the servers 1 to this; 0: it is standalone
+    std::optional<zab::membership> declared; ///< its file lists these instead
     test::replica_disk disk;
     zab::storage_id storage;
     std::unique_ptr<test::replica_driver> running;
+    std::uint64_t start_count = 0;
     bool is_cut_off = false; ///< its frames wait, and it gets no new link
 
     [[nodiscard]] bool has_entries() const;
@@ -29,6 +32,9 @@ public:
 
     void start(std::uint32_t id);
     void kill(std::uint32_t id);
+
+    /// Replaces the file, which a running server reads at once.
+    void declare(std::uint32_t id, const zab::membership& listed);
 
     /// Also kills its server.
     void replace_disk(std::uint32_t id);

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -30,12 +31,14 @@ struct health_facts {
     std::chrono::milliseconds order_lag{};
     bool is_witness = false;
     bool has_found_damage = false;
+    std::vector<member_condition> members;
 };
 
 /// What the handlers share.
 struct health_state {
     const health_settings configured;
     session_obstacles obstacles{}; ///< admin thread only
+    bool has_been_ready = false;   ///< the same
 };
 
 using health_pointer = std::shared_ptr<health_state>;
@@ -62,8 +65,34 @@ json reasons_to_restart(const health_facts& facts) {
     return reasons;
 }
 
+/// An orchestrator stops the next server as soon as this one is ready. By then this one needs its
+/// vote, and links to the voters with which it must elect: their names may resolve to old addresses
+/// for a while. Returns an empty text if it has both.
+bytes why_not_as_declared(const health_facts& facts, const health_state& state) {
+    const replica::declared_status& declared = facts.ensemble.declared;
+    if (!declared.own_obstacle.empty()) {
+        return fmt::format("{} ({})", declared.own_obstacle, declared.sentence);
+    }
+    if (!declared.is_set() || state.has_been_ready ||
+        facts.ensemble.leader == facts.ensemble.self) {
+        return {};
+    }
+    const auto follows = [](const member_condition& each) {
+        return each.lag_transactions.has_value();
+    };
+    const bool has_leader_reported = std::ranges::any_of(facts.members, follows);
+    for (const member_condition& each : facts.members) {
+        const bool lacks_link =
+            each.state == member_state::down || each.state == member_state::unreachable;
+        if (each.is_voter && lacks_link && (follows(each) || !has_leader_reported)) {
+            return fmt::format("this server has no connection to server {} yet", each.id.value);
+        }
+    }
+    return {};
+}
+
 /// The reasons to send no clients to this server; empty if it serves them.
-json reasons_against(const health_facts& facts) {
+json reasons_against(const health_facts& facts, const health_state& state) {
     json reasons = reasons_to_restart(facts);
     const auto add = [&](bytes_view what, bytes detail) {
         reasons.push_back({{"reason", what}, {"detail", std::move(detail)}});
@@ -77,6 +106,11 @@ json reasons_against(const health_facts& facts) {
         add("witness", bytes{witness_text});
     } else if (!facts.status.serving) {
         add("not_serving", why_not_serving(facts.ensemble));
+        if (facts.ensemble.declared.surplus_count != 0) {
+            add("not_as_declared", facts.ensemble.declared.sentence);
+        }
+    } else if (bytes why = why_not_as_declared(facts, state); !why.empty()) {
+        add("not_as_declared", std::move(why));
     } else if (facts.order_lag >= tolerated_order_lag && facts.ensemble.leader != facts.ensemble.self) {
         // Overload must not leave the ensemble without a ready member.
         add("keys_behind",
@@ -143,7 +177,8 @@ void answer_soon(
                 conditions_now(view, state->configured, now),
                 view.server().etcd().order_lag(),
                 seen.is_witness,
-                view.settings().scrub && view.settings().scrub().damage_count != 0};
+                view.settings().scrub && view.settings().scrub().damage_count != 0,
+                std::move(seen.members)};
         },
         [waiting, state, tell](const health_facts& facts) {
             if (const auto answered = std::exchange(*waiting, std::nullopt)) {
@@ -175,8 +210,9 @@ void tell_live(const routed_request& asked, const health_facts& facts, health_st
 }
 
 void tell_ready(const routed_request& asked, const health_facts& facts, health_state& state) {
-    const json reasons = reasons_against(facts);
+    const json reasons = reasons_against(facts, state);
     const bool is_ready = reasons.empty();
+    state.has_been_ready |= is_ready;
     respond_json(
         asked,
         {{"status", is_ready ? "ok" : "failing"},

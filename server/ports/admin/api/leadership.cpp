@@ -169,6 +169,9 @@ void add_own_reasons(std::vector<bytes>& to, const leadership_facts& facts) {
     if (facts.is_witness) {
         to.emplace_back(witness_text);
     }
+    if (facts.ensemble.declared.surplus_count != 0) {
+        to.push_back(facts.ensemble.declared.sentence);
+    }
     if (facts.writes_refused) {
         to.emplace_back("this server leads only if no other server can: its disk is full");
     }

@@ -61,11 +61,13 @@ template <>
 bytes answer_to<"admn">(const word_request& asked) {
     const auto& address = asked.view.settings().admin_address;
     const auto& etcd = asked.view.settings().etcd_addresses;
+    const bytes members = asked.view.server().current_ensemble_status().declared.sentence;
     return fmt::format(
-        "Server: {}\nAdmin: {}\n{}",
+        "Server: {}\nAdmin: {}\n{}{}",
         asked.view.settings().configured.server_id,
         address ? address() : "none",
-        etcd && !etcd().empty() ? "Etcd: " + etcd() + "\n" : ""
+        etcd && !etcd().empty() ? "Etcd: " + etcd() + "\n" : "",
+        members.empty() ? "" : "Members: " + members + "\n"
     );
 }
 

@@ -135,6 +135,9 @@ std::vector<bytes> complaints_about(const ensemble_facts& facts, const condition
             );
         }
     };
+    if (facts.known.declared.awaits != replica::awaited::nothing) {
+        found.push_back(facts.known.declared.sentence);
+    }
     add(member_state::down, "is down", "are down");
     add(member_state::unreachable,
         "has no connection to this server",
@@ -158,11 +161,13 @@ std::vector<bytes> complaints_about(const ensemble_facts& facts, const condition
 
 bytes leaderless_text(const ensemble_facts& facts, const conditions& members) {
     const std::vector<server_id> down = ids_in(members, member_state::down);
+    const replica::declared_status& declared = facts.known.declared;
     return fmt::format(
-        "no leader for {}: {}",
+        "no leader for {}: {}{}",
         time_text(facts.known.leaderless_ms),
         down.empty() ? bytes{"an election is in progress"}
-                     : fmt::format("{} {} down", list_of(down), down.size() == 1 ? "is" : "are")
+                     : fmt::format("{} {} down", list_of(down), down.size() == 1 ? "is" : "are"),
+        declared.surplus_count == 0 ? "" : "; " + declared.sentence
     );
 }
 

@@ -286,7 +286,33 @@ void add_state(prometheus::exposition& out, const measured_facts& from) {
     zookeeper::add_metrics(out, counted);
 }
 
+void add_declared(prometheus::exposition& out, const replica::ensemble_status& ensemble) {
+    const replica::declared_status& declared = ensemble.declared;
+    out.gauge(
+        "conclave_voters",
+        "Members that have a vote",
+        std::ranges::count(ensemble.members, true, &replica::member_status::is_voter)
+    );
+    out.gauge(
+        "conclave_declared_voters",
+        "Voters in the configuration file; 0 without declaredMembers",
+        declared.voter_count
+    );
+    out.gauge(
+        "conclave_undeclared_voters",
+        "Voters that are no longer declared, and must run until they are removed",
+        declared.surplus_count
+    );
+    constexpr bytes_view waiting = "conclave_declared_members_waiting";
+    out.head(waiting, "gauge", "1 while the declared members wait for that event");
+    for (std::size_t index = 1; index < replica::awaited_names.size(); ++index) {
+        const bool is_awaited = index == static_cast<std::size_t>(declared.awaits);
+        out.sample(waiting, {{"awaits", bytes{replica::awaited_names[index]}}}, is_awaited);
+    }
+}
+
 void add_ensemble(prometheus::exposition& out, const replica::ensemble_status& ensemble) {
+    add_declared(out, ensemble);
     out.gauge(
         "conclave_epoch", "Epoch of the leader; 0 without a leader", ensemble.current_epoch.value
     );

@@ -47,6 +47,11 @@ void ensemble_links::follow_members() {
     use_addresses();
 }
 
+void ensemble_links::declare(const std::vector<peer_endpoint>& declared) {
+    addresses_.declare(declared);
+    use_addresses();
+}
+
 void ensemble_links::use_addresses() {
     // During a change it lists the members of both sides, so a missing one is removed for good.
     const zab::membership_state& members = replica_.members();

@@ -35,6 +35,9 @@ public:
     /// has in its log and the configuration say together: see `peer_addresses`.
     void follow_members();
 
+    /// See `peer_addresses::declare`.
+    void declare(const std::vector<peer_endpoint>& declared);
+
     /// Sends frames, each in its order; what has no link is dropped. To be called at the end of
     /// each batch of inputs, also without frames.
     void deliver(std::vector<replica::peer_output>& frames);

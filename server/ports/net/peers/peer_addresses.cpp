@@ -70,11 +70,19 @@ peer_addresses::peer_addresses(
     }
 }
 
+void peer_addresses::declare(const std::vector<peer_endpoint>& declared) {
+    is_declared_ = true;
+    std::erase_if(configured_, [this](const auto& each) { return each.first != own_; });
+    for (const peer_endpoint& each : declared) {
+        add_once(configured_[each.id], each);
+    }
+}
+
 void peer_addresses::follow(const zab::membership_state& members) {
     members_ = endpoints_in(members);
     for (const auto& [id, at] : members_) {
         const auto [first, is_new] = first_.try_emplace(id, at);
-        if (!is_new && first->second != at && farthest(at) != reach::nowhere) {
+        if (!is_declared_ && !is_new && first->second != at && farthest(at) != reach::nowhere) {
             moved_.insert(id);
         }
     }
@@ -135,7 +143,7 @@ std::vector<peer_endpoint> peer_addresses::dialed() const {
     }
     // A server that ran alone until now is a member without an address.
     const auto own = members_.find(own_);
-    if (own == members_.end() || own->second.empty()) {
+    if (is_declared_ || own == members_.end() || own->second.empty()) {
         for (const auto& [id, at] : configured_) {
             if (!members_.contains(id)) {
                 add(id);

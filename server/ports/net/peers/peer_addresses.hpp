@@ -31,6 +31,10 @@ public:
     /// The server listens there instead of on the addresses of its own line.
     void listen_on(std::vector<listen_address> given) { given_ = std::move(given); }
 
+    /// Replaces the endpoints of the file. All of them are dialed from now on, so the certificate
+    /// of a new server is checked against its declared name.
+    void declare(const std::vector<peer_endpoint>& declared);
+
     /// To be called with each new membership.
     void follow(const zab::membership_state& members);
 
@@ -47,6 +51,7 @@ private:
     [[nodiscard]] bool is_own_port(const peer_endpoint& at) const;
 
     server_id own_;
+    bool is_declared_ = false;
     std::vector<listen_address> given_;
     std::string any_host_; ///< of the sockets for all addresses; empty: one socket for each address
     std::map<server_id, endpoints> configured_;

@@ -19,6 +19,15 @@ admin::http_response asset_response(bytes_view type, bytes_view content) {
          {"Cache-Control", "no-store"}}};
 }
 
+/// The public port has the probes, without which an orchestrator would restart the server.
+std::vector<admin::http_door> doors_while_following(const admin::endpoint_settings& settings) {
+    std::vector doors{*settings.door};
+    if (settings.metrics_door && settings.is_metrics_door_public) {
+        doors.push_back(*settings.metrics_door);
+    }
+    return doors;
+}
+
 } // namespace
 
 class follower_endpoint::service final : public admin::http_service {
@@ -26,7 +35,7 @@ public:
     service(admin::endpoint_settings settings, std::function<takeover::status()> current)
         : settings_(std::move(settings))
         , current_(std::move(current))
-        , server_({*settings_.door}, settings_.limits, *this) {
+        , server_(doors_while_following(settings_), settings_.limits, *this) {
         server_.start();
         log(log_level::info,
             "console at {}://{}/",
@@ -37,6 +46,10 @@ public:
     admission admit(const admin::http_request& head) override {
         if (head.method != "GET" && head.method != "HEAD") {
             return {not_serving(), 0};
+        }
+        if (const bool is_public = head.door != 0; is_public) {
+            const bool is_served = head.path == "/livez" || head.path == "/metrics";
+            return is_served ? admission{} : admission{not_serving(), 0};
         }
         const auto needed = head.path == "/v1/takeover" ? admin::operation::read_status
                             : head.path == "/metrics"   ? admin::operation::read_metrics

@@ -92,6 +92,12 @@ std::vector<jaas::login_module> client_logins(const configuration::sasl_options&
 }
 
 takeover::new_server server_of(const configuration::settings& configured) {
+    if (configuration::is_ensemble(configured) &&
+        !configured.members.servers.contains(configured.server)) { // declaredMembers allows that
+        refuse(
+            "there is no server.{} line; correct myid, or add the line", configured.server.value
+        );
+    }
     takeover::new_server made;
     made.id = configured.server;
     made.members = configuration::is_ensemble(configured) ? configured.members : server_list{};

@@ -1,0 +1,104 @@
+/// The members follow the declared list (decision 21).
+#include "server/core/replica/declared_steps.hpp"
+#include "server/core/replica/member_changes.hpp"
+
+#include <conclave/log_line.hpp>
+
+#include <fmt/format.h>
+
+#include <set>
+#include <utility>
+
+namespace conclave::replica {
+
+void member_changes::on_own_lines(std::optional<zab::membership> listed) {
+    is_file_unusable_ = !listed;
+    if (listed) {
+        configured_.learn(settings_.self, *std::move(listed));
+    }
+}
+
+/// Only the leader knows which servers have caught up. The others name the step that comes then.
+declared_step member_changes::plan_declared_step(const zab::membership& from) const {
+    return next_declared_step(configured_, from, core_->leader(), [this](server_id id) {
+        return id == settings_.self || !host_.place().is_leading || core_->is_caught_up(id);
+    });
+}
+
+void member_changes::approach_declared_members() {
+    declared_step step = plan_declared_step(core_->members().stable);
+    if (step.awaits == awaited::nothing) {
+        next_warning_.reset();
+        return configured_.settle();
+    }
+    zab::membership next = core_->with_storages(step.next.value_or(zab::membership{}));
+    if (step.next && core_->could_decide(next)) {
+        next_warning_.reset();
+        log(log_level::info, "change towards the declared members proposed for {}", step.text);
+        next.configured = {}; // each step has a version of its own, so clients notice it
+        core_->propose_membership(zab::origin{settings_.self, settings_.boot, 0}, std::move(next));
+    } else if (is_warning_due()) {
+        log(log_level::warning,
+            "the members are not as declared: {}. See docs/members.md#declare-the-members",
+            declared().sentence);
+    }
+}
+
+/// Two ensembles under one list must not both be ready. The first declared server belongs to only
+/// one of them, and lists grow at their end.
+bool member_changes::is_newcomer(server_id peer) const {
+    const zab::membership_state& members = core_->members();
+    return settings_.has_declared_members && members.find(peer) == nullptr &&
+           members.find(configured_.own().members.front().id) != nullptr;
+}
+
+bytes member_changes::own_obstacle() const {
+    const zab::member* const listed = configured_.own().find(settings_.self);
+    const zab::member* const seat = members_in_force().find(settings_.self);
+    if (seat == nullptr) {
+        return listed == nullptr
+                   ? "this server is not declared, and not a member; it can be stopped"
+                   : "this server is not a member yet";
+    }
+    const bool votes = seat->is_voter && seat->storage == settings_.storage;
+    return listed != nullptr && listed->is_voter && !votes ? "this server has no vote yet" : "";
+}
+
+declared_status member_changes::declared() const {
+    declared_status made;
+    if (!settings_.has_declared_members) {
+        return made;
+    }
+    const zab::membership_state& logged = core_->members();
+    const zab::membership& newest = logged.is_joint ? logged.pending : logged.stable;
+    std::set<server_id> surplus;
+    for (const zab::membership* const list : {&members_in_force(), &logged.stable, &newest}) {
+        for (const zab::member& each : list->members) {
+            if (each.is_voter && !configured_.own().is_voter(each.id)) {
+                surplus.insert(each.id);
+            }
+        }
+    }
+    declared_step step = plan_declared_step(members_in_force());
+    if (is_file_unusable_) { // the reason may quote a secret, and any client can read this text
+        step.awaits = awaited::file;
+        step.text = fmt::format("a usable file on server {}; see its log", settings_.self.value);
+    } else if (core_->leader() == server_id{}) {
+        step = {awaited::leader, "a leader"};
+        step.text += surplus.empty() ? "" : "; voters that are not declared must run to be removed";
+    }
+    made.voter_count = configured_.own().voter_count();
+    made.surplus_count = surplus.size();
+    made.awaits = step.awaits;
+    made.sentence = fmt::format(
+        "declared {}, voters {}{}{}",
+        made.voter_count,
+        members_in_force().voter_count(),
+        step.text.empty() ? "" : ": waiting for ",
+        step.text
+    );
+    made.own_obstacle = own_obstacle();
+    return made;
+}
+
+} // namespace conclave::replica
