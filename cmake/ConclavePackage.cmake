@@ -23,8 +23,8 @@ function(conclave_install_server)
     install(TARGETS conclaved RUNTIME COMPONENT server)
     install(FILES
         ${PROJECT_SOURCE_DIR}/conf/conclave.cfg
-        ${PROJECT_SOURCE_DIR}/conf/grafana-dashboard.json
-        ${PROJECT_SOURCE_DIR}/conf/prometheus-alerts.yml
+        ${PROJECT_SOURCE_DIR}/conf/helm/conclave/files/grafana-dashboard.json
+        ${PROJECT_SOURCE_DIR}/conf/helm/conclave/files/prometheus-alerts.yml
         DESTINATION ${CMAKE_INSTALL_DATADIR}/conclave COMPONENT server)
     install(FILES ${PROJECT_SOURCE_DIR}/conf/conclave.service DESTINATION lib/systemd/system COMPONENT server)
     # The configuration file, the unit and messages refer to these pages.

@@ -1,42 +1,85 @@
 # Three servers on Kubernetes: kubectl apply -f conclave.yaml
 #
 # Clients connect to conclave:2181 (ZooKeeper's protocol) or conclave:2379 (etcd's). conf/container/build.sh makes the
-# image; push it to your registry, and write its name into the StatefulSet.
+# image; push it to your registry, and write its name into the StatefulSet. Read docs/kubernetes.md before you change replicas.
+#
+# conf/helm/write-manifest.sh has made this file from the chart.
+---
+# Without TLS, any program that reaches port 2888 can join as a server and read all data, so only the servers may. This needs
+# a network plugin that enforces policies.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: conclave
+  labels:
+    app.kubernetes.io/name: conclave
+    app.kubernetes.io/instance: "conclave"
+spec:
+  podSelector:
+    matchLabels:
+      app.kubernetes.io/name: conclave
+  policyTypes: [Ingress]
+  ingress:
+    - ports:
+        - port: 2379
+        - port: 2181
+    - ports: [{port: 7000}]
+    # `conclaved switch` needs port 2180 of the other servers in a takeover.
+    - ports: [{port: 2888}, {port: 2180}]
+      from:
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: conclave
+---
+# A pod is ready only while its vote counts, so maintenance of nodes stops one voter at a time.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: conclave
+  labels:
+    app.kubernetes.io/name: conclave
+    app.kubernetes.io/instance: "conclave"
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app.kubernetes.io/name: conclave}
+    matchExpressions: [{key: app.kubernetes.io/component, operator: NotIn, values: [observer]}]
 ---
 apiVersion: v1
 kind: ConfigMap
 metadata:
   name: conclave
-  labels: {app.kubernetes.io/name: conclave}
+  labels:
+    app.kubernetes.io/name: conclave
+    app.kubernetes.io/instance: "conclave"
 data:
   conclave.cfg: |
     dataDir=/var/lib/conclave
+    declaredMembers=true
+    bootstrapNeedsAllMembers=true
+    standaloneEnabled=false
+    quorumListenOnAllIPs=true
     clientPortAddress=*
     etcd.clientPort=2379
     etcd.clientPortAddress=*
-
-    # The first server is conclave-0, with number 1.
-    server.1=conclave-0.conclave-servers:2888:3888;2181
-    server.2=conclave-1.conclave-servers:2888:3888;2181
-    server.3=conclave-2.conclave-servers:2888:3888;2181
-    quorumListenOnAllIPs=true
-    # Pods with new volumes wait for the pod that has the data, and can join it also if it was the only one.
-    bootstrapNeedsAllMembers=true
-    standaloneEnabled=false
-
-    # The admin endpoint (port 2180) shows data, so it stays on 127.0.0.1: use kubectl exec or kubectl port-forward. Other
-    # pods get only the metrics.
     metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider
     metricsProvider.httpHost=0.0.0.0
     metricsProvider.httpPort=7000
+    metricsProvider.public=true
+    server.1=conclave-0.conclave-servers:2888:3888;2181
+    server.2=conclave-1.conclave-servers:2888:3888;2181
+    server.3=conclave-2.conclave-servers:2888:3888;2181
 ---
 # The address for clients: any server that serves.
 apiVersion: v1
 kind: Service
 metadata:
   name: conclave
-  labels: {app.kubernetes.io/name: conclave}
+  labels:
+    app.kubernetes.io/name: conclave
+    app.kubernetes.io/instance: "conclave"
 spec:
+  type: ClusterIP
   selector: {app.kubernetes.io/name: conclave}
   ports:
     - {name: zookeeper, port: 2181, targetPort: zookeeper}
@@ -47,50 +90,30 @@ apiVersion: v1
 kind: Service
 metadata:
   name: conclave-servers
-  labels: {app.kubernetes.io/name: conclave}
+  labels:
+    app.kubernetes.io/name: conclave
+    app.kubernetes.io/instance: "conclave"
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
   selector: {app.kubernetes.io/name: conclave}
   ports:
+    - {name: etcd, port: 2379, targetPort: etcd}
+    - {name: metrics, port: 7000, targetPort: metrics}
     - {name: servers, port: 2888, targetPort: servers}
     - {name: zookeeper, port: 2181, targetPort: zookeeper}
----
-# Any program that reaches port 2888 can join as a server and read all data, so only the servers may. This needs a network
-# plugin that enforces policies; without one, set sslQuorum (docs/install.md).
-apiVersion: networking.k8s.io/v1
-kind: NetworkPolicy
-metadata:
-  name: conclave
-  labels: {app.kubernetes.io/name: conclave}
-spec:
-  podSelector:
-    matchLabels: {app.kubernetes.io/name: conclave}
-  policyTypes: [Ingress]
-  ingress:
-    - ports: [{port: 2181}, {port: 2379}, {port: 7000}]
-    # `conclaved switch` needs port 2180 of the other servers, while admin.serverAddress opens it for a takeover.
-    - ports: [{port: 2888}, {port: 2180}]
-      from:
-        - podSelector:
-            matchLabels: {app.kubernetes.io/name: conclave}
----
-# With two of three servers, the ensemble works. Maintenance of nodes therefore stops one server at a time.
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: conclave
-  labels: {app.kubernetes.io/name: conclave}
-spec:
-  maxUnavailable: 1
-  selector:
-    matchLabels: {app.kubernetes.io/name: conclave}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: conclave
-  labels: {app.kubernetes.io/name: conclave}
+  labels:
+    app.kubernetes.io/name: conclave
+    app.kubernetes.io/instance: "conclave"
+  annotations:
+    conclave/pod: "cbf6291f8ecad45ab7eb277f8efc5100e3e9a3d2c0a232b20e431416862ef600"
+    conclave/hooks: "false"
+    conclave/tls-between-servers: disabled
 spec:
   serviceName: conclave-servers
   replicas: 3
@@ -100,84 +123,125 @@ spec:
     matchLabels: {app.kubernetes.io/name: conclave}
   template:
     metadata:
-      labels: {app.kubernetes.io/name: conclave}
+      labels:
+        app.kubernetes.io/component: voter
+        app.kubernetes.io/instance: conclave
+        app.kubernetes.io/name: conclave
       annotations:
-        prometheus.io/scrape: "true"
+        conclave/configuration: a0ededad3f6c4a02aa68706dddc9bc6aec5761ebdc56d1fe5152b103cbb04ae7
         prometheus.io/port: "7000"
+        prometheus.io/scrape: "true"
     spec:
       automountServiceAccountToken: false
-      terminationGracePeriodSeconds: 30
+      enableServiceLinks: false
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 64181
-        runAsGroup: 64181
         fsGroup: 64181
         fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: {type: RuntimeDefault}
-      # One server on each node, if there are three nodes.
+        runAsGroup: 64181
+        runAsNonRoot: true
+        runAsUser: 64181
+        seccompProfile:
+          type: RuntimeDefault
+      terminationGracePeriodSeconds: 45
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: {app.kubernetes.io/name: conclave}
+            matchExpressions: [{key: app.kubernetes.io/component, operator: NotIn, values: [observer]}]
+        - maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: {app.kubernetes.io/name: conclave}
+            matchExpressions: [{key: app.kubernetes.io/component, operator: NotIn, values: [observer]}]
+      affinity:
+        # The scheduler ignores both constraints above for nodes without a zone.
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels: {app.kubernetes.io/name: conclave}
+                  matchExpressions: [{key: app.kubernetes.io/component, operator: NotIn, values: [observer]}]
       initContainers:
         - name: myid
-          image: conclave:latest
+          image: "conclave:latest"
           imagePullPolicy: IfNotPresent
-          command: [sh, -c, "echo $((${HOSTNAME##*-} + 1)) >/var/lib/conclave/myid"]
-          securityContext: &restricted
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
+          terminationMessagePolicy: FallbackToLogsOnError
+          securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+          command:
+            - bash
+            - -c
+            - |
+              # Gives the volume to this pod, unless it has the data of another one.
+              set -euo pipefail
+              cd "$DATA"
+              id=$((${POD##*-} + FIRST_ID))
+              refuse() {
+                  echo "cannot start $POD: the claim data-$POD has the data of $1. Nothing was changed. Give the pod its own" \
+                      "volume or an empty one; to move data between releases, restore a backup (docs/kubernetes.md)." >&2
+                  exit 1
+              }
+              if [ -e conclave ] && [ -s release ]; then
+                  # Names without a domain stay valid in another namespace, and may get a domain later.
+                  owner=$(<release)
+                  [[ $SERVERS. == "$owner".* || $owner == "$SERVERS".* ]] || refuse "another release, whose Service is $owner"
+              fi
+              if [ -e conclave ] && [ -s myid ]; then
+                  [ "$(<myid)" = "$id" ] || refuse "server $(<myid), and this is server $id"
+              fi
+              # A full volume must not keep the server from starting.
+              [ "$(cat myid 2>/dev/null)" = "$id" ] || echo "$id" >myid
+              [ "$(cat release 2>/dev/null)" = "$SERVERS" ] || echo "$SERVERS" >release || true
+              # The shell in the pod finds only a token that belongs to the server's user.
+              [ ! -e /run/conclave/admin/token ] || (umask 077 && cat /run/conclave/admin/token >/tmp/admin-token)
+          env:
+            - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: FIRST_ID, value: "1"}
+            - {name: SERVERS, value: conclave-servers}
+            - {name: DATA, value: /var/lib/conclave}
+          resources:
+            limits:
+              memory: 2Gi
+            requests:
+              cpu: 500m
+              memory: 512Mi
           volumeMounts:
             - {name: data, mountPath: /var/lib/conclave}
+            - {name: temporary, mountPath: /tmp}
       containers:
         - name: conclave
-          image: conclave:latest
+          image: "conclave:latest"
           imagePullPolicy: IfNotPresent
-          args: [/etc/conclave/conclave.cfg]
+          terminationMessagePolicy: FallbackToLogsOnError
+          securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+          args:
+            - /etc/conclave/conclave.cfg
           ports:
-            - {name: zookeeper, containerPort: 2181}
             - {name: etcd, containerPort: 2379}
+            - {name: zookeeper, containerPort: 2181}
             - {name: servers, containerPort: 2888}
             - {name: metrics, containerPort: 7000}
-          startupProbe:
-            exec: &livez
-              command:
-                - bash
-                - -c
-                - >-
-                  exec 3<>/dev/tcp/127.0.0.1/2180 && printf 'GET /livez HTTP/1.0\r\n\r\n' >&3 &&
-                  read -r _ status _ <&3 && [ "$status" = 200 ]
-            periodSeconds: 2
-            timeoutSeconds: 2
-            failureThreshold: 150
-          livenessProbe:
-            exec: *livez
-            periodSeconds: 10
-            timeoutSeconds: 5
-            failureThreshold: 6
-          readinessProbe:
-            exec:
-              command:
-                - bash
-                - -c
-                - >-
-                  exec 3<>/dev/tcp/127.0.0.1/2180 && printf 'GET /readyz HTTP/1.0\r\n\r\n' >&3 &&
-                  read -r _ status _ <&3 && [ "$status" = 200 ]
-            periodSeconds: 2
-            timeoutSeconds: 2
+          startupProbe: {httpGet: {path: /livez, port: metrics}, periodSeconds: 2, timeoutSeconds: 2, failureThreshold: 900}
+          livenessProbe: {httpGet: {path: /livez, port: metrics}, periodSeconds: 10, timeoutSeconds: 6, failureThreshold: 6}
+          readinessProbe: {httpGet: {path: /readyz, port: metrics}, periodSeconds: 2, timeoutSeconds: 2}
+          # The nodes stop sending new clients to the pod meanwhile.
+          lifecycle:
+            preStop: {exec: {command: [sleep, "3"]}}
           resources:
-            requests: {cpu: 500m, memory: 512Mi}
-            limits: {memory: 2Gi}
-          securityContext: *restricted
+            limits:
+              memory: 2Gi
+            requests:
+              cpu: 500m
+              memory: 512Mi
           volumeMounts:
             - {name: data, mountPath: /var/lib/conclave}
             - {name: configuration, mountPath: /etc/conclave, readOnly: true}
             - {name: temporary, mountPath: /tmp}
       volumes:
-        # For `conclaved backup --verify`, `restore --subtree` and other commands that run in a pod.
         - name: temporary
           emptyDir: {}
         - name: configuration

@@ -95,11 +95,14 @@ class ContainersTest(unittest.TestCase):
         self.assertIn("`port`", found[1])
 
     def start_server_of_pod(self):
-        """Runs it standalone on the loopback address. Returns the free port that replaces each of the manifest."""
+        """Runs it alone on the loopback address. Returns the free port that replaces each of the manifest."""
         usual = ("2181", "2379", "2180", "7000")
         ports = dict(zip(usual, map(str, free_ports(len(usual)))))
         directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
         text = re.sub(r"(?m)^server\..*\n", "", configuration_of_pods()) + "clientPort=2181\nadmin.serverPort=2180\n"
+        text += "server.1={}:{}:{}\n".format(LOOPBACK, *free_ports(2))
+        text = text.replace("quorumListenOnAllIPs=true", "")
+        (directory / "myid").write_text("1\n", encoding="ascii")
         text = re.sub(r"(?m)=(\*|0\.0\.0\.0)$", f"={LOOPBACK}", text)
         text = re.sub(r"(?m)(?<==)\d{4}$", lambda found: ports[found[0]], text)
         (directory / "conclave.cfg").write_text(text.replace("/var/lib/conclave", str(directory)), encoding="utf-8")
@@ -109,8 +112,11 @@ class ContainersTest(unittest.TestCase):
 
     def test_the_probes_pass_and_prometheus_gets_metrics(self):
         ports = self.start_server_of_pod()
+        container = pod()["spec"]["containers"][0]
+        named = {each["name"]: str(each["containerPort"]) for each in container["ports"]}
         for name in ("startupProbe", "livenessProbe", "readinessProbe"):
-            command = [word.replace("2180", ports["2180"]) for word in pod()["spec"]["containers"][0][name]["exec"]["command"]]
+            probe = container[name]["httpGet"]
+            command = ["curl", "--fail", f"http://{LOOPBACK}:{ports[named[probe['port']]]}{probe['path']}"]
             await_that(lambda: subprocess.run(command, capture_output=True, check=False).returncode == 0, name)
         port = ports[pod()["metadata"]["annotations"]["prometheus.io/port"]]
         with urllib.request.urlopen(f"http://{LOOPBACK}:{port}/metrics", timeout=WAIT_S) as page:
@@ -118,7 +124,7 @@ class ContainersTest(unittest.TestCase):
 
     def test_other_pods_reach_neither_the_port_between_servers_nor_the_admin_endpoint(self):
         policy = next(each for each in objects() if each["kind"] == "NetworkPolicy")["spec"]
-        servers = {"podSelector": {"matchLabels": pod()["metadata"]["labels"]}}
+        servers = {"podSelector": next(each for each in objects() if each["kind"] == "StatefulSet")["spec"]["selector"]}
         self.assertEqual(policy["podSelector"], servers["podSelector"])
         sources = {each["port"]: rule.get("from") for rule in policy["ingress"] for each in rule["ports"]}
         self.assertEqual(sources, {2181: None, 2379: None, 7000: None, 2888: [servers], 2180: [servers]})

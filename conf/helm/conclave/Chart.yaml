@@ -1,0 +1,7 @@
+apiVersion: v2
+name: conclave
+description: A coordination server for ZooKeeper clients and etcd clients
+type: application
+version: 0.4.0
+appVersion: 0.4.0
+keywords: [zookeeper, etcd, coordination]

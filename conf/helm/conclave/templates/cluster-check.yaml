@@ -1,0 +1,73 @@
+{{- /* Refuses a change that does not fit the state of the cluster. `helm template` finds nothing there. */}}
+{{- $name := include "conclave.name" . }}
+{{- $namespace := .Release.Namespace }}
+{{- $replicas := int .Values.replicas }}
+{{- $live := lookup "apps/v1" "StatefulSet" $namespace $name }}
+{{- $running := dig "spec" "replicas" 0 $live | int }}
+{{- $was := dig "metadata" "annotations" dict $live }}
+{{- $before := include "conclave.earlierReplicas" . | int }}
+
+{{- /* A server that never had a volume has never voted. */}}
+{{- $losesVoters := false }}
+{{- range untilStep $replicas $before 1 }}
+{{- $phase := lookup "v1" "PersistentVolumeClaim" $namespace (printf "data-%s-%d" $name .) | dig "status" "phase" "" }}
+{{- $losesVoters = or $losesVoters (eq $phase "Bound") }}
+{{- end }}
+{{- if and $replicas $losesVoters }}
+{{- if or (not .Values.hooks) (and .Release.IsInstall $running) }}
+{{- fail (printf "cannot reduce %s from %d to %d replicas: only an upgrade with hooks=true removes voters before their pods stop. Keep replicas=%d in this step." $name $before $replicas $before) }}
+{{- end }}
+{{- range until $replicas }}
+{{- $pod := printf "%s-%d" $name . }}
+{{- if not (include "conclave.isReady" (list $ .)) }}
+{{- fail (printf "cannot reduce %s from %d to %d replicas: the pod %s is not ready, and the newest data may be on the other volumes. Run it with replicas=%d until the pod is ready (docs/kubernetes.md#scale)." $name $before $replicas $pod $before) }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- $readsList := eq (get $was "conclave/hooks") (toString .Values.hooks) }}
+{{- if and $replicas $running (ne $replicas $running) (not $readsList) }}
+{{- fail (printf "cannot change %s from %d to %d replicas: its pods would read the new list only after a restart. Keep replicas=%d in this step." $name $running $replicas $running) }}
+{{- end }}
+
+{{- /* Kubernetes restarts the pods from the last one down, and looks neither at the earlier ones nor at the budget. */}}
+{{- if and $replicas (ne (get $was "conclave/pod") (include "conclave.serverPod" (list . "voter") | sha256sum)) }}
+{{- $staying := min $running $replicas | int }}
+{{- $readyCount := 0 }}
+{{- $down := "" }}
+{{- $overlooked := "" }}
+{{- range until $staying }}
+{{- if include "conclave.isReady" (list $ .) }}
+{{- $readyCount = add1 $readyCount }}
+{{- $overlooked = $down }}
+{{- else }}
+{{- $down = printf "%s-%d" $name . }}
+{{- end }}
+{{- end }}
+{{- if and $overlooked (eq $readyCount (add1 (div $staying 2))) }}
+{{- fail (printf "cannot restart the pods of %s: %s is not ready, so the next restart would stop all writes. Repair that pod first. If it needs the new values, accept an outage and pass through replicas=0." $name $overlooked) }}
+{{- end }}
+{{- end }}
+
+{{- $steps := dict "disabled" 0 "accepted" 1 "preferred" 2 "required" 3 }}
+{{- $mode := get $was "conclave/tls-between-servers" | default "disabled" }}
+{{- $distance := sub (get $steps $mode) (get $steps .Values.tls.servers.mode) }}
+{{- if and $replicas $running (gt (max $running $replicas) 1) (gt (mul $distance $distance) 1) }}
+{{- fail (printf "cannot change tls.servers.mode from %s to %s: a restarted server could not reach the others. Take one step with each upgrade: disabled, accepted, preferred, required." $mode .Values.tls.servers.mode) }}
+{{- end }}
+
+{{- with .Values.restore.claim }}
+{{- if $.Release.IsInstall }}
+{{- range lookup "v1" "PersistentVolumeClaim" $namespace "" | dig "items" list }}
+{{- if regexMatch (printf "^data-%s-(observer-)?[0-9]+$" $name) .metadata.name }}
+{{- fail (printf "cannot restore over existing data: the claim %s exists. Choose another name for the release, or delete all claims data-%s-*." .metadata.name $name) }}
+{{- end }}
+{{- end }}
+{{- /* Each cluster has that ConfigMap. */}}
+{{- if and (lookup "v1" "ConfigMap" $namespace "kube-root-ca.crt") (not (lookup "v1" "PersistentVolumeClaim" $namespace .)) }}
+{{- fail (printf "cannot restore: the namespace %s has no claim %s. Correct restore.claim." $namespace .) }}
+{{- end }}
+{{- else if ne (get $was "conclave/restored-from") (printf "%s/%s" . $.Values.restore.path) }}
+{{- fail (printf "cannot restore over existing data: the release %s exists, and only helm install restores. Choose another name for the release, or remove restore.claim." $.Release.Name) }}
+{{- end }}
+{{- end }}

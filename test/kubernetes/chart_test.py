@@ -1,0 +1,164 @@
+#!/usr/bin/python3
+"""The templates of the Helm chart give valid objects, and refuse bad values: chart_test.py CONCLAVED"""
+
+import json
+import os
+import re
+import shutil
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+import yaml
+
+from cluster import helm_program, run
+from containers_test import problems
+
+ROOT = Path(__file__).resolve().parents[2]
+CHART = ROOT / "conf/helm/conclave"
+CONCLAVED = None
+OF_OPERATORS = ("Certificate", "ServiceMonitor", "PrometheusRule")
+EVERYTHING = {
+    "replicas": 5, "observers": 2, "image": {"pullSecrets": ["pull"]},
+    "tls": {"servers": {"issuer": {"name": "ca"}}, "clients": {"issuer": {"name": "ca"}, "requireCertificate": True}},
+    "logins": {"zookeeper": "jaas", "etcd": "root"}, "admin": {"secret": "token"}, "persistence": {"storageClass": "fast"},
+    "backup": {"enabled": True, "volumes": [{"name": "keys", "secret": {"secretName": "keys"}}],
+               "upload": {"image": "uploader", "volumeMounts": [{"name": "keys", "mountPath": "/keys"}]}},
+    "restore": {"claim": "old"}, "monitoring": {"enabled": True, "labels": {"release": "prometheus"}},
+    "networkPolicy": {"enabled": True, "clients": [{"podSelector": {}}], "metrics": [{"namespaceSelector": {}}]},
+    "nodeSelector": {"disk": "fast"}, "tolerations": [{"operator": "Exists"}], "priorityClassName": "high",
+    "podLabels": {"team": "a"}, "podAnnotations": {"note": "b"}, "service": {"annotations": {"note": "c"}},
+}
+VARIANTS = ({}, EVERYTHING, {"replicas": 1, "zookeeper": {"enabled": False}},
+            {"etcd": {"enabled": False}, "tls": {"servers": {"mode": "accepted"}, "clients": {"secret": "keys"}}})
+
+
+def template(values, name="shop", chart=CHART, major=3, check=True):
+    return run(helm_program(major), "template", name, chart, "--namespace=prod", "--values=-",
+               input=json.dumps(values), check=check)
+
+
+def rendered(values, **options):
+    """The objects by kind and name."""
+    found = filter(None, yaml.safe_load_all(template(values, **options).stdout))
+    return {(each["kind"], each["metadata"]["name"]): each for each in found}
+
+
+def configuration(objects):
+    return objects["ConfigMap", "shop-conclave"]["data"]["conclave.cfg"]
+
+
+class ChartTest(unittest.TestCase):
+    def setUp(self):
+        self.scratch = Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def test_the_manifest_follows_from_the_chart(self):
+        written = run(CHART.parent / "write-manifest.sh", env={**os.environ, "HELM": helm_program()}).stdout
+        self.assertEqual((ROOT / "conf/kubernetes/conclave.yaml").read_text(), written, "run conf/helm/write-manifest.sh")
+
+    def test_the_chart_has_the_version_of_the_server(self):
+        chart = yaml.safe_load((CHART / "Chart.yaml").read_text())
+        self.assertEqual(chart["version"], chart["appVersion"])
+        self.assertIn(chart["version"], run(CONCLAVED, "--version").stdout)
+
+    def test_both_versions_of_helm_give_objects_that_match_the_schemas(self):
+        for major in (3, 4):
+            run(helm_program(major), "lint", "--strict", CHART)
+            for values in (*VARIANTS, {"replicas": 0, "backup": {"enabled": True}}):
+                for (kind, name), each in rendered(values, major=major).items():
+                    if kind not in OF_OPERATORS:
+                        self.assertEqual(list(problems("V1" + kind, each, name)), [])
+
+    def test_the_server_accepts_each_configuration_without_a_warning(self):
+        for values in VARIANTS:
+            objects = rendered(values)
+            lines = objects["ConfigMap", "shop-conclave-members"]["data"]["members.cfg"]
+            (self.scratch / "file").write_text(re.sub("dynamicConfigFile=.*", lines, configuration(objects)))
+            self.assertEqual(run(CONCLAVED, "--check=syntax", self.scratch / "file").stderr, "")
+
+    def test_without_values_the_servers_need_certificates_and_operators_the_token(self):
+        lines = configuration(rendered({})).splitlines()
+        self.assertLessEqual({"sslQuorum=true", "portUnification=false", "admin.requireAuthorization=true"}, set(lines))
+
+    def test_only_a_change_of_keys_restarts_the_pods(self):
+        def pod(values):
+            return rendered(values)["StatefulSet", "shop-conclave"]["spec"]["template"]
+
+        self.assertEqual(pod({}), pod({"replicas": 5, "observers": 1, "backup": {"enabled": True}}))
+        self.assertNotEqual(pod({}), pod({"configuration": {"tickTime": 1000}}))
+
+    def test_further_keys_keep_their_values(self):
+        keys = {"etcd.quotaBackendBytes": 8589934592, "audit.enable": True, "4lw.commands.whitelist": "mntr, ruok"}
+        self.assertEqual(configuration(rendered({"configuration": keys})).splitlines()[-3:],
+                         ["4lw.commands.whitelist=mntr, ruok", "audit.enable=true", "etcd.quotaBackendBytes=8589934592"])
+
+    def test_bad_values_are_refused_with_their_cause(self):
+        for values, cause in (
+            ({"replicas": 4}, "even number"), ({"replicas": -1}, "replicas"), ({"replicaCount": 3}, "replicaCount"),
+            ({"zookeeper": {"enabled": False}, "etcd": {"enabled": False}}, "no client could connect"),
+            ({"tls": {"clients": {"requireCertificate": True}}}, "protects nothing"),
+            ({"etcd": {"enabled": False}, "logins": {"etcd": "root"}}, "protects nothing"),
+            ({"backup": {"enabled": True}, "admin": {"remote": False}}, "admin.remote"),
+            ({"backup": {"upload": {"args": ["a"]}}}, "needs an image"),
+            ({"restore": {"claim": "old"}, "hooks": False}, "would start empty"),
+            ({"configuration": {"sslQuorum": False}}, "the chart decides"),
+            ({"configuration": {"server.4": "x"}}, "the chart decides"),
+            ({"configuration": {"tickTime": "1\nskipACL=yes"}}, "tickTime"), ({"fullnameOverride": "x" * 43}, "at most 42"),
+        ):
+            with self.subTest(values):
+                refused = template(values, check=False)
+                self.assertEqual((refused.returncode, refused.stdout), (1, ""))
+                self.assertIn(cause, refused.stderr)
+
+    def test_the_alerts_are_valid_and_concern_only_their_release(self):
+        objects = rendered(EVERYTHING)
+        rules = objects["PrometheusRule", "shop-conclave"]["spec"]
+        (self.scratch / "rules").write_text(yaml.safe_dump(rules))
+        run("promtool", "check", "rules", self.scratch / "rules")
+        job = objects["ServiceMonitor", "shop-conclave"]["spec"]["endpoints"][0]["relabelings"][0]["replacement"]
+        for rule in rules["groups"][0]["rules"]:
+            self.assertEqual(set(re.findall('job="(.*?)"', rule["expr"])), {job})
+        self.assertEqual(json.loads(objects["ConfigMap", "shop-conclave-dashboard"]["data"]["conclave.json"]),
+                         json.loads((ROOT / "conf/grafana-dashboard.json").read_text()))
+
+    def test_the_pods_mount_the_secrets_of_cert_manager_and_these_name_the_servers(self):
+        objects = rendered(EVERYTHING)
+        volumes = {each["name"]: each for each in objects["StatefulSet", "shop-conclave"]["spec"]["template"]["spec"]["volumes"]}
+        domain, = set(re.findall(r"=[\w-]+(.*):2888", objects["ConfigMap", "shop-conclave-members"]["data"]["members.cfg"]))
+        for side in ("servers", "clients"):
+            asked = objects["Certificate", f"shop-conclave-{side}"]["spec"]
+            self.assertEqual(asked["secretName"], volumes[side]["secret"]["secretName"])
+            self.assertIn("*" + domain, asked["dnsNames"])
+
+    def test_the_parent_chart_of_the_manual_gets_the_addresses(self):
+        section = (ROOT / "docs/kubernetes.md").read_text().partition("## As a dependency")[2]
+        blocks = dict(re.findall(r"```yaml\n# (\S+)\n(.*?)```", section, re.DOTALL))
+        blocks["Chart.yaml"] += "apiVersion: v2\nname: shop\nversion: 1.0.0\n"
+        shutil.copytree(CHART, self.scratch / "conclave/conf/helm/conclave")
+        (self.scratch / "shop/templates").mkdir(parents=True)
+        for name, text in blocks.items():
+            (self.scratch / "shop" / name).write_text(text)
+        run(helm_program(), "dependency", "update", self.scratch / "shop", env={"HOME": str(self.scratch)})
+        self.assertEqual(rendered({}, chart=self.scratch / "shop")["ConfigMap", "shop-addresses"]["data"],
+                         {"ZK_HOST": "shop-conclave.prod.svc:2181", "ETCD_ENDPOINTS": "http://shop-conclave.prod.svc:2379"})
+
+    def test_a_pod_takes_only_its_own_volume_and_leaves_another_unchanged(self):
+        def prepare(pod, servers):
+            variables = {**os.environ, "DATA": str(self.scratch), "FIRST_ID": "1", "POD": pod, "SERVERS": servers}
+            return run("bash", CHART / "scripts/prepare.sh", env=variables, check=False).stderr
+
+        self.assertEqual(prepare("a-1", "a-servers"), "")
+        (self.scratch / "conclave").mkdir()
+        self.assertEqual(prepare("a-1", "a-servers.prod"), "")
+        self.assertIn("another release, whose Service is a-servers.prod", prepare("b-1", "b-servers.prod"))
+        self.assertIn("another release", prepare("a-1", "a-servers.prod2"))
+        self.assertIn("server 2, and this is server 1", prepare("a-0", "a-servers.prod"))
+        self.assertEqual([(self.scratch / each).read_text() for each in ("myid", "release")], ["2\n", "a-servers.prod\n"])
+
+
+if __name__ == "__main__":
+    CONCLAVED = sys.argv.pop(1)
+    for each in (3, 4):
+        helm_program(each)  # ends the test as skipped if it cannot be installed
+    unittest.main()
