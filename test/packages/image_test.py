@@ -178,10 +178,11 @@ class ImageTest(unittest.TestCase):
                 self.assertIn(expected, self.refusal(*options.split()))
 
     def test_the_commands_of_the_manifest_work(self):
-        server = self.start("--hostname=conclave-2")
-        for name in ("startupProbe", "livenessProbe", "readinessProbe"):
-            self.must("exec", server, *pod()["spec"]["containers"][0][name]["exec"]["command"])
-        self.must("exec", server, *pod()["spec"]["initContainers"][0]["command"])
+        server = self.start()
+        self.must("exec", server, *pod()["spec"]["containers"][0]["lifecycle"]["preStop"]["exec"]["command"])
+        first = pod()["spec"]["initContainers"][0]
+        variables = [f"--env={each['name']}={each.get('value', 'conclave-2')}" for each in first["env"]]
+        self.must("exec", *variables, server, *first["command"])
         self.assertEqual(self.must("exec", server, "cat", "myid"), "3")
 
     def test_kerberos_has_its_libraries_and_tls_its_authorities(self):
