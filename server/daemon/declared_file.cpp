@@ -58,7 +58,12 @@ declared_lines declared_file::load() {
     configuration::loaded read = configuration::load(path, {.properties = started_.properties});
     dynamic_path_ = read.values.dynamic_configuration_file;
     for (const configuration::diagnostic& each : read.diagnostics) {
-        if (each.level == configuration::severity::error) {
+        // A misspelt server line would remove its server.
+        const bool is_new_key =
+            each.text.starts_with("unknown key") &&
+            std::ranges::count(started_.diagnostics, each.text, &configuration::diagnostic::text) ==
+                0;
+        if (each.level == configuration::severity::error || is_new_key) {
             return unexpected{to_string(each)};
         }
     }

@@ -134,6 +134,7 @@ class DeclaredMembersTest(harness.TestCase):
         for text, reason in ((sound + "server.2=nonsense\n", "server.2"), ("", "dataDir is required"),
                              (re.sub(r"server\.1=.*", "", sound), "there is no server line"),
                              (sound.replace(self.lines[1], self.lines[2]), "another address"),
+                             (sound + f"sever.2={self.lines[2]}\n", "unknown key"),
                              (sound + "reconfigEnabled=true\n", "contradicts declaredMembers"), (None, "is missing")):
             file.unlink() if text is None else file.write_text(text)
             await_that(lambda: re.search(f"stay as they are: .*{reason}", node.log()), reason)

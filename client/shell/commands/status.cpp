@@ -225,7 +225,8 @@ void add_takeovers(shell& in, const std::vector<asked_server>& asked, answer::ta
     }
 }
 
-/// Shows how far the members are from the declared ones, once for each different report.
+/// Shows how far the members are from the declared ones. The longest report is that of a server
+/// that still waits, if there is one.
 void remark_on_declared_members(shell& in, const std::vector<asked_server>& asked) {
     std::vector<client::server_address> running;
     for (const asked_server& each : asked) {
@@ -234,13 +235,14 @@ void remark_on_declared_members(shell& in, const std::vector<asked_server>& aske
             running.push_back(each.at);
         }
     }
-    std::set<std::string> shown{""};
+    std::string longest;
     for (const whole_answer& each : ask_client_ports(in, running, "admn", answer_limit)) {
-        if (const auto [line, is_new] = shown.insert(line_value(each.text, "Members")); is_new) {
-            const std::string sentence = text::without_controls(*line);
-            const bool has_only_rows = in.output().chosen_look() == look::json;
-            has_only_rows ? in.output().remark(sentence) : in.print(answer::done{sentence});
-        }
+        const std::string line = text::without_controls(line_value(each.text, "Members"));
+        longest = line.size() > longest.size() ? line : longest;
+    }
+    if (!longest.empty()) {
+        const bool has_only_rows = in.output().chosen_look() == look::json;
+        has_only_rows ? in.output().remark(longest) : in.print(answer::done{longest});
     }
 }
 

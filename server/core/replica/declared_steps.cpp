@@ -132,6 +132,14 @@ private:
             return files_.list_of(each.id) != nullptr && *files_.list_of(each.id) == declared_;
         });
         std::optional next = are_identical ? std::optional{declared_} : files_.change_of(in_force_);
+        for (std::size_t index = 0; next && index < next->members.size(); ++index) {
+            // The server has not been restarted with its new line, which may be a mistake.
+            const zab::member& known = in_force_.members[index];
+            const zab::member* const own = files_.list_of(known.id)->find(known.id);
+            if (own != nullptr && own->address == known.address) {
+                next->members[index].address = known.address;
+            }
+        }
         constexpr auto line = &zab::member::address;
         if (!next || std::ranges::equal(next->members, in_force_.members, {}, line, line)) {
             return {};

@@ -153,6 +153,18 @@ TEST_CASE("declared members: equal files change ports and groups", "[members]") 
     CHECK(step_with_equal_files(to, to).awaits == replica::awaited::nothing);
 }
 
+TEST_CASE("declared members: an address changes only if its server has it too", "[members]") {
+    zab::membership moved = seats("123");
+    moved.members.back().address = "elsewhere:1:2:participant";
+    replica::configured_members files{server_id{1}, moved};
+    files.learn(server_id{2}, moved);
+    files.learn(server_id{3}, seats("123"));
+    CHECK_FALSE(next_declared_step(files, seats("123"), server_id{1}, [](server_id) {
+                    return true;
+                }).next);
+    CHECK(step_with_equal_files(seats("123"), moved).next == moved);
+}
+
 TEST_CASE("declared members: a standalone server gets its line with the first step", "[members]") {
     zab::membership standalone = seats("1");
     standalone.members.front().address.clear();

@@ -106,8 +106,11 @@ json reasons_against(const health_facts& facts, const health_state& state) {
         add("witness", bytes{witness_text});
     } else if (!facts.status.serving) {
         add("not_serving", why_not_serving(facts.ensemble));
-        if (facts.ensemble.declared.surplus_count != 0) {
-            add("not_as_declared", facts.ensemble.declared.sentence);
+        if (const replica::declared_status& declared = facts.ensemble.declared;
+            !declared.own_obstacle.empty()) {
+            add("not_as_declared", why_not_as_declared(facts, state));
+        } else if (declared.surplus_count != 0) {
+            add("not_as_declared", declared.sentence);
         }
     } else if (bytes why = why_not_as_declared(facts, state); !why.empty()) {
         add("not_as_declared", std::move(why));
