@@ -111,7 +111,9 @@ metadata:
     app.kubernetes.io/name: conclave
     app.kubernetes.io/instance: "conclave"
   annotations:
-    conclave/pod: "cbf6291f8ecad45ab7eb277f8efc5100e3e9a3d2c0a232b20e431416862ef600"
+    conclave/chart: "conclave"
+    conclave/pod: "7cfea54fea7ecf11a4580a13d5bbdda8671a3efee868477dd5b0d57b61a6945d"
+    conclave/size: 10Gi
     conclave/hooks: "false"
     conclave/tls-between-servers: disabled
 spec:
@@ -220,6 +222,11 @@ spec:
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           args:
             - /etc/conclave/conclave.cfg
+          env:
+            - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            # For the shell in the pod. Under the name localhost, it would count this server twice.
+            - {name: CONCLAVE_SERVERS, value: "$(POD):2181"}
+            - {name: CONCLAVE_ADMIN, value: "127.0.0.1:2180"}
           ports:
             - {name: etcd, containerPort: 2379}
             - {name: zookeeper, containerPort: 2181}

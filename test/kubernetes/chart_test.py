@@ -30,7 +30,7 @@ EVERYTHING = {
     "nodeSelector": {"disk": "fast"}, "tolerations": [{"operator": "Exists"}], "priorityClassName": "high",
     "podLabels": {"team": "a"}, "podAnnotations": {"note": "b"}, "service": {"annotations": {"note": "c"}},
 }
-VARIANTS = ({}, EVERYTHING, {"replicas": 1, "zookeeper": {"enabled": False}},
+VARIANTS = ({}, EVERYTHING, {"replicas": 1, "zookeeper": {"enabled": False}, "configuration": {"forceSync": True}},
             {"etcd": {"enabled": False}, "tls": {"servers": {"mode": "accepted"}, "clients": {"secret": "keys"}}})
 
 
@@ -102,6 +102,7 @@ class ChartTest(unittest.TestCase):
             ({"backup": {"enabled": True}, "admin": {"remote": False}}, "admin.remote"),
             ({"backup": {"upload": {"args": ["a"]}}}, "needs an image"),
             ({"restore": {"claim": "old"}, "hooks": False}, "would start empty"),
+            ({"restore": {"path": "a"}}, "restores nothing"),
             ({"configuration": {"sslQuorum": False}}, "the chart decides"),
             ({"configuration": {"server.4": "x"}}, "the chart decides"),
             ({"configuration": {"tickTime": "1\nskipACL=yes"}}, "tickTime"), ({"fullnameOverride": "x" * 43}, "at most 42"),

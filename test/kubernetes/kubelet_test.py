@@ -153,6 +153,8 @@ class KubeletTest(unittest.TestCase):
         self.check("3 replicas and an observer", 3, observers=1)
         self.helm("test", "conclave")
         self.assert_refused("even number", "replicas=2")
+        self.assert_refused("cannot rename", "fullnameOverride=other")
+        self.assert_refused("cannot change persistence", "replicas=1", "persistence.size=20Gi")
         self.assert_refused("Take one step", "tls.servers.mode=disabled")
         self.upgrade("replicas=0")
         self.await_pods("conclave", 0)
@@ -183,13 +185,20 @@ class KubeletTest(unittest.TestCase):
         self.await_cluster(lambda: not self.get("statefulset/conclave")["status"].get("readyReplicas"), "no pod is ready")
         self.assertNotEqual(self.helm("test", "conclave", check=False).returncode, 0)
         self.assert_refused("is not ready", "replicas=1")
-        self.assertEqual(len(re.findall(r"(?m)^\d+T\d+Z$", self.back_up("last"))), 2)
+        older, _newest = re.findall(r"(?m)^\d+T\d+Z$", self.back_up("last"))
 
         self.assert_refused("cannot restore over existing data", "restore.claim=conclave-backups")
         self.assert_refused("has no claim", "restore.claim=misspelt", name="new")
         self.upgrade("restore.claim=conclave-backups", name="new")
         self.assert_members_and_data(self.acknowledged(), 3, name="new-conclave")
         self.upgrade(name="new")
+        self.upgrade("restore.claim=conclave-backups", f"restore.path={older}", "replicas=1", name="later")
+        first, second = (Keys(self.get(f"service/{each}-conclave")["spec"]["clusterIP"]).call("maintenance/status")["header"]
+                         for each in ("new", "later"))
+        for field in ("revision", "raft_term"):
+            self.assertGreater(int(second[field]), int(first[field]) + 1_000_000)
+        self.assertIn(older, self.upgrade("restore.claim=conclave-backups", "restore.path=none", name="bad", check=False).stderr)
+        self.assert_refused("would start it empty", "restore.claim=", "restore.path=latest", name="bad")
         self.helm("uninstall", "new", "--wait")
         self.assert_refused("the claim data-new-conclave-0 exists", "restore.claim=conclave-backups", name="new")
 
@@ -228,6 +237,9 @@ class KubeletTest(unittest.TestCase):
         with self.assertRaisesRegex(HTTPException, "permission denied"):
             Keys(pods["conclave-0"], self.credentials["keys"]).names()
         self.assertNotIn("zookeeper", self.shell("conclave-0", "ls", "/"))
+        self.assert_refused("tickTime", "configuration.tickTime=2s")
+        self.assert_refused("set it to cluster.local", "clusterDomain=cluster.locl")
+        self.upgrade()
         self.assertIn("declared 3, voters 3", self.shell("conclave-0", "status"))
         self.start_writers()
         issue("renewed")

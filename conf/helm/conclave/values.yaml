@@ -10,6 +10,7 @@ image:
   repository: conclave
   tag: latest
   pullPolicy: IfNotPresent
+  # The names of Secrets.
   pullSecrets: []
 
 # Port 2181; with TLS 2281.
@@ -118,7 +119,7 @@ priorityClassName: ""
 podAnnotations: {}
 podLabels: {}
 
-# The name of the Service and the StatefulSet. Default: RELEASE-conclave, or RELEASE if it contains "conclave".
+# The name of the Service and the StatefulSet, which cannot change. Default: RELEASE-conclave, or RELEASE if it contains "conclave".
 fullnameOverride: ""
 # With "", the names of the servers are valid only in their namespace.
 clusterDomain: cluster.local

@@ -8,10 +8,14 @@ if [ "$(<.release)" != "$NAME" ]; then
 fi
 
 # A server without a leader may lack writes, so it is asked last. After the loss of a majority it is the only source.
-ready=() others=()
-for ((ordinal = 0; ordinal < REPLICAS; ordinal++)); do
-    address=$SCHEME$NAME-$ordinal.$DOMAIN:2180
-    if ask "$(host_of "$NAME-$ordinal")" 7000 /readyz >/dev/null; then ready+=("$address"); else others+=("$address"); fi
+while :; do
+    ready=() others=()
+    for ((ordinal = 0; ordinal < REPLICAS; ordinal++)); do
+        address=$SCHEME$NAME-$ordinal.$DOMAIN:2180
+        if ask "$(host_of "$NAME-$ordinal")" 7000 /readyz >/dev/null; then ready+=("$address"); else others+=("$address"); fi
+    done
+    ((${#ready[@]} == 0 && SECONDS < 45)) || break # the servers may just be starting
+    sleep 2
 done
 addresses=$(printf '%s,' "${ready[@]}" "${others[@]}")
 

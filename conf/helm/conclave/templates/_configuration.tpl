@@ -79,6 +79,8 @@ metricsProvider.public=true
 {{- define "conclave.keys" -}}
 {{ include "conclave.ownKeys" . }}
 {{- range $key, $value := .Values.configuration }}
+{{- /* YAML reads yes as true. */}}
+{{- if and (kindIs "bool" $value) (has $key (list "forceSync" "skipACL" "leaderServes")) }}{{ $value = ternary "yes" "no" $value }}{{ end }}
 {{ $key }}={{ kindIs "string" $value | ternary (toString $value | replace "\\" "\\\\") (toJson $value) }}
 {{- end }}
 {{- end }}

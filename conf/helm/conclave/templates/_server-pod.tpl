@@ -59,9 +59,12 @@ spec:
         - /etc/conclave/conclave.cfg
         {{- if and $hasTls .Values.etcd.enabled }}
         - -Detcd.advertiseClientUrls=https://$(POD).{{ include "conclave.domain" . }}:2379
+        {{- end }}
       env:
         - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
-        {{- end }}
+        # For the shell in the pod. Under the name localhost, it would count this server twice.
+        - {name: CONCLAVE_SERVERS, value: "{{ if and .Values.zookeeper.enabled (not $hasTls) }}$(POD){{ else }}127.0.0.1{{ end }}:2181"}
+        - {name: CONCLAVE_ADMIN, value: "127.0.0.1:2180"}
       ports:
         {{- range $protocol, $port := include "conclave.clientPorts" . | fromYaml }}
         - {name: {{ $protocol }}, containerPort: {{ $port }}}

@@ -7,6 +7,28 @@
 {{- $was := dig "metadata" "annotations" dict $live }}
 {{- $before := include "conclave.earlierReplicas" . | int }}
 
+{{- $firstClaim := lookup "v1" "PersistentVolumeClaim" $namespace (printf "data-%s-0" $name) }}
+{{- if and .Release.IsUpgrade (not $live) }}
+{{- range lookup "apps/v1" "StatefulSet" $namespace "" | dig "items" list }}
+{{- $notes := dig "metadata" "annotations" dict . }}
+{{- if and (eq (get $notes "meta.helm.sh/release-name") $.Release.Name) (eq (get $notes "conclave/chart") $.Chart.Name) }}
+{{- fail (printf "cannot rename %s to %s: the new pods would start empty. Keep the name, or restore a backup into a new release." .metadata.name $name) }}
+{{- end }}
+{{- end }}
+{{- $isUnfinished := and (dig "metadata" "annotations" "helm.sh/hook" "" $firstClaim) (not (lookup "v1" "Service" $namespace $name)) }}
+{{- if or .Values.restore.claim $isUnfinished }}
+{{- fail (printf "the restore of %s has not finished, and an upgrade would start it empty. Run helm uninstall, delete the claim data-%s-0, and install again." $name $name) }}
+{{- end }}
+{{- end }}
+
+{{- /* Kubernetes refuses this too, but only after the hooks have changed the members. */}}
+{{- range dig "spec" "volumeClaimTemplates" list $live }}
+{{- $size := get $was "conclave/size" | default $.Values.persistence.size }}
+{{- if or (ne $size $.Values.persistence.size) (ne (.spec.storageClassName | default "") $.Values.persistence.storageClass) }}
+{{- fail (printf "cannot change persistence of %s, because a StatefulSet forbids it. Keep the values, and enlarge each claim with kubectl edit pvc." $name) }}
+{{- end }}
+{{- end }}
+
 {{- /* A server that never had a volume has never voted. */}}
 {{- $losesVoters := false }}
 {{- range untilStep $replicas $before 1 }}

@@ -13,7 +13,10 @@ data:
   replicas: {{ quote .Values.replicas }}
   members.cfg: |
     {{- include "conclave.serverLines" . | trim | nindent 4 }}
-{{- range $job, $hook := dict "check-rollback" (list "pre-rollback" -2) "await-members" (list "pre-upgrade,pre-rollback" 0) }}
+{{- range $job, $hook := dict
+    "check-values" (list "pre-install,pre-upgrade" -2)
+    "check-rollback" (list "pre-rollback" -2)
+    "await-members" (list "pre-upgrade,pre-rollback" 0) }}
 {{- with $ }}
 ---
 apiVersion: batch/v1
@@ -42,6 +45,10 @@ spec:
             - {name: NAME, value: {{ include "conclave.name" . }}}
             - {name: REPLICAS, value: {{ quote .Values.replicas }}}
             - {name: BEFORE, valueFrom: {configMapKeyRef: {name: {{ include "conclave.name" . }}-members, key: replicas, optional: true}}}
+            {{- if eq $job "check-values" }}
+            - {name: CLUSTER_DOMAIN, value: {{ quote .Values.clusterDomain }}}
+            - {name: KEYS, value: {{ include "conclave.keys" . | replace "$" "$$" | quote }}}
+            {{- end }}
 {{- end }}
 {{- end }}
 {{- end }}

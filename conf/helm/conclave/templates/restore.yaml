@@ -33,10 +33,13 @@ spec:
     spec:
       {{- include "conclave.jobPod" . | nindent 6 }}
       restartPolicy: Never
+      # Restores from different hosts would count as one restore of several servers.
+      hostname: restore
       containers:
         - name: restore
-          {{- include "conclave.container" . | nindent 10 }}
-          command: [conclaved, restore, {{ printf "/backups/%s" .Values.restore.path | quote }}, /var/lib/conclave]
+          {{- include "conclave.script" (list . "restore.sh") | nindent 10 }}
+          env:
+            - {name: BACKUP, value: {{ quote .Values.restore.path }}}
           resources: {{ toJson .Values.resources }}
           volumeMounts:
             - {name: data, mountPath: /var/lib/conclave}

@@ -10,7 +10,9 @@ kind: StatefulSet
 metadata: {{- include "conclave.metadata" (list . ($votes | ternary "" "-observer")) | nindent 2 }}
   {{- /* cluster-check.yaml reads these at the next upgrade. */}}
   annotations:
+    conclave/chart: {{ quote .Chart.Name }}
     conclave/pod: {{ sha256sum $pod | quote }}
+    conclave/size: {{ .Values.persistence.size }}
     conclave/hooks: {{ quote .Values.hooks }}
     {{- if not (int .Values.replicas) }}
     conclave/earlier-replicas: {{ include "conclave.earlierReplicas" . | quote }}

@@ -7,7 +7,7 @@
 {{- end }}
 
 {{- if not (regexMatch "^[a-z]([-a-z0-9]{0,40}[a-z0-9])?$" $name) }}
-{{- fail (printf "%q cannot begin the names of pods and jobs. Set fullnameOverride to at most 42 small letters, digits and hyphens, a letter first." $name) }}
+{{- fail (printf "%q cannot begin the names of pods and jobs. Set fullnameOverride to at most 42 lowercase letters, digits and hyphens, a letter first." $name) }}
 {{- end }}
 
 {{- if not (or .Values.zookeeper.enabled .Values.etcd.enabled) }}
@@ -36,10 +36,14 @@
 {{- fail "restore.claim needs hooks=true: the servers would start empty before the restore." }}
 {{- end }}
 
+{{- if and (ne .Values.restore.path "latest") (not .Values.restore.claim) }}
+{{- fail "restore.path restores nothing without restore.claim. Set both, or neither." }}
+{{- end }}
+
 {{- $ownKeys := include "conclave.ownKeys" . | printf "\n%s" }}
 {{- $placeKeys := "^(server\\..*|dataLogDir|dynamicConfigFile|clientPort|admin\\.serverPort|(etcd\\.)?reconfigEnabled)$" }}
 {{- range $key, $_ := .Values.configuration }}
 {{- if or (contains (printf "\n%s=" $key) $ownKeys) (regexMatch $placeKeys $key) }}
-{{- fail (printf "configuration has the key %s, which the chart decides. Remove it, and see values.yaml for its value." $key) }}
+{{- fail (printf "configuration has the key %s, which the chart decides. Remove it." $key) }}
 {{- end }}
 {{- end }}
