@@ -189,12 +189,12 @@ class KubeletTest(unittest.TestCase):
 
         self.assert_refused("cannot restore over existing data", "restore.claim=conclave-backups")
         self.assert_refused("has no claim", "restore.claim=misspelt", name="new")
+        self.upgrade("restore.claim=conclave-backups", f"restore.path={older}", "replicas=1", name="earlier")
         self.upgrade("restore.claim=conclave-backups", name="new")
         self.assert_members_and_data(self.acknowledged(), 3, name="new-conclave")
         self.upgrade(name="new")
-        self.upgrade("restore.claim=conclave-backups", f"restore.path={older}", "replicas=1", name="later")
         first, second = (Keys(self.get(f"service/{each}-conclave")["spec"]["clusterIP"]).call("maintenance/status")["header"]
-                         for each in ("new", "later"))
+                         for each in ("earlier", "new"))
         for field in ("revision", "raft_term"):
             self.assertGreater(int(second[field]), int(first[field]) + 1_000_000)
         self.assertIn(older, self.upgrade("restore.claim=conclave-backups", "restore.path=none", name="bad", check=False).stderr)

@@ -38,7 +38,9 @@ replica::history_row moved_on(replica::history_row row, const rows::digest& sum,
 /// The revisions that no etcd client may have seen yet begin so far after the restored one. Further
 /// restores of a backup continue in later epochs, and so after the revisions of earlier ones.
 std::int64_t revisions_passed_over(epoch restored, epoch next) {
-    const std::uint32_t restore_count = (next.value - restored.value) / epochs_per_restore;
+    // The earlier restore may have had a target some epochs before this one.
+    const std::uint32_t restore_count =
+        (next.value - restored.value + epochs_per_restore / 2) / epochs_per_restore;
     return revisions_per_restore * std::max(restore_count, std::uint32_t{1});
 }
 
