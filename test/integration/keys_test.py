@@ -331,6 +331,17 @@ class Backups(BackupTest):
         client.call("lease/revoke", ID=lease)
         self.assertEqual(client.values(), {b"new": b"4"})
 
+    def test_a_second_restore_passes_the_revisions_of_the_first_although_the_backup_has_a_later_epoch(self):
+        node = self.server()
+        for restore_count in (1, 2):
+            keys_of(self, node).put(b"a", b"1")
+            self.take(node)
+            node.terminate()
+            other, _ = self.start_restored()
+            self.assertEqual(keys_of(self, other).revision() // RESTORE_DISTANCE, restore_count)
+            other.terminate()
+            node.start()
+
     def test_keys_as_of_a_zxid(self):
         node = self.server()
         session, client = self.session(node), keys_of(self, node)

@@ -229,11 +229,8 @@ class FollowTest(TakeoverCase):
     def test_the_copy_equals_zookeeper_after_leader_changes_a_restart_and_a_reconfiguration(self):
         settings = {**NODE_SETTINGS, "skipACL": "yes", "maxSessionTimeout": 900_000}
         move = self.move({**settings, "reconfigEnabled": "true"})
-        port = free_port()
-        early = self.new_server({**settings, **PUBLIC_PORT, "metricsProvider.httpPort": port}).follow(move.connect_string)
+        early = self.new_server(settings).follow(move.connect_string)
         early.await_ready()
-        self.assertEqual([fetch(early, path, f"{LOOPBACK}:{port}")[0] for path in ("/livez", "/readyz", "/v1/takeover")],
-                         [200, 503, 503])
         write_everything(self.session(move.old_leader(), timeout_ms=900_000))
         move.add_writer(KazooWriter)
         late = self.new_server(settings).follow(move.connect_string)
@@ -341,6 +338,14 @@ class StandaloneTest(TakeoverCase):
         self.session(new, resume=self.client)
         self.assert_has_tree(new, expected)
         self.assertIn("maxSessionTimeout=77777", harness.four_letter_word(new, b"conf"))
+
+    def test_the_public_port_answers_probes_and_nothing_else_while_the_server_follows(self):
+        port = free_port()
+        new = self.new_server({"takeover.files": self.old.configuration, **PUBLIC_PORT, "metricsProvider.httpPort": port})
+        new.launch()
+        new.await_ready()
+        self.assertEqual([fetch(new, path, f"{LOOPBACK}:{port}")[0] for path in ("/livez", "/readyz", "/v1/takeover")],
+                         [200, 503, 503])
 
     def test_an_existing_ensemble_refuses_a_copy_with_its_server_lines(self):
         lines = server_lines(3)
