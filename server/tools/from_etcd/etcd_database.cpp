@@ -109,6 +109,14 @@ void etcd_database::copy_all(key_copy& to) const {
     }
 }
 
+std::int64_t etcd_database::newest_revision() const {
+    std::uint64_t newest = std::max<std::uint64_t>(1, number("meta", "finishedCompactRev"));
+    file_.for_each("key", [&](bytes_view place, bytes_view row) {
+        newest = row.empty() ? newest : std::max(newest, big_endian(place));
+    });
+    return static_cast<std::int64_t>(newest);
+}
+
 lease_times etcd_database::leases() const {
     lease_times all;
     file_.for_each("lease", [&](bytes_view /*id*/, bytes_view row) {

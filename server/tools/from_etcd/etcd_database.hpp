@@ -27,6 +27,9 @@ public:
     /// Precondition: the copy is empty.
     void copy_all(key_copy& to) const;
 
+    /// Reads all rows. The revisions that a restore has skipped do not count.
+    [[nodiscard]] std::int64_t newest_revision() const;
+
     [[nodiscard]] lease_times leases() const;
     [[nodiscard]] std::vector<kv::alarm_member> alarms() const;
 

@@ -6,6 +6,7 @@
 #include <conclave/checksum.hpp>
 
 #include <algorithm>
+#include <istream>
 
 namespace conclave::migration {
 
@@ -97,6 +98,25 @@ void etcd_log::read(bytes_view file, bool is_last) {
         }
         offset = begin + (size + frame_size - 1) / frame_size * frame_size;
     }
+}
+
+bool etcd_log::read_on(std::istream& file, std::uint64_t& offset) {
+    const auto file_size = static_cast<std::uint64_t>(file.seekg(0, std::ios::end).tellg());
+    file.seekg(static_cast<std::streamoff>(offset));
+    bytes part;
+    const auto take = [&](std::uint64_t size) {
+        part.resize(size);
+        return !file.read(part.data(), static_cast<std::streamsize>(size)).fail();
+    };
+    while (take(frame_size)) {
+        const std::uint64_t size = little_endian<std::uint64_t>(part, 0) << 8U >> 8U;
+        const std::uint64_t padded = (size + frame_size - 1) / frame_size * frame_size;
+        if (size == 0 || size > file_size || !take(padded) || !take_record(slice(part, 0, size))) {
+            return size == 0;
+        }
+        offset += frame_size + padded;
+    }
+    return file.eof();
 }
 
 bool etcd_log::take_record(bytes_view encoded) {

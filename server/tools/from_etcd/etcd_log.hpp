@@ -6,6 +6,7 @@
 #include <conclave/types.hpp>
 
 #include <cstdint>
+#include <iosfwd>
 #include <map>
 #include <optional>
 #include <vector>
@@ -33,6 +34,10 @@ public:
     /// Reads the next file. The last one may end with a record that a crash has left incomplete.
     /// @throws damage
     void read(bytes_view file, bool is_last);
+
+    /// Reads the records that a running etcd has completed in a file, and advances `offset`.
+    /// @return false if a record follows that is incomplete or damaged
+    [[nodiscard]] bool read_on(std::istream& file, std::uint64_t& offset);
 
     /// The content of each entry after the applied one; empty for those of Raft itself.
     [[nodiscard]] const std::vector<bytes>& requests() const { return requests_; }

@@ -7,6 +7,9 @@
 #include "server/core/etcd/kv/messages/watch_messages.hpp"
 #include "server/tools/from_etcd/stored_fields.hpp"
 
+#include <conclave/text.hpp>
+
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <fstream>
@@ -29,7 +32,15 @@ etcd_source::etcd_source(source_settings settings) : settings_(std::move(setting
 
 template <class Response, class Request>
 Response etcd_source::call(const char* method, const Request& request) {
-    answer_ = grpc_call{target_, method, kv::encode(request)}.next().value_or(bytes{});
+    if (last_call_ && last_call_->has_ended()) {
+        last_call_->begin_next(target_, method, kv::encode(request));
+    } else {
+        last_call_ = std::make_unique<grpc_call>(target_, method, kv::encode(request));
+    }
+    answer_.clear();
+    while (std::optional<bytes> message = last_call_->next()) {
+        answer_ = *std::move(message);
+    }
     auto response = decoded<Response>(answer_, "an answer of etcd");
     response.header = response.header.value_or(kv::response_header{});
     return response;
@@ -38,6 +49,7 @@ Response etcd_source::call(const char* method, const Request& request) {
 void etcd_source::connect() {
     for (std::size_t tried_count = 1;; ++tried_count) {
         target_ = {settings_.urls[member_index_], settings_.tls, {}};
+        last_call_.reset();
         try {
             log_in();
             return check_cluster();
@@ -150,12 +162,67 @@ std::unique_ptr<grpc_call> etcd_source::watch(std::int64_t from_revision) const 
     return std::make_unique<grpc_call>(target_, "Watch/Watch", kv::encode(kv::watch_request{all}));
 }
 
-/// The alarm is raised in the name of the cluster. So it is none that a member has raised about
-/// itself, and ending it ends no other.
-void etcd_source::set_alarm(kv::alarm_action action) {
-    const kv::alarm_request alarm{
-        action, first_header_.value().cluster_id, kv::alarm_type::corrupt};
-    call<kv::alarm_response>("Maintenance/Alarm", alarm);
+void etcd_source::set_alarm(std::uint64_t id, bool is_raised) {
+    const auto action = is_raised ? kv::alarm_action::activate : kv::alarm_action::deactivate;
+    call<kv::alarm_response>(
+        "Maintenance/Alarm", kv::alarm_request{action, id, kv::alarm_type::corrupt}
+    );
+}
+
+member_status etcd_source::status() {
+    const auto told = call<kv::status_response>("Maintenance/Status", kv::empty_request{});
+    member_status made{told.header->member_id, told.raft_term, told.raft_applied_index};
+    for (const auto [line] : told.errors) { // such as "memberID:7 alarm:CORRUPT"
+        if (const std::size_t end = line.find("alarm:"); end != bytes_view::npos) {
+            const bytes_view field = line.substr(0, end);
+            const bytes_view id = text::trim(field.substr(field.find(':') + 1));
+            made.alarms.insert(text::to_number<std::uint64_t>(id).value_or(0));
+        }
+    }
+    return made;
+}
+
+std::vector<listed_member> etcd_source::members() {
+    std::vector<listed_member> all;
+    const auto told = call<kv::member_list_response>("Cluster/MemberList", kv::empty_request{});
+    for (const kv::member& each : told.members) {
+        listed_member& added = all.emplace_back();
+        added.id = each.id;
+        added.name = each.name.value;
+        added.is_learner = each.is_learner;
+        for (const auto [url] : each.peer_urls) {
+            added.peer_urls.emplace_back(url);
+        }
+        for (const auto [url] : each.client_urls) {
+            added.client_urls.emplace_back(url);
+        }
+    }
+    std::ranges::sort(all, {}, &listed_member::id);
+    return all;
+}
+
+bool etcd_source::has_lease(std::int64_t id) {
+    const kv::lease_time_to_live_request asked{id};
+    return call<kv::lease_time_to_live_response>("Lease/LeaseTimeToLive", asked).granted_ttl > 0;
+}
+
+void etcd_source::hold_lease(std::int64_t id, std::chrono::seconds ttl) {
+    const kv::lease_request renewal{id};
+    if (call<kv::lease_keep_alive_response>("Lease/LeaseKeepAlive", renewal).ttl <= 0) {
+        call<kv::lease_grant_response>(
+            "Lease/LeaseGrant", kv::lease_grant_request{ttl.count(), id}
+        );
+    }
+}
+
+void etcd_source::end_lease(std::int64_t id) {
+    try {
+        call<kv::header_response>("Lease/LeaseRevoke", kv::lease_request{id});
+    } catch (const call_failure& failed) {
+        if (failed.code() != kv::grpc_code::not_found) {
+            throw;
+        }
+    }
 }
 
 } // namespace conclave::migration

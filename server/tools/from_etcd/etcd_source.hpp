@@ -1,14 +1,16 @@
-/// The calls that a mirror makes to a running etcd.
+/// The calls that a mirror or a takeover makes to a running etcd.
 #pragma once
 
 #include "server/tools/from_etcd/grpc_call.hpp"
 #include "server/tools/from_etcd/key_copy.hpp"
+#include "server/tools/from_etcd/member_history.hpp"
 
 #include <conclave/function_ref.hpp>
 
 #include <cstdint>
 #include <filesystem>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -19,6 +21,21 @@ struct source_settings {
     remote::tls_files tls;
     std::string user; ///< empty: none, or the common name of the certificate
     std::string password;
+};
+
+/// Describes the state that one member has applied, which may be old.
+struct member_status {
+    std::uint64_t member_id{};
+    std::uint64_t term{};
+    std::uint64_t applied_index{};
+    std::set<std::uint64_t> alarms{}; ///< the ids in whose names they are raised
+
+    /// The index of Conclave is a zxid, which has the term in its upper half.
+    [[nodiscard]] bool is_of_conclave() const { return term != 0 && applied_index >> 32U == term; }
+};
+
+struct listed_member : etcd_member {
+    std::vector<std::string> client_urls;
 };
 
 /// Talks to one member at a time. Every function may throw `call_failure`.
@@ -49,15 +66,33 @@ public:
     /// Watches all keys.
     [[nodiscard]] std::unique_ptr<grpc_call> watch(std::int64_t from_revision) const;
 
-    /// Raises the alarm CORRUPT. Unlike NOSPACE, it also stops deletions and the expiry of leases.
-    void stop_writes() { set_alarm(kv::alarm_action::activate); }
+    /// Raises or ends the alarm CORRUPT in the name of any id. Unlike NOSPACE, it also stops
+    /// deletions and the expiry of leases.
+    void set_alarm(std::uint64_t id, bool is_raised);
 
-    void resume_writes() { set_alarm(kv::alarm_action::deactivate); }
+    /// No member raises an alarm in the name of the cluster, so ending this one ends no other.
+    void stop_writes() { set_alarm(cluster_id(), true); }
+
+    void resume_writes() { set_alarm(cluster_id(), false); }
+
+    /// Precondition: `connect` has succeeded.
+    [[nodiscard]] std::uint64_t cluster_id() const { return first_header_.value().cluster_id; }
+
+    /// Both have all acknowledged changes only after a call of `revision`.
+    [[nodiscard]] member_status status();
+    [[nodiscard]] std::vector<listed_member> members();
+
+    [[nodiscard]] bool has_lease(std::int64_t id);
+
+    /// Renews the lease, or grants it.
+    void hold_lease(std::int64_t id, std::chrono::seconds ttl);
+
+    /// Revokes the lease if it exists.
+    void end_lease(std::int64_t id);
 
 private:
     void log_in();
     void check_cluster();
-    void set_alarm(kv::alarm_action action);
     [[nodiscard]] bool is_compacted(std::int64_t revision);
 
     /// Views in the answer are valid until the next call.
@@ -68,6 +103,7 @@ private:
     std::size_t member_index_ = 0;
     grpc_target target_;
     std::optional<kv::response_header> first_header_;
+    std::unique_ptr<grpc_call> last_call_; ///< its connection saves the next call a handshake
     bytes answer_;
 };
 

@@ -38,22 +38,28 @@ nghttp2_nv field_of(bytes_view name, bytes_view value) {
 
 class grpc_call::transfer {
 public:
-    transfer(const grpc_target& to, const std::string& method, bytes_view request)
-        : subject_(fmt::format("the call {} at {}", method, to.url)) {
+    transfer() { open_session(); }
+
+    void begin(const grpc_target& to, const std::string& method, bytes_view request) {
+        subject_ = fmt::format("the call {} at {}", method, to.url);
+        end_.reset();
+        status_.reset();
+        has_ended_ = false;
         jute::writer{body_}(false, static_cast<std::uint32_t>(request.size())); // not compressed
         body_ += request;
         const bool is_secure = to.url.starts_with("https://");
         const std::string authority = to.url.substr(to.url.find("://") + 3);
-        open_session();
         submit(is_secure ? "https" : "http", authority, method, text::without_controls(to.token));
         const auto address = parse_endpoint(authority, 0);
         if (!address) {
             fail(address.error());
         }
         with_server([&] {
-            server_.emplace(*address, connect_time_max);
-            if (is_secure) {
-                server_->secure(to.tls, "h2");
+            if (!server_) {
+                server_.emplace(*address, connect_time_max);
+                if (is_secure) {
+                    server_->secure(to.tls, "h2");
+                }
             }
             send_output();
         });
@@ -264,7 +270,13 @@ private:
 };
 
 grpc_call::grpc_call(const grpc_target& to, const std::string& method, bytes_view request)
-    : transfer_(std::make_unique<transfer>(to, method, request)) {}
+    : transfer_(std::make_unique<transfer>()) {
+    transfer_->begin(to, method, request);
+}
+
+void grpc_call::begin_next(const grpc_target& to, const std::string& method, bytes_view request) {
+    transfer_->begin(to, method, request);
+}
 
 grpc_call::~grpc_call() = default;
 

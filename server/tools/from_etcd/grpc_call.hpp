@@ -42,6 +42,9 @@ public:
     grpc_call(const grpc_call&) = delete;
     grpc_call& operator=(const grpc_call&) = delete;
 
+    /// Uses the connection for another call. Precondition: `has_ended`, and the URL is the same.
+    void begin_next(const grpc_target& to, const std::string& method, bytes_view request);
+
     /// @return the next message; nothing if none is complete after `wait`, or the call has ended
     /// @throws call_failure, maintenance::interruption
     [[nodiscard]] std::optional<bytes> try_next(std::chrono::milliseconds wait);

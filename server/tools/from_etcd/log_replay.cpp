@@ -269,4 +269,12 @@ void replay(const etcd_log& log, const etcd_database& database, key_copy& to) {
     }
 }
 
+std::optional<logged_write> write_in(bytes_view entry) {
+    const auto read = kv::decode<logged_request>(entry);
+    if (!read || !read->header || !read->what) {
+        return std::nullopt;
+    }
+    return logged_write{*read->what, read->content};
+}
+
 } // namespace conclave::migration

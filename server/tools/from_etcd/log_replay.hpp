@@ -16,4 +16,12 @@ namespace conclave::migration {
 /// @throws refusal
 void replay(const etcd_log& log, const etcd_database& database, key_copy& to);
 
+struct logged_write {
+    kv::method what{};
+    bytes_view request;
+};
+
+/// Returns nothing for an entry of the log that changes no key, lease, user, role or alarm.
+[[nodiscard]] std::optional<logged_write> write_in(bytes_view entry);
+
 } // namespace conclave::migration

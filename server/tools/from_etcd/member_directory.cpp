@@ -2,6 +2,9 @@
 
 #include "server/tools/from_etcd/mapped_file.hpp"
 
+#include <conclave/text.hpp>
+
+#include <fstream>
 #include <set>
 
 namespace conclave::migration {
@@ -41,6 +44,30 @@ etcd_log read_log(const fs::path& directory, std::uint64_t applied_index) {
         reading(each, [&] { log.read(mapped_file{each}.content(), each == *files.rbegin()); });
     }
     return log;
+}
+
+bool log_tail::advance() {
+    std::error_code failed;
+    const std::set<fs::path> files = files_in(directory_, ".wal", failed);
+    if (file_.empty()) {
+        for (const fs::path& each : files) { // the name ends in the index of its first entry
+            const std::string name = each.stem();
+            const auto first = text::to_number<std::uint64_t>(name.substr(name.find('-') + 1), 16);
+            file_ = first && *first <= applied_index_ ? each : file_;
+        }
+    }
+    for (auto at = files.find(file_); at != files.end(); file_ = *at, offset_ = 0) {
+        std::ifstream file{file_, std::ios::binary};
+        if (const bool is_whole = log_.read_on(file, offset_); !is_whole || ++at == files.end()) {
+            return is_whole;
+        }
+    }
+    refuse(
+        "cannot read the write-ahead log of etcd in {}: {}; give --data-dir and --wal-dir as etcd "
+        "has them",
+        directory_.string(),
+        failed ? failed.message() : "a file is missing"
+    );
 }
 
 std::optional<fs::path> newest_raft_snapshot(const fs::path& database) {

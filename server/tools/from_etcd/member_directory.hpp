@@ -28,6 +28,29 @@ auto reading(const std::filesystem::path& file, auto read) {
 [[nodiscard]] etcd_log
 read_log(const std::filesystem::path& directory, std::uint64_t applied_index);
 
+/// Reads the write-ahead log of a running etcd, from one entry on.
+class log_tail {
+public:
+    log_tail(std::filesystem::path directory, std::uint64_t applied_index)
+        : directory_(std::move(directory)), applied_index_(applied_index), log_(applied_index) {}
+
+    /// Reads the new records.
+    /// @return false if the log has more: a record that is being written, or a damaged one
+    /// @throws refusal if a file or an entry is missing
+    [[nodiscard]] bool advance();
+
+    [[nodiscard]] const etcd_log& log() const { return log_; }
+
+    [[nodiscard]] std::uint64_t applied_index() const { return applied_index_; }
+
+private:
+    std::filesystem::path directory_;
+    std::uint64_t applied_index_;
+    etcd_log log_;
+    std::filesystem::path file_;
+    std::uint64_t offset_ = 0;
+};
+
 /// Returns the newest file `member/snap/*.snap` beside a database, if there is one.
 [[nodiscard]] std::optional<std::filesystem::path>
 newest_raft_snapshot(const std::filesystem::path& database);

@@ -88,14 +88,18 @@ void new_directory::flush() {
 std::string new_directory::finish(secret_origin origin, epoch used) {
     keys().compact(keys().state().compacted()); // removes the rows that it has left
     keys().state().save();
-    keys().note_large_values();
+    if (origin != secret_origin::first_leader) { // such a member keeps the limit that etcd had
+        keys().note_large_values();
+    }
     std::string report;
     zxid last;
     {
         core::applied_state whole{checkpoint_->rows(), maintenance::founding::draw_number()};
         replica::history_row history =
             maintenance::imported_history(zxid{epoch{1}, 1}, whole.digest(), 0);
-        history.password_key = make_secret(origin, checkpoint_->rows(), whole.digest());
+        if (origin != secret_origin::first_leader) {
+            history.password_key = make_secret(origin, checkpoint_->rows(), whole.digest());
+        }
         whole.save(history);
         last = history.applied.at.at;
         report = content_text(whole);

@@ -17,6 +17,7 @@ namespace conclave::migration {
 enum class secret_origin {
     content, ///< servers with equal data get the same one; reads all rows
     random,
+    first_leader, ///< for members with names, whose ids keep clusters apart; reads no row
 };
 
 /// Every server refuses the directory until `finish`; without that the destructor empties it.
