@@ -54,7 +54,42 @@ std::optional<old_data_warning> find_outdated_import(const configuration::settin
     return std::nullopt;
 }
 
+std::optional<old_data_warning> find_outdated_snapshot(const configuration::settings& configured) {
+    const std::filesystem::path note = etcd_beside_file(configured.data_directory);
+    std::ifstream file{note};
+    std::string time;
+    std::string database;
+    std::getline(std::getline(file, time), database);
+    if (std::error_code ignored; !std::filesystem::is_regular_file(database, ignored) ||
+                                 etcd_beside_text(database, true).starts_with(time + '\n')) {
+        return std::nullopt;
+    }
+    std::string text = fmt::format(
+        "the imported snapshot is older than etcd's data in {}, or etcd has run since. To keep its "
+        "later writes, stop etcd, remove {} on all servers, and import etcd's directory. To "
+        "discard them, remove {}",
+        database,
+        note.parent_path().string(),
+        note.string()
+    );
+    return old_data_warning{std::move(text), true};
+}
+
 } // namespace
+
+std::filesystem::path etcd_beside_file(const std::string& data_directory) {
+    return std::filesystem::path{data_directory} / "conclave" / "etcd-beside";
+}
+
+std::string etcd_beside_text(const std::filesystem::path& database, bool is_current) {
+    const auto changed =
+        std::chrono::file_clock::to_sys(std::filesystem::last_write_time(database));
+    return fmt::format(
+        "{}\n{}\n",
+        is_current ? changed.time_since_epoch().count() : 0,
+        std::filesystem::absolute(database).string()
+    );
+}
 
 std::filesystem::path import_source_file(const std::string& data_directory) {
     return std::filesystem::path{data_directory} / "conclave" / "import-source";
@@ -71,7 +106,8 @@ std::string import_source_text(zxid newest, const std::vector<std::string>& fold
 std::optional<old_data_warning> find_bad_import(const configuration::settings& configured) {
     const auto folder = import_source_file(configured.data_directory).parent_path();
     if (!store::has_unfinished_import(folder)) {
-        return find_outdated_import(configured);
+        const auto of_etcd = find_outdated_snapshot(configured);
+        return of_etcd ? of_etcd : find_outdated_import(configured);
     }
     std::string text = fmt::format(
         "an import, restore or mirror into {} is still running or was killed. Let it finish; or "

@@ -23,4 +23,10 @@ namespace conclave {
 [[nodiscard]] std::optional<old_data_warning>
 find_bad_import(const configuration::settings& configured);
 
+/// Names etcd's database in the directory into which a snapshot was imported.
+[[nodiscard]] std::filesystem::path etcd_beside_file(const std::string& data_directory);
+
+/// @param is_current  the snapshot has all writes that the database has now
+[[nodiscard]] std::string etcd_beside_text(const std::filesystem::path& database, bool is_current);
+
 } // namespace conclave

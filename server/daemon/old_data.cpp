@@ -63,22 +63,6 @@ bool has_etcd_files(const std::filesystem::path& member) {
            is_closed(member / "snap");
 }
 
-std::optional<std::filesystem::path> find_etcd_member(const std::filesystem::path& directory) {
-    if (has_etcd_files(directory)) {
-        return directory;
-    }
-    // Without --data-dir, etcd uses NAME.etcd. Debian's package uses /var/lib/etcd/default.
-    for (const std::string& name : names_in(directory)) {
-        const bool is_data_directory = name.ends_with(".etcd") || name == "default";
-        const std::filesystem::path member = directory / name / (is_data_directory ? "member" : "");
-        if ((is_data_directory || name == "member") &&
-            (has_etcd_files(member) || is_closed(member))) {
-            return directory / name;
-        }
-    }
-    return std::nullopt;
-}
-
 /// `found` is a result of `find_etcd_member`.
 std::filesystem::path member_in(const std::filesystem::path& found) {
     return has_etcd_files(found) || found.filename() == "member" ? found : found / "member";
@@ -111,6 +95,22 @@ std::optional<found_data> find_in_directories(const configuration::settings& con
 }
 
 } // namespace
+
+std::optional<std::filesystem::path> find_etcd_member(const std::filesystem::path& directory) {
+    if (has_etcd_files(directory)) {
+        return directory;
+    }
+    // Without --data-dir, etcd uses NAME.etcd. Debian's package uses /var/lib/etcd/default.
+    for (const std::string& name : names_in(directory)) {
+        const bool is_data_directory = name.ends_with(".etcd") || name == "default";
+        const std::filesystem::path member = directory / name / (is_data_directory ? "member" : "");
+        if ((is_data_directory || name == "member") &&
+            (has_etcd_files(member) || is_closed(member))) {
+            return directory / name;
+        }
+    }
+    return std::nullopt;
+}
 
 std::optional<old_data_warning> find_old_data(const configuration::settings& configured) {
     const std::optional<found_data> found = find_in_directories(configured);

@@ -4,6 +4,7 @@
 
 #include "server/configuration/configuration.hpp"
 
+#include <filesystem>
 #include <optional>
 #include <string>
 
@@ -28,5 +29,9 @@ find_old_data_before_first_start(const configuration::settings& configured);
 /// which lack the writes from now on. Only warns if etcd has run since this server got its data, or
 /// if the files cannot be moved.
 void retire_etcd_data(const configuration::settings& configured);
+
+/// Returns etcd's data directory or its folder `member`, if this directory is or has one.
+[[nodiscard]] std::optional<std::filesystem::path>
+find_etcd_member(const std::filesystem::path& directory);
 
 } // namespace conclave

@@ -1,6 +1,7 @@
 #include "server/configuration/binary_file.hpp"
 #include "server/configuration/data_directory.hpp"
 #include "server/daemon/import_check.hpp"
+#include "server/daemon/old_data.hpp"
 #include "server/disk/log/posix_file_system.hpp"
 #include "server/tools/commands/all_commands.hpp"
 #include "server/tools/commands/command_parser.hpp"
@@ -8,6 +9,9 @@
 #include "server/tools/commands/progress_display.hpp"
 #include "server/tools/from_etcd/etcd_import.hpp"
 #include "server/tools/from_etcd/key_restore.hpp"
+#include "server/tools/from_etcd/mapped_file.hpp"
+#include "server/tools/from_etcd/newer_writes.hpp"
+#include "server/tools/from_etcd/refusal.hpp"
 #include "server/tools/from_zookeeper/import/import.hpp"
 #include "server/tools/from_zookeeper/import/zookeeper_files.hpp"
 #include "server/tools/from_zookeeper/takeover/log_tail.hpp"
@@ -73,6 +77,28 @@ int import_from_zookeeper(const import_order& order) {
     return noted ? EXIT_SUCCESS : failure(noted.error());
 }
 
+/// A server compares no databases, so this leaves it the result.
+int note_etcd_beside(const std::filesystem::path& snapshot, const std::string& data_directory) {
+    const auto place = find_etcd_member(data_directory);
+    const auto beside = place ? migration::find_etcd_files(*place) : std::nullopt;
+    if (!beside || !std::filesystem::is_regular_file(beside->database) ||
+        std::filesystem::equivalent(beside->database, snapshot)) {
+        return EXIT_SUCCESS;
+    }
+    bool is_current = false;
+    try {
+        const migration::mapped_file of_stopped_etcd{beside->database};
+        is_current = true; // if the files are damaged, which is the usual reason for a snapshot
+        is_current = migration::writes_after(snapshot, *beside).empty();
+    } catch (const migration::refusal& problem) {
+        fmt::print("note: the snapshot was not compared with etcd's files: {}\n", problem.what());
+    }
+    const auto noted = maintenance::write_text_durably(
+        etcd_beside_file(data_directory), etcd_beside_text(beside->database, is_current)
+    );
+    return noted ? EXIT_SUCCESS : failure(noted.error());
+}
+
 int import_from_etcd(migration::etcd_files from, const import_order& order) {
     if (order.is_snapshot_only) {
         from.log.clear();
@@ -84,7 +110,8 @@ int import_from_etcd(migration::etcd_files from, const import_order& order) {
         return migration::import_etcd(from, order.into);
     }();
     fmt::print("{}", report);
-    return EXIT_SUCCESS;
+    return from.log.empty() ? note_etcd_beside(from.database, order.into.data_directory)
+                            : EXIT_SUCCESS;
 }
 
 /// Only ZooKeeper compresses its snapshots itself.
