@@ -210,7 +210,7 @@ public:
                 endpoint_->start();
             }
             if (etcd_) {
-                etcd_->start();
+                accept_etcd_clients(std::chrono::steady_clock::now());
             }
         });
     }
@@ -421,6 +421,22 @@ private:
         });
     }
 
+    /// After a takeover, connections wait for the first leader: a watch that is refused for lack of
+    /// one makes Kubernetes list all its objects again.
+    void accept_etcd_clients(std::chrono::steady_clock::time_point began) {
+        using namespace std::chrono_literals;
+        if (!settings_.bootstraps_at_once || !configured_.named.is_set() || replica_.is_serving() ||
+            std::chrono::steady_clock::now() - began > 5s) {
+            return etcd_->start();
+        }
+        accept_timer_.expires_after(2ms);
+        accept_timer_.async_wait([this, began](const boost::system::error_code& error) {
+            if (!error && !is_stopping_) {
+                accept_etcd_clients(began);
+            }
+        });
+    }
+
     void deliver_to_etcd_clients(std::vector<kv::call_output> answers) {
         if (!answers.empty()) { // their batch is over, so its time is not the present
             view_.calls().on_outputs(
@@ -564,6 +580,7 @@ private:
     boost::asio::signal_set signals_;
     boost::asio::steady_timer storage_timer_;
     boost::asio::steady_timer observer_timer_{loop_.context()};
+    boost::asio::steady_timer accept_timer_{loop_.context()};
     bool has_started_ = false;
     bool is_stopping_ = false;
     bool has_new_founders_ = false;

@@ -1,4 +1,5 @@
 conclave_library(conclave-etcd-program
+    FOLDERS takeover
     USES conclave-daemon
     PRIVATE_USES conclave-files conclave-from-etcd conclave-tls nlohmann_json::nlohmann_json OpenSSL::Crypto XXHASH YAML)
 conclave_optimize_for_size(conclave-etcd-program)

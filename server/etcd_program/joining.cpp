@@ -154,6 +154,9 @@ ask_other_members(const member_record& own, const configuration::settings& confi
 } // namespace
 
 bool was_removed(const member_record& own, const configuration::settings& configured) {
+    if (own.version == zxid{}) {
+        return false;
+    }
     const etcd::member_identity self = own.identity();
     const auto is_self = [&self](const auto& each) {
         return etcd::identity_in(each.second).value().id == self.id;
@@ -162,11 +165,23 @@ bool was_removed(const member_record& own, const configuration::settings& config
         const std::optional<net::peer_roster>& roster = each.result.roster;
         const bool is_newer = roster &&
                               roster->mark == net::cluster_mark{self.cluster, own.lineage} &&
-                              own.version != zxid{} && roster->version > own.version;
+                              roster->version > own.version;
         const auto members = is_newer ? named_members_in(roster->lines) : std::nullopt;
         return members && std::ranges::none_of(members->servers, is_self);
     };
     return std::ranges::any_of(ask_other_members(own, configured), lacks_self);
+}
+
+std::optional<zxid>
+version_at_others(const member_record& own, const configuration::settings& configured) {
+    std::optional<zxid> newest;
+    for (const auto& [url, result] : ask_other_members(own, configured)) {
+        if (result.roster &&
+            result.roster->mark == net::cluster_mark{own.identity().cluster, own.lineage}) {
+            newest = std::max(newest.value_or(zxid{}), result.roster->version);
+        }
+    }
+    return newest;
 }
 
 void warn_of_running_cluster(const member_record& own, const configuration::settings& configured) {

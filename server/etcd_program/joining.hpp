@@ -21,6 +21,11 @@ find_place(const given_flags& flags, const configuration::settings& configured);
 /// right only for a member that is late for a restore of all.
 void warn_of_running_cluster(const member_record& own, const configuration::settings& configured);
 
+/// Returns the newest version of the members at the others that run Conclave: 0 before their first
+/// election, and nothing if none answers.
+[[nodiscard]] std::optional<zxid>
+version_at_others(const member_record& own, const configuration::settings& configured);
+
 /// Refuses a copy of another member's directory, if the flags describe a different member of the
 /// same cluster.
 /// @throws start_failure

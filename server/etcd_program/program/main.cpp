@@ -6,12 +6,16 @@
 #include "server/etcd_program/flag_settings.hpp"
 #include "server/etcd_program/member_life.hpp"
 #include "server/etcd_program/start_failure.hpp"
+#include "server/etcd_program/takeover/commands.hpp"
+#include "server/etcd_program/takeover/takeover_files.hpp"
 #include "server/version.hpp"
 
 #include <conclave/log_line.hpp>
 
 #include <csignal>
 #include <cstdlib>
+#include <cstring>
+#include <thread>
 #include <unistd.h>
 
 namespace {
@@ -21,7 +25,12 @@ using namespace conclave::as_etcd;
 
 void print_help() {
     fmt::print(
-        "Usage: etcd [FLAG...]\n\n"
+        "Usage: etcd [FLAG...]\n"
+        "       etcd follow [FLAG...]    copy the etcd that runs here with these flags; serve "
+        "after the switch\n"
+        "       etcd switch [--check]    move all members to their copies; reads "
+        "ETCDCTL_ENDPOINTS,\n"
+        "                                _CACERT, _CERT, _KEY and _USER (docs/from-etcd.md)\n\n"
         "Starts Conclave with the flags of etcd 3.4 to 3.7. --some-flag is also the variable\n"
         "ETCD_SOME_FLAG, and the key some-flag in the file of --config-file.\n\n"
     );
@@ -44,7 +53,46 @@ void print_help() {
     fmt::print("\nAll other flags of etcd are accepted, and have no effect.\n");
 }
 
-void serve(const given_flags& flags) {
+int run_switch(std::span<const std::string_view> words) {
+    const bool checks_only = words.size() == 1 && words.front() == "--check";
+    if (!words.empty() && !checks_only) {
+        fmt::print(
+            stderr,
+            "Usage: etcd switch [--check]\nIt finds the cluster by the variables of etcdctl: "
+            "ETCDCTL_ENDPOINTS, _CACERT, _CERT, _KEY and _USER.\n"
+        );
+        return exit_bad_flag;
+    }
+    std::signal(SIGPIPE, SIG_IGN);
+    try {
+        switch_from_etcd(checks_only);
+        return EXIT_SUCCESS;
+    } catch (const std::runtime_error& problem) {
+        fmt::print(stderr, "etcd switch: {}\n", problem.what());
+        return exit_refused;
+    }
+}
+
+/// After a switch, a supervisor may start etcd again and again. It holds the ports for a moment,
+/// until it finds its files gone.
+void run_server(const configuration::loaded& read, const member_record& record, bool has_switched) {
+    constexpr int attempt_count_max = 100;
+    for (int attempt = 1;; ++attempt) {
+        try {
+            member_life life{read.values.data_directory, record};
+            return conclave::daemon{read}.run(std::bind_front(&member_life::observe, &life));
+        } catch (const std::runtime_error& problem) {
+            const bool is_port_taken =
+                std::strstr(problem.what(), std::strerror(EADDRINUSE)) != nullptr;
+            if (!has_switched || !is_port_taken || attempt == attempt_count_max) {
+                throw;
+            }
+            std::this_thread::sleep_for(std::chrono::milliseconds{20});
+        }
+    }
+}
+
+void serve(const given_flags& flags, bool follows) {
     std::signal(SIGPIPE, SIG_IGN); // the reader of the log may end before the server
     std::signal(SIGHUP, SIG_IGN);  // hooks of logrotate and of certificate tools send it
     std::signal(SIGCHLD, SIG_IGN); // process 1 of a container inherits the probes that time out
@@ -57,14 +105,16 @@ void serve(const given_flags& flags) {
             each.text
         );
     }
+    // A supervisor may start this program in the middle of a switch, in the place of etcd.
+    const takeover_files copy{read.values.data_directory + "/member"};
+    const bool has_switched = (follows || copy.sealed_index()) && follow_etcd(flags, read.values);
+    read.values.core.bootstraps_at_once = has_switched;
     const member_record record = prepare_start(flags, read.values);
     if (record.state == member_state::removed) {
         return log_line(log_level::warning, removed_sentence);
     }
     log_members(record);
-    member_life life{read.values.data_directory, record};
-    conclave::daemon server{read};
-    server.run(std::bind_front(&member_life::observe, &life));
+    run_server(read, record, has_switched);
     log(log_level::info, "stopped");
 }
 
@@ -78,7 +128,12 @@ int main(int count, char** values) {
             variables.emplace_back(*each);
         }
         const std::vector<std::string_view> words{values + std::min(count, 1), values + count};
-        const given_flags flags = read_flags(words, variables);
+        const std::string_view first = words.empty() ? "" : words.front();
+        if (first == "switch") {
+            return run_switch(std::span{words}.subspan(1));
+        }
+        const bool follows = first == "follow";
+        const given_flags flags = read_flags(std::span{words}.subspan(follows ? 1 : 0), variables);
         if (flags.is_on("help")) {
             print_help();
         } else if (flags.is_on("version")) {
@@ -86,7 +141,7 @@ int main(int count, char** values) {
                 "etcd Version: {}\nConclave Version: {}\n", etcd::default_version, program_version
             );
         } else {
-            serve(flags);
+            serve(flags, follows);
         }
         return EXIT_SUCCESS;
     } catch (const start_failure& problem) {

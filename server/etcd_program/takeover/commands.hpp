@@ -1,0 +1,20 @@
+/// The commands `etcd follow` and `etcd switch`, which move a running cluster (docs/from-etcd.md).
+#pragma once
+
+#include "server/configuration/configuration.hpp"
+#include "server/etcd_program/given_flags.hpp"
+
+namespace conclave::as_etcd {
+
+/// Follows the etcd that runs with these flags, and returns when its data directory has become
+/// Conclave's. After a crash it continues where it was.
+/// @return false if that had happened before this call
+/// @throws std::runtime_error with a sentence for the operator
+[[nodiscard]] bool follow_etcd(const given_flags& flags, const configuration::settings& configured);
+
+/// Has the copies prepare, fences etcd, and prints the outcome. It keeps no state, so it may be
+/// interrupted and run again.
+/// @throws std::runtime_error unless all members run Conclave, or with `checks_only` are ready
+void switch_from_etcd(bool checks_only);
+
+} // namespace conclave::as_etcd

@@ -1,0 +1,166 @@
+/// Starts a switch and reports it. After the fence, the copies need no help (decision 22).
+#include "server/etcd_program/start_failure.hpp"
+#include "server/etcd_program/takeover/client_settings.hpp"
+#include "server/etcd_program/takeover/commands.hpp"
+#include "server/etcd_program/takeover/member_copy.hpp"
+#include "server/etcd_program/takeover/switch_marks.hpp"
+
+#include <conclave/text.hpp>
+
+#include <algorithm>
+#include <cstdio>
+#include <thread>
+
+namespace conclave::as_etcd {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+class switch_command {
+public:
+    void run(bool checks_only) {
+        source_.connect();
+        members_ = source_.members();
+        const migration::member_status status = source_.status();
+        if (status.is_of_conclave()) {
+            return await_all_members();
+        }
+        if (const std::string objection = objection_to_cluster(members_, status);
+            !objection.empty()) {
+            refuse_start("nothing was switched: {}", objection);
+        }
+        if (status.alarms.empty()) {
+            source_.set_alarm(fence_for(0), false); // fails early for a user who may not fence
+            await_copies();
+            if (checks_only) {
+                return source_.end_lease(lease_of(switch_lease::request));
+            }
+        }
+        const clock::time_point paused_at = clock::now();
+        say(status.alarms.empty() ? "fencing etcd" : "a switch is under way");
+        await_conclave(status.alarms.empty());
+        say(fmt::format("Conclave serves after a pause of {} ms", (clock::now() - paused_at) / 1ms)
+        );
+        await_all_members();
+    }
+
+private:
+    using clock = std::chrono::steady_clock;
+
+    static void say(const std::string& line) {
+        fmt::print("{}\n", line);
+        std::fflush(stdout);
+    }
+
+    /// Returns the names of the members for whose place `lacks` is true.
+    [[nodiscard]] std::string names_where(function_ref<bool(std::size_t place)> lacks) const {
+        std::vector<std::string> names;
+        for (std::size_t place = 0; place < members_.size(); ++place) {
+            if (lacks(place)) {
+                names.push_back(text::without_controls(members_[place].name));
+            }
+        }
+        return fmt::format("{}", fmt::join(names, ", "));
+    }
+
+    void await_copies() {
+        say(fmt::format("asking the copies of {} members to prepare", members_.size()));
+        for (std::size_t place = 0; place < members_.size(); ++place) { // of an earlier attempt
+            source_.end_lease(lease_of(switch_lease::preparing, place));
+            source_.end_lease(lease_of(switch_lease::ready, place));
+        }
+        const auto is_unready = [this](std::size_t place) {
+            return !source_.has_lease(lease_of(switch_lease::ready, place));
+        };
+        const auto is_silent = [&](std::size_t place) {
+            return is_unready(place) &&
+                   !source_.has_lease(lease_of(switch_lease::preparing, place));
+        };
+        for (const auto began = clock::now(); !names_where(is_unready).empty();) {
+            source_.hold_lease(lease_of(switch_lease::request), 10s);
+            std::this_thread::sleep_for(50ms);
+            if (const std::string silent = names_where(is_silent);
+                !silent.empty() && clock::now() - began > 10s) {
+                source_.end_lease(lease_of(switch_lease::request));
+                refuse_start(
+                    "nothing was switched: no copy is ready on {}. Start \"etcd follow\" there; "
+                    "its log says when it is ready, or why not",
+                    silent
+                );
+            }
+        }
+        say("all copies are ready");
+    }
+
+    void await_conclave(bool must_fence) {
+        fence_watch fence;
+        bool is_connected = true;
+        std::string problem = "etcd is still fenced";
+        for (const auto began = clock::now(); clock::now() - began < 30s;
+             std::this_thread::sleep_for(10ms)) {
+            try {
+                if (std::exchange(must_fence, false)) {
+                    source_.set_alarm(fence_for(members_.size()), true);
+                }
+                if (!std::exchange(is_connected, true)) {
+                    source_.connect();
+                }
+                if (fence.look(source_) != fence_state::absent) {
+                    continue;
+                }
+                if (source_.status().is_of_conclave()) {
+                    return;
+                }
+                refuse_start("nothing was switched, and etcd takes writes again: a copy has failed "
+                             "or differs, or users or members were changed. See the logs of the "
+                             "copies, and run this command again");
+            } catch (const migration::call_failure& failed) {
+                problem = failed.what();
+                is_connected = false;
+            }
+        }
+        refuse_start(
+            "the switch is not complete: {}. Start \"etcd follow\" again where it has ended, and "
+            "run this command again",
+            problem
+        );
+    }
+
+    /// The copy has no client URLs: each member publishes them when it begins to serve.
+    void await_all_members() {
+        for (const auto began = clock::now();; std::this_thread::sleep_for(100ms)) {
+            members_ = source_.members();
+            const std::string late = names_where([this](std::size_t place) {
+                return members_[place].client_urls.empty();
+            });
+            if (late.empty()) {
+                return say(fmt::format(
+                    "the takeover is finished: all {} members have switched", members_.size()
+                ));
+            }
+            if (clock::now() - began > 10s) {
+                refuse_start(
+                    "Conclave serves, but not on {}. Start \"etcd follow\" there, and run this "
+                    "command again",
+                    late
+                );
+            }
+        }
+    }
+
+    migration::etcd_source source_{settings_of_etcdctl()};
+    std::vector<migration::listed_member> members_;
+};
+
+} // namespace
+
+void switch_from_etcd(bool checks_only) {
+    try {
+        switch_command{}.run(checks_only);
+    } catch (const migration::call_failure& failed) {
+        refuse_start("{}", explain(failed));
+    }
+}
+
+} // namespace conclave::as_etcd
