@@ -7,6 +7,7 @@ a Pod, and its probes. All files are in the scratch directory.
 
 import base64
 import json
+import re
 import shutil
 import ssl
 import sys
@@ -17,7 +18,7 @@ import yaml
 
 from etcd_data import run
 from etcd_servers import START_TIMEOUT_S, Cluster, Etcd, await_that
-from exchange_case import ExchangeCase
+from exchange_case import ETCD, ExchangeCase
 from kubernetes_programs import VERSION, kubernetes_program
 from server_case import main
 
@@ -130,19 +131,64 @@ class ApiServerPod(Pod):
     def stored(self):
         return self.call(f"{CONFIG_MAPS}?labelSelector=test")["items"]
 
+    def list_counts(self):
+        """How often each cache has read all its objects from etcd."""
+        with self.open("/metrics") as answer:
+            return dict(re.findall(r"(?m)^apiserver_watch_cache_initializations_total(\S+) (\d+)", answer.read().decode()))
+
     def watch(self):
         version = self.call(CONFIG_MAPS)["metadata"]["resourceVersion"]
         return self.open(f"{CONFIG_MAPS}?labelSelector=test&watch=true&resourceVersion={version}")
 
 
-class StackedEtcd(ExchangeCase):
+class ControlPlaneCase(ExchangeCase):
     def setUp(self):
         super().setUp()
         self.machines = make_machines(self, 4)
-        first = Node(self.scratch, self.machines.pop(0), "one")
+        first = self.first = Node(self.scratch, self.machines.pop(0), "one")
         self.client_options = (f"--cacert={first.pki}/etcd/ca.crt", f"--cert={first.pki}/etcd/healthcheck-client.crt",
                                f"--key={first.pki}/etcd/healthcheck-client.key")
-        self.pods = [self.own(EtcdPod(first, self.program)).start()]
+
+    def check_event(self, watch, kind, changed):
+        event = json.loads(watch.readline())
+        self.assertEqual((event["type"], event["object"]), (kind, changed))
+
+
+class Takeover(ControlPlaneCase):
+    def test_three_members_with_users_move_under_an_api_server_that_lists_nothing_again(self):
+        nodes = [self.first, *(Node(self.scratch, self.machines.pop(0), name, self.first) for name in ("two", "three"))]
+        flags = {"initial-cluster": ",".join(f"{each.name}={each.peer_url}" for each in nodes)}
+        old, new = ([self.own(EtcdPod(each, program, flags)) for each in nodes] for program in (ETCD, self.program))
+        Cluster(old).start()
+        for user in ("root", "kube-etcd-healthcheck-client", "kube-apiserver-etcd-client", *(each.name for each in nodes)):
+            self.etcdctl(old[0], "user", "add", f"{user}:secret")
+            self.etcdctl(old[0], "user", "grant-role", user, "root")
+        self.etcdctl(old[0], "auth", "enable")
+        for each in new:
+            each.container["command"].insert(1, "follow")
+            each.launch()
+        api = self.own(ApiServerPod(self.first)).start()
+        members, counts = self.members(old[0]), api.list_counts()
+        self.assertGreater(len(counts), 20)
+
+        with api.watch() as watch:
+            self.check_event(watch, "ADDED", api.create("before"))
+            options = (each[2:].split("=") for each in (f"--endpoints={old[0].url}", *self.client_options))
+            switch = run("env", *(f"ETCDCTL_{name.upper()}={value}" for name, value in options), self.program, "switch")
+            self.assertEqual(switch.returncode, 0, switch.stderr + "".join(each.log_tail() for each in new))
+            self.check_event(watch, "ADDED", api.create("after"))
+        for each in (*new, api):
+            each.await_serving()
+        self.assertEqual([each.is_running() for each in old], [False] * 3)
+        self.assertEqual(self.members(new[0]), members)
+        self.assertEqual(counts.items() - api.list_counts().items(), set())
+        self.assertIn("Status: true", self.etcdctl(new[2], "--user=root:secret", "auth", "status"))
+
+
+class StackedEtcd(ControlPlaneCase):
+    def setUp(self):
+        super().setUp()
+        self.pods = [self.own(EtcdPod(self.first, self.program)).start()]
 
     def join(self, name):
         """The calls of `kubeadm join --control-plane`, which knows the new member only by its peer URL."""
@@ -169,10 +215,6 @@ class StackedEtcd(ExchangeCase):
         self.assertCountEqual([each["Endpoint"] for each in statuses], [each.url for each in self.pods])
         for each in self.pods:
             self.assertEqual([probe for probe in PROBES if not each.passes(probe)], [], each.log_tail())
-
-    def check_event(self, watch, kind, changed):
-        event = json.loads(watch.readline())
-        self.assertEqual((event["type"], event["object"]), (kind, changed))
 
     def test_a_control_plane_grows_replaces_its_leader_and_is_restored(self):
         self.check_members()
