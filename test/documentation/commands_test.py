@@ -20,7 +20,7 @@ sys.path.append(str(ROOT / "test/interop"))
 
 from servers import await_that, without_connection_event  # noqa: E402
 
-TASKS = "install deploy secure monitor members backup upgrade troubleshoot repair migration from-etcd".split()
+TASKS = "install deploy secure monitor members backup upgrade troubleshoot repair migration from-etcd from-etcd-to-conclaved".split()
 PAGES = {"README": (ROOT / "README.md").read_text(), **{name: (ROOT / f"docs/{name}.md").read_text() for name in TASKS}}
 BLOCK = re.compile(r"^```(\w+)\n(.*?)^```", re.MULTILINE | re.DOTALL)
 PACKAGES = None
@@ -32,6 +32,7 @@ NOT_RUN = {
     ("install", "tar --extract"): "the test `archive` runs it",
     ("install", "cmake --install"): "it would compile everything again; the test `install` installs these components",
     ("install", "docker run"): "the test `image` builds the image, and runs it in Docker",
+    **{("from-etcd", each): "it needs a real systemd; the test `systemd` runs it" for each in ("etcd follow", "etcd switch")},
     **{("migration", each): "it needs an ensemble of ZooKeeper; the tests interop-takeover-* have one"
        for each in ("follow --check", "follow --status", "conclaved switch", "follow --finish")},
 }
@@ -140,8 +141,8 @@ class OneMachineTest(WithHosts):
         self.install_stopped()
         self.first.run("echo 127.0.0.1 etcd1 etcd2 etcd3 >>/etc/hosts")
         for number, way in enumerate((
-            lambda: self.first.run(block("from-etcd", "snapshot save")),
-            lambda: self.first.run("systemctl stop etcd\n" + block("from-etcd", "import /var/lib/etcd")),
+            lambda: self.first.run(block("from-etcd-to-conclaved", "snapshot save")),
+            lambda: self.first.run("systemctl stop etcd\n" + block("from-etcd-to-conclaved", "import /var/lib/etcd")),
             self.mirror,
         )):
             self.first.run("systemctl stop conclave; rm -rf /var/lib/conclave/conclave; systemctl start etcd")
@@ -164,9 +165,9 @@ class OneMachineTest(WithHosts):
         self.assertEqual(host.run("etcdctl get --prefix ''"), "new\n2\nold\n1\n")
 
     def mirror(self):
-        self.first.run("(" + block("from-etcd", "mirror etcd1") + ") >/var/log/mirror.journal 2>&1 &")
+        self.first.run("(" + block("from-etcd-to-conclaved", "mirror etcd1") + ") >/var/log/mirror.journal 2>&1 &")
         await_success(self.first, "grep -w following /var/log/mirror.journal")
-        self.first.run(block("from-etcd", "mirror --finish"))
+        self.first.run(block("from-etcd-to-conclaved", "mirror --finish"))
 
 
 class ThreeServersTest(WithHosts):

@@ -6,6 +6,7 @@ for another user.
 """
 
 import os
+import re
 import subprocess
 import sys
 import tempfile
@@ -46,9 +47,10 @@ class SystemdTest(unittest.TestCase):
 
     def setUp(self):
         scratch = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        packages = [next(Path(PACKAGES).glob(f"conclave-{name}_*.deb")) for name in ("server", "cli")]
+        packages = [next(Path(PACKAGES).glob(f"conclave-{name}_*.deb")) for name in ("server", "cli", "etcd")]
         needed = {each.split()[0] for file in packages for each in subprocess.run(
             ["dpkg-deb", "--field", file, "Depends"], stdout=subprocess.PIPE, text=True, check=True).stdout.split(",")}
+        needed |= {"etcd-server", "etcd-client"} if "etcd" in self.id() else set()
         subprocess.run(["mmdebstrap", "--quiet", "--variant=essential", f"--include=systemd,systemd-sysv,{','.join(needed)}",
                         "bookworm", scratch / "root"], check=True)
         (scratch / "root/etc/hosts").write_text("127.0.0.1 localhost\n")
@@ -84,6 +86,15 @@ class SystemdTest(unittest.TestCase):
         warnings = self.must("journalctl --priority=warning --unit=s1")
         self.assertIn("misspeltKey", warnings)
         self.assertNotIn(" info ", warnings)
+
+    def test_the_manual_takes_over_debians_etcd_and_its_unit_serves_afterwards(self):
+        page = (Path(__file__).resolve().parents[2] / "docs/from-etcd.md").read_text()
+        follow, switch = re.findall(r"(?ms)^```sh\n(.*?)^```", page)[:2]
+        self.must("dpkg-deb -x /mnt/conclave-etcd_*.deb /tmp/new; install -D /tmp/new/usr/bin/etcd /opt/conclave/etcd")
+        self.must("systemctl start etcd; etcdctl put old 1\n" + follow)
+        self.assertIn("the takeover is finished", self.must(switch))
+        self.must("etcdctl put new 2; dpkg --install /mnt/conclave-etcd_*.deb; systemctl stop etcd-follow; systemctl start etcd")
+        self.assertEqual(self.must("etcdctl get --prefix ''"), "new\n2\nold\n1\n")
 
 
 if __name__ == "__main__":
