@@ -90,7 +90,7 @@ MODULES = {
         "fmt boost os threads"),
     "server/etcd_program": (
         "etcd-program",
-        "common replica etcd-service files version configuration tls net daemon takeover-guard from-etcd",
+        "common replica kv etcd-service files sockets version configuration tls net daemon takeover-guard from-etcd",
         "fmt json openssl xxhash yaml os threads"),
     "server": ("version", "common configuration sasl daemon command-line takeover-guard", "fmt os"),
     "client": ("client", "common kerberos", "fmt boost openssl os threads"),
@@ -107,7 +107,7 @@ PARTS = {
     "server/ports/admin": "http facts members view metrics commands routing keys watch_stream api .",
     "server/tools/zookeeper_scripts": ". program",
     "server/tools/commands": ". takeover program",
-    "server/etcd_program": ". program",
+    "server/etcd_program": ". takeover program",
     "server/testing": "include .",
 }
 
