@@ -20,7 +20,8 @@ sys.path.append(str(ROOT / "test/interop"))
 
 from servers import await_that, without_connection_event  # noqa: E402
 
-TASKS = "install deploy secure monitor members backup upgrade troubleshoot repair migration from-etcd from-etcd-to-conclaved".split()
+TASKS = """install deploy secure monitor members backup upgrade troubleshoot repair migration from-etcd
+    from-etcd-to-conclaved""".split()
 PAGES = {"README": (ROOT / "README.md").read_text(), **{name: (ROOT / f"docs/{name}.md").read_text() for name in TASKS}}
 BLOCK = re.compile(r"^```(\w+)\n(.*?)^```", re.MULTILINE | re.DOTALL)
 PACKAGES = None

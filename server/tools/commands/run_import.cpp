@@ -86,11 +86,12 @@ int note_etcd_beside(const std::filesystem::path& snapshot, const std::string& d
         return EXIT_SUCCESS;
     }
     bool is_current = false;
+    std::optional<migration::mapped_file> of_stopped_etcd;
     try {
-        const migration::mapped_file of_stopped_etcd{beside->database};
-        is_current = true; // if the files are damaged, which is the usual reason for a snapshot
+        of_stopped_etcd.emplace(beside->database);
         is_current = migration::writes_after(snapshot, *beside).empty();
     } catch (const migration::refusal& problem) {
+        is_current = of_stopped_etcd.has_value(); // damage is the usual reason for a snapshot
         fmt::print("note: the snapshot was not compared with etcd's files: {}\n", problem.what());
     }
     const auto noted = maintenance::write_text_durably(
