@@ -13,6 +13,7 @@ from ensembles import compiled, resume
 from etcd_moves import IS_READY, MoveCase, serves
 from harness import await_that, free_port
 from key_clients import Refused
+from named_members import as_words
 
 READY_MARK = 0x4c0c1a02
 
@@ -38,7 +39,7 @@ class Moves(MoveCase):
         self.assertIn("all copies are ready", self.switch("--check"))
         self.assertTrue(all(each.is_running() for each in self.old))
 
-        self.assertIn("Conclave serves after a pause", self.switch())
+        self.assertIn("Conclave answers", self.switch())
         self.assert_moved()
         self.assertIn("the takeover is finished", self.switch())
         for each in self.new:
@@ -90,6 +91,15 @@ class Moves(MoveCase):
         self.new[0].await_log("etcd has raised an alarm")
         self.assertIn("etcd has raised an alarm", self.switch(code=1))
 
+    def test_a_copy_is_not_ready_without_a_flag_or_a_variable_of_etcd(self):
+        member, = self.make_etcd(1, {"max-txn-ops": 500})
+        member.launch(as_words(member.flags), {"ETCD_CLIENT_CERT_AUTH": "true"})
+        one = self.copy_of(member)
+        await_that(lambda: serves(member), "etcd serves")
+        del one.flags["max-txn-ops"]
+        self.follow(one).await_log("not ready for the switch: --client-cert-auth is").kill()
+        self.follow(one, ETCD_CLIENT_CERT_AUTH="true").await_log("not ready for the switch: --max-txn-ops is")
+
 
 class Failures(MoveCase):
     def begin(self, victim_count, file, sent, count=3):
@@ -125,6 +135,10 @@ class Failures(MoveCase):
     def test_the_command_lifts_the_fence_if_all_copies_die(self):
         self.assertIn("etcd takes writes again", self.end_switch(self.begin(3, "takeover/sealed", signal.SIGKILL), 1))
         self.writer.await_more()
+        self.finish()
+
+    def test_one_further_command_suffices_if_the_command_and_all_copies_die(self):
+        self.begin(3, "takeover/sealed", signal.SIGKILL).kill()
         self.finish()
 
     def test_conclave_serves_if_a_machine_and_the_command_die_after_the_last_vote(self):

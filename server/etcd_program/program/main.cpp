@@ -56,12 +56,14 @@ void print_help() {
 int run_switch(std::span<const std::string_view> words) {
     const bool checks_only = words.size() == 1 && words.front() == "--check";
     if (!words.empty() && !checks_only) {
+        const bool wants_help = words.front() == "--help" || words.front() == "-h";
         fmt::print(
-            stderr,
-            "Usage: etcd switch [--check]\nIt finds the cluster by the variables of etcdctl: "
-            "ETCDCTL_ENDPOINTS, _CACERT, _CERT, _KEY and _USER.\n"
+            wants_help ? stdout : stderr,
+            "Usage: etcd switch [--check]\n"
+            "With --check, the copies only prepare. There are no other flags: name the cluster\n"
+            "with ETCDCTL_ENDPOINTS, _CACERT, _CERT, _KEY, _USER and _PASSWORD, as for etcdctl.\n"
         );
-        return exit_bad_flag;
+        return wants_help ? EXIT_SUCCESS : exit_bad_flag;
     }
     std::signal(SIGPIPE, SIG_IGN);
     try {

@@ -66,8 +66,8 @@ std::string explain(const migration::call_failure& failed) {
     if (has("permission denied") || has("user name") || has("authentication failed")) {
         sentence += "; set ETCDCTL_USER=NAME:PASSWORD, or ETCDCTL_CERT and ETCDCTL_KEY, for a user "
                     "with the role root";
-    } else if (has("certificate")) {
-        sentence += "; set ETCDCTL_CACERT, ETCDCTL_CERT and ETCDCTL_KEY as for etcdctl";
+    } else if (has("certificate") || has("unsupported") || has("closed the connection")) {
+        sentence += "; for TLS, use https, and set ETCDCTL_CACERT, ETCDCTL_CERT and ETCDCTL_KEY";
     }
     return sentence;
 }

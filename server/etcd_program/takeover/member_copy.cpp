@@ -69,7 +69,7 @@ private:
         const auto own = std::ranges::find(members_, status.member_id, &migration::etcd_member::id);
         place_ = static_cast<std::size_t>(own - members_.begin());
         std::string objection = objection_to_cluster(members_, status);
-        objection = objection.empty() ? in_.old.objection() : objection;
+        objection = objection.empty() ? in_.old.objection(in_.flags) : objection;
         if (own == members_.end() || status.member_id != owner_.member_id ||
             source_.cluster_id() != owner_.cluster_id) {
             objection = fmt::format(
@@ -212,20 +212,23 @@ private:
     /// Returns a time before the fence; nothing if the command has ended without one.
     [[nodiscard]] std::optional<clock::time_point> await_fence() {
         std::optional<clock::time_point> last_unfenced;
+        bool must_announce = false; // after the next look, because the first flush may take seconds
         for (clock::time_point upkeep_due;; follow_for(5ms)) {
             const clock::time_point asked_at = clock::now();
             if (const fence_state state = fence_.look(source_); state != fence_state::absent) {
                 return state == fence_state::open ? last_unfenced : std::nullopt;
             }
             last_unfenced = asked_at;
-            if (asked_at >= upkeep_due) {
+            if (std::exchange(must_announce, false)) {
+                source_.hold_lease(lease_of(switch_lease::ready, place_), 5s);
+            } else if (asked_at >= upkeep_due) {
                 if (!is_requested()) {
                     return std::nullopt;
                 }
                 copy_newest();
                 directory_.flush();
                 static_cast<void>(in_.tail->advance());
-                source_.hold_lease(lease_of(switch_lease::ready, place_), 5s);
+                must_announce = true;
                 upkeep_due = clock::now() + 500ms;
             }
         }

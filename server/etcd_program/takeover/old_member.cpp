@@ -4,6 +4,7 @@
 #include "server/daemon/etcd_guard.hpp"
 #include "server/etcd_program/start_failure.hpp"
 #include "server/etcd_program/takeover/locking_process.hpp"
+#include "server/etcd_program/takeover/running_flags.hpp"
 #include "server/etcd_program/takeover/switch_marks.hpp"
 #include "server/tools/from_etcd/log_replay.hpp"
 
@@ -77,7 +78,7 @@ old_member::old_member(const configuration::settings& configured)
     }
 }
 
-std::string old_member::objection() const {
+std::string old_member::objection(const given_flags& flags) const {
     const std::optional<pid_t> process = find_locking_process(etcd_guard::database_in(folder_));
     if (!process || ::kill(*process, 0) != 0) {
         return fmt::format(
@@ -95,7 +96,7 @@ std::string old_member::objection() const {
             );
         }
     }
-    return {};
+    return objection_to_flags(flags, *process);
 }
 
 /// Returns nothing while etcd, or its successor from a supervisor, has one of them.

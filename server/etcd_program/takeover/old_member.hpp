@@ -2,6 +2,7 @@
 #pragma once
 
 #include "server/configuration/configuration.hpp"
+#include "server/etcd_program/given_flags.hpp"
 #include "server/system/sockets/sockets.hpp"
 #include "server/tools/from_etcd/member_directory.hpp"
 
@@ -28,8 +29,8 @@ public:
 
     [[nodiscard]] const std::filesystem::path& log_directory() const { return log_directory_; }
 
-    /// Says why `stop` could not work; empty if it could.
-    [[nodiscard]] std::string objection() const;
+    /// Says why `stop` could not work, or these flags do not replace it; otherwise empty.
+    [[nodiscard]] std::string objection(const given_flags& flags) const;
 
     /// Freezes etcd, and kills it if its log has nothing that the copy lacks. Otherwise etcd
     /// continues.

@@ -30,18 +30,28 @@ public:
             !objection.empty()) {
             refuse_start("nothing was switched: {}", objection);
         }
-        if (status.alarms.empty()) {
-            source_.set_alarm(fence_for(0), false); // fails early for a user who may not fence
-            await_copies();
-            if (checks_only) {
-                return source_.end_lease(lease_of(switch_lease::request));
+        if (!status.alarms.empty()) {
+            say("an earlier switch is under way");
+            if (await_conclave(false)) {
+                return await_all_members();
             }
+            say("the earlier switch has failed, and etcd takes writes again");
         }
-        const clock::time_point paused_at = clock::now();
-        say(status.alarms.empty() ? "fencing etcd" : "a switch is under way");
-        await_conclave(status.alarms.empty());
-        say(fmt::format("Conclave serves after a pause of {} ms", (clock::now() - paused_at) / 1ms)
-        );
+        source_.set_alarm(fence_for(0), false); // fails early for a user who may not fence
+        await_copies();
+        if (checks_only) {
+            return source_.end_lease(lease_of(switch_lease::request));
+        }
+        const clock::time_point fenced_at = clock::now();
+        say("fencing etcd; from now on the switch continues even if this command ends");
+        if (!await_conclave(true)) {
+            refuse_start("nothing was switched, and etcd takes writes again: a copy has failed or "
+                         "differs, or users, members or alarms were changed. See the logs of the "
+                         "copies, and run this command again");
+        }
+        say(fmt::format(
+            "Conclave answers at {} after {} ms", source_.url(), (clock::now() - fenced_at) / 1ms
+        ));
         await_all_members();
     }
 
@@ -93,7 +103,8 @@ private:
         say("all copies are ready");
     }
 
-    void await_conclave(bool must_fence) {
+    /// @return false if the fence was lifted
+    [[nodiscard]] bool await_conclave(bool must_fence) {
         fence_watch fence;
         bool is_connected = true;
         std::string problem = "etcd is still fenced";
@@ -106,23 +117,22 @@ private:
                 if (!std::exchange(is_connected, true)) {
                     source_.connect();
                 }
-                if (fence.look(source_) != fence_state::absent) {
-                    continue;
+                if (fence.look(source_) == fence_state::absent) {
+                    static_cast<void>(source_.revision()
+                    ); // a lagging member has not seen the fence
+                    if (const migration::member_status status = source_.status();
+                        fence_state_of(status.alarms) == fence_state::absent) {
+                        return status.is_of_conclave();
+                    }
                 }
-                if (source_.status().is_of_conclave()) {
-                    return;
-                }
-                refuse_start("nothing was switched, and etcd takes writes again: a copy has failed "
-                             "or differs, or users or members were changed. See the logs of the "
-                             "copies, and run this command again");
             } catch (const migration::call_failure& failed) {
                 problem = failed.what();
                 is_connected = false;
             }
         }
         refuse_start(
-            "the switch is not complete: {}. Start \"etcd follow\" again where it has ended, and "
-            "run this command again",
+            "the switch is not complete: {}. See the logs of the copies, start each one that has "
+            "exited, and run this command again",
             problem
         );
     }

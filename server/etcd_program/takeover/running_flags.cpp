@@ -1,0 +1,64 @@
+#include "server/etcd_program/takeover/running_flags.hpp"
+
+#include "server/etcd_program/start_failure.hpp"
+
+#include <conclave/text.hpp>
+
+#include <fstream>
+
+namespace conclave::as_etcd {
+
+namespace {
+
+constexpr std::string_view compared_flags =
+    "listen-client-urls listen-client-http-urls listen-peer-urls listen-metrics-urls cors "
+    "cert-file key-file trusted-ca-file client-cert-auth auto-tls cipher-suites tls-min-version "
+    "peer-cert-file peer-key-file peer-trusted-ca-file peer-client-cert-auth peer-auto-tls "
+    "peer-client-cert-file peer-client-key-file quota-backend-bytes max-request-bytes max-txn-ops "
+    "auto-compaction-mode auto-compaction-retention";
+
+std::vector<std::string> strings_of_process(pid_t process, std::string_view name) {
+    const std::string path = fmt::format("/proc/{}/{}", process, name);
+    std::ifstream file{path};
+    if (!file) {
+        refuse_start("cannot read {}; run the copy with etcd's user and group", path);
+    }
+    std::vector<std::string> all;
+    for (std::string each; std::getline(file, each, '\0');) {
+        all.push_back(each);
+    }
+    return all;
+}
+
+given_flags flags_of_process(pid_t process) {
+    using views = std::vector<std::string_view>;
+    const std::vector<std::string> words = strings_of_process(process, "cmdline");
+    const std::vector<std::string> variables = strings_of_process(process, "environ");
+    return read_flags(
+        views(words.begin() + (words.empty() ? 0 : 1), words.end()),
+        views(variables.begin(), variables.end())
+    );
+}
+
+} // namespace
+
+std::string objection_to_flags(const given_flags& own, pid_t etcd) {
+    try {
+        const given_flags running = flags_of_process(etcd);
+        for (const std::string_view name : text::split(compared_flags, ' ')) {
+            if (running.text(name, "false") != own.text(name, "false")) {
+                return fmt::format(
+                    R"({} is "{}", but etcd runs with "{}"; start both with the same value)",
+                    own.origin(name),
+                    own.text(name),
+                    running.text(name)
+                );
+            }
+        }
+        return {};
+    } catch (const start_failure& problem) {
+        return fmt::format("the flags of the running etcd are not usable: {}", problem.what());
+    }
+}
+
+} // namespace conclave::as_etcd
