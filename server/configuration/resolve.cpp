@@ -140,8 +140,7 @@ private:
             lines,
             fmt::format(
                 "the file myid says {0}, but there is no server.{0} line, so this server leaves "
-                "the "
-                "ensemble; if it is to stay, correct myid, or add the line",
+                "the ensemble; if it is to stay, correct myid, or add the line",
                 values_.server.value
             )
         );
