@@ -1,5 +1,6 @@
 #include "server/system/tls/context.hpp"
 
+#include "server/system/tls/certificate_filter.hpp"
 #include "server/system/tls/go_rules.hpp"
 #include "server/system/tls/store.hpp"
 
@@ -175,7 +176,7 @@ void believe(SSL_CTX* to, const trust& whom, bool checks_revocation) {
     SSL_CTX_set_verify_depth(to, chain_length_max);
 }
 
-int verify_also_as_go(X509_STORE_CTX* check, void* /*argument*/) {
+int verify_also_as_go(X509_STORE_CTX* check, void* filter) {
     constexpr std::array bits_by_level{0, 80, 112, 128, 192, 256};
     const auto* const on = static_cast<const SSL*>(
         X509_STORE_CTX_get_ex_data(check, SSL_get_ex_data_X509_STORE_CTX_idx())
@@ -184,12 +185,22 @@ int verify_also_as_go(X509_STORE_CTX* check, void* /*argument*/) {
     ERR_set_mark();
     const bool is_valid = X509_verify_cert(check) == 1 ||
                           has_chain_for_go(check, SSL_is_server(on) == 1, bits_by_level.at(level));
-    ERR_pop_to_mark(); // or the next wait for input would count as a failure
-    if (!is_valid) {
-        return 0;
+    if (is_valid) {
+        X509_STORE_CTX_set_error(check, static_cast<certificate_filter*>(filter)->verify(check));
     }
-    X509_STORE_CTX_set_error(check, X509_V_OK);
-    return 1;
+    ERR_pop_to_mark(); // or the next wait for input would count as a failure
+    return is_valid && X509_STORE_CTX_get_error(check) == X509_V_OK ? 1 : 0;
+}
+
+/// OpenSSL's context owns the filter, because sessions may outlive the `context`.
+void use_go_rules(SSL_CTX* to, const certificate_conditions& conditions) {
+    const auto free_filter = [](void*, void* filter, CRYPTO_EX_DATA*, int, long, void*) {
+        delete static_cast<certificate_filter*>(filter);
+    };
+    static const int slot = SSL_CTX_get_ex_new_index(0, nullptr, nullptr, nullptr, free_filter);
+    auto filter = std::make_unique<certificate_filter>(conditions);
+    must(SSL_CTX_set_ex_data(to, slot, filter.get()) == 1, "set up TLS");
+    SSL_CTX_set_cert_verify_callback(to, &verify_also_as_go, filter.release());
 }
 
 int verify_mode(client_auth wanted) {
@@ -247,7 +258,7 @@ context::context(const settings& from)
         }
         believe(made, whom, from.checks_revocation);
         if (has_go_rules_ && !from.checks_revocation) {
-            SSL_CTX_set_cert_verify_callback(made, &verify_also_as_go, nullptr);
+            use_go_rules(made, from.conditions);
         }
     }
     SSL_CTX_set_verify(made, verify_mode(from.authentication), nullptr);

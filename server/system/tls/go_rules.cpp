@@ -1,9 +1,10 @@
 #include "server/system/tls/go_rules.hpp"
 
+#include <conclave/text.hpp>
+
 #include <openssl/x509v3.h>
 
 #include <algorithm>
-#include <strings.h>
 #include <vector>
 
 namespace conclave::tls {
@@ -125,26 +126,30 @@ bool has_chain_for_go(X509_STORE_CTX* check, bool is_of_client, int security_bit
 }
 
 bool has_name_for_go(X509* certificate, std::string_view host) {
-    const std::size_t dot = host.find('.');
+    host.remove_suffix(host.ends_with('.') ? 1 : 0);
+    const std::string wanted = text::lower_case(host);
+    if (is_address(wanted)) {
+        return X509_check_ip_asc(certificate, wanted.c_str(), 0) == 1;
+    }
+    const std::size_t dot = wanted.find('.');
+    const bool has_parent = dot != 0 && dot != std::string::npos;
     const std::unique_ptr<GENERAL_NAMES, freed_by<GENERAL_NAMES_free>> names{
         static_cast<GENERAL_NAMES*>(
             X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr)
         )};
-    if (dot == 0 || dot == std::string_view::npos || is_address(std::string{host})) {
-        return false;
-    }
-    const std::string wildcard = "*" + std::string{host.substr(dot)};
     for (int index = 0; index < sk_GENERAL_NAME_num(names.get()); ++index) {
         int kind = 0;
-        const auto* const name = static_cast<const ASN1_STRING*>(
+        const auto* const value = static_cast<const ASN1_STRING*>(
             GENERAL_NAME_get0_value(sk_GENERAL_NAME_value(names.get(), index), &kind)
         );
-        if (kind == GEN_DNS && ASN1_STRING_length(name) == std::ssize(wildcard) &&
-            ::strncasecmp(
-                reinterpret_cast<const char*>(ASN1_STRING_get0_data(name)),
-                wildcard.c_str(),
-                wildcard.size()
-            ) == 0) {
+        if (kind != GEN_DNS) {
+            continue;
+        }
+        const std::string name = text::lower_case(
+            {reinterpret_cast<const char*>(ASN1_STRING_get0_data(value)),
+             static_cast<std::size_t>(ASN1_STRING_length(value))}
+        );
+        if (name == wanted || (has_parent && name == "*" + wanted.substr(dot))) {
             return true;
         }
     }

@@ -12,7 +12,8 @@ namespace conclave::tls {
 /// @param security_bits  that all keys and signatures must have
 [[nodiscard]] bool has_chain_for_go(X509_STORE_CTX* check, bool is_of_client, int security_bits);
 
-/// Go also honours a wildcard before a single label, as in "*.etcd".
+/// Go looks only at the alternative names, and also honours a wildcard before a single label, as in
+/// "*.etcd". `host` is a name or an address.
 [[nodiscard]] bool has_name_for_go(X509* certificate, std::string_view host);
 
 } // namespace conclave::tls

@@ -20,9 +20,16 @@ std::string without_last_dot(const std::string& host) {
     return host.ends_with('.') ? host.substr(0, host.size() - 1) : host;
 }
 
-/// Why the certificate of the other side was not believed.
-std::string verification_text(const SSL* of) {
+/// Returns why one side has refused the certificate of the other; empty after other failures. With
+/// Go's rules it has etcd's words, for which operators search.
+std::string verification_text(const SSL* of, bool has_go_rules) {
     const long result = SSL_get_verify_result(of);
+    if (has_go_rules && result == X509_V_ERR_CERT_REJECTED) {
+        return "client certificate authentication failed: it has none of the allowed names";
+    }
+    if (has_go_rules && ERR_GET_REASON(ERR_peek_error()) == SSL_R_SSLV3_ALERT_BAD_CERTIFICATE) {
+        return "remote error: tls: bad certificate: it refuses the certificate of this member";
+    }
     return result == X509_V_OK
                ? std::string{}
                : fmt::format(
@@ -66,7 +73,7 @@ progress session::outcome_of(int returned) {
     default:
         break;
     }
-    failure_ = verification_text(native_.get());
+    failure_ = verification_text(native_.get(), has_go_rules_);
     if (const std::string why = take_error_text(); failure_.empty()) {
         failure_ = why.empty() ? "the connection was closed" : why;
     }

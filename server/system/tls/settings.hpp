@@ -23,6 +23,13 @@ enum class client_auth {
     need, ///< one
 };
 
+/// Further conditions for a certificate that is trusted, as etcd has them. An empty one is met.
+struct certificate_conditions {
+    std::vector<std::string> common_names{}; ///< it has one of these
+    std::vector<std::string> hosts{};        ///< an alternative name matches one of these
+    std::string revocation_file{}; ///< DER or PEM; no serial number of its chain is listed there
+};
+
 struct settings {
     store_settings key_store;   ///< the own key, its certificate and those between it and the root
     store_settings trust_store; ///< trusted certificates; in PEM, revocation lists as well
@@ -37,6 +44,7 @@ struct settings {
     const char* application_protocols = nullptr;
 
     bool has_go_rules = false; ///< it also accepts the chains and names that Go accepts
+    certificate_conditions conditions{}; ///< they count only with `has_go_rules`
 };
 
 } // namespace conclave::tls

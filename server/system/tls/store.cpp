@@ -393,6 +393,24 @@ trust load_trust(const store_settings& from) {
     return found;
 }
 
+std::vector<revocation_pointer> load_revocations(const std::string& path) {
+    const store_settings from{path};
+    const std::string content = read_file(file_of(from));
+    std::vector<revocation_pointer> found;
+    const bio_pointer reader = reader_of(content);
+    while (revocation_pointer next{d2i_X509_CRL_bio(reader.get(), nullptr)}) {
+        found.push_back(std::move(next));
+    }
+    (void)take_error_text(); // the end of the file, or PEM
+    if (found.empty() && format_of(content) == store_format::pem) {
+        found = parse_pem_trust(from, content).revocations;
+    }
+    if (found.empty()) {
+        fail(from, "it contains no revocation list in DER or PEM");
+    }
+    return found;
+}
+
 std::vector<std::string> files_of(const store_settings& store) {
     std::vector<std::string> files;
     for (const std::string& each : {store.location, store.password_file, store.key_file}) {

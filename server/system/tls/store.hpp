@@ -29,6 +29,10 @@ struct trust {
 /// @throws std::runtime_error with a sentence for the operator
 [[nodiscard]] trust load_trust(const store_settings& from);
 
+/// Reads one or more revocation lists in DER or PEM.
+/// @throws std::runtime_error with a sentence for the operator
+[[nodiscard]] std::vector<revocation_pointer> load_revocations(const std::string& path);
+
 /// The files that a store is made of.
 [[nodiscard]] std::vector<std::string> files_of(const store_settings& store);
 

@@ -44,7 +44,7 @@ tls_keys::file_mark tls_keys::mark_of(const std::string& file) {
 }
 
 std::vector<tls_keys::file_mark> tls_keys::marks() const {
-    std::vector<file_mark> all;
+    std::vector<file_mark> all{mark_of(settings_.conditions.revocation_file)};
     for (const tls::store_settings& store : {settings_.key_store, settings_.trust_store}) {
         for (const std::string& file : tls::files_of(store)) {
             all.push_back(mark_of(file));
