@@ -5,6 +5,8 @@
 #include "server/core/replica/containment.hpp"
 #include "server/core/zookeeper/service/write_stages.hpp"
 
+#include <conclave/text.hpp>
+
 namespace conclave::admin {
 
 namespace {
@@ -153,6 +155,15 @@ void call_observer::measure(
     }
     if (took >= slow_threshold_) {
         ++totals_.slow_count;
+        slow_log_.line(
+            rate_limited_log::time_point{now.monotonic},
+            log_level::warning,
+            "slow request stats method={} key={} peer={} total_ms={:.1f}",
+            kv::describe(which.what).name(),
+            text::printable(which.key),
+            which.client.address,
+            std::chrono::duration<double, std::milli>(took).count()
+        );
         slow_.push_back({now.wall_ms, which.what, which.key, which.client.address, took, end});
         if (slow_.size() > slow_kept) {
             slow_.pop_front();

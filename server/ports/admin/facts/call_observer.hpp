@@ -8,6 +8,8 @@
 #include "server/core/zookeeper/sessions/connection.hpp"
 #include "server/ports/admin/facts/key_facts.hpp"
 
+#include <conclave/rate_limited_log.hpp>
+
 #include <deque>
 #include <functional>
 #include <map>
@@ -107,6 +109,7 @@ private:
     replica::top_talkers prefixes_;
     replica::top_talkers hosts_;
     std::deque<slow_call> slow_;
+    rate_limited_log slow_log_;
 };
 
 } // namespace conclave::admin
