@@ -49,7 +49,7 @@ MODULES = {
     "server/disk/log": ("log", "common ownership", "fmt os threads"),
     "server/disk/store": ("store", "common rows ownership", "fmt lmdb xxhash os threads"),
     "server/disk/archive": ("archive", "common rows tree kv", "openssl zlib"),
-    "server/ports/net": ("net", "common rows replica session zookeeper-service core tls addresses",
+    "server/ports/net": ("net", "common rows replica session zookeeper-service etcd-service core tls addresses",
                          "fmt boost liburing os threads"),
     "server/ports/http": ("http", "common", ""),
     "server/ports/etcd": ("etcd", "common replica kv net tls prometheus http",

@@ -51,7 +51,8 @@ struct scrub_options {
     bool begins_at_start = false;                                ///< etcd's `InitialCorruptCheck`
 };
 
-/// The port for etcd clients. Empty listeners: there is none.
+/// The port for etcd clients. Empty listeners: there is none. The program `etcd` may give the path
+/// of a Unix socket as a host.
 struct etcd_options {
     std::vector<endpoint> listeners{};
     std::vector<endpoint> secure_listeners{}; ///< for TLS only
@@ -66,6 +67,8 @@ struct etcd_options {
     client_auth authentication = client_auth::none;
     bool compacts_by_revision = false; ///< else by time
     int bcrypt_cost = 10;
+    bool has_gateway = true;
+    net::http2_limits http2{};
     net::network_settings network; ///< apart from what the daemon derives
 };
 
@@ -73,6 +76,7 @@ struct etcd_options {
 struct named_member_options {
     net::cluster_mark mark; ///< all zero: the server is no such member
     std::vector<endpoint> peer_listeners;
+    std::vector<net::listen_address> plain_peer_listeners; ///< those of them with http
     tls::store_settings dialing_keys; ///< no location: those of `quorum_tls`
 
     [[nodiscard]] bool is_set() const { return mark != net::cluster_mark{}; }

@@ -151,7 +151,8 @@ private:
     void settle_advertised_urls() {
         if (!service_.client_urls.empty()) {
             for (const std::string& each : service_.client_urls) {
-                if (!each.starts_with("http://") && !each.starts_with("https://")) {
+                if (!each.starts_with("http://") && !each.starts_with("https://") &&
+                    !etcd::split_url(each)) {
                     out_.error(
                         at("etcd.advertiseClientUrls"),
                         fmt::format(

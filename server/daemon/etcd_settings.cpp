@@ -56,6 +56,8 @@ etcd::endpoint_settings make_etcd_settings(const configuration::settings& config
     network.replaces_silent_connections = true;
     network.connection_count_max_per_address = 0;
     made.probes = probe_settings(options, network);
+    made.sessions.limits = options.http2;
+    made.sessions.web.has_gateway = options.has_gateway;
     made.sessions.web.cors_origins = options.cors_origins;
     made.sessions.web.certificate_is_login = options.certificate_is_login;
     made.sessions.web.version = configured.core.keys.announced_version;

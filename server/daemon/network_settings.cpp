@@ -49,9 +49,7 @@ net::peer_network_settings make_peer_settings(
 std::vector<net::peer_endpoint> make_peer_endpoints(const server_list& members) {
     std::vector<net::peer_endpoint> made;
     for (const auto& [id, server] : members.servers) {
-        for (const configuration::peer_address& each : server.addresses) {
-            made.push_back({id, each.host, each.quorum_port});
-        }
+        std::ranges::move(net::endpoints_of(id, server), std::back_inserter(made));
     }
     return made;
 }

@@ -10,7 +10,7 @@ namespace conclave {
 
 std::vector<net::inquiry_result> inquire_of_peers(
     const configuration::settings& configured,
-    const std::vector<net::listen_address>& addresses,
+    const std::vector<net::peer_endpoint>& addresses,
     std::chrono::milliseconds limit
 ) {
     net::asio::io_context context;

@@ -14,7 +14,7 @@ namespace conclave {
 /// @throws std::runtime_error if the keys cannot be read
 [[nodiscard]] std::vector<net::inquiry_result> inquire_of_peers(
     const configuration::settings& configured,
-    const std::vector<net::listen_address>& addresses,
+    const std::vector<net::peer_endpoint>& addresses,
     std::chrono::milliseconds limit
 );
 

@@ -75,7 +75,8 @@ net::peer_tls_policy peer_tls_policy(const configuration::settings& configured) 
         configured.quorum_uses_tls,
         configured.quorum_ports_are_unified,
         configured.quorum_tls.verifies_host_name,
-        configured.quorum_tls.verifies_client_host_name};
+        configured.quorum_tls.verifies_client_host_name,
+        configured.named.plain_peer_listeners};
 }
 
 net::peer_stream_factory make_peer_streams(

@@ -54,7 +54,7 @@ public:
         if (is_forced() && has_data_) {
             drop_other_members();
         }
-        check_schemes(flags_, *record_, configured_.quorum_uses_tls, false);
+        check_schemes(flags_, *record_);
         keep_record();
         remember_force();
         folder_.guard();

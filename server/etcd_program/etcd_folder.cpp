@@ -186,7 +186,7 @@ import_etcd_data(const given_flags& flags, const configuration::settings& config
     const std::string& directory = configured.data_directory;
     const migration::etcd_files files = choose_files(flags, directory);
     member_record record = members_of_etcd(flags, files, directory);
-    check_schemes(flags, record, configured.quorum_uses_tls, true);
+    check_schemes(flags, record);
     // From here on, the next start knows that the folder `conclave` holds nothing but this import.
     record.state = member_state::importing;
     write_record(directory, record);

@@ -61,7 +61,12 @@ void write_to_targets(log_level level, std::string_view message) {
     }
 }
 
-int open_output(const std::string& name, const given_flags& flags) {
+int open_output(std::string name, const given_flags& flags) {
+    for (const std::string_view scheme : {"file://localhost/", "file:///"}) {
+        if (name.starts_with(scheme)) {
+            name.erase(0, scheme.size() - 1);
+        }
+    }
     if (name == "default" || name == "stderr" || name == "systemd/journal") {
         return STDERR_FILENO;
     }

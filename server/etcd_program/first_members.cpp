@@ -56,7 +56,7 @@ std::map<std::string, std::vector<url>> urls_by_name(const given_flags& flags) {
             refuse_start("{}: member {}: {}", origin, text::printable(name), read.error());
         }
         for (const url& each : *read) {
-            if (!seen.insert(to_string(each.at)).second) {
+            if (!seen.insert(to_string(each.at) + each.socket_path).second) {
                 refuse_start(
                     "{} has the duplicate URL {}; give each member its own", origin, each.text
                 );
@@ -69,7 +69,7 @@ std::map<std::string, std::vector<url>> urls_by_name(const given_flags& flags) {
 
 /// As in etcd, a name equals the address that it resolves to.
 bool leads_to_same(const url& one, const url& other) {
-    return one.is_secure == other.is_secure &&
+    return one.is_secure == other.is_secure && one.socket_path == other.socket_path &&
            (one.at == other.at || resolve_to_same(one.at, other.at));
 }
 
@@ -131,17 +131,21 @@ member_record record_of(std::vector<first_member> members, std::uint64_t own) {
         return each.identity.peer_urls;
     });
     member_record made;
+    std::uint16_t spare_port = 0;
     for (std::uint32_t number = 0; const first_member& each : members) {
         std::vector<endpoint> addresses;
         for (const bytes& written : each.identity.peer_urls) {
-            const std::optional<endpoint> at = etcd::parse_url(written);
-            if (!at) {
+            const std::optional<etcd::url_parts> parts = etcd::split_url(written);
+            if (!parts) {
                 refuse_start(
                     "the peer URL {} is not supported; use http://HOST:PORT or https://HOST:PORT",
                     text::printable(written)
                 );
             }
-            addresses.push_back(*at);
+            // A server line cannot have port 0. Members dial the URLs, not these addresses.
+            addresses.push_back(
+                {parts->at.host, parts->at.port != 0 ? parts->at.port : ++spare_port}
+            );
         }
         ensemble_server line;
         line.role = each.is_learner ? server_role::observer : server_role::participant;

@@ -1,30 +1,19 @@
 #include "server/etcd_program/flag_settings.hpp"
 
 #include "server/configuration/known_keys.hpp"
+#include "server/etcd_program/listener_flags.hpp"
 #include "server/etcd_program/start_failure.hpp"
 #include "server/etcd_program/tls_flags.hpp"
 
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <arpa/inet.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
 namespace conclave::as_etcd {
 
 namespace {
 
-bool has_ip_v6() {
-    const int tried = ::socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    return tried >= 0 && ::close(tried) == 0;
-}
-
-bool is_ip_address(const std::string& host) {
-    in6_addr ignored{};
-    return ::inet_pton(AF_INET, host.c_str(), &ignored) == 1 ||
-           ::inet_pton(AF_INET6, host.substr(0, host.find('%')).c_str(), &ignored) == 1;
-}
+constexpr std::chrono::milliseconds shortest_time{1}; ///< for settings in which 0 means "off"
 
 class flag_mapping {
 public:
@@ -37,7 +26,7 @@ public:
         values_.etcd.cors_origins = {"*"}; // etcd's default, which --cors replaces
         follow_table();
         set_fixed_values();
-        set_listeners();
+        set_listeners(flags_, values_);
         set_times();
         set_limits();
         set_scrub();
@@ -53,6 +42,10 @@ public:
     }
 
 private:
+    void warn(std::string_view flag, std::string_view difference) {
+        out_.warn({}, fmt::format("{}: {}", flags_.origin(flag), difference));
+    }
+
     /// `flag` stands for the key in a message.
     void set_key(std::string_view key, const std::string& value, std::string_view flag) {
         const auto applied = configuration::find_key(key, keys_)->apply(key, value);
@@ -70,12 +63,7 @@ private:
         const configuration::key_rule& rule = *configuration::find_key(flag.key, keys_);
         if (flag.kind == value_kind::number && !rule.apply(flag.key, value)) {
             const std::string used = rule.instead(value).value_or(rule.show());
-            out_.warn(
-                {},
-                fmt::format(
-                    "{}: {} is out of range; {} is used", flags_.origin(flag.name), value, used
-                )
-            );
+            warn(flag.name, fmt::format("{} is out of range; {} is used", value, used));
             value = used;
         }
         set_key(flag.key, value, flag.name);
@@ -84,14 +72,17 @@ private:
     void follow_table() {
         std::vector<std::string_view> unused;
         for (const flag_rule& each : flag_table()) {
-            if (!flags_.has(each.name)) {
+            if (!flags_.has(each.name) ||
+                (!each.neutral.empty() && flags_.text(each.name) == each.neutral)) {
                 continue;
             }
-            if (each.effect == flag_effect::refused && flags_.text(each.name) != each.neutral) {
+            if (each.effect == flag_effect::refused) {
                 refuse_start("{} is not supported: {}", flags_.origin(each.name), each.text);
             }
             if (each.effect == flag_effect::none) {
                 unused.push_back(each.name);
+            } else if (each.effect == flag_effect::warned) {
+                warn(each.name, each.text);
             } else if (!each.key.empty()) {
                 set_mapped_key(each);
             }
@@ -105,7 +96,7 @@ private:
 
     void set_fixed_values() {
         keys_of_clients_.member_name = flags_.text("name", "default");
-        values_.data_directory = flags_.text("data-dir", keys_of_clients_.member_name + ".etcd");
+        values_.data_directory = data_directory_of(flags_);
         draft_.client_port_is_off = true;
         values_.admin_enabled = false;
         values_.election_port_bind_retry = 1;
@@ -117,50 +108,6 @@ private:
         values_.core.bootstrap_wait = std::chrono::seconds{2};
         keys_of_clients_.reconfig_enabled = true;
         keys_of_clients_.has_no_earlier_members = true;
-    }
-
-    /// As in Go, 0.0.0.0 also accepts IPv6.
-    std::vector<url> listeners_of(std::string_view flag, std::string_view otherwise = {}) const {
-        std::vector<url> all = flags_.urls(flag, otherwise);
-        for (url& each : all) {
-            std::string& host = each.at.host;
-            if (host == "localhost") {
-                host = "127.0.0.1";
-            } else if (!is_ip_address(host)) {
-                refuse_start(
-                    "{}: expected an IP address to listen on, not {}; use the address, or 0.0.0.0",
-                    flags_.origin(flag),
-                    host
-                );
-            } else if (host == "0.0.0.0" && has_ip_v6()) {
-                host = "::";
-            }
-            each.text =
-                fmt::format("{}://{}", each.is_secure ? "https" : "http", to_string(each.at));
-        }
-        return all;
-    }
-
-    void set_listeners() {
-        constexpr std::string_view default_client_url = "http://localhost:2379";
-        values_.etcd.listen_urls = texts_of(listeners_of("listen-client-urls", default_client_url));
-        for (const url& each : listeners_of("listen-client-http-urls")) {
-            values_.etcd.listen_urls.push_back(each.text);
-        }
-        values_.etcd.metrics_urls = texts_of(listeners_of("listen-metrics-urls"));
-        for (const url& each : listeners_of("listen-peer-urls", default_peer_url)) {
-            values_.named.peer_listeners.push_back(each.at);
-        }
-        if (flags_.has("listen-client-urls") && !flags_.has("advertise-client-urls") &&
-            !flags_.is_from_file) {
-            refuse_start(
-                "--advertise-client-urls is required when {} is set; give the URLs by which "
-                "clients reach this member",
-                flags_.origin("listen-client-urls")
-            );
-        }
-        keys_of_clients_.client_urls =
-            texts_of(flags_.urls("advertise-client-urls", default_client_url));
     }
 
     /// More heartbeats than asked for do no harm.
@@ -189,45 +136,36 @@ private:
         );
         values_.core.heartbeat_max =
             std::chrono::milliseconds{std::clamp<std::int64_t>(heartbeat, 10, 100)};
-        const std::chrono::milliseconds progress =
-            duration_of(flags_.text("watch-progress-notify-interval"));
-        if (progress.count() != 0) {
+        if (const auto progress = flags_.duration("watch-progress-notify-interval")) {
             keys_of_clients_.watches.progress_interval =
-                std::max(progress, std::chrono::milliseconds{100});
+                std::max(*progress, std::chrono::milliseconds{100});
+        }
+        if (const auto threshold = flags_.duration("warning-unary-request-duration")) {
+            values_.core.slow_request_threshold = *threshold;
         }
         for (const std::string& each : text::parse_words(flags_.text("auth-token"))) {
-            if (each.starts_with("ttl=") && duration_of(each.substr(4)).count() != 0) {
-                keys_of_clients_.token_time_to_live = duration_of(each.substr(4));
+            if (const auto time =
+                    positive_duration(each.starts_with("ttl=") ? each.substr(4) : "")) {
+                keys_of_clients_.token_time_to_live = std::max(*time, shortest_time);
             }
         }
-    }
-
-    /// 0 if it is none.
-    static std::chrono::milliseconds duration_of(std::string_view written) {
-        return std::chrono::ceil<std::chrono::milliseconds>(
-            parse_duration(written).value_or(std::chrono::nanoseconds{})
-        );
     }
 
     void set_limits() {
         keys_of_clients_.quota =
             std::max<std::int64_t>(flags_.number("quota-backend-bytes", 0), -1);
         constexpr std::string_view flag = "auto-compaction-retention";
-        const std::string retention = flags_.text(flag, "0");
-        if (text::to_number<std::uint32_t>(retention)) {
+        std::string retention = flags_.text(flag, "0");
+        retention.erase(0, retention.starts_with('+') ? 1 : 0);
+        if (text::to_number<std::uint64_t>(retention)) {
             draft_.etcd_compaction_retention = retention;
         } else if (parse_duration(retention) && values_.etcd.compacts_by_revision) {
-            out_.warn(
-                {},
-                fmt::format(
-                    "{}: a duration compacts nothing in the mode revision, as in etcd; give a "
-                    "number",
-                    flags_.origin(flag)
-                )
+            warn(
+                flag, "a duration compacts nothing in the mode revision, as in etcd; give a number"
             );
-        } else if (parse_duration(retention)) {
-            draft_.etcd_compaction_retention = fmt::format("{}ms", duration_of(retention).count());
-        } else {
+        } else if (const auto period = positive_duration(retention)) {
+            keys_of_clients_.compaction_period = std::max(*period, shortest_time);
+        } else if (!parse_duration(retention)) {
             refuse_start(
                 "{}: \"{}\" is not {}",
                 flags_.origin(flag),
@@ -238,60 +176,34 @@ private:
         }
     }
 
-    /// The last entry for a gate counts. One that cannot be parsed is ignored.
-    [[nodiscard]] bool is_gate_on(std::string_view gate) const {
-        const std::string gates = flags_.text("feature-gates");
-        bool is_on = false;
-        for (const std::string_view each : text::split(gates, ',')) {
-            const std::size_t sign = each.find('=');
-            if (sign != std::string_view::npos && text::trim(each.substr(0, sign)) == gate) {
-                is_on = parse_toggle(text::trim(each.substr(sign + 1))).value_or(is_on);
-            }
-        }
-        return is_on;
-    }
-
     /// etcd's check of compactions only compares hashes that exist, and runs each minute. A scrub
     /// reads all data, so that check causes one each hour at most.
     void set_scrub() {
         using std::chrono::milliseconds;
-        constexpr milliseconds off{};
         constexpr milliseconds compact_interval_min = std::chrono::hours{1};
         constexpr milliseconds interval_min = std::chrono::seconds{1};
         constexpr milliseconds interval_max = std::chrono::days{365};
-        milliseconds interval = duration_of(flags_.text("corrupt-check-time"));
-        const milliseconds compact = duration_of(flags_.text("compact-hash-check-time", "1m"));
-        if (compact != off &&
-            (flags_.is_on("compact-hash-check-enabled") || is_gate_on("CompactHashCheck"))) {
-            const milliseconds bounded = std::max(compact, compact_interval_min);
-            interval = interval == off ? bounded : std::min(interval, bounded);
+        std::optional<milliseconds> interval = flags_.duration("corrupt-check-time");
+        const auto compact = flags_.duration("compact-hash-check-time", "1m");
+        if (compact &&
+            (flags_.is_on("compact-hash-check-enabled") || flags_.is_gate_on("CompactHashCheck"))) {
+            const milliseconds bounded = std::max(*compact, compact_interval_min);
+            interval = std::min(interval.value_or(bounded), bounded);
         }
-        if (interval != off) {
-            values_.scrub.interval = std::clamp(interval, interval_min, interval_max);
+        if (interval) {
+            values_.scrub.interval = std::clamp(*interval, interval_min, interval_max);
         }
         values_.scrub.begins_at_start =
-            flags_.is_on("initial-corrupt-check") || is_gate_on("InitialCorruptCheck");
+            flags_.is_on("initial-corrupt-check") || flags_.is_gate_on("InitialCorruptCheck");
     }
 
     void warn_of_differences() {
-        const auto warn = [this](std::string_view flag, std::string_view difference) {
-            out_.warn({}, fmt::format("{}: {}", flags_.origin(flag), difference));
-        };
-        if (flags_.is_on("enable-v2")) {
-            warn("enable-v2", "the v2 API is not served; clients must use v3");
-        }
-        constexpr std::string_view whole_leases =
-            "leases have no checkpoints; each gets its whole time again under a new leader";
-        if (flags_.is_on("enable-lease-checkpoint")) {
-            warn("enable-lease-checkpoint", whole_leases);
-        }
-        if (is_gate_on("LeaseCheckpoint")) {
-            warn("feature-gates", whole_leases);
-        }
-        if (flags_.is_on("enable-log-rotation")) {
-            warn(
-                "enable-log-rotation", "log files are not rotated; use logrotate with copytruncate"
-            );
+        for (const auto& [gate, flag] :
+             {std::pair{"LeaseCheckpoint", "enable-lease-checkpoint"},
+              {"SetMemberLocalAddr", "set-member-localaddr"}}) {
+            if (flags_.is_gate_on(gate)) {
+                warn("feature-gates", find_flag(flag)->text);
+            }
         }
         const std::string tokens = flags_.text("auth-token", "simple");
         const std::string_view kind = text::split(tokens, ',').front();
@@ -315,6 +227,10 @@ private:
 };
 
 } // namespace
+
+std::string data_directory_of(const given_flags& flags) {
+    return flags.text("data-dir", flags.text("name", "default") + ".etcd");
+}
 
 configuration::loaded settings_of(const given_flags& flags) {
     return flag_mapping{flags}.run();

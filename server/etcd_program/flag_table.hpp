@@ -8,19 +8,20 @@
 namespace conclave::as_etcd {
 
 /// The syntax of a value, as etcd parses it.
-enum class value_kind : std::uint8_t { text, toggle, number, duration, urls };
+enum class value_kind : std::uint8_t { text, list, toggle, number, duration, urls };
 
 enum class flag_effect : std::uint8_t {
     honoured,
     none,    ///< tuning of etcd's own parts; accepted with a note
-    refused, ///< unless its value is `neutral`, or empty
+    warned,  ///< no effect either, but users could notice that; unless its value is `neutral`
+    refused, ///< unless its value is `neutral`
 };
 
 struct flag_rule {
     std::string_view name;
     value_kind kind = value_kind::text;
     flag_effect effect = flag_effect::none;
-    std::string_view text{};    ///< honoured: its line in --help; refused: the remedy
+    std::string_view text{}; ///< honoured: its line in --help; else the difference, or the remedy
     std::string_view key{};     ///< the configuration key that takes the value as it is, if any
     std::string_view neutral{}; ///< the value that asks for nothing
 };

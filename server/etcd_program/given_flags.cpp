@@ -5,17 +5,13 @@
 
 #include <conclave/nearest_word.hpp>
 
+#include <fmt/ranges.h>
+
 #include <algorithm>
-#include <limits>
 
 namespace conclave::as_etcd {
 
 namespace {
-
-text::parsed<std::int64_t> parse_number(std::string_view written) {
-    using limits = std::numeric_limits<std::int64_t>;
-    return text::parse_integer(written, limits::min(), limits::max());
-}
 
 /// Returns the value in the form in which it is kept.
 text::parsed<std::string> checked_value(value_kind kind, std::string value) {
@@ -26,10 +22,10 @@ text::parsed<std::string> checked_value(value_kind kind, std::string value) {
         }
         return unexpected{fmt::format("\"{}\" is neither true nor false", text::printable(value))};
     case value_kind::number:
-        if (!parse_number(value)) {
-            return unexpected{fmt::format("\"{}\" is not a whole number", text::printable(value))};
+        if (const std::optional<std::int64_t> number = parse_number(value)) {
+            return std::to_string(*number);
         }
-        break;
+        return unexpected{fmt::format("\"{}\" is not a whole number", text::printable(value))};
     case value_kind::duration:
         if (!parse_duration(value)) {
             return unexpected{fmt::format(
@@ -41,7 +37,9 @@ text::parsed<std::string> checked_value(value_kind kind, std::string value) {
         if (const auto read = parse_urls(value); !read) {
             return unexpected{read.error()};
         }
-        break;
+        [[fallthrough]];
+    case value_kind::list:
+        return fmt::format("{}", fmt::join(parse_list(value), ","));
     case value_kind::text:
         break;
     }
@@ -131,9 +129,11 @@ void read_variable(std::string_view variable, std::string_view value, given_flag
 
 void given_flags::set(const flag_rule& rule, std::string value, std::string origin, int exit_code) {
     // An empty value of a protection must not pass for "off".
-    const bool allows_no_origin = origin == "--cors"; // etcd's sample files have an empty `cors`
-    if (value.empty() && !allows_no_origin &&
-        (rule.kind == value_kind::text || rule.kind == value_kind::urls)) {
+    const bool may_be_empty = rule.kind == value_kind::text || rule.kind == value_kind::list ||
+                              rule.kind == value_kind::urls;
+    // Only the flag --cors allows no origin then: etcd's sample files have an empty `cors`.
+    const bool empty_has_meaning = origin == "--cors" || rule.name == "initial-cluster-token";
+    if (value.empty() && may_be_empty && !empty_has_meaning) {
         values_.erase(rule.name);
         return;
     }
@@ -154,14 +154,28 @@ std::int64_t given_flags::number(std::string_view name, std::int64_t otherwise) 
     return has(name) ? *parse_number(text(name)) : otherwise;
 }
 
+std::optional<std::chrono::milliseconds>
+given_flags::duration(std::string_view name, std::string_view otherwise) const {
+    return positive_duration(text(name, otherwise));
+}
+
+bool given_flags::is_gate_on(std::string_view gate) const {
+    bool is_on = false;
+    for (const std::string& each : parse_list(text("feature-gates"))) {
+        const std::vector<std::string_view> sides = text::split(each, '=');
+        if (sides.size() == 2 && sides.front() == gate) {
+            is_on = parse_toggle(sides.back()).value_or(is_on);
+        }
+    }
+    return is_on;
+}
+
 std::vector<url> given_flags::urls(std::string_view name, std::string_view otherwise) const {
     if (!has(name) && otherwise.empty()) {
         return {};
     }
     std::vector<url> all = *parse_urls(text(name, otherwise));
-    if (std::ranges::any_of(all, &url::is_unix)) {
-        refuse_start("{}: Unix sockets are not supported; use http://127.0.0.1:PORT", origin(name));
-    }
+    all.erase(std::ranges::unique(all, {}, &url::text).begin(), all.end());
     return all;
 }
 

@@ -28,7 +28,14 @@ public:
 
     [[nodiscard]] std::int64_t number(std::string_view name, std::int64_t otherwise) const;
 
-    /// @throws start_failure for a Unix socket
+    /// Returns nothing unless it is positive.
+    [[nodiscard]] std::optional<std::chrono::milliseconds>
+    duration(std::string_view name, std::string_view otherwise = {}) const;
+
+    /// The last entry for the gate in --feature-gates counts. One that cannot be parsed is ignored.
+    [[nodiscard]] bool is_gate_on(std::string_view gate) const;
+
+    /// Returns each URL once.
     [[nodiscard]] std::vector<url>
     urls(std::string_view name, std::string_view otherwise = {}) const;
 

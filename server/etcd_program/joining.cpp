@@ -26,10 +26,10 @@ std::vector<peer_answer> ask_peers(
     const configuration::settings& configured,
     std::chrono::milliseconds limit
 ) {
-    std::vector<net::listen_address> addresses;
+    std::vector<net::peer_endpoint> addresses;
     for (const std::string& each : urls) {
-        const endpoint at = etcd::parse_url(each).value();
-        addresses.push_back({at.host, at.port});
+        const auto [is_secure, at, socket_path] = etcd::split_url(each).value();
+        addresses.push_back({{}, at.host, at.port, is_secure, socket_path});
     }
     std::vector<net::inquiry_result> results = inquire_of_peers(configured, addresses, limit);
     std::vector<peer_answer> answers;
@@ -151,6 +151,14 @@ ask_other_members(const member_record& own, const configuration::settings& confi
     return ask_peers(others, configured, std::chrono::milliseconds{500});
 }
 
+/// Earlier releases took an empty token for the default one.
+std::uint64_t earlier_cluster_id(given_flags flags) {
+    if (flags.text("initial-cluster-token").empty()) {
+        flags.set(*find_flag("initial-cluster-token"), "etcd-cluster", {}, exit_refused);
+    }
+    return initial_members(flags).front().identity.cluster;
+}
+
 } // namespace
 
 bool was_removed(const member_record& own, const configuration::settings& configured) {
@@ -225,25 +233,28 @@ void check_owner(const given_flags& flags, const member_record& record, const st
     }
 }
 
-/// A single member may listen with TLS before MemberUpdate has changed its URL.
-void check_schemes(
-    const given_flags& flags, const member_record& record, bool uses_tls, bool of_all
-) {
-    for (const auto& [id, line] : record.members.servers) {
-        const etcd::member_identity member = etcd::identity_in(line).value();
-        for (const bytes& each : member.peer_urls) {
-            const bool may_differ = (id != record.server && !of_all) ||
-                                    (uses_tls && record.members.servers.size() == 1);
-            if (each.starts_with("https:") != uses_tls && !may_differ) {
-                refuse_start(
-                    "the peer URL {} and {} differ in their scheme; use http for all members, or "
-                    "https. Only a single member can change it, with `etcdctl member update`",
-                    text::printable(each),
-                    flags.origin("listen-peer-urls")
-                );
-            }
-        }
+void check_schemes(const given_flags& flags, const member_record& record) {
+    const std::vector<url> listeners = flags.urls("listen-peer-urls", default_peer_url);
+    const std::vector<bytes> own = record.identity().peer_urls;
+    const auto has_listener = [&listeners](const bytes& each) {
+        return std::ranges::count(
+                   listeners, etcd::split_url(each).value().is_secure, &url::is_secure
+               ) != 0;
+    };
+    if (std::ranges::any_of(own, has_listener)) {
+        return;
     }
+    const std::string sentence = fmt::format(
+        "the peer URL {} and {} differ in their scheme; change the flag, or the URL with `etcdctl "
+        "member update` (docs/secure.md#with-etcds-flags)",
+        text::printable(own.front()),
+        flags.origin("listen-peer-urls")
+    );
+    const bool can_be_updated = record.version != zxid{} || record.members.servers.size() == 1;
+    if (!listeners.front().is_secure || !can_be_updated) {
+        refuse_start("{}", sentence);
+    }
+    log_line(log_level::warning, sentence);
 }
 
 bool joins_existing_cluster(const given_flags& flags) {
@@ -278,7 +289,7 @@ member_record find_place(const given_flags& flags, const configuration::settings
         }
     }
     member_record founder = record_of(listed, own.id);
-    check_schemes(flags, founder, configured.quorum_uses_tls, true);
+    check_schemes(flags, founder);
     if (joins_existing_cluster(flags)) {
         return join_existing(flags, configured, others, own);
     }
@@ -288,7 +299,7 @@ member_record find_place(const given_flags& flags, const configuration::settings
         return founder;
     }
     const net::peer_roster& roster = *newest->result.roster;
-    if (roster.mark.number != own.cluster) {
+    if (roster.mark.number != own.cluster && roster.mark.number != earlier_cluster_id(flags)) {
         refuse_start(
             "cluster ID mismatch: {} belongs to the cluster {:x}, but {} and {} give {:x}; use the "
             "same values on all first members, or join with --initial-cluster-state=existing",

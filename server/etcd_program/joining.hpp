@@ -31,12 +31,10 @@ version_at_others(const member_record& own, const configuration::settings& confi
 /// @throws start_failure
 void check_owner(const given_flags& flags, const member_record& record, const std::string& folder);
 
-/// The listener decides about TLS between members, so no peer URL may promise something else.
-/// @param of_all  false: only the URLs of this member count
+/// One peer URL of this member needs a listener of its scheme. A member that changes to https may
+/// listen with TLS before MemberUpdate, which gives only a warning.
 /// @throws start_failure
-void check_schemes(
-    const given_flags& flags, const member_record& record, bool uses_tls, bool of_all
-);
+void check_schemes(const given_flags& flags, const member_record& record);
 
 /// @throws start_failure for another value than new or existing
 [[nodiscard]] bool joins_existing_cluster(const given_flags& flags);

@@ -35,11 +35,11 @@ std::string system_authorities() {
 
 /// The flags for clients, or those for members.
 struct tls_side {
-    std::string prefix;  ///< of the flags
-    std::string fixture; ///< the folder of a self-signed certificate
+    std::string prefix; ///< of most flags
+    std::string name;   ///< begins the other flags; the folder of a self-signed certificate
 
-    [[nodiscard]] std::string flag(std::string_view name) const {
-        return prefix + std::string{name};
+    [[nodiscard]] std::string flag(std::string_view rest) const {
+        return prefix + std::string{rest};
     }
 
     [[nodiscard]] bool is_self_signed(const given_flags& flags) const {
@@ -100,19 +100,36 @@ std::vector<std::string> suites_of(const given_flags& flags) {
     return suites;
 }
 
+tls::certificate_conditions conditions_of(const given_flags& flags, const tls_side& side) {
+    return {
+        parse_list(flags.text(side.name + "-cert-allowed-cn")),
+        parse_list(flags.text(side.name + "-cert-allowed-hostname")),
+        flags.text(side.name + "-crl-file")};
+}
+
+/// etcd ignores the conditions without a word in this case.
+void warn_of_unused_conditions(const given_flags& flags, const tls_side& side) {
+    for (const char* each : {"-cert-allowed-cn", "-cert-allowed-hostname", "-crl-file"}) {
+        if (flags.has(side.name + each)) {
+            log(log_level::warning,
+                "{} does not protect this member, because a {} can connect without a certificate; "
+                "listen only on https URLs, and set --{}",
+                flags.origin(side.name + each),
+                side.name,
+                side.flag("trusted-ca-file"));
+        }
+    }
+}
+
 /// @return true if the other side must show a certificate
-bool set_side(
-    const given_flags& flags,
-    const tls_side& side,
-    const std::string& data_directory,
-    configuration::tls_options& into
-) {
+bool set_side(const given_flags& flags, const tls_side& side, configuration::tls_options& into) {
     into.is_from_flags = true;
     into.has_go_rules = true;
+    into.conditions = conditions_of(flags, side);
     into.protocols = protocols_of(flags);
     into.cipher_suites = suites_of(flags);
     if (side.is_self_signed(flags)) {
-        const std::string folder = data_directory + "/fixtures/" + side.fixture;
+        const std::string folder = data_directory_of(flags) + "/fixtures/" + side.name;
         into.key_store.location = folder + "/cert.pem";
         into.key_store.key_file = folder + "/key.pem";
     }
@@ -128,28 +145,9 @@ bool set_side(
     return has_authorities || flags.is_on(side.flag("client-cert-auth"));
 }
 
-bool has_secure_client_url(const configuration::etcd_options& of) {
-    const auto is_secure = [](const std::string& each) {
-        return each.starts_with("https:");
-    };
-    return std::ranges::any_of(of.listen_urls, is_secure) ||
-           std::ranges::any_of(of.metrics_urls, is_secure);
-}
-
-/// etcd serves both on an address that is listed with http and with https.
-void unify_ports(configuration::etcd_options& of) {
-    const std::vector<std::string> all = of.listen_urls;
-    const auto has_plain_twin = [&all](const std::string& each) {
-        constexpr std::string_view secure = "https";
-        return each.starts_with(secure) &&
-               std::ranges::count(all, "http" + each.substr(secure.size())) != 0;
-    };
-    of.ports_are_unified = std::erase_if(of.listen_urls, has_plain_twin) != 0;
-}
-
 void set_member_tls(const given_flags& flags, configuration::settings& into) {
     const tls_side side = side_of_members();
-    const bool needs_certificate = set_side(flags, side, into.data_directory, into.quorum_tls);
+    const bool needs_certificate = set_side(flags, side, into.quorum_tls);
     const bool verifies = !side.is_self_signed(flags);
     if (needs_certificate && !verifies) {
         refuse_start(
@@ -217,48 +215,72 @@ void warn_of_refusal(
     }
 }
 
+void prepare_member_keys(const given_flags& flags, const configuration::settings& configured) {
+    const tls::settings members = peer_tls_settings(configured).value();
+    if (side_of_members().is_self_signed(flags)) {
+        write_self_signed(
+            flags, members.key_store, flags.urls("listen-peer-urls", default_peer_url)
+        );
+    }
+    warn_of_refusal(flags, configured, members);
+}
+
+/// A member that listens only with http uses its keys for members that have changed to https. It
+/// starts without them too, because those members dial it.
+void prepare_optional_member_keys(const given_flags& flags, configuration::settings& configured) {
+    try {
+        configured.quorum_ports_are_unified = true;
+        set_member_tls(flags, configured);
+        prepare_member_keys(flags, configured);
+    } catch (const std::runtime_error& problem) {
+        configured.quorum_ports_are_unified = false;
+        log(log_level::warning, "this member cannot dial peer URLs with https: {}", problem.what());
+    }
+}
+
 } // namespace
 
 void set_tls(const given_flags& flags, configuration::settings& into) {
-    if (has_secure_client_url(into.etcd)) {
-        const bool needs_certificate =
-            set_side(flags, side_of_clients(), into.data_directory, into.client_tls);
+    if (!into.etcd.secure_metrics_listeners.empty() && !flags.has("cert-file") &&
+        !flags.is_on("auto-tls")) {
+        refuse_start(
+            "client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure "
+            "url; or use http in {}",
+            flags.origin("listen-metrics-urls")
+        );
+    }
+    if (etcd_tls_settings(into)) {
+        const bool needs_certificate = set_side(flags, side_of_clients(), into.client_tls);
         into.etcd.authentication =
             needs_certificate ? tls::client_auth::need : tls::client_auth::none;
     }
-    unify_ports(into.etcd);
     into.etcd.certificate_is_login = flags.is_on("client-cert-auth");
-    const std::vector<url> listened = flags.urls("listen-peer-urls", default_peer_url);
-    into.quorum_uses_tls = listened.front().is_secure;
-    if (listened.back().is_secure != into.quorum_uses_tls) {
-        refuse_start(
-            "{}: http and https cannot be mixed; use one of them on all members",
-            flags.origin("listen-peer-urls")
-        );
-    }
     if (into.quorum_uses_tls) {
         set_member_tls(flags, into);
     }
 }
 
-void prepare_certificates(const given_flags& flags, const configuration::settings& configured) {
+void prepare_certificates(const given_flags& flags, configuration::settings& configured) {
     if (const auto clients = etcd_tls_settings(configured)) {
         if (side_of_clients().is_self_signed(flags)) {
             write_self_signed(
-                flags,
-                clients->keys.key_store,
-                flags.urls("listen-client-urls", "http://localhost:2379")
+                flags, clients->keys.key_store, flags.urls("listen-client-urls", default_client_url)
             );
         }
         const tls::context usable{clients->keys};
     }
-    if (const auto members = peer_tls_settings(configured)) {
-        if (side_of_members().is_self_signed(flags)) {
-            write_self_signed(
-                flags, members->key_store, flags.urls("listen-peer-urls", default_peer_url)
-            );
-        }
-        warn_of_refusal(flags, configured, *members);
+    if (configured.quorum_uses_tls) {
+        prepare_member_keys(flags, configured);
+    } else if (flags.has("peer-cert-file") || flags.is_on("peer-auto-tls")) {
+        prepare_optional_member_keys(flags, configured);
+    }
+    if (configured.etcd.authentication != tls::client_auth::need ||
+        !configured.etcd.listeners.empty()) {
+        warn_of_unused_conditions(flags, side_of_clients());
+    }
+    if (configured.quorum_tls.authentication != tls::client_auth::need ||
+        !configured.named.plain_peer_listeners.empty()) {
+        warn_of_unused_conditions(flags, side_of_members());
     }
 }
 

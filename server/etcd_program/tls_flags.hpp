@@ -6,13 +6,14 @@
 
 namespace conclave::as_etcd {
 
-/// `into` has the data directory, the client URLs and the files that the table of flags maps.
+/// `into` has the listeners, and the files that the table of flags maps.
 /// @throws start_failure
 void set_tls(const given_flags& flags, configuration::settings& into);
 
 /// Writes the certificates of --auto-tls and --peer-auto-tls, unless they exist. Then it reads all
-/// keys once, so that a mistake is found before any data are written.
+/// keys once, so that a mistake is found before any data are written. Usable keys for
+/// members go into `configured` also if no listener needs them.
 /// @throws std::runtime_error with a sentence for the operator
-void prepare_certificates(const given_flags& flags, const configuration::settings& configured);
+void prepare_certificates(const given_flags& flags, configuration::settings& configured);
 
 } // namespace conclave::as_etcd

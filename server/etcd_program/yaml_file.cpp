@@ -37,6 +37,9 @@ std::string flag_of_tls_key(bool is_for_peers, std::string_view key) {
 std::string as_whole_number(std::string written) {
     constexpr double exact_max = 9e15;
     std::erase(written, '_');
+    if (const std::optional<std::int64_t> whole = parse_number(written)) {
+        return std::to_string(*whole);
+    }
     double number = 0;
     const char* const end = written.data() + written.size();
     const auto read = std::from_chars(written.data(), end, number);
@@ -141,7 +144,12 @@ private:
             });
         }
         if (key != "socket-options") {
-            set(key, std::string{key}, value);
+            return set(key, std::string{key}, value);
+        }
+        if (value.type == YAML_MAPPING_NODE) {
+            for_each_pair(value, [&](std::string_view inner, const yaml_node_t& nested) {
+                set(fmt::format("socket-{}", inner), fmt::format("{}.{}", key, inner), nested);
+            });
         }
     }
 
@@ -172,7 +180,9 @@ private:
         if (rule == nullptr || rule->name == "version" || rule->name == "help") {
             return found_.warn(fmt::format("unknown key {}", origin));
         }
-        if (rule->effect == flag_effect::none && value.type != YAML_SCALAR_NODE) {
+        const bool is_ignored =
+            rule->effect == flag_effect::none || rule->effect == flag_effect::warned;
+        if (is_ignored && value.type != YAML_SCALAR_NODE) {
             return;
         }
         std::string written = text_of(value, origin);
@@ -180,7 +190,7 @@ private:
             written = as_whole_number(std::move(written));
         }
         const std::string word = text::lower_case(written);
-        if (rule->kind == value_kind::duration && text::to_number<std::uint64_t>(written)) {
+        if (rule->kind == value_kind::duration && parse_number(written)) {
             written += "ns";
         } else if (rule->kind == value_kind::toggle && (word == "yes" || word == "on" || word == "y")) {
             written = "true"; // YAML 1.1

@@ -5,6 +5,7 @@ They begin, grow, lose and replace members with etcd's flags and calls.
 """
 
 import os
+import re
 import shutil
 
 import harness
@@ -164,9 +165,9 @@ class Changes(MemberCase):
         moved.stop()
         others[0].call_when_possible("cluster/member/update", ID=number, peerURLs=[url])
         with self.assertRaisesRegex(Refused, "URLs are invalid"):
-            others[0].call("cluster/member/update", ID=number, peerURLs=[url.replace("http", "https")])
+            others[0].call("cluster/member/update", ID=number, peerURLs=[url.replace("http", "unix")])
         with self.assertRaisesRegex(Refused, "URLs are invalid"):
-            others[0].call("cluster/member/add", peerURLs=[f"https://localhost:{harness.free_port()}"], isLearner=True)
+            others[0].call("cluster/member/add", peerURLs=["http://localhost:0"], isLearner=True)
         moved.flags["listen-peer-urls"] = url
         moved.start()
         await_that(lambda: moved.members().get(url, {}).get("ID") == number, "the new URL")
@@ -248,6 +249,30 @@ class PeerTls(MemberCase):
         members[0].call_when_possible("cluster/member/remove", ID=number)
         self.assertEqual(members[2].launch().await_exit(), 0)
         self.assertIn(REMOVED, members[2].log())
+
+    def test_members_without_keys_change_to_https_with_one_restart_each_also_before_the_update(self):
+        members = self.start_all(self.founders())
+        flags = self.flags_of(Authority(os.path.join(self.scratch, "authority")))
+        for each in members:
+            each.stop()
+            each.peer_url = each.peer_url.replace("http", "https")
+            each.flags.update({**flags, "listen-peer-urls": each.peer_url})
+            self.assertIn("differ in their scheme", each.start().log())
+            each.call_when_possible("cluster/member/update", ID=each.ids()[1], peerURLs=[each.peer_url])
+            each.put(b"last", each.name.encode())
+            self.assertEqual({one.get(b"last") for one in members}, {each.name.encode()})
+
+    def test_a_member_does_not_accept_a_refused_certificate_from_a_member_that_it_dials(self):
+        authority = Authority(os.path.join(self.scratch, "authority"))
+        first, second = self.founders(2, self.flags_of(authority), peer_scheme="unixs")
+        first.flags["peer-cert-allowed-cn"] = "another"
+        second.launch()
+        first.launch()
+        await_that(lambda: re.search(r"peer=[12] address=127.0.0.1:0 .*none of the allowed names", first.log()), "a dial fails")
+        self.assertNotIn("peer link up", first.log())
+        first.stop()
+        del first.flags["peer-cert-allowed-cn"]
+        first.start().put(b"key")
 
     def test_self_signed_members_need_no_files(self):
         members = self.founders(2, {"auto-tls": "true", "peer-auto-tls": "true"}, scheme="https", peer_scheme="https")

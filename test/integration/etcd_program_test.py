@@ -14,6 +14,7 @@ import stat
 import subprocess
 import urllib.error
 import urllib.request
+from pathlib import Path
 
 import harness
 from certificates import Authority
@@ -138,10 +139,7 @@ class BadInput(MemberCase):
             ([*secure_peers, "--peer-client-cert-auth"], 1, "--peer-auto-tls", "--peer-client-cert-auth"),
             ([*secure_peers, f"--initial-cluster=other={member.peer_url}"], 1, "--name"),
             (["--discovery-srv=example.org"], 1, "--discovery-srv", "--initial-cluster"),
-            *(([f"--{flag}=x"], 1, f"--{flag} is not supported") for flag in (
-                "client-crl-file", "peer-crl-file", "peer-cert-allowed-cn", "peer-cert-allowed-hostname",
-                "client-cert-allowed-hostname", "host-whitelist", "proxy")),
-            (["--enable-grpc-gateway=false"], 1, "--enable-grpc-gateway is not supported")]
+            *(([f"--{flag}=x"], 1, f"--{flag} is not supported") for flag in ("host-whitelist", "proxy"))]
         for words, code, *parts in cases:
             with self.subTest(words):
                 self.assert_refused(member, code, *parts, words=as_words(member.flags) + words)
@@ -150,6 +148,18 @@ class BadInput(MemberCase):
         member = self.member("one")
         self.assert_refused(member, 1, "--name", "ETCD_NAME", variables={"ETCD_NAME": "other"})
         member.start(variables={"ETCD_NAME": "one"})
+
+    def test_a_unix_socket_replaces_neither_a_file_with_content_nor_the_socket_of_a_running_member(self):
+        first, second, notes = self.member("first"), self.member("second"), Path(self.scratch, "notes")
+        notes.write_text("kept")
+        first.flags["listen-client-urls"] = "unix://etcd.sock"
+        first.start()
+        for path, why in (("notes", "already in use"), ("etcd.sock", "already in use"), ("x" * 108, "too long")):
+            second.flags["listen-client-urls"] = f"unix://{path}"
+            self.assertEqual(second.launch().await_exit(), 1)
+            self.assertRegex(second.log(), f"cannot listen on ./{path}: .*{why}")
+        self.assertEqual(notes.read_text(), "kept")
+        self.assertTrue(Path(self.scratch, "etcd.sock").is_socket())
 
     def test_a_port_in_use_ends_the_start(self):
         for port in ("port", "peer_port"):
@@ -190,6 +200,23 @@ class Tls(MemberCase):
         self.enable_users(member.start())
         member.put(b"key")
         self.assertEqual(member.get(b"key"), b"x")
+
+    def test_a_revocation_list_may_be_pem_and_any_other_file_ends_the_start(self):
+        member = self.secure({})
+        member.flags["trusted-ca-file"] = self.authority.certificate
+        for path, why in ((self.stem + ".crt", "no revocation list"), (self.stem + ".none", "No such file")):
+            member.flags["client-crl-file"] = path
+            self.assert_refused(member, 1, path, why)
+        member.flags["client-crl-file"] = self.authority.revoke(self.stem) + ".pem"
+        member.trust(self.authority, self.stem)
+        with self.assertRaises(OSError):
+            member.start().get(b"key")
+        member.await_log("certificate revoked")
+
+    def test_flags_for_certificates_give_a_warning_if_they_cannot_work(self):
+        member = self.secure({"client-cert-allowed-hostname": "a", "peer-crl-file": "b", "peer-cert-file": "missing"})
+        self.assert_says(member.start().log(), "--client-cert-allowed-hostname does not protect",
+                         "--peer-crl-file does not protect", "cannot dial peer URLs with https")
 
     def test_an_http_url_is_plain_beside_an_https_one(self):
         member, plain = self.secure({}), f"http://{LOOPBACK}:{free_port()}"

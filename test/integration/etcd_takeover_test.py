@@ -4,6 +4,7 @@
 import os
 import shutil
 import signal
+import socket
 import subprocess
 import threading
 from pathlib import Path
@@ -55,6 +56,18 @@ class Moves(MoveCase):
         self.assertEqual((lease["grantedTTL"], lease["keys"]), ("600", ["a2V5"]))
         self.assertEqual(first.call("auth/user/list")["users"], ["late"])
         self.assertNotIn("alarms", first.call("maintenance/alarm"))
+
+    def test_a_member_with_a_unix_socket_and_a_port_0_moves(self):
+        member, = self.make_etcd(1, {"listen-metrics-urls": "http://127.0.0.1:0"})
+        for flag in ("listen-client-urls", "advertise-client-urls"):
+            member.flags[flag] += ",unix://localhost:0"
+        self.start_etcd()
+        self.start_copies()
+        self.start_writer()
+        self.switch()
+        self.assert_moved()
+        with socket.socket(socket.AF_UNIX) as client:
+            client.connect(os.path.join(self.scratch, "localhost:0"))
 
     def test_a_supervisor_that_restarts_etcd_does_not_keep_a_single_member_from_moving(self):
         member, = self.make_etcd(1)

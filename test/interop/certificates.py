@@ -58,3 +58,15 @@ class Authority:
         run("pkcs12", "-export", "-inkey", key, "-in", certificate, "-out", stem + ".p12", "-passout",
             f"pass:{self.password}")
         return stem
+
+    def revoke(self, stem):
+        """Adds the certificate to the revocation list, and returns the path of that list in DER. PEM is beside it."""
+        index, settings, made = self.path("revoked.index"), self.path("revoked.cnf"), self.path("revoked.crl")
+        with open(index, "a", encoding="ascii"), open(settings, "w", encoding="utf-8") as out:
+            out.write(f"[own]\ndatabase={index}\ncrl_extensions=version2\n[version2]\nauthorityKeyIdentifier=keyid\n")
+        command = ["ca", "-config", settings, "-name", "own", "-cert", self.certificate, "-keyfile", self.key, "-md", "sha256"]
+        run(*command, "-revoke", stem + ".crt")
+        run(*command, "-gencrl", "-crldays", "2", "-out", made + ".pem")
+        run("crl", "-in", made + ".pem", "-outform", "DER", "-out", made + ".new")
+        os.replace(made + ".new", made)
+        return made

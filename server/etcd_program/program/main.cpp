@@ -23,6 +23,14 @@ namespace {
 using namespace conclave;
 using namespace conclave::as_etcd;
 
+void print_flags(flag_effect effect) {
+    for (const flag_rule& each : flag_table()) {
+        if (each.effect == effect) {
+            fmt::print("  --{:<34} {}\n", each.name, each.text);
+        }
+    }
+}
+
 void print_help() {
     fmt::print(
         "Usage: etcd [FLAG...]\n"
@@ -34,11 +42,9 @@ void print_help() {
         "Starts Conclave with the flags of etcd 3.4 to 3.7. --some-flag is also the variable\n"
         "ETCD_SOME_FLAG, and the key some-flag in the file of --config-file.\n\n"
     );
-    for (const flag_rule& each : flag_table()) {
-        if (each.effect == flag_effect::honoured) {
-            fmt::print("  --{:<34} {}\n", each.name, each.text);
-        }
-    }
+    print_flags(flag_effect::honoured);
+    fmt::print("\nAccepted with a warning, because they have no effect:\n\n");
+    print_flags(flag_effect::warned);
     fmt::print("\nRefused, because this server lacks what they ask for:\n\n");
     for (const flag_rule& each : flag_table()) {
         if (each.effect == flag_effect::refused) {

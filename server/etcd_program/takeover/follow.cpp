@@ -136,7 +136,8 @@ void check_flags_and_files(const takeover_context& in) {
         );
     }
     static_cast<void>(joins_existing_cluster(in.flags)); // a bad value must not wait for the switch
-    prepare_certificates(in.flags, in.configured);
+    configuration::settings tried = in.configured;
+    prepare_certificates(in.flags, tried);
 }
 
 } // namespace

@@ -82,7 +82,7 @@ private:
             throw migration::call_failure{kv::grpc_code::failed_precondition, objection};
         }
         check_owner(in_.flags, make_record(), in_.old.folder());
-        check_schemes(in_.flags, make_record(), in_.configured.quorum_uses_tls, true);
+        check_schemes(in_.flags, make_record());
     }
 
     [[nodiscard]] member_record make_record() const {

@@ -76,6 +76,11 @@ old_member::old_member(const configuration::settings& configured)
           &of.secure_metrics_listeners}) {
         ports_.insert(ports_.end(), list->begin(), list->end());
     }
+    std::erase_if(ports_, [](const endpoint& each) { return each.port == 0; }); // also Unix sockets
+    if (ports_.empty()) {
+        refuse_start("a takeover needs a listener with a fixed TCP port; move this member with an "
+                     "outage (docs/from-etcd.md)");
+    }
 }
 
 std::string old_member::objection(const given_flags& flags) const {

@@ -15,7 +15,9 @@ constexpr std::string_view compared_flags =
     "cert-file key-file trusted-ca-file client-cert-auth auto-tls cipher-suites tls-min-version "
     "peer-cert-file peer-key-file peer-trusted-ca-file peer-client-cert-auth peer-auto-tls "
     "peer-client-cert-file peer-client-key-file quota-backend-bytes max-request-bytes max-txn-ops "
-    "auto-compaction-mode auto-compaction-retention";
+    "auto-compaction-mode auto-compaction-retention enable-grpc-gateway grpc-keepalive-min-time "
+    "max-concurrent-streams client-crl-file client-cert-allowed-cn client-cert-allowed-hostname "
+    "peer-crl-file peer-cert-allowed-cn peer-cert-allowed-hostname host-whitelist";
 
 std::vector<std::string> strings_of_process(pid_t process, std::string_view name) {
     const std::string path = fmt::format("/proc/{}/{}", process, name);
@@ -46,7 +48,9 @@ std::string objection_to_flags(const given_flags& own, pid_t etcd) {
     try {
         const given_flags running = flags_of_process(etcd);
         for (const std::string_view name : text::split(compared_flags, ' ')) {
-            if (running.text(name, "false") != own.text(name, "false")) {
+            const std::string_view neutral = find_flag(name)->neutral;
+            const std::string_view unset = neutral.empty() ? "false" : neutral;
+            if (running.text(name, unset) != own.text(name, unset)) {
                 return fmt::format(
                     R"({} is "{}", but etcd runs with "{}"; start both with the same value)",
                     own.origin(name),

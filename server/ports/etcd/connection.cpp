@@ -74,6 +74,10 @@ void connection::start() {
     if (phase_ == phase::open) {
         wait_readable();
         note_deadline();
+        if (const auto silence_max = lane_.settings.limits.silence_max; silence_max.count() > 0) {
+            silence_timer_ = std::make_unique<net::timer>(lane_.shard.context());
+            check_silence_at(last_read_ + silence_max, false);
+        }
     }
 }
 
@@ -431,6 +435,35 @@ void connection::report_cost() {
     );
 }
 
+// ---- silence ----
+
+void connection::check_silence_at(time_point when, bool has_pinged) {
+    silence_timer_->expires_at(when);
+    silence_timer_->async_wait(
+        [weak = weak_from_this(), seen = last_read_, has_pinged](net::error_code) {
+            if (const connection_pointer self = weak.lock(); self && self->phase_ == phase::open) {
+                self->on_silence(has_pinged && self->last_read_ == seen);
+            }
+        }
+    );
+}
+
+/// `has_pinged`: no input has followed the last ping.
+void connection::on_silence(bool has_pinged) {
+    const net::http2_limits& limits = lane_.settings.limits;
+    const time_point now = std::chrono::steady_clock::now();
+    if (!is_reading_ || session_ == nullptr) {
+        check_silence_at(now + limits.silence_max, false);
+    } else if (has_pinged) {
+        drop("it did not answer a ping within --grpc-keepalive-timeout");
+    } else if (now < last_read_ + limits.silence_max) {
+        check_silence_at(last_read_ + limits.silence_max, false);
+    } else if (session_->try_ping()) {
+        check_silence_at(now + limits.ping_timeout, true);
+        flush();
+    }
+}
+
 // ---- end ----
 
 /// Closes the connection if neither side has anything more to say.
@@ -492,6 +525,7 @@ void connection::close() {
     phase_ = phase::closed;
     deadline_ = time_point::max();
     socket_.close();
+    silence_timer_.reset();
     output_.clear();
     if (session_ != nullptr) {
         session_->on_closed(lane_.requests);

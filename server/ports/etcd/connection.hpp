@@ -128,6 +128,10 @@ private:
     void report_large_answers();
     void report_cost();
 
+    // Silence.
+    void check_silence_at(time_point when, bool has_pinged);
+    void on_silence(bool has_pinged);
+
     // End.
     void finish_if_over();
     void shut_down();
@@ -157,6 +161,8 @@ private:
     time_point last_read_ = std::chrono::steady_clock::now();
     time_point deadline_ = time_point::max(); ///< of output that makes no progress, or of draining
     time_point stop_due_ = time_point::max(); ///< if the client does not confirm the stop before
+    /// Null without `silence_max`. The sweep would visit each idle connection four times a second.
+    std::unique_ptr<net::timer> silence_timer_;
     phase phase_ = phase::open;
     bool is_reading_ = false;     ///< waits for readability, or for its turn with held input
     bool is_writing_ = false;     ///< waits until it may write again

@@ -20,6 +20,7 @@ endpoint::endpoint(
     , probe_sessions_(settings_.sessions)
     , stop_timer_(core) {
     probe_sessions_.web.serves_probes_only = true;
+    probe_sessions_.web.has_gateway = false;
     open(clients_, settings_.network, settings_.sessions, shards, tls);
     open(probes_, settings_.probes, probe_sessions_, shards, tls);
 }

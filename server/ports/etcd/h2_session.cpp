@@ -30,8 +30,7 @@ constexpr std::size_t stream_output_size_max = std::size_t{64} << 10U;
 constexpr std::size_t unpacked_size_max = std::size_t{256} << 10U;
 constexpr std::size_t gzip_slice_size = std::size_t{2} << 10U;
 
-/// As etcd: clients may send a ping every 5 s, and more if they got data since the last one.
-constexpr std::chrono::seconds ping_interval_min{5};
+/// As in etcd, a client may send so many pings in a row too early.
 constexpr int ping_strike_count_max = 2;
 
 template <class Element>
@@ -60,7 +59,7 @@ h2_session::h2_session(const h2_settings& settings, client_link link)
     }
     native_.reset(created);
     const std::array<nghttp2_settings_entry, 3> announced{{
-        {NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, 0xffff'ffff},
+        {NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, settings.limits.stream_count_max},
         {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, static_cast<std::uint32_t>(window_size)},
         {NGHTTP2_SETTINGS_NO_RFC7540_PRIORITIES, 1}, // spares the tree of streams
     }};
@@ -178,6 +177,13 @@ void h2_session::on_closed(session_requests& into) {
     total_ = {};
 }
 
+/// Its content tells the reply apart from the confirmation of a stop, which has only zeros.
+bool h2_session::try_ping() {
+    constexpr std::array<std::uint8_t, 8> content{1};
+    return !is_broken_ &&
+           nghttp2_submit_ping(native_.get(), NGHTTP2_FLAG_NONE, content.data()) == 0;
+}
+
 /// A single GOAWAY would refuse the calls that cross it. gRPC's C library 1.51 repeats such a call,
 /// and if that is a stream and the port is closed, it waits forever, even beyond its deadline.
 bool h2_session::announce_stop() {
@@ -246,7 +252,7 @@ void h2_session::fail(bytes_view why) {
 }
 
 void h2_session::on_ping() {
-    const bool is_early = now_ < last_ping_ + ping_interval_min;
+    const bool is_early = now_ < last_ping_ + settings_.limits.ping_interval_min;
     last_ping_ = now_;
     if (std::exchange(has_sent_since_ping_, false) || !is_early) {
         ping_strikes_ = 0;

@@ -6,6 +6,7 @@
 #include "server/ports/etcd/h2_stream.hpp"
 #include "server/ports/etcd/session.hpp"
 #include "server/ports/etcd/web_exchange.hpp"
+#include "server/ports/net/sockets/settings.hpp"
 
 #include <list>
 #include <memory>
@@ -20,16 +21,17 @@ struct h2_settings {
     /// Bytes of unsent answers from which on the connection begins no further call.
     std::size_t output_size_max = std::size_t{16} << 20U;
     web_settings web;
+    net::http2_limits limits{};
 };
 
 /// Turns frames into calls and answers into frames. nghttp2 knows the framing, the header
 /// compression and the flow control; the conventions of gRPC are here.
 ///
-/// A client may have any number of streams. Each counts against `input_size_max`, with its request;
-/// beyond that, new ones are refused in a way that clients may repeat. The flow control lets a
-/// client send 1 MiB ahead of the replica: a request opens the window again when its call begins,
-/// and a part of a request at once, since others must not wait for the rest. An answer stays here
-/// until its client has opened the window for it, and holds up no other. Calls wait in a
+/// A client may have `stream_count_max` streams. Each counts against `input_size_max`, with its
+/// request; beyond that, new ones are refused in a way that clients may repeat. The flow control
+/// lets a client send 1 MiB ahead of the replica: a request opens the window again when its call
+/// begins, and a part of a request at once, since others must not wait for the rest. An answer
+/// stays here until its client has opened the window for it, and holds up no other. Calls wait in a
 /// `call_gate` while there are too many such answers.
 class h2_session final : public session {
 public:
@@ -50,6 +52,7 @@ public:
     void take_sent(std::vector<std::pair<std::uint32_t, std::size_t>>& into) override;
     void on_time(time_point now, session_requests& into) override;
     void on_closed(session_requests& into) override;
+    [[nodiscard]] bool try_ping() override;
     [[nodiscard]] bool announce_stop() override;
     void stop() override;
 

@@ -130,7 +130,7 @@ bool http1_session::read_some(session_requests& into) {
     }
     if (!had_head && parser_->has_head()) {
         stream_ += stream_ == 0 ? 1 : 2; // odd, as `begin_exchange` wants it
-        if (!is_stopping_ && !settings_.serves_probes_only && asks_for_websocket(parser_->head())) {
+        if (!is_stopping_ && settings_.has_gateway && asks_for_websocket(parser_->head())) {
             switch_to_websocket(rest, into);
             return false;
         }

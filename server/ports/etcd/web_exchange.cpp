@@ -200,7 +200,7 @@ std::unique_ptr<web_exchange> begin_exchange(
     std::unique_ptr<web_exchange> begun;
     if (request.method == "OPTIONS") {
         begun = std::make_unique<options_page>(stream, settings);
-    } else if (!settings.serves_probes_only && is_gateway_path(request.path())) {
+    } else if (settings.has_gateway && is_gateway_path(request.path())) {
         begun = begin_gateway_exchange(stream, request, settings);
     } else {
         begun = begin_plain_exchange(stream, request, settings, into);

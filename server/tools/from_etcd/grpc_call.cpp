@@ -51,6 +51,9 @@ public:
         const std::string authority = to.url.substr(to.url.find("://") + 3);
         submit(is_secure ? "https" : "http", authority, method, text::without_controls(to.token));
         const auto address = parse_endpoint(authority, 0);
+        if (to.url.starts_with("unix")) {
+            fail("this command cannot use a Unix socket; give a URL with http or https");
+        }
         if (!address) {
             fail(address.error());
         }

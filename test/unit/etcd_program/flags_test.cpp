@@ -49,9 +49,34 @@ TEST_CASE("etcd flags: durations have Go's syntax", "[flags]") {
     CHECK(parse_duration("1h30m") == 90min);
     CHECK(parse_duration(".5s") == 500ms);
     CHECK(parse_duration("0") == 0s);
-    for (const char* each : {"", "5", "s", "1d", "1..s", "1s5", "-1s", "9999999999h"}) {
+    CHECK(parse_duration("-1m1s") == -61s);
+    CHECK(parse_duration("+100\u03bcs") == 100us);
+    for (const char* each : {"", "5", "s", "1d", "1..s", "1s5", "--1s", "9999999999h"}) {
         CHECK_FALSE(parse_duration(each));
     }
+}
+
+TEST_CASE("etcd flags: numbers have Go's syntax", "[flags]") {
+    for (const char* each : {"18", "+1_8", "0x12", "0X_12", "022", "0o22", "0b10010", "018"}) {
+        CHECK(parse_number(each) == 18);
+    }
+    CHECK(parse_number("-0x10") == -16);
+    CHECK(parse_number("18446744073709551615") == INT64_MAX);
+}
+
+TEST_CASE("etcd flags: a missing effect that users can notice gives a warning", "[flags]") {
+    for (const char* each :
+         {"--enable-pprof",
+          "--max-learners=2",
+          "--strict-reconfig-check=false",
+          "--feature-gates=SetMemberLocalAddr=true"}) {
+        CAPTURE(each);
+        CHECK(
+            settings_of(flags_of({each})).diagnostics.at(0).level ==
+            configuration::severity::warning
+        );
+    }
+    CHECK(settings_of(flags_of({"--enable-pprof=0", "--logger=zap"})).diagnostics.empty());
 }
 
 TEST_CASE("etcd flags: a retention is hours or a duration or revisions", "[flags]") {
@@ -113,7 +138,7 @@ TEST_CASE("etcd file: nested keys and lists and nanoseconds become flags", "[fla
     CHECK_FALSE(flags.has("wal-dir"));
     CHECK(flags.is_on("peer-client-cert-auth"));
     CHECK_THAT(flags.warnings().at(0), Contains("unknown key nmae") && Contains("etcd.yaml:7"));
-    CHECK_THROWS_WITH(settings_of(flags), Contains("allowed-cn") && Contains("not supported"));
+    CHECK(flags.text("peer-cert-allowed-cn") == "a,b");
 }
 
 TEST_CASE("etcd file: numbers may have the forms that YAML and Helm give them", "[flags]") {

@@ -55,15 +55,6 @@ kv::error set_peer_urls(
     return kv::error::none;
 }
 
-/// All members have one scheme. The links of a running member would not follow a change of it.
-bool changes_scheme(const ensemble_server& line, const std::vector<kv::text_view>& urls) {
-    const std::optional<member_identity> named = identity_in(line);
-    return named && std::ranges::any_of(urls, [&](const kv::text_view& each) {
-               return each.value.starts_with("https:") !=
-                      named->peer_urls.front().starts_with("https:");
-           });
-}
-
 // These change the lines only, because the leader reads nothing else.
 
 kv::error add_member(zab::membership& to, newcomer ids, const kv::member_add_request& asked) {
@@ -72,9 +63,7 @@ kv::error add_member(zab::membership& to, newcomer ids, const kv::member_add_req
     if (const auto other = identity_in(to.members.front().address)) {
         line.etcd_identity = to_string(member_identity{other->cluster, ids.number, {}, {""}});
     }
-    const kv::error refused = changes_scheme(line_of(to.members.front()), asked.peer_urls)
-                                  ? kv::error::bad_member_urls
-                                  : set_peer_urls(line, ids.id, asked.peer_urls, to);
+    const kv::error refused = set_peer_urls(line, ids.id, asked.peer_urls, to);
     if (refused == kv::error::none) {
         zab::member& added = to.members.emplace_back();
         added.id = ids.id;
@@ -93,9 +82,7 @@ change_member(zab::membership& in, server_id id, kv::method how, const kv::membe
     ensemble_server line = line_of(*changed);
     kv::error refused = kv::error::none;
     if (how == kv::method::member_update) {
-        refused = changes_scheme(line, asked.peer_urls) && in.members.size() > 1
-                      ? kv::error::bad_member_urls
-                      : set_peer_urls(line, id, asked.peer_urls, in);
+        refused = set_peer_urls(line, id, asked.peer_urls, in);
     } else if (std::exchange(line.role, server_role::participant) != server_role::observer) {
         refused = kv::error::not_learner;
     }

@@ -40,6 +40,16 @@ std::optional<bytes> unescaped_field(bytes_view field) {
     return made;
 }
 
+std::optional<endpoint> parse_host_and_port(bytes_view written) {
+    const std::size_t colon = written.rfind(':');
+    const auto host = text::parse_host(written.substr(0, colon));
+    const auto port = text::parse_integer(written.substr(colon + 1), 0, UINT16_MAX);
+    if (colon == bytes_view::npos || !host || !port) {
+        return std::nullopt;
+    }
+    return endpoint{*host, static_cast<std::uint16_t>(*port)};
+}
+
 } // namespace
 
 bytes to_string(const member_identity& from) {
@@ -78,16 +88,25 @@ std::optional<member_identity> identity_in(bytes_view line) {
     return parsed ? identity_in(*parsed) : std::nullopt;
 }
 
-std::optional<endpoint> parse_url(bytes_view url) {
-    if (!url.starts_with("http://") && !url.starts_with("https://")) {
-        return std::nullopt;
+std::optional<url_parts> split_url(bytes_view url) {
+    const bytes_view scheme = url.substr(0, url.find(':'));
+    const bool has_slashes = url.substr(scheme.size()).starts_with("://");
+    const bytes_view rest = url.substr(std::min(url.size(), scheme.size() + (has_slashes ? 3 : 1)));
+    const std::optional<endpoint> at = parse_host_and_port(rest);
+    if ((scheme == "unix" || scheme == "unixs") && !rest.empty()) {
+        const bytes path = (rest.starts_with('/') ? "" : "./") + bytes{rest};
+        return url_parts{scheme == "unixs", at.value_or(endpoint{"localhost", 0}), path};
     }
-    url.remove_prefix(url.find('/') + 2);
-    const std::size_t colon = url.rfind(':');
-    const auto host = text::parse_host(url.substr(0, colon));
-    const auto port = text::parse_port(url.substr(colon + 1));
-    return colon != bytes_view::npos && host && port ? std::optional{endpoint{*host, *port}}
-                                                     : std::nullopt;
+    if ((scheme == "http" || scheme == "https") && has_slashes && at) {
+        return url_parts{scheme == "https", *at};
+    }
+    return std::nullopt;
+}
+
+std::optional<endpoint> parse_url(bytes_view url) {
+    const std::optional<url_parts> parts = split_url(url);
+    const bool can_be_dialed = parts && parts->socket_path.empty() && parts->at.port != 0;
+    return can_be_dialed ? std::optional{parts->at} : std::nullopt;
 }
 
 bool is_port_taken(const server_list& among, const endpoint& wanted) {

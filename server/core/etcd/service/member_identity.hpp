@@ -28,7 +28,16 @@ struct member_identity {
 [[nodiscard]] std::optional<member_identity> identity_in(const ensemble_server& line);
 [[nodiscard]] std::optional<member_identity> identity_in(bytes_view line);
 
-/// Reads "http://HOST:PORT" or "https://HOST:PORT".
+struct url_parts {
+    bool is_secure = false;
+    endpoint at{};       ///< for a Unix socket, the host that its certificate must name
+    bytes socket_path{}; ///< has a slash; empty for TCP
+};
+
+/// Reads "http[s]://HOST:PORT", also with port 0, and "unix[s]://PATH".
+[[nodiscard]] std::optional<url_parts> split_url(bytes_view url);
+
+/// Reads only URLs that another machine can dial: no Unix socket, and no port 0.
 [[nodiscard]] std::optional<endpoint> parse_url(bytes_view url);
 
 /// Gives the line these addresses. It also needs election ports, although no server listens there:

@@ -2,6 +2,7 @@
 
 #include "server/ports/net/peers/peer_frame.hpp"
 #include "server/ports/net/sockets/name_lookup.hpp"
+#include "server/ports/net/sockets/unix_socket.hpp"
 
 #include <boost/asio/connect.hpp>
 
@@ -19,10 +20,14 @@ constexpr std::size_t roster_size_max = std::size_t{4} << 20U;
 /// One connection. Its handlers keep it alive.
 class inquiry final : public std::enable_shared_from_this<inquiry> {
 public:
-    inquiry(asio::io_context& context, listen_address at, const peer_stream_factory& make_stream)
+    inquiry(asio::io_context& context, peer_endpoint at, const peer_stream_factory& make_stream)
         : at_(std::move(at)), make_stream_(make_stream), context_(context), socket_(context) {}
 
     void start() {
+        if (!at_.socket_path.empty()) {
+            const error_code failed = connect_to_path(socket_, at_.socket_path);
+            return failed ? fail(failed) : secure();
+        }
         lookup_.emplace(
             context_,
             at_.host,
@@ -49,7 +54,7 @@ private:
 
     void secure() {
         stream_ = make_stream_(std::move(socket_));
-        stream_->set_dialed_host(at_.host);
+        stream_->set_dialed(at_.host, at_.uses_tls);
         stream_->start(peer_side::dialer, [self = shared_from_this()](error_code failed) {
             failed ? self->fail(failed) : self->ask();
         });
@@ -117,7 +122,7 @@ private:
         }
     }
 
-    const listen_address at_;
+    const peer_endpoint at_;
     const peer_stream_factory& make_stream_;
     asio::io_context& context_;
     std::optional<name_lookup> lookup_;
@@ -134,13 +139,13 @@ private:
 
 std::vector<inquiry_result> ask_for_members(
     asio::io_context& context,
-    const std::vector<listen_address>& addresses,
+    const std::vector<peer_endpoint>& addresses,
     const peer_stream_factory& make_stream,
     std::chrono::milliseconds limit
 ) {
     std::vector<std::shared_ptr<inquiry>> all;
     all.reserve(addresses.size());
-    for (const listen_address& each : addresses) {
+    for (const peer_endpoint& each : addresses) {
         all.emplace_back(std::make_shared<inquiry>(context, each, make_stream))->start();
     }
     context.run_for(limit);

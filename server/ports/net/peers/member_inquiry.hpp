@@ -22,7 +22,7 @@ struct inquiry_result {
 /// @return one result for each address, in their order
 [[nodiscard]] std::vector<inquiry_result> ask_for_members(
     asio::io_context& context,
-    const std::vector<listen_address>& addresses,
+    const std::vector<peer_endpoint>& addresses,
     const peer_stream_factory& make_stream,
     std::chrono::milliseconds limit
 );

@@ -1,9 +1,8 @@
 #include "server/ports/net/peers/peer_addresses.hpp"
 
+#include "server/core/etcd/service/member_identity.hpp"
 #include "server/ports/net/peers/add_once.hpp"
 #include "server/ports/net/sockets/resolve.hpp"
-
-#include <conclave/server_list.hpp>
 
 #include <algorithm>
 #include <utility>
@@ -44,8 +43,8 @@ std::map<server_id, std::vector<peer_endpoint>> endpoints_in(const zab::membersh
             if (!server) {
                 continue; // it ran alone when it was founded
             }
-            for (const peer_address& at : server->addresses) {
-                add_once(of_member, {each.id, at.host, at.quorum_port});
+            for (const peer_endpoint& at : endpoints_of(each.id, *server)) {
+                add_once(of_member, at);
             }
         }
     };
@@ -57,6 +56,22 @@ std::map<server_id, std::vector<peer_endpoint>> endpoints_in(const zab::membersh
 }
 
 } // namespace
+
+std::vector<peer_endpoint> endpoints_of(server_id id, const ensemble_server& line) {
+    std::vector<peer_endpoint> all;
+    if (const std::optional<etcd::member_identity> named = etcd::identity_in(line)) {
+        for (const bytes& each : named->peer_urls) {
+            if (const std::optional<etcd::url_parts> url = etcd::split_url(each)) {
+                all.push_back({id, url->at.host, url->at.port, url->is_secure, url->socket_path});
+            }
+        }
+        return all;
+    }
+    for (const peer_address& each : line.addresses) {
+        all.push_back({id, each.host, each.quorum_port});
+    }
+    return all;
+}
 
 peer_addresses::peer_addresses(
     server_id own, std::vector<peer_endpoint> configured, bool listens_on_all_addresses

@@ -4,12 +4,17 @@
 #include "server/core/replica/membership_text.hpp"
 #include "server/ports/net/peers/peer_settings.hpp"
 
+#include <conclave/server_list.hpp>
+
 #include <map>
 #include <set>
 #include <string>
 #include <vector>
 
 namespace conclave::net {
+
+/// Returns where the server of that line is dialed: at its peer URLs, if it has some.
+[[nodiscard]] std::vector<peer_endpoint> endpoints_of(server_id id, const ensemble_server& line);
 
 /// Two sources name the addresses of a server: the configuration file of each machine, and the
 /// membership that all servers share, which began as the file of one of them. Both count, because

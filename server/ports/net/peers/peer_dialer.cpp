@@ -1,6 +1,7 @@
 #include "server/ports/net/peers/peer_dialer.hpp"
 
 #include "server/ports/net/sockets/resolve.hpp"
+#include "server/ports/net/sockets/unix_socket.hpp"
 
 #include <boost/asio/error.hpp>
 #include <fmt/format.h>
@@ -92,6 +93,13 @@ void peer_dialer::next_endpoint() {
 
 void peer_dialer::resolve() {
     const peer_endpoint& to = ways_[at_]->to;
+    if (!to.socket_path.empty()) {
+        phase_ = phase::connecting;
+        // The owner expects no result within its own call.
+        return wait({}, [failed = connect_to_path(socket_, to.socket_path)](peer_dialer& me) {
+            me.on_connected(failed, unix_endpoint());
+        });
+    }
     error_code is_name;
     const asio::ip::address literal = asio::ip::make_address(to.host, is_name);
     if (!is_name) {
@@ -167,15 +175,16 @@ void peer_dialer::connect(const tcp::endpoint& to) {
 }
 
 void peer_dialer::on_connected(error_code failed, const tcp::endpoint& to) {
+    const std::string& path = ways_[at_]->to.socket_path;
     error_code gone; // then it cannot be used either, as will be found
-    if (!failed && socket_.local_endpoint(gone) == to) {
+    if (!failed && path.empty() && socket_.local_endpoint(gone) == to) {
         // Nobody listens there; the system has connected the socket with itself.
         failed = asio::error::connection_refused;
     }
     if (failed) {
         give_up_attempt();
         (failed == asio::error::connection_refused ? has_refusal_ : has_other_failure_) = true;
-        owner_.on_dial_failed(peer_, endpoint_text(to), failed.message());
+        owner_.on_dial_failed(peer_, path.empty() ? endpoint_text(to) : path, failed.message());
         return next_address();
     }
     tcp_socket connected = std::exchange(socket_, tcp_socket{socket_.get_executor()});

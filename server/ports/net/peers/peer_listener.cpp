@@ -45,7 +45,17 @@ error_code peer_listener::start(const tcp::endpoint& at) {
     return {};
 }
 
+error_code peer_listener::start(const std::string& socket_path) {
+    const error_code failed = file_.listen(acceptor_, socket_path);
+    if (!failed) {
+        log(log_level::info, "listening for servers address={}", socket_path);
+        accept();
+    }
+    return failed;
+}
+
 void peer_listener::stop() {
+    file_.remove();
     is_stopped_ = true;
     on_accepted_ = nullptr;
     error_code ignored; // the descriptor is gone in any case
@@ -55,7 +65,7 @@ void peer_listener::stop() {
 
 bool peer_listener::covers(const tcp::endpoint& address) const {
     const tcp::endpoint own = local_endpoint();
-    if (own == address) {
+    if (own == address && address.port() != 0) {
         return true;
     }
     return own.port() == address.port() && own.address().is_unspecified() &&
@@ -82,9 +92,9 @@ void peer_listener::on_accept(const error_code& failed, tcp_socket socket) {
         return retry_later();
     }
     error_code gone;
-    const tcp::endpoint remote = socket.remote_endpoint(gone);
+    const tcp::endpoint remote = remote_end_of(socket, gone);
     if (!gone) {
-        on_accepted_(std::move(socket), unwrapped(remote));
+        on_accepted_(std::move(socket), remote);
     }
     // The call may have stopped everything.
     if (!is_stopped_) {

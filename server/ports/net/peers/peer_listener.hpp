@@ -2,6 +2,7 @@
 #pragma once
 
 #include "server/ports/net/sockets/asio.hpp"
+#include "server/ports/net/sockets/unix_socket.hpp"
 
 #include <functional>
 #include <memory>
@@ -23,6 +24,7 @@ public:
     /// Binds and accepts from now on; at `::` the socket takes IPv4 as well. To be called once: a
     /// listener that has failed is of no further use.
     [[nodiscard]] error_code start(const tcp::endpoint& at);
+    [[nodiscard]] error_code start(const std::string& socket_path);
 
     /// Closes the listening socket.
     void stop();
@@ -32,7 +34,9 @@ public:
     [[nodiscard]] bool covers(const tcp::endpoint& address) const;
 
     /// Precondition: `start` has succeeded, and `stop` was not called.
-    [[nodiscard]] tcp::endpoint local_endpoint() const { return acceptor_.local_endpoint(); }
+    [[nodiscard]] tcp::endpoint local_endpoint() const {
+        return file_.path().empty() ? acceptor_.local_endpoint() : unix_endpoint();
+    }
 
 private:
     void accept();
@@ -42,6 +46,7 @@ private:
     asio::io_context& context_;
     accepted on_accepted_;
     tcp_acceptor acceptor_;
+    socket_file file_; ///< of a Unix socket
     timer retry_;
     bool is_stopped_ = false;
 };

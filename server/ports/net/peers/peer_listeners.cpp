@@ -22,10 +22,9 @@ bool is_taken(const error_code& failed) {
     return failed == asio::error::address_in_use || failed == asio::error::access_denied;
 }
 
-std::string problem_text(const tcp::endpoint& at, const error_code& failed) {
-    std::string text = fmt::format(
-        "cannot listen for other servers on {}: {}", endpoint_text(at), failed.message()
-    );
+std::string problem_text(const std::string& at, const error_code& failed) {
+    std::string text =
+        fmt::format("cannot listen for other servers on {}: {}", at, failed.message());
     if (failed == boost::system::errc::address_not_available) {
         text += ". This machine does not have the address now; check that this server has the "
                 "right id or name. If the other servers reach it through address translation "
@@ -88,6 +87,9 @@ void peer_listeners::stop() {
 // ---- one attempt ----
 
 void peer_listeners::try_to_listen(const place_pointer& which) {
+    if (which->at.is_path()) {
+        return listen_on_path(*which);
+    }
     if (const auto literal = literal_endpoint(which->at)) {
         return listen_on(*which, {*literal});
     }
@@ -127,11 +129,21 @@ void peer_listeners::listen_on(place& which, const std::vector<tcp::endpoint>& f
     bool is_one_taken = false;
     for (const tcp::endpoint& each : found) {
         if (const error_code failed = add_listener(which, each)) {
-            which.problem = problem_text(each, failed);
+            which.problem = problem_text(endpoint_text(each), failed);
             is_one_taken = is_one_taken || is_taken(failed);
         }
     }
     which.taken_count = is_one_taken ? which.taken_count + 1 : 0;
+}
+
+void peer_listeners::listen_on_path(place& which) {
+    const auto opened = std::make_shared<peer_listener>(context_, on_accepted_);
+    const error_code failed = opened->start(which.at.host);
+    which.problem = failed ? problem_text(which.at.host, failed) : "";
+    which.taken_count = failed ? which.taken_count + 1 : 0;
+    if (!failed) {
+        which.listeners = {listeners_.emplace_back(opened)};
+    }
 }
 
 error_code peer_listeners::add_listener(place& which, const tcp::endpoint& at) {

@@ -63,6 +63,7 @@ private:
 
     void try_to_listen(const place_pointer& which);
     void look_up(const place_pointer& which);
+    void listen_on_path(place& which);
     void listen_on(place& which, const std::vector<tcp::endpoint>& found);
     [[nodiscard]] error_code add_listener(place& which, const tcp::endpoint& at);
     [[nodiscard]] listener_pointer open(tcp::endpoint at, error_code& failed);

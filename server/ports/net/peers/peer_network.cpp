@@ -167,7 +167,7 @@ void peer_network::begin(
 ) {
     prepare_peer_socket(socket, settings_.limits.vanished_timeout);
     std::unique_ptr<peer_stream> stream = make_stream_(std::move(socket));
-    stream->set_dialed_host(dialed.host);
+    stream->set_dialed(dialed.host, dialed.uses_tls);
     peer_connection_owner& connection_owner = *this;
     const auto added = std::make_shared<peer_connection>(
         context_,

@@ -21,6 +21,8 @@ struct peer_endpoint {
     server_id id;
     std::string host; ///< a name or a literal without brackets
     std::uint16_t port{};
+    std::optional<bool> uses_tls{}; ///< by the scheme of a peer URL; nothing: as configured
+    std::string socket_path{};      ///< a Unix socket that is dialed instead of host and port
 
     friend bool operator==(const peer_endpoint&, const peer_endpoint&) = default;
 };

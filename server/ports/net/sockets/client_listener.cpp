@@ -53,7 +53,11 @@ client_listener::client_listener(
 void client_listener::open_all(
     const std::vector<listen_address>& at, std::optional<tls_acceptor::entrance> tls
 ) {
-    const std::vector<tcp::endpoint> endpoints = resolve(shards_.front()->context(), at);
+    std::vector<listen_address> for_tcp;
+    for (const listen_address& each : at) {
+        each.is_path() ? open(each.host, tls) : for_tcp.push_back(each);
+    }
+    const std::vector<tcp::endpoint> endpoints = resolve(shards_.front()->context(), for_tcp);
     for (const tcp::endpoint& endpoint : endpoints) {
         open(endpoint, has_v4_at(endpoints, endpoint.port()), tls);
     }
@@ -62,8 +66,7 @@ void client_listener::open_all(
 void client_listener::open(
     const tcp::endpoint& at, bool is_v6_only, std::optional<tls_acceptor::entrance> tls
 ) {
-    asio::io_context& context = shards_.front()->context();
-    auto added = std::make_unique<door>(door{tcp_acceptor{context}, timer{context}, tls});
+    auto added = std::make_unique<door>(shards_.front()->context(), tls);
     tcp_acceptor& acceptor = added->acceptor;
     const int backlog = settings_.listen_backlog < 0 ? asio::socket_base::max_listen_connections
                                                      : settings_.listen_backlog;
@@ -85,12 +88,21 @@ void client_listener::open(
     doors_.push_back(std::move(added));
 }
 
+void client_listener::open(const std::string& path, std::optional<tls_acceptor::entrance> tls) {
+    door& added = *doors_.emplace_back(std::make_unique<door>(shards_.front()->context(), tls));
+    if (const error_code failed = added.file.listen(added.acceptor, path)) {
+        throw std::runtime_error{fmt::format("cannot listen on {}: {}", path, failed.message())};
+    }
+    added.acceptor.non_blocking(true);
+}
+
 void client_listener::start() {
     for (const std::unique_ptr<door>& each : doors_) {
         log(log_level::info,
             "listening for {} address={} tls={}",
             settings_.client_name,
-            endpoint_text(each->acceptor.local_endpoint()),
+            each->file.path().empty() ? endpoint_text(each->acceptor.local_endpoint())
+                                      : each->file.path(),
             !each->tls                                    ? "no"
             : each->tls == tls_acceptor::entrance::either ? "possible"
                                                           : "yes");
@@ -102,6 +114,7 @@ void client_listener::stop() {
     is_stopped_ = true;
     for (const std::unique_ptr<door>& each : doors_) {
         error_code ignored; // the descriptor is gone in any case
+        each->file.remove();
         each->acceptor.close(ignored);
         each->retry.cancel();
     }
@@ -132,9 +145,13 @@ bool client_listener::accept_one(door& at) {
     }
     io_shard& shard = *shards_[next_shard_];
     tcp_socket socket{at.tls ? tls_->context() : shard.context()};
-    tcp::endpoint peer;
+    tcp::endpoint peer = unix_endpoint();
     error_code failed;
-    at.acceptor.accept(socket, peer, failed);
+    if (at.file.path().empty()) {
+        at.acceptor.accept(socket, peer, failed);
+    } else {
+        at.acceptor.accept(socket, failed);
+    }
     if (failed == asio::error::would_block) {
         wait(at);
         return false;

@@ -7,6 +7,7 @@
 #include "server/ports/net/sockets/io_shard.hpp"
 #include "server/ports/net/sockets/settings.hpp"
 #include "server/ports/net/sockets/tls_acceptor.hpp"
+#include "server/ports/net/sockets/unix_socket.hpp"
 
 #include <memory>
 #include <optional>
@@ -43,20 +44,25 @@ public:
     /// A connection that was accepted here is closed.
     void release(const asio::ip::address& peer) { admission_.release(peer); }
 
-    /// Where it listens. Any thread.
+    /// Where it listens with TCP. Any thread.
     [[nodiscard]] const std::vector<tcp::endpoint>& local_endpoints() const {
         return local_endpoints_;
     }
 
 private:
     struct door {
+        door(asio::io_context& context, std::optional<tls_acceptor::entrance> entrance)
+            : acceptor(context), retry(context), tls(entrance) {}
+
         tcp_acceptor acceptor;
+        socket_file file; ///< of a Unix socket
         timer retry;
         std::optional<tls_acceptor::entrance> tls; ///< nothing: for connections without TLS only
     };
 
     void open_all(const std::vector<listen_address>& at, std::optional<tls_acceptor::entrance> tls);
     void open(const tcp::endpoint& at, bool is_v6_only, std::optional<tls_acceptor::entrance> tls);
+    void open(const std::string& path, std::optional<tls_acceptor::entrance> tls);
     void wait(door& at);
     void accept_ready(door& at);
     bool accept_one(door& at);

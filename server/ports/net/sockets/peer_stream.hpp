@@ -29,8 +29,9 @@ public:
     peer_stream(const peer_stream&) = delete;
     peer_stream& operator=(const peer_stream&) = delete;
 
-    /// A gateway may choose its target by this name, which TLS sends.
-    virtual void set_dialed_host(const std::string& /*host*/) {}
+    /// A gateway may choose its target by the host, which TLS sends. `uses_tls` overrides the
+    /// policy of a stream that has keys.
+    virtual void set_dialed(const std::string& /*host*/, std::optional<bool> /*uses_tls*/) {}
 
     /// First of all: agrees with the other side on what protects the stream.
     virtual void start(peer_side side, started done) = 0;

@@ -19,6 +19,9 @@ struct listen_address {
     std::string host; ///< a name or a literal without brackets; "0.0.0.0" and "::" for all
     std::uint16_t port{};
 
+    /// The ports for etcd clients and for servers also take the path of a Unix socket as `host`.
+    [[nodiscard]] bool is_path() const { return host.find('/') != std::string::npos; }
+
     friend bool operator==(const listen_address&, const listen_address&) = default;
 };
 
@@ -35,6 +38,15 @@ struct connection_limits {
         10'000}; ///< for the last output of one that is being closed
     std::chrono::milliseconds drain_timeout{2'000}; ///< for the peer to close its side after that
     std::chrono::milliseconds sweep_interval{250};  ///< how often these times are looked at
+};
+
+/// Bounds of one connection with HTTP/2.
+struct http2_limits {
+    std::uint32_t stream_count_max = std::numeric_limits<std::uint32_t>::max();
+    /// Between two pings of a client that has received no data meanwhile.
+    std::chrono::milliseconds ping_interval_min{5'000};
+    std::chrono::milliseconds silence_max{0};       ///< before the server pings; 0: it never does
+    std::chrono::milliseconds ping_timeout{20'000}; ///< without input after that ping: dropped
 };
 
 /// Bounds of what the connections of all client ports may cost together.

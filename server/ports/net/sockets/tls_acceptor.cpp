@@ -178,10 +178,9 @@ private:
     /// The socket moves to the loop of its shard.
     void hand_over() {
         error_code failed;
-        const tcp protocol = socket_.local_endpoint(failed).protocol();
         const auto descriptor = socket_.release(failed);
         tcp_socket moved{shard_.context()};
-        moved.assign(protocol, descriptor, failed);
+        moved.assign(peer_.protocol(), descriptor, failed);
         if (failed) {
             ::close(descriptor);
             return finish();

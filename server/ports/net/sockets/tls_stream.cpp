@@ -1,8 +1,10 @@
 #include "server/ports/net/sockets/tls_stream.hpp"
 
+#include "server/ports/net/sockets/resolve.hpp"
 #include "server/ports/net/sockets/stream_socket.hpp"
 #include "server/ports/net/sockets/tls_progress.hpp"
 #include "server/ports/net/sockets/transfer_pace.hpp"
+#include "server/ports/net/sockets/unix_socket.hpp"
 #include "server/system/tls/handshake_turns.hpp"
 
 #include <boost/asio/error.hpp>
@@ -26,13 +28,16 @@ public:
     )
         : raw_(std::move(socket))
         , keys_(std::move(keys))
-        , policy_(policy)
+        , policy_(std::move(policy))
         , turns_(std::move(turns)) {
         error_code ignored; // a connection that breaks now is found broken by its first read
         raw_.non_blocking(true, ignored);
     }
 
-    void set_dialed_host(const std::string& host) override { dialed_host_ = host; }
+    void set_dialed(const std::string& host, std::optional<bool> uses_tls) override {
+        dialed_host_ = host;
+        policy_.dials_secure = uses_tls.value_or(policy_.dials_secure);
+    }
 
     void start(peer_side side, started done) override {
         side_ = side;
@@ -131,10 +136,21 @@ private:
         if (first == tls_handshake_record) {
             return begin(std::move(done));
         }
-        if (policy_.accepts_plain) {
+        if (policy_.accepts_plain || is_at_plain_listener()) {
             return open(std::move(done));
         }
         give_up("it does not speak TLS", std::move(done));
+    }
+
+    bool is_at_plain_listener() {
+        error_code failed;
+        const tcp::endpoint own = local_end_of(raw_, failed);
+        const auto is_own = [&own](const listen_address& each) {
+            const std::optional<tcp::endpoint> at = literal_endpoint(each);
+            return at && at->port() != 0 && at->port() == own.port() &&
+                   (at->address().is_unspecified() || at->address() == own.address());
+        };
+        return !failed && std::ranges::any_of(policy_.plain_listeners, is_own);
     }
 
     void begin(started done) {
@@ -153,7 +169,7 @@ private:
             return shake_hands(std::move(done));
         }
         error_code failed;
-        const tcp::endpoint remote = raw_.remote_endpoint(failed);
+        const tcp::endpoint remote = remote_end_of(raw_, failed);
         if (failed) {
             return done(failed);
         }
@@ -228,7 +244,7 @@ private:
 
     tcp_socket raw_; ///< until it is open
     peer_tls_keys keys_;
-    const peer_tls_policy policy_;
+    peer_tls_policy policy_;
     std::shared_ptr<tls::handshake_turns> turns_;
     tls::handshake_turns::ticket turn_;
     peer_side side_{};
@@ -246,7 +262,9 @@ peer_stream_factory
 make_tls_streams(asio::io_context& context, peer_tls_keys keys, peer_tls_policy policy) {
     constexpr int percent_max = 50;
     auto turns = std::make_shared<tls::handshake_turns>(context, percent_max);
-    return [keys = std::move(keys), policy, turns = std::move(turns)](tcp_socket socket) {
+    return [keys = std::move(keys),
+            policy = std::move(policy),
+            turns = std::move(turns)](tcp_socket socket) {
         return std::make_unique<tls_stream>(std::move(socket), keys, policy, turns);
     };
 }

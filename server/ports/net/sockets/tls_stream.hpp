@@ -2,6 +2,7 @@
 #pragma once
 
 #include "server/ports/net/sockets/peer_stream.hpp"
+#include "server/ports/net/sockets/settings.hpp"
 #include "server/ports/net/sockets/tls_keys.hpp"
 
 #include <memory>
@@ -14,6 +15,7 @@ struct peer_tls_policy {
     bool accepts_plain = false;    ///< besides TLS: the first octet tells them apart
     bool verifies_dialed = true;   ///< the certificate of a server that was dialed must be for it
     bool verifies_accepted = true; ///< as well that of one that has dialed
+    std::vector<listen_address> plain_listeners{}; ///< these accept plain connections in any case
 };
 
 struct peer_tls_keys {
