@@ -22,7 +22,9 @@ INTEROP = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 sys.path[:0] = [INTEROP, os.path.join(INTEROP, "etcd")]
 
 from etcd_servers import enable_auth, make_etcd_cluster  # noqa: E402
+import harness  # noqa: E402
 from ensembles import Ensemble  # noqa: E402
+from etcd_moves import MoveCase  # noqa: E402
 from servers import LOOPBACK, await_that, free_ports, make_server  # noqa: E402
 
 SKIPPED = 77
@@ -161,7 +163,7 @@ def connect(node):
                             dbname="postgres", connect_timeout=10)
 
 
-class Patroni(unittest.TestCase):
+class Patroni(MoveCase):
     """What a cluster goes through, in one test for each kind of service below it: starting one takes half a minute."""
 
     def run_cluster(self, hosts, service="zookeeper", **login):
@@ -262,6 +264,20 @@ class Patroni(unittest.TestCase):
         leader = self.switch_over(leader)
         self.fail_over(leader)
 
+    def test_the_primary_keeps_its_lease_through_a_takeover_of_etcd(self):
+        first, *_ = self.make_etcd()
+        self.start_etcd()
+        leader = self.run_cluster([f"{LOOPBACK}:{each.port}" for each in self.old], "etcd3")
+        timeline, lock = self.cluster.timeline(), first.call("kv/range", key=b"/service/trees/leader")["kvs"]
+        self.start_copies()
+        self.start_writer()
+        self.switch()
+        self.assert_moved()
+        first.call("lease/grant", ID=1, TTL=2 * TIMES["ttl"])
+        await_that(lambda: {"ID": "1"} not in first.call("lease/leases").get("leases", []), "unrenewed leases have ended")
+        self.assertEqual(first.call("kv/range", key=b"/service/trees/leader")["kvs"], lock)
+        self.stays(leader, timeline)
+
 
 def quietly(ask):
     """None while the database restarts."""
@@ -276,6 +292,7 @@ if __name__ == "__main__":
     if len(sys.argv) < 3:
         sys.exit(__doc__)
     PROGRAM, SCRATCH = sys.argv[1:3]
+    harness.PROGRAM = os.path.abspath(PROGRAM)
     if not os.path.exists("/usr/bin/patroni") or not POSTGRES_PROGRAMS:
         print("skipped: patroni or postgresql is not installed")
         sys.exit(SKIPPED)
