@@ -60,6 +60,11 @@ if(TARGET conclaved AND CONCLAVE_PYTHON3)
     conclave_interop_test(etcd-exchange 600 etcd/exchange_test.py $<TARGET_FILE:conclaved> ${scratch}/etcd-exchange)
     set_tests_properties(etcd-exchange PROPERTIES LABELS "interop;full" FIXTURES_REQUIRED etcd-programs SKIP_RETURN_CODE 77)
     set_tests_properties(etcd-snapshot etcd-exchange PROPERTIES RUN_SERIAL ON) # their clusters have short election timeouts
+    conclave_interop_test(etcd-flags 600 etcd/flags_test.py)
+    conclave_interop_test(etcd-end-to-end 3600 etcd/end_to_end_test.py $<TARGET_FILE:etcd> ${scratch}/etcd-end-to-end)
+    set_tests_properties(etcd-flags etcd-end-to-end PROPERTIES
+        LABELS "interop;full" FIXTURES_REQUIRED etcd-programs SKIP_RETURN_CODE 77)
+    set_tests_properties(etcd-end-to-end PROPERTIES RUN_SERIAL ON) # its tests have short timeouts
     conclave_interop_test(kubernetes-programs-install 1800 etcd/kubernetes_programs.py)
     set_tests_properties(kubernetes-programs-install PROPERTIES
         LABELS "interop;full" FIXTURES_SETUP kubernetes-programs COST 1002 SKIP_RETURN_CODE 77)
