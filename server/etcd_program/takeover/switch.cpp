@@ -118,8 +118,8 @@ private:
                     source_.connect();
                 }
                 if (fence.look(source_) == fence_state::absent) {
-                    static_cast<void>(source_.revision()
-                    ); // a lagging member has not seen the fence
+                    // A lagging member has not seen the fence, so read linearizably first.
+                    static_cast<void>(source_.revision());
                     if (const migration::member_status status = source_.status();
                         fence_state_of(status.alarms) == fence_state::absent) {
                         return status.is_of_conclave();

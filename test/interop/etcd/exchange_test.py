@@ -96,6 +96,18 @@ class OneMember(FlagsCase):
     def test_a_log_in_another_directory_is_imported(self):
         self.check_import(Etcd.kill, "--backend-batch-interval=1h", f"--wal-dir={self.scratch / 'wal'}", logged_only=1)
 
+    def test_a_bumped_revision_does_not_hide_that_a_snapshot_is_older_than_the_data_beside_it(self):
+        member, = self.make_etcd().nodes
+        self.etcdctl(member.start(), "put", "saved", "x")
+        file = self.save(member)
+        self.etcdctl(member, "put", "later", "x")
+        member.kill()
+        shutil.move(member.data_directory, f"{member.data_directory}.old")
+        self.succeeds(run(ETCDUTL, "snapshot", "restore", file, *member.restore_options(), "--bump-revision=1000",
+                          "--mark-compacted"))
+        self.exchange(member)
+        self.assert_refused(member, "older than etcd's data", "the writes after revision 2")
+
 
 class AfterTheImport(FlagsCase):
     def setUp(self):
