@@ -73,19 +73,20 @@ def run_test(name, scratch, timeout_s):
 
 
 def listed_results():
-    """For each listed test, its result and the pattern of the cases that may fail."""
     listed = tomllib.loads(Path(__file__).with_name("end_to_end_results.toml").read_text())
-    return {name: (result, group.get("cases", "")) for result, groups in listed.items() for group in groups
-            for name in group["tests"]}
+    return {name: (result, group) for result, groups in listed.items() for group in groups for name in group["tests"]}
 
 
 def check_test(name, scratch, listed):
     """Returns the result, and the differences from the list."""
-    expected, cases = listed.get(name, ("passes", ""))
+    expected, group = listed.get(name, ("passes", {"sign": ""}))
+    cases = group.get("cases", "")
     result, failed = run_test(name, scratch, FAILURE_TIMEOUT_S if expected == "fails" and not cases else TIMEOUT_S)
     print(f"{name} {result}\n", end="", flush=True)
     if result != expected:
         return result, [f"{name} {result}, but the list says that it {expected}"]
+    if not re.search(group["sign"], (scratch / "logs" / name).read_text(errors="replace")):
+        return result, [f"{name} {result} for another reason than the listed one"]
     return result, [f"{each} fails, and is not listed" for each in failed if not re.search(cases, each)]
 
 
