@@ -109,7 +109,7 @@ std::optional<std::chrono::nanoseconds> parse_duration(std::string_view written)
         }
         written.remove_prefix(end);
     } while (!written.empty());
-    // A century is never over either, and can be added to the time of a clock.
+    // A longer duration could overflow when it is added to the time of a clock.
     constexpr std::chrono::nanoseconds century = std::chrono::years{100};
     const auto length = static_cast<std::int64_t>(std::min<double>(sum, century.count()));
     return std::chrono::nanoseconds{is_negative ? -length : length};

@@ -127,7 +127,9 @@ void read_variable(std::string_view variable, std::string_view value, given_flag
 
 } // namespace
 
-void given_flags::set(const flag_rule& rule, std::string value, std::string origin, int exit_code) {
+void given_flags::set(
+    const flag_rule& rule, const std::string& value, std::string origin, int exit_code
+) {
     // An empty value of a protection must not pass for "off".
     const bool may_be_empty = rule.kind == value_kind::text || rule.kind == value_kind::list ||
                               rule.kind == value_kind::urls;
@@ -137,10 +139,15 @@ void given_flags::set(const flag_rule& rule, std::string value, std::string orig
         values_.erase(rule.name);
         return;
     }
-    text::parsed<std::string> checked = checked_value(rule.kind, std::move(value));
+    text::parsed<std::string> checked = checked_value(rule.kind, value);
     if (!checked) {
         throw start_failure{
             exit_code, fmt::format("invalid value for {}: {}", origin, checked.error())};
+    }
+    if (const auto decimal = text::to_number<std::int64_t>(value);
+        rule.kind == value_kind::number && value.starts_with('0') && decimal &&
+        decimal != parse_number(value)) {
+        warn(fmt::format("{}: {} is octal and means {}, as in etcd", origin, value, *checked));
     }
     values_.insert_or_assign(rule.name, given_value{*std::move(checked), std::move(origin)});
 }

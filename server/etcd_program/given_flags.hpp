@@ -16,7 +16,7 @@ class given_flags {
 public:
     /// `origin` names the value in messages: "--name", "ETCD_NAME" or "etcd.yaml: name".
     /// @throws start_failure with `exit_code` if the value cannot be parsed
-    void set(const flag_rule& rule, std::string value, std::string origin, int exit_code);
+    void set(const flag_rule& rule, const std::string& value, std::string origin, int exit_code);
 
     void warn(std::string sentence) { warnings_.push_back(std::move(sentence)); }
 

@@ -250,8 +250,9 @@ void check_schemes(const given_flags& flags, const member_record& record) {
         text::printable(own.front()),
         flags.origin("listen-peer-urls")
     );
-    const bool can_be_updated = record.version != zxid{} || record.members.servers.size() == 1;
-    if (!listeners.front().is_secure || !can_be_updated) {
+    const bool is_alone_with_tls =
+        record.members.servers.size() == 1 && listeners.front().is_secure;
+    if (record.version == zxid{} && !is_alone_with_tls) {
         refuse_start("{}", sentence);
     }
     log_line(log_level::warning, sentence);

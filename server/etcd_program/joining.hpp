@@ -31,8 +31,8 @@ version_at_others(const member_record& own, const configuration::settings& confi
 /// @throws start_failure
 void check_owner(const given_flags& flags, const member_record& record, const std::string& folder);
 
-/// One peer URL of this member needs a listener of its scheme. A member that changes to https may
-/// listen with TLS before MemberUpdate, which gives only a warning.
+/// One peer URL of a first member needs a listener of its scheme. Later starts only warn: a member
+/// that changes its scheme may restart before or after MemberUpdate.
 /// @throws start_failure
 void check_schemes(const given_flags& flags, const member_record& record);
 

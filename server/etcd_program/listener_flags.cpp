@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <arpa/inet.h>
+#include <functional>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -39,15 +40,17 @@ void unify_ports(configuration::etcd_options& of) {
     of.ports_are_unified = std::erase_if(of.secure_listeners, has_plain_twin) != 0;
 }
 
-net::http2_limits http2_limits_of(const given_flags& flags) {
+net::http2_limits http2_limits_of(const given_flags& flags, bool has_tls) {
     constexpr std::chrono::milliseconds silence_min = std::chrono::seconds{1}; // as in gRPC
     net::http2_limits made;
     if (const std::int64_t count = flags.number("max-concurrent-streams", 0); count > 0) {
         made.stream_count_max =
             static_cast<std::uint32_t>(std::min<std::int64_t>(count, UINT32_MAX));
     }
-    made.ping_interval_min =
-        flags.duration("grpc-keepalive-min-time").value_or(made.ping_interval_min);
+    // With TLS, etcd usually allows any number of pings. So the flag must cut off no more clients.
+    if (const auto interval = flags.duration("grpc-keepalive-min-time")) {
+        made.ping_interval_min = has_tls ? std::min(*interval, made.ping_interval_min) : *interval;
+    }
     const auto silence = flags.duration("grpc-keepalive-interval", "2h");
     const auto timeout = flags.duration("grpc-keepalive-timeout", "20s");
     const bool is_asked =
@@ -57,6 +60,34 @@ net::http2_limits http2_limits_of(const given_flags& flags) {
         made.ping_timeout = *timeout;
     }
     return made;
+}
+
+/// The local address of a connection must show that it came through the listener without TLS.
+bool is_distinct(const endpoint& plain, const endpoint& secure) {
+    const auto is_wildcard = [](const endpoint& each) {
+        return each.host == "::" || each.host == "0.0.0.0";
+    };
+    const bool share_host = plain.host == secure.host || is_wildcard(plain) || is_wildcard(secure);
+    return plain.port != 0 && (plain.port != secure.port || !share_host);
+}
+
+void set_peer_listeners(const given_flags& flags, configuration::settings& into) {
+    std::vector<endpoint> plain;
+    std::vector<endpoint> secure;
+    add_listeners(listeners_of(flags, "listen-peer-urls", default_peer_url), plain, secure);
+    into.quorum_uses_tls = !secure.empty();
+    into.named.peer_listeners = secure;
+    for (const endpoint& each : plain) {
+        if (!std::ranges::all_of(secure, std::bind_front(is_distinct, each))) {
+            refuse_start(
+                "{} has URLs with and without TLS; give each one without TLS its own fixed TCP "
+                "port",
+                flags.origin("listen-peer-urls")
+            );
+        }
+        into.named.peer_listeners.push_back(each);
+        into.named.plain_peer_listeners.push_back({each.host, each.port});
+    }
 }
 
 } // namespace
@@ -100,15 +131,8 @@ void set_listeners(const given_flags& flags, configuration::settings& into) {
     );
     unify_ports(port);
     port.has_gateway = flags.text("enable-grpc-gateway") != "false";
-    port.http2 = http2_limits_of(flags);
-    for (const url& each : listeners_of(flags, "listen-peer-urls", default_peer_url)) {
-        into.named.peer_listeners.push_back(each.at);
-        if (each.is_secure) {
-            into.quorum_uses_tls = true;
-        } else {
-            into.named.plain_peer_listeners.push_back({each.at.host, each.at.port});
-        }
-    }
+    port.http2 = http2_limits_of(flags, port.ports_are_unified || !port.secure_listeners.empty());
+    set_peer_listeners(flags, into);
     if (flags.has("listen-client-urls") && !flags.has("advertise-client-urls") &&
         !flags.is_from_file) {
         refuse_start(

@@ -11,6 +11,10 @@
 namespace conclave::as_etcd {
 
 void log_members(const member_record& of) {
+    const auto is_secure = [](const bytes& url) {
+        return etcd::split_url(url).value_or(etcd::url_parts{}).is_secure;
+    };
+    const bool has_tls = std::ranges::any_of(of.identity().peer_urls, is_secure);
     for (const auto& [id, line] : of.members.servers) {
         const etcd::member_identity each = etcd::identity_in(line).value();
         log(log_level::info,
@@ -20,6 +24,12 @@ void log_members(const member_record& of) {
             each.id,
             each.cluster,
             each.peer_urls.front());
+        if (has_tls && !std::ranges::all_of(each.peer_urls, is_secure)) {
+            log(log_level::warning,
+                "the member {:x} has a peer URL without TLS, so its links need no certificate; "
+                "change it to https (docs/secure.md#with-etcds-flags)",
+                each.id);
+        }
     }
 }
 

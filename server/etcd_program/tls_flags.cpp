@@ -100,14 +100,23 @@ std::vector<std::string> suites_of(const given_flags& flags) {
     return suites;
 }
 
+/// A template with unset variables gives ",", which must not allow all names.
+std::vector<std::string> allowed_names(const given_flags& flags, const std::string& flag) {
+    std::vector<std::string> names = parse_list(flags.text(flag));
+    if (flags.has(flag) && names.empty()) {
+        refuse_start("{} has no name; list the allowed names, or remove it", flags.origin(flag));
+    }
+    return names;
+}
+
 tls::certificate_conditions conditions_of(const given_flags& flags, const tls_side& side) {
     return {
-        parse_list(flags.text(side.name + "-cert-allowed-cn")),
-        parse_list(flags.text(side.name + "-cert-allowed-hostname")),
+        allowed_names(flags, side.name + "-cert-allowed-cn"),
+        allowed_names(flags, side.name + "-cert-allowed-hostname"),
         flags.text(side.name + "-crl-file")};
 }
 
-/// etcd ignores the conditions without a word in this case.
+/// It does not refuse the start, because etcd starts too.
 void warn_of_unused_conditions(const given_flags& flags, const tls_side& side) {
     for (const char* each : {"-cert-allowed-cn", "-cert-allowed-hostname", "-crl-file"}) {
         if (flags.has(side.name + each)) {

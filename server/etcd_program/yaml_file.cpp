@@ -37,8 +37,8 @@ std::string flag_of_tls_key(bool is_for_peers, std::string_view key) {
 std::string as_whole_number(std::string written) {
     constexpr double exact_max = 9e15;
     std::erase(written, '_');
-    if (const std::optional<std::int64_t> whole = parse_number(written)) {
-        return std::to_string(*whole);
+    if (parse_number(written)) {
+        return written;
     }
     double number = 0;
     const char* const end = written.data() + written.size();
@@ -186,12 +186,17 @@ private:
             return;
         }
         std::string written = text_of(value, origin);
+        const auto& items = value.data.sequence.items;
+        if (name.ends_with("-allowed-cn") && value.type == YAML_SEQUENCE_NODE &&
+            std::ssize(parse_list(written)) > items.top - items.start) {
+            refuse_start("{}: a name with a comma is not supported; use allowed-hostname", origin);
+        }
         if (rule->kind == value_kind::number || rule->kind == value_kind::duration) {
             written = as_whole_number(std::move(written));
         }
         const std::string word = text::lower_case(written);
         if (rule->kind == value_kind::duration && parse_number(written)) {
-            written += "ns";
+            written = fmt::format("{}ns", *parse_number(written));
         } else if (rule->kind == value_kind::toggle && (word == "yes" || word == "on" || word == "y")) {
             written = "true"; // YAML 1.1
         } else if (rule->kind == value_kind::toggle && (word == "no" || word == "off" || word == "n")) {
@@ -199,7 +204,7 @@ private:
         } else if (rule->name == "proxy" && word == "false") {
             written = "off";
         }
-        found_.set(*rule, std::move(written), origin, exit_refused);
+        found_.set(*rule, written, origin, exit_refused);
     }
 
     const std::string path_;

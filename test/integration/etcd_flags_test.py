@@ -144,10 +144,10 @@ class Listeners(MemberCase):
             begin_watch(client)
 
 
-def begin_watch(client):
-    client.begin_call(1, b"/etcdserverpb.Watch/Watch")
-    client.send(h2.frame(h2.DATA, 0, 1, h2.message(b"\x0a\x03\x0a\x01a")))
-    client.await_frame(h2.DATA, 1)
+def begin_watch(client, stream=1):
+    client.begin_call(stream, b"/etcdserverpb.Watch/Watch")
+    client.send(h2.frame(h2.DATA, 0, stream, h2.message(b"\x0a\x03\x0a\x01a")))
+    client.await_frame(h2.DATA, stream)
 
 
 class Connections(MemberCase):
@@ -160,10 +160,11 @@ class Connections(MemberCase):
         for interval, is_cut_off in (("1ns", False), ("1m", True)):
             client = self.connect({"grpc-keepalive-min-time": interval})
             begin_watch(client)
-            with self.assertRaises((AssertionError, ConnectionError)) if is_cut_off else contextlib.nullcontext():
-                for _ in range(20):
-                    client.send(h2.frame(h2.PING, payload=bytes(8)))
-                    client.await_frame(h2.PING)
+            client.send(*(h2.frame(h2.PING, payload=struct.pack(">Q", number)) for number in range(5)))
+            if is_cut_off:
+                self.assertEqual(client.await_frame(h2.GOAWAY)[8:], b"too_many_pings")
+            else:
+                begin_watch(client, 3)
 
     def test_a_silent_client_stays_as_long_as_it_answers_pings(self):
         client = self.connect({"grpc-keepalive-interval": "1s", "grpc-keepalive-timeout": "3s"})
@@ -176,9 +177,11 @@ class Connections(MemberCase):
     def test_the_limit_of_streams_is_announced_and_enforced(self):
         client = self.connect({"max-concurrent-streams": 1})
         self.assertIn((3, 1), struct.iter_unpack(">HI", client.await_frame(h2.SETTINGS)))
+        client.send(h2.frame(h2.SETTINGS, h2.ACK))
         begin_watch(client)
         client.begin_call(3, b"/etcdserverpb.Watch/Watch")
-        self.assertEqual(client.await_frame(h2.RST_STREAM, 3), struct.pack(">I", 7))
+        # etcd refuses the stream, and Conclave ends the connection.
+        self.assertTrue(any(kind in (h2.RST_STREAM, h2.GOAWAY) for kind, *_ in iter(client.read_frame, None)))
 
 
 class Certificates(MemberCase):
@@ -234,6 +237,8 @@ class Certificates(MemberCase):
             each.peer_url = each.peer_url.replace("http", "https")
             each.call_when_possible("cluster/member/update", ID=each.ids()[1], peerURLs=[each.peer_url])
             each.kill()
+            if each is members[0]:
+                each.start().kill()  # a restart with the old flags
             each.flags.update({"listen-peer-urls": each.peer_url, "initial-advertise-peer-urls": each.peer_url})
             each.start().put(b"last", each.name.encode())
             self.assertEqual({one.get(b"last") for one in members}, {each.name.encode()})

@@ -261,6 +261,7 @@ class PeerTls(MemberCase):
             each.call_when_possible("cluster/member/update", ID=each.ids()[1], peerURLs=[each.peer_url])
             each.put(b"last", each.name.encode())
             self.assertEqual({one.get(b"last") for one in members}, {each.name.encode()})
+            members[0].await_log("has a peer URL without TLS")
 
     def test_a_member_does_not_accept_a_refused_certificate_from_a_member_that_it_dials(self):
         authority = Authority(os.path.join(self.scratch, "authority"))

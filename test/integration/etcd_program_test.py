@@ -138,6 +138,9 @@ class BadInput(MemberCase):
             ([f"--initial-advertise-peer-urls=https://{LOOPBACK}:{member.peer_port}"], 1, "differ in their scheme"),
             ([*secure_peers, "--peer-client-cert-auth"], 1, "--peer-auto-tls", "--peer-client-cert-auth"),
             ([*secure_peers, f"--initial-cluster=other={member.peer_url}"], 1, "--name"),
+            ([*secure_peers, "--peer-cert-allowed-cn=,"], 1, "--peer-cert-allowed-cn has no name"),
+            *(([secure_peers[0], f"{secure_peers[1]},{plain}"], 1, "--listen-peer-urls", "its own fixed TCP port")
+              for plain in (member.peer_url, f"http://0.0.0.0:{member.peer_port}", "unix://peer:1")),
             (["--discovery-srv=example.org"], 1, "--discovery-srv", "--initial-cluster"),
             *(([f"--{flag}=x"], 1, f"--{flag} is not supported") for flag in ("host-whitelist", "proxy"))]
         for words, code, *parts in cases:
@@ -204,10 +207,12 @@ class Tls(MemberCase):
     def test_a_revocation_list_may_be_pem_and_any_other_file_ends_the_start(self):
         member = self.secure({})
         member.flags["trusted-ca-file"] = self.authority.certificate
-        for path, why in ((self.stem + ".crt", "no revocation list"), (self.stem + ".none", "No such file")):
+        revoked = self.authority.revoke(self.stem)
+        Path(revoked).write_bytes((Path(revoked).read_bytes() * 2)[:-20])
+        for path, why in ((self.stem + ".crt", "no revocation list"), (self.stem + ".none", "No such"), (revoked, "damaged")):
             member.flags["client-crl-file"] = path
             self.assert_refused(member, 1, path, why)
-        member.flags["client-crl-file"] = self.authority.revoke(self.stem) + ".pem"
+        member.flags["client-crl-file"] = revoked + ".pem"
         member.trust(self.authority, self.stem)
         with self.assertRaises(OSError):
             member.start().get(b"key")

@@ -448,13 +448,12 @@ void connection::check_silence_at(time_point when, bool has_pinged) {
     );
 }
 
-/// `has_pinged`: no input has followed the last ping.
-void connection::on_silence(bool has_pinged) {
+void connection::on_silence(bool is_ping_unanswered) {
     const net::http2_limits& limits = lane_.settings.limits;
     const time_point now = std::chrono::steady_clock::now();
     if (!is_reading_ || session_ == nullptr) {
         check_silence_at(now + limits.silence_max, false);
-    } else if (has_pinged) {
+    } else if (is_ping_unanswered) {
         drop("it did not answer a ping within --grpc-keepalive-timeout");
     } else if (now < last_read_ + limits.silence_max) {
         check_silence_at(last_read_ + limits.silence_max, false);

@@ -130,7 +130,7 @@ private:
 
     // Silence.
     void check_silence_at(time_point when, bool has_pinged);
-    void on_silence(bool has_pinged);
+    void on_silence(bool is_ping_unanswered);
 
     // End.
     void finish_if_over();

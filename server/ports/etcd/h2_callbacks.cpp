@@ -106,8 +106,9 @@ int h2_session::callbacks::on_frame(
     auto& session = *static_cast<h2_session*>(self);
     if (frame->hd.type == NGHTTP2_PING && (frame->hd.flags & NGHTTP2_FLAG_ACK) == 0) {
         session.on_ping();
-    } else if (frame->hd.type == NGHTTP2_PING && frame->ping.opaque_data[0] == 0 && session.stopping_ == stop_phase::announced) {
-        session.stopping_ = stop_phase::confirmed;
+    } else if (frame->hd.type == NGHTTP2_PING && session.stopping_ == stop_phase::announced) {
+        const bool answers_keepalive = frame->ping.opaque_data[0] != 0; // see `try_ping`
+        session.stopping_ = answers_keepalive ? stop_phase::announced : stop_phase::confirmed;
     }
     if (frame->hd.type != NGHTTP2_HEADERS && frame->hd.type != NGHTTP2_DATA) {
         return 0;

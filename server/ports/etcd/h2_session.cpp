@@ -30,7 +30,7 @@ constexpr std::size_t stream_output_size_max = std::size_t{64} << 10U;
 constexpr std::size_t unpacked_size_max = std::size_t{256} << 10U;
 constexpr std::size_t gzip_slice_size = std::size_t{2} << 10U;
 
-/// As in etcd, a client may send so many pings in a row too early.
+/// As in etcd, the third early ping in a row ends the connection.
 constexpr int ping_strike_count_max = 2;
 
 template <class Element>

@@ -115,7 +115,7 @@ public:
     /// The socket is closed: adds all calls that have not ended to `into.gone`. Nothing follows.
     virtual void on_closed(session_requests& into) = 0;
 
-    /// Asks the client for a sign of life. @return false if the protocol cannot
+    /// Sends a ping that the client must answer. @return false if the protocol has none
     [[nodiscard]] virtual bool try_ping() { return false; }
 
     /// The first step of a stop, for a protocol that can tell its client to begin no more calls.

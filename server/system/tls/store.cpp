@@ -7,6 +7,7 @@
 #include <openssl/pem.h>
 
 #include <algorithm>
+#include <cctype>
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
@@ -397,11 +398,15 @@ std::vector<revocation_pointer> load_revocations(const std::string& path) {
     const store_settings from{path};
     const std::string content = read_file(file_of(from));
     std::vector<revocation_pointer> found;
-    const bio_pointer reader = reader_of(content);
-    while (revocation_pointer next{d2i_X509_CRL_bio(reader.get(), nullptr)}) {
+    const auto* at = reinterpret_cast<const unsigned char*>(content.data());
+    const auto* const end = at + content.size();
+    while (revocation_pointer next{d2i_X509_CRL(nullptr, &at, end - at)}) {
         found.push_back(std::move(next));
     }
     (void)take_error_text(); // the end of the file, or PEM
+    if (!found.empty() && !std::all_of(at, end, ::isspace)) {
+        fail(from, "its last revocation list is damaged");
+    }
     if (found.empty() && format_of(content) == store_format::pem) {
         found = parse_pem_trust(from, content).revocations;
     }

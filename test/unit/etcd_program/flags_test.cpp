@@ -79,6 +79,30 @@ TEST_CASE("etcd flags: a missing effect that users can notice gives a warning", 
     CHECK(settings_of(flags_of({"--enable-pprof=0", "--logger=zap"})).diagnostics.empty());
 }
 
+TEST_CASE("etcd flags: an octal number gives a warning", "[flags]") {
+    CHECK_THAT(flags_of({"--max-txn-ops=010"}).warnings().at(0), Contains("octal and means 8"));
+    CHECK_THAT(flags_in_file("max-txn-ops: 010").warnings().at(0), Contains("octal and means 8"));
+    CHECK(flags_of({"--max-txn-ops=07"}).warnings().empty());
+}
+
+TEST_CASE("etcd flags: with TLS the time between pings can only be lowered", "[flags]") {
+    const auto interval_with = [](std::string_view time, std::string_view listener) {
+        const given_flags flags = flags_of(
+            {"--auto-tls", "--grpc-keepalive-min-time", time, "--listen-client-http-urls", listener}
+        );
+        return settings_of(flags).values.etcd.http2.ping_interval_min;
+    };
+    CHECK(interval_with("1m", "http://127.0.0.1:1") == 1min);
+    CHECK(interval_with("1m", "https://127.0.0.1:1") == 5s);
+    CHECK(interval_with("1s", "https://127.0.0.1:1") == 1s);
+}
+
+TEST_CASE("etcd file: an allowed name with a comma does not allow its parts", "[flags]") {
+    CHECK_THROWS_WITH(
+        flags_in_file("peer-transport-security: {allowed-cn: ['peer, Inc.']}"), Contains("comma")
+    );
+}
+
 TEST_CASE("etcd flags: a retention is hours or a duration or revisions", "[flags]") {
     const auto keys_with = [](const std::vector<std::string_view>& words) {
         return settings_of(flags_of(words)).values.core.keys;

@@ -147,7 +147,7 @@ private:
         const tcp::endpoint own = local_end_of(raw_, failed);
         const auto is_own = [&own](const listen_address& each) {
             const std::optional<tcp::endpoint> at = literal_endpoint(each);
-            return at && at->port() != 0 && at->port() == own.port() &&
+            return at && at->port() == own.port() &&
                    (at->address().is_unspecified() || at->address() == own.address());
         };
         return !failed && std::ranges::any_of(policy_.plain_listeners, is_own);
