@@ -82,7 +82,7 @@ private:
             if (each.effect == flag_effect::none) {
                 unused.push_back(each.name);
             } else if (each.effect == flag_effect::warned) {
-                warn(each.name, each.text);
+                warn(each.name, fmt::format("it has no effect: {}", each.text));
             } else if (!each.key.empty()) {
                 set_mapped_key(each);
             }
@@ -202,7 +202,10 @@ private:
              {std::pair{"LeaseCheckpoint", "enable-lease-checkpoint"},
               {"SetMemberLocalAddr", "set-member-localaddr"}}) {
             if (flags_.is_gate_on(gate)) {
-                warn("feature-gates", find_flag(flag)->text);
+                warn(
+                    "feature-gates",
+                    fmt::format("{} has no effect: {}", gate, find_flag(flag)->text)
+                );
             }
         }
         const std::string tokens = flags_.text("auth-token", "simple");

@@ -36,7 +36,7 @@ constexpr flag_rule all_flags[] = {
     {"trusted-ca-file", text, honoured, "clients need a certificate of these authorities", "ssl.trustStore.location"},
     {"client-cert-auth", toggle, honoured, "the common name of that certificate is the user"},
     {"client-cert-allowed-hostname", list, honoured, "that certificate must be for one of these hosts"},
-    {"client-cert-allowed-cn", list, honoured, "it must have one of these common names"},
+    {"client-cert-allowed-cn", list, honoured, "it must have one of these common names; etcd takes this only in its file"},
     {"client-crl-file", text, honoured, "it must not be in this revocation list"},
     {"auto-tls", toggle, honoured, "create a self-signed certificate for clients"},
     {"peer-cert-file", text, honoured, "certificate for members", "ssl.quorum.keyStore.location"},

@@ -144,7 +144,8 @@ bool set_side(const given_flags& flags, const tls_side& side, configuration::tls
     }
     if (into.key_store.location.empty() || into.key_store.key_file.empty()) {
         refuse_start(
-            "an https URL needs --{0}cert-file and --{0}key-file, or --{0}auto-tls", side.prefix
+            "an https or unixs URL needs --{0}cert-file and --{0}key-file, or --{0}auto-tls",
+            side.prefix
         );
     }
     const bool has_authorities = !into.trust_store.location.empty();
@@ -216,10 +217,10 @@ void warn_of_refusal(
     );
     if (!failure.empty()) {
         log(log_level::warning,
-            "other members with the same --peer-trusted-ca-file will refuse the certificate of "
-            "this one: {}. It must be unexpired, be valid for servers and clients, have its chain "
-            "to a trusted authority in the file, and "
-            "name the host of --initial-advertise-peer-urls",
+            "other members with the same flags will refuse the certificate of this one: {}. It "
+            "must be unexpired, be valid for servers and clients, have its chain to an authority "
+            "of --peer-trusted-ca-file in the file, name the host of "
+            "--initial-advertise-peer-urls, and pass --peer-cert-allowed-* and --peer-crl-file",
             failure);
     }
 }

@@ -174,6 +174,23 @@ private:
         return joined;
     }
 
+    /// As items between commas, the list must allow no more names than it has.
+    void
+    check_allowed_names(const yaml_node_t& list, std::ptrdiff_t count, const std::string& origin) {
+        const std::ptrdiff_t listed_count =
+            list.data.sequence.items.top - list.data.sequence.items.start;
+        if (count > listed_count) {
+            refuse_start(
+                "{}: a name with a comma is not supported; use allowed-hostname, with one host in "
+                "each item",
+                origin
+            );
+        }
+        if (count == 0 && listed_count != 0) { // earlier releases started with it
+            found_.warn(origin + " has only empty names, so it allows all; list the allowed ones");
+        }
+    }
+
     void set(std::string_view name, const std::string& key, const yaml_node_t& value) {
         const std::string origin = fmt::format("{} in {}", text::printable(key), place_of(value));
         const flag_rule* const rule = find_flag(name);
@@ -186,10 +203,9 @@ private:
             return;
         }
         std::string written = text_of(value, origin);
-        const auto& items = value.data.sequence.items;
-        if (name.ends_with("-allowed-cn") && value.type == YAML_SEQUENCE_NODE &&
-            std::ssize(parse_list(written)) > items.top - items.start) {
-            refuse_start("{}: a name with a comma is not supported; use allowed-hostname", origin);
+        if (name.find("-cert-allowed-") != std::string_view::npos &&
+            value.type == YAML_SEQUENCE_NODE) {
+            check_allowed_names(value, std::ssize(parse_list(written)), origin);
         }
         if (rule->kind == value_kind::number || rule->kind == value_kind::duration) {
             written = as_whole_number(std::move(written));

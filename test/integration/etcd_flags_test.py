@@ -109,7 +109,7 @@ class Listeners(MemberCase):
     def test_unix_sockets_serve_again_after_a_kill_and_are_removed_at_a_stop(self):
         member = self.member("one")
         plain, secure, probes = (Path(self.scratch, name) for name in ("etcd.sock", "localhost:1", "probes.sock"))
-        member.flags.update({"listen-client-urls": f"unix://{plain},unixs://localhost:1", "auto-tls": "true",
+        member.flags.update({"listen-client-urls": f"unix://{self.scratch}/etcd%2Esock,unixs://localhost:1", "auto-tls": "true",
                              "advertise-client-urls": f"unix://{plain}", "listen-metrics-urls": "unix://probes.sock"})
         member.trust(None)
         plain.touch()
@@ -203,8 +203,8 @@ class Certificates(MemberCase):
         return status_at(self.one.port, tls=self.one.tls) == 200
 
     def test_a_client_needs_an_allowed_host_among_its_alternative_names(self):
-        self.start_with({"client-cert-allowed-hostname": "app.example,10.0.0.7"})
-        for names, is_allowed in (("DNS:APP.example", True), ("DNS:*.example", True), ("DNS:x,IP:10.0.0.7", True),
+        self.start_with({"client-cert-allowed-hostname": "app.example,10.0.0.7,[::1]"})
+        for names, is_allowed in (("DNS:APP.example", True), ("DNS:*.example", True), ("DNS:x,IP:10.0.0.7", True), ("IP:::1", True),
                                   ("DNS:other.example", False), ("DNS:a*.example", False), ("DNS:10.0.0.7", False), ("", False)):
             with self.subTest(names):
                 self.assertEqual(self.is_served(self.authority.issue("app.example", alternative_names=names)), is_allowed)

@@ -263,6 +263,15 @@ class PeerTls(MemberCase):
             self.assertEqual({one.get(b"last") for one in members}, {each.name.encode()})
             members[0].await_log("has a peer URL without TLS")
 
+    def test_a_member_that_was_down_during_its_change_back_to_http_starts(self):
+        *others, changed = self.start_all(self.founders(3, {"peer-auto-tls": "true"}, peer_scheme="https"))
+        number, url = changed.ids()[1], changed.peer_url.replace("https", "http")
+        changed.stop()
+        others[0].call_when_possible("cluster/member/update", ID=number, peerURLs=[url])
+        changed.flags["listen-peer-urls"] = url
+        changed.start().put(b"key")
+        self.assertEqual(changed.members()[url]["ID"], number)
+
     def test_a_member_does_not_accept_a_refused_certificate_from_a_member_that_it_dials(self):
         authority = Authority(os.path.join(self.scratch, "authority"))
         first, second = self.founders(2, self.flags_of(authority), peer_scheme="unixs")

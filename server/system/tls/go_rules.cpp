@@ -126,6 +126,9 @@ bool has_chain_for_go(X509_STORE_CTX* check, bool is_of_client, int security_bit
 }
 
 bool has_name_for_go(X509* certificate, std::string_view host) {
+    if (host.starts_with('[') && host.ends_with(']')) {
+        host = host.substr(1, host.size() - 2);
+    }
     host.remove_suffix(host.ends_with('.') ? 1 : 0);
     const std::string wanted = text::lower_case(host);
     if (is_address(wanted)) {

@@ -25,7 +25,8 @@ std::string without_last_dot(const std::string& host) {
 std::string verification_text(const SSL* of, bool has_go_rules) {
     const long result = SSL_get_verify_result(of);
     if (has_go_rules && result == X509_V_ERR_CERT_REJECTED) {
-        return "client certificate authentication failed: it has none of the allowed names";
+        return "client certificate authentication failed: it has none of the allowed names of "
+               "--*-cert-allowed-*";
     }
     if (has_go_rules && ERR_GET_REASON(ERR_peek_error()) == SSL_R_SSLV3_ALERT_BAD_CERTIFICATE) {
         return "remote error: tls: bad certificate: it refuses the certificate of this member";

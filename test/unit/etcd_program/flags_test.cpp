@@ -103,6 +103,14 @@ TEST_CASE("etcd file: an allowed name with a comma does not allow its parts", "[
     );
 }
 
+TEST_CASE("etcd file: a list of empty allowed names gives a warning", "[flags]") {
+    CHECK_THAT(
+        flags_in_file("peer-transport-security: {allowed-cn: ['']}").warnings().at(0),
+        Contains("allows all")
+    );
+    CHECK(flags_in_file("peer-transport-security: {allowed-cn: []}").warnings().empty());
+}
+
 TEST_CASE("etcd flags: a retention is hours or a duration or revisions", "[flags]") {
     const auto keys_with = [](const std::vector<std::string_view>& words) {
         return settings_of(flags_of(words)).values.core.keys;

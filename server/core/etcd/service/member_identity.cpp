@@ -94,7 +94,8 @@ std::optional<url_parts> split_url(bytes_view url) {
     const bytes_view rest = url.substr(std::min(url.size(), scheme.size() + (has_slashes ? 3 : 1)));
     const std::optional<endpoint> at = parse_host_and_port(rest);
     if ((scheme == "unix" || scheme == "unixs") && !rest.empty()) {
-        const bytes path = (rest.starts_with('/') ? "" : "./") + bytes{rest};
+        const bytes path =
+            (rest.starts_with('/') ? "" : "./") + unescaped_field(rest).value_or(bytes{rest});
         return url_parts{scheme == "unixs", at.value_or(endpoint{"localhost", 0}), path};
     }
     if ((scheme == "http" || scheme == "https") && has_slashes && at) {
