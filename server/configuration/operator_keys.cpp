@@ -87,8 +87,8 @@ key_topic admin_keys(draft& into) {
          "Maximum number of connections. Raise it for many readers of watch streams: a quarter "
          "of the connections, at most 64, is reserved for short requests."},
         {flag("admin.enableWrites", values.admin_access.writes_enabled),
-         "Allow changes of nodes over HTTP, for authenticated users. ACLs apply as for any "
-         "client."},
+         "Allow changes over HTTP: of nodes for authenticated users, with ACLs as for any client, "
+         "and of the keys of etcd clients for operators."},
         {flag("admin.requireAuthorization", values.admin_access.authorization_required),
          "Require the token or the super user for all requests, reads included, except /livez, "
          "/readyz and the page of the console."},

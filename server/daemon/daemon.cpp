@@ -6,6 +6,7 @@
 #include "server/daemon/admin_facts.hpp"
 #include "server/daemon/audit_log.hpp"
 #include "server/daemon/backup_service.hpp"
+#include "server/daemon/console_calls.hpp"
 #include "server/daemon/damage_mark.hpp"
 #include "server/daemon/damaged_state.hpp"
 #include "server/daemon/descriptor_plan.hpp"
@@ -197,8 +198,8 @@ public:
             loop_.set_audit(append);
             view_.calls().set_audit(append);
         }
-        open_endpoint(read);
         open_etcd_port(configured);
+        open_endpoint(read);
         if (replica_.etcd().keys().is_active()) {
             retire_etcd_data(configured);
         }
@@ -358,6 +359,7 @@ private:
             [this](zookeeper::connection_id gone) {
                 loop_.close_local(gone);
             }};
+        made.calls = etcd_ ? &console_calls_ : nullptr;
         made.backups = make_backup_port(storage_, replica_);
         made.past = make_past_events_port(storage_);
         if (audit_) {
@@ -443,6 +445,7 @@ private:
                 answers, {std::chrono::steady_clock::now().time_since_epoch(), wall_clock_ms()}
             );
         }
+        console_calls_.deliver(answers);
         etcd_->deliver(std::move(answers));
     }
 
@@ -597,6 +600,7 @@ private:
         [this] {
             return make_etcd_metrics();
         }};
+    console_calls console_calls_{etcd_calls_};
     std::optional<etcd::password_workers> passwords_;
     std::unique_ptr<etcd::endpoint> etcd_;      ///< null without a port for etcd clients
     std::unique_ptr<admin::endpoint> endpoint_; ///< first to go, but after the loop has ended

@@ -5,6 +5,7 @@
 #include "server/daemon/operator_token.hpp"
 #include "server/daemon/replica_settings.hpp"
 #include "server/daemon/tls_settings.hpp"
+#include "server/ports/net/sockets/tls_keys.hpp"
 
 #include <conclave/log_line.hpp>
 
@@ -36,9 +37,9 @@ std::vector<std::string> warnings_of(const configuration::loaded& read) {
     }
     if (read.values.admin_access.authorization_required && !warnings.empty()) {
         return {fmt::format(
-            "warnings in the configuration: {}; see the beginning of the server's log, or run "
-            "conclaved --check",
-            warnings.size()
+            "warnings in the configuration: {}; see the beginning of the server's log{}",
+            warnings.size(),
+            read.values.admin_access.serves_only_etcd ? "" : ", or run conclaved --check"
         )};
     }
     return warnings;
@@ -65,16 +66,27 @@ std::vector<std::string> default_configuration(const configuration::settings& co
     return configuration::describe(defaults);
 }
 
+/// A renewed or revoked certificate must count at the console as it does at the client port.
+admin::current_keys follow_console_keys(const tls::settings& files, net::asio::io_context& loop) {
+    const auto keys = std::make_shared<net::tls_keys>(loop, loop, files, "console");
+    keys->follow_files();
+    return std::bind_front(&net::tls_keys::current, keys);
+}
+
 } // namespace
 
 admin::endpoint_settings make_endpoint_settings(const configuration::loaded& read) {
     const configuration::settings& configured = read.values;
+    const bool serves_only_etcd = configured.admin_access.serves_only_etcd;
     admin::endpoint_settings made;
     if (configured.admin_enabled) {
         made.door = admin::http_door{configured.admin_host, configured.admin_port};
         if (const std::optional<tls::settings> keys = endpoint_tls_settings(configured)) {
             made.door->security = {
                 std::make_shared<const tls::context>(*keys), configured.admin_forces_https};
+            if (serves_only_etcd) {
+                made.door->security.follow_files = std::bind_front(follow_console_keys, *keys);
+            }
         }
     }
     if (configuration::has_metrics_port(configured)) {
@@ -100,9 +112,11 @@ admin::endpoint_settings make_endpoint_settings(const configuration::loaded& rea
         configured.network.connection_count_max,
         configured.network.connection_count_max_per_address};
     made.snapshot_commands = configured.admin_snapshots;
-    made.credentials.digest_enabled = configured.core.preparation.access.digest_enabled;
+    made.credentials.digest_enabled =
+        configured.core.preparation.access.digest_enabled && !serves_only_etcd;
     made.credentials.skip_acl = configured.core.preparation.access.skip_acl;
     made.frame_size_max = configured.network.limits.frame_size_max;
+    made.value_size_max = configured.core.keys.request_size_max;
     made.effective_configuration = configuration::describe(configured);
     made.default_configuration = default_configuration(configured);
     made.logging = {&current_log_level, &print_log_lines};

@@ -64,6 +64,11 @@ std::optional<tls::settings> endpoint_tls_settings(const configuration::settings
     if (!configured.admin_port_is_unified && !configured.admin_forces_https) {
         return std::nullopt;
     }
+    if (configured.admin_access.serves_only_etcd) {
+        tls::settings of_clients = etcd_tls_settings(configured).value().keys;
+        of_clients.application_protocols = "\x08http/1.1";
+        return of_clients;
+    }
     tls::settings made = keys_of(configured.quorum_tls, "ssl.quorum.");
     made.authentication =
         configured.admin_needs_client_auth ? tls::client_auth::need : tls::client_auth::none;

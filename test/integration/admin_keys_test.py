@@ -9,6 +9,7 @@ import urllib.parse
 
 import harness
 from admin_test import WithEndpoint
+from event_streams import Stream
 from harness import await_that
 from key_clients import Keys, keys_of, open_port, to_json
 
@@ -211,7 +212,7 @@ class Protection(WithKeys):
         self.watch({"key": b"private"}, headers=self.login("root"))
         revealing = set()
         for path, methods in self.get("/v1/openapi.json")["paths"].items():
-            if "get" in methods and "{path}" not in path:
+            if "get" in methods and "{path}" not in path and path != "/v1/key-events":  # it has no end; see Rights
                 target = path.replace("{id}", "1") + "?key=private/1&name=private&from=0x100000001"
                 for headers in ({}, user):
                     self.assertNotIn(b"private", self.ask(target, headers=headers).body, path)
@@ -220,6 +221,35 @@ class Protection(WithKeys):
         self.assertEqual(revealing, {"keys", "key-history", "key-watchers", "key-locks", "leases", "leases/{id}", "why/key-lock",
                                      "why/slow", "top", "backup", "backup/log"})
         self.assertEqual(self.ask("/v1/why/leases").status, 403)
+
+
+class Rights(WithKeys):
+
+    settings = {"admin.enableWrites": "true"}
+
+    def create(self, authorization=None):
+        return self.ask("/v1/keys?key=a&mod_revision=0", "PUT", "x", authorization and {"Authorization": authorization}).status
+
+    def test_only_an_operator_writes_a_key_and_is_audited(self):
+        self.assertEqual([self.create(each) for each in (None, "digest any:body", "Bearer " + self.token)], [401, 403, 200])
+        self.audit_lines("root ip=127.0.0.1 operation=Put target=a result=success")
+        self.audit_lines("operator ip=127.0.0.1 operation=writeKey target=a result=success")
+
+    def test_a_write_needs_a_port_for_etcd_clients_and_enabled_writes(self):
+        for missing, status in (("etcd.clientPort", 409), ("admin.enableWrites", 403)):
+            self.server.terminate()
+            del self.server.settings[missing]
+            self.server.start()
+            self.assertEqual(self.create("Bearer " + self.token), status)
+
+    def test_authentication_ends_the_stream_of_a_stranger(self):
+        stream = Stream(self.port, "/v1/key-events")
+        self.addCleanup(stream.close)
+        self.assertEqual(stream.next()[0], "ready")
+        self.enable_authentication()
+        self.assertEqual(self.call_as("root", "kv/put", key=b"private"), 200)
+        self.assertEqual(stream.next()[0], "end")
+        self.assertEqual([self.ask(each).status for each in ("/v1/key-events", "/v1/key-export")], [403, 403])
 
 
 class Audit(WithKeys):

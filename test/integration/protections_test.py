@@ -55,12 +55,12 @@ class Protections(WithKeys):
         return {"ssl.keyStore.location": authority.issue("own") + ".pem", "ssl.trustStore.location": authority.certificate}
 
     def routes(self):
-        """All that can be read, by the server's own lists. The watch stream has no end, and is asked apart."""
+        """All that can be read, by the server's own lists. The watch streams have no end, and are asked apart."""
         api = {path for path, methods in self.get("/v1/openapi.json", headers=self.operator)["paths"].items() if "get" in methods}
         commands = set(re.findall(r'href="(/commands/\w+)"', self.ask("/commands", headers=self.operator).body.decode()))
         self.assertIn("/commands/dump", commands)
         # The resets would erase what other routes are to show.
-        return sorted((api | commands | SNAPSHOT_ROUTES) - {"/v1/watch/{path}", *RESETS})
+        return sorted((api | commands | SNAPSHOT_ROUTES) - {"/v1/watch/{path}", "/v1/key-events", *RESETS})
 
     def revealing(self, secrets, headers):
         """The routes that show one of the secrets to this caller."""
@@ -75,15 +75,17 @@ class Protections(WithKeys):
     def showing_nodes(self, headers):
         return self.revealing((NODE_DATA, CHILD), headers)
 
-    def first_event(self, headers):
+    def first_event(self, headers, target="/v1/watch/n?values"):
         """The name of the first event of a watch stream, or the status of its refusal."""
-        stream = Stream(self.port, "/v1/watch/n?values", headers)
+        stream = Stream(self.port, target, headers)
         self.addCleanup(stream.close)
         return stream.next()[0] if stream.response.status == 200 else stream.response.status
 
     def assert_only_operators_see_keys(self):
         for headers in (self.stranger, self.user, self.owner_of_root):
             self.assertEqual(self.showing_keys(headers), set(), headers)
+            for target in ("/v1/key-events", "/v1/key-export"):
+                self.assertIn(self.first_event(headers, target), (401, 403), headers)
         self.assertLessEqual(KEY_ROUTES | BACKUP_ROUTES, self.showing_keys(self.operator))
 
     def assert_only_operators_see_nodes(self):

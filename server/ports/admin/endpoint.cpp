@@ -50,12 +50,15 @@ endpoint::endpoint(endpoint_settings configured, std::function<void(core_gate::q
     , commands_(core_, settings_.effective_configuration)
     , server_(doors_of(settings_), settings_.limits, *this)
     , worker_([this](std::function<void()> what) { server_.post(std::move(what)); })
-    , hub_({context_, clients_, worker_, settings_.past}) {
+    , hub_({context_, clients_, worker_, settings_.past})
+    , calls_{context_, settings_.calls, std::bind_front(&http_server::post, &server_)} {
     add_all_routes(
         routes_,
         {context_,
          clients_,
          hub_,
+         calls_,
+         settings_.value_size_max,
          commands_,
          settings_.command_url,
          settings_.backups,
@@ -109,6 +112,7 @@ void endpoint::stop() {
     clients_.clear();
     worker_.stop();
     hub_.clear();
+    calls_.open.clear();
 }
 
 // ---- requests ----
@@ -150,10 +154,11 @@ endpoint::refuse(const http_request& head, const route_table::match& to) const {
         refusal.fields.emplace_back("Allow", to.allowed + ", OPTIONS");
         return refusal;
     }
+    const bytes_view token_file = token_file_for(head, settings_.credentials);
     const std::optional<caller> by = identify(head, settings_.credentials);
     if (!by) {
         note_refusal(head, {}, "adminAuth");
-        return refusal_of(verdict::not_authenticated, token_file_for(head, settings_.credentials));
+        return refusal_of(verdict::not_authenticated, token_file, settings_.access);
     }
     const verdict decided =
         authorize(settings_.access, *by, is_public ? operation::probe : to.found->needs);
@@ -165,7 +170,7 @@ endpoint::refuse(const http_request& head, const route_table::match& to) const {
     }
     return decided == verdict::allowed
                ? std::nullopt
-               : std::optional{refusal_of(decided, token_file_for(head, settings_.credentials))};
+               : std::optional{refusal_of(decided, token_file, settings_.access)};
 }
 
 http_service::admission endpoint::admit(const http_request& head) {

@@ -5,6 +5,7 @@
 #include "server/ports/admin/api/health_settings.hpp"
 #include "server/ports/admin/commands/commands.hpp"
 #include "server/ports/admin/http/http_server.hpp"
+#include "server/ports/admin/keys/local_call.hpp"
 #include "server/ports/admin/routing/authorization.hpp"
 #include "server/ports/admin/routing/background_worker.hpp"
 #include "server/ports/admin/routing/local_clients.hpp"
@@ -38,6 +39,9 @@ struct endpoint_settings {
     past_events_port past; ///< without function: whoever comes back has to read anew
     audit_port audit;      ///< what is changed, and who was refused
     health_settings health;
+    local_call_port* calls =
+        nullptr;                    ///< outlives the endpoint; null without a port for etcd clients
+    std::size_t value_size_max = 0; ///< of a key
 };
 
 /// Runs on a thread of its own, named "admin". It never touches the replica: it asks the core
@@ -84,6 +88,7 @@ private:
     http_server server_;
     background_worker worker_;
     watch_hub hub_;
+    local_calls calls_;
 };
 
 } // namespace conclave::admin

@@ -50,6 +50,10 @@ const std::map<operation, expectation> table{
      {{writes_disabled, writes_disabled, writes_disabled},
       {not_authenticated, allowed, allowed},
       {writes_disabled, writes_disabled, writes_disabled}}},
+    {operation::write_key,
+     {{writes_disabled, writes_disabled, writes_disabled},
+      {not_authenticated, not_permitted, allowed},
+      {writes_disabled, writes_disabled, writes_disabled}}},
     {operation::back_up,
      {{not_authenticated, allowed, allowed},
       {not_authenticated, allowed, allowed},
@@ -120,7 +124,7 @@ TEST_CASE(
     for (const operation what : all_operations) {
         const bool only_shows = what != operation::reset_statistics &&
                                 what != operation::write_node && what != operation::operate &&
-                                what != operation::back_up;
+                                what != operation::back_up && what != operation::write_key;
         const verdict expected = only_shows ? allowed : cross_origin;
         CHECK(decide(what, role::operator_, {true, false}, link) == expected);
     }

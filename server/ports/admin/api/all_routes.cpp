@@ -5,6 +5,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include <algorithm>
 #include <array>
 
 namespace conclave::admin {
@@ -95,10 +96,21 @@ void add_command_routes(route_table& to, command_answers& commands, const bytes&
     to.add({"GET", url + "/*", operation::read_status, answer_other});
 }
 
-} // namespace
+/// The program `etcd` serves only these paths, in addition to the page and the probes.
+constexpr bytes_view paths_for_etcd[] = {
+    "/metrics",         "/v1/ensemble",   "/v1/history",       "/v1/key-events", "/v1/key-export",
+    "/v1/key-history",  "/v1/key-locks",  "/v1/key-watchers",  "/v1/keys",       "/v1/leadership",
+    "/v1/leases",       "/v1/leases/*",   "/v1/status",        "/v1/top",        "/v1/why/disk",
+    "/v1/why/key-lock", "/v1/why/leases", "/v1/why/no-leader", "/v1/why/slow",
+};
 
-void add_all_routes(route_table& to, const route_parts& parts) {
-    add_asset_routes(to);
+bool is_for_etcd(const route& which) {
+    return which.needs == operation::see_console || which.needs == operation::probe ||
+           std::ranges::count(paths_for_etcd, which.path) != 0;
+}
+
+void add_routes_of_both_protocols(route_table& to, const route_parts& parts) {
+    add_asset_routes(to, parts.access);
     add_health_routes(to, parts.context, parts.health);
     add_metrics_route(to, parts.context);
     add_server_routes(to, parts.context);
@@ -108,11 +120,26 @@ void add_all_routes(route_table& to, const route_parts& parts) {
     add_write_routes(to, parts.clients);
     add_operator_routes(to, parts.context, parts.clients);
     add_watch_routes(to, parts.watches);
+    add_key_write_routes(to, parts.calls, parts.value_size_max);
+    add_key_export_route(to, parts.calls);
+    add_key_event_route(to, parts.calls);
     add_command_routes(to, parts.commands, parts.command_url);
     add_access_route(to, parts.access);
     add_backup_routes(
         to, parts.context, parts.backups, parts.worker, parts.command_url, parts.snapshot_commands
     );
+}
+
+} // namespace
+
+void add_all_routes(route_table& to, const route_parts& parts) {
+    route_table offered;
+    add_routes_of_both_protocols(offered, parts);
+    for (const route& each : offered.all()) {
+        if (!parts.access.serves_only_etcd || is_for_etcd(each)) {
+            to.add(each);
+        }
+    }
 }
 
 } // namespace conclave::admin

@@ -4,6 +4,7 @@
 #include "server/ports/admin/api/backup_port.hpp"
 #include "server/ports/admin/api/health_settings.hpp"
 #include "server/ports/admin/commands/commands.hpp"
+#include "server/ports/admin/keys/local_call.hpp"
 #include "server/ports/admin/routing/authorization.hpp"
 #include "server/ports/admin/routing/background_worker.hpp"
 #include "server/ports/admin/routing/local_clients.hpp"
@@ -17,6 +18,8 @@ struct route_parts {
     const route_context& context;
     local_clients& clients;
     watch_hub& watches;
+    local_calls& calls;
+    std::size_t value_size_max; ///< of a key
     command_answers& commands;
     const bytes& command_url; ///< where ZooKeeper's commands are
     const backup_port& backups;

@@ -19,11 +19,21 @@ void add(
             }});
 }
 
+/// The class hides the parts for ZooKeeper clients before any script runs.
+bytes_view page_for_etcd() {
+    constexpr bytes_view tag = "<body";
+    static const bytes page = bytes{asset_console_html}.insert(
+        asset_console_html.find(tag) + tag.size(), R"( class="only-etcd")"
+    );
+    return page;
+}
+
 } // namespace
 
-void add_asset_routes(route_table& to) {
+void add_asset_routes(route_table& to, const access_policy& policy) {
     using enum operation;
-    add(to, "/", see_console, "text/html; charset=utf-8", asset_console_html);
+    const bytes_view page = policy.serves_only_etcd ? page_for_etcd() : asset_console_html;
+    add(to, "/", see_console, "text/html; charset=utf-8", page);
     add(to, "/console.css", see_console, "text/css; charset=utf-8", asset_console_css);
     for (const auto& [path, content] :
          {std::pair{bytes_view{"/console.js"}, asset_console_js},

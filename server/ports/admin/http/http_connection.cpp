@@ -87,7 +87,7 @@ void http_connection::secure() {
         }
         if (is_tls) {
             return self->stream_.begin_tls(
-                *self->door_.security.keys,
+                self->door_.renewed_keys ? self->door_.renewed_keys() : *self->door_.security.keys,
                 *self->shared_.handshakes,
                 [self](const beast::error_code& refused) {
                     refused || self->phase_ == phase::closed ? self->close() : self->read_head();
@@ -401,6 +401,9 @@ void http_connection::on_written(bool keeps_alive) {
 }
 
 void http_connection::begin_stream(http_response head, std::function<void()> gone) {
+    if (phase_ == phase::closed) {
+        return gone();
+    }
     if (phase_ != phase::serving) {
         return;
     }

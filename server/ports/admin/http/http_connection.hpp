@@ -27,6 +27,7 @@ struct door_facts {
     std::size_t index = 0;
     bool is_local = false;
     http_security security;
+    current_keys renewed_keys{}; ///< empty: the keys never change
 };
 
 /// Reads a request, has it answered, reads the next one. Kept alive by what it waits for, and by

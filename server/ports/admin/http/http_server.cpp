@@ -111,6 +111,8 @@ private:
         if (endpoints.empty()) {
             fail("unknown host name");
         }
+        const auto& follow_files = door.security.follow_files;
+        const current_keys renewed = follow_files ? follow_files(context_) : nullptr;
         for (tcp::endpoint at : endpoints) {
             if (at.port() == 0 && ports_.size() > index) {
                 at.port(ports_[index]);
@@ -118,7 +120,7 @@ private:
             auto added = std::make_unique<entrance>(entrance{
                 acceptor{context_},
                 asio::steady_timer{context_},
-                {index, at.address().is_loopback(), door.security}});
+                {index, at.address().is_loopback(), door.security, renewed}});
             try {
                 added->listener.open(at.protocol());
                 added->listener.set_option(acceptor::reuse_address{true});

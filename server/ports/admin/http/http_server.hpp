@@ -13,12 +13,21 @@
 #include <string>
 #include <vector>
 
+namespace boost::asio {
+class io_context;
+} // namespace boost::asio
+
 namespace conclave::admin {
+
+/// Returns the keys for a new connection. Admin thread only.
+using current_keys = std::function<const tls::context&()>;
 
 /// Whether TLS is spoken at a door. Without keys it is not.
 struct http_security {
     std::shared_ptr<const tls::context> keys;
     bool is_required = false; ///< false: plain HTTP is taken as well
+    /// If set, it is called once with the loop of the admin thread, and its result replaces `keys`.
+    std::function<current_keys(boost::asio::io_context&)> follow_files{};
 };
 
 /// Where it listens. Port 0: any that is free.

@@ -4,9 +4,12 @@
 #include "server/ports/admin/routing/api_json.hpp"
 #include "server/ports/admin/routing/key_json.hpp"
 
+#include <conclave/text.hpp>
+
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <cstring>
 
 namespace conclave::admin {
 
@@ -15,7 +18,7 @@ namespace {
 using json = nlohmann::ordered_json;
 
 /// Lists the keys with a prefix. Those that have a further slash are one entry, a folder, and all
-/// but the first are skipped.
+/// but the first are skipped. A search has no folders, and lists the keys that match.
 class folder_listing final : public key_question {
 public:
     explicit folder_listing(key_query asked)
@@ -23,6 +26,7 @@ public:
 
     bool step(const server_view& view, replica::instant /*now*/) override {
         constexpr std::size_t rows_per_seek = 10;
+        constexpr std::size_t key_size_per_row = 256;
         const std::size_t end = row_count_ + rows_per_slice;
         for (; next_ && !is_full() && row_count_ < end; row_count_ += rows_per_seek) {
             const bytes from = *std::exchange(next_, std::nullopt);
@@ -36,7 +40,9 @@ public:
                         next_ = key;
                         return false;
                     }
-                    return (!found && !asked_.includes_deleted) || add(key, !found);
+                    row_count_ += key.size() / key_size_per_row;
+                    return (!found && !asked_.includes_deleted) || !matches(key) ||
+                           add(key, !found);
                 }
             );
         }
@@ -57,11 +63,21 @@ private:
                row_count_ > row_count_max;
     }
 
+    /// With `find`, the cost could be the product of both sizes.
+    [[nodiscard]] bool matches(bytes_view key) const {
+        if (!asked_.search) {
+            return true;
+        }
+        const bytes lower = text::lower_case(key);
+        const bytes& part = *asked_.search;
+        return ::memmem(lower.data(), lower.size(), part.data(), part.size()) != nullptr;
+    }
+
     /// @return false if the listing continues at `next_`
     bool add(bytes_view key, bool is_deleted) {
         const std::size_t slash = key.find('/', asked_.subject.size());
         size_ += key.size();
-        if (slash == bytes_view::npos) {
+        if (slash == bytes_view::npos || asked_.search) {
             entries_.emplace_back(key, is_deleted ? "deleted" : "key");
             return true;
         }

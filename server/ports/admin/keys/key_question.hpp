@@ -38,6 +38,7 @@ struct key_query {
     std::int64_t before = 0; ///< a revision
     std::size_t count_max = 0;
     bool includes_deleted = false;
+    std::optional<bytes> search; ///< a part of a key, in lower case
 };
 
 // key_listings.cpp

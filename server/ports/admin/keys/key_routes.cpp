@@ -3,6 +3,8 @@
 #include "server/ports/admin/routing/api_json.hpp"
 #include "server/ports/admin/routing/route_context.hpp"
 
+#include <conclave/text.hpp>
+
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
@@ -56,13 +58,15 @@ std::optional<key_query> key_query_of(const key_route& at, const routed_request&
         ));
         return std::nullopt;
     }
+    const std::optional<bytes_view> search = request.parameter("search");
     return key_query{
         bytes{subject},
         bytes{request.parameter("from").value_or("")},
         kv::lease_id{*lease},
         *before,
         static_cast<std::size_t>(*limit),
-        request.has_flag("deleted")};
+        request.has_flag("deleted"),
+        search ? std::optional{text::lower_case(*search)} : std::nullopt};
 }
 
 /// Authentication may be enabled between two slices, so each of them checks the permission.

@@ -34,6 +34,7 @@ struct member_condition {
     bytes console;                         ///< URL for browsers; empty if there is none
     bytes version;                         ///< empty if it has not reported
     std::int64_t started_wall_ms = 0;
+    bytes name{}; ///< for etcd clients; empty until it is published
 };
 
 enum class health_level {

@@ -105,6 +105,13 @@ ensemble_view ensemble_watch::look(replica::instant now) {
     }
     ensemble_view seen;
     seen.members = conditions_of(facts, others_);
+    if (!server_.is_new()) {
+        for (member_condition& each : seen.members) {
+            const auto published =
+                server_.etcd().keys().find_member(server_.etcd().number_of(each.id));
+            each.name = published ? published->name.value : bytes_view{};
+        }
+    }
     seen.health = health_of(facts, seen.members);
     seen.known = std::move(facts.known);
     seen.is_witness = facts.is_witness;

@@ -63,6 +63,7 @@ void add_condition(json& to, const member_condition& of) {
     to["last_contact_ms"] = number_json(of.silent_ms);
     to["started_at_ms"] = of.started_wall_ms == 0 ? json(nullptr) : json(of.started_wall_ms);
     to["version"] = text_json(of.version);
+    to["name"] = text_json(of.name);
     to["console_url"] = text_json(of.console);
 }
 

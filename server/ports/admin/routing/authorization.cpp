@@ -19,9 +19,13 @@ namespace {
 
 using text::lower_case;
 
+bool is_write(operation what) {
+    return what == operation::write_node || what == operation::write_key;
+}
+
 bool is_reading(operation what) {
-    return what != operation::reset_statistics && what != operation::write_node &&
-           what != operation::back_up && what != operation::operate;
+    return what != operation::reset_statistics && !is_write(what) && what != operation::back_up &&
+           what != operation::operate;
 }
 
 bool is_public(operation what) {
@@ -32,7 +36,7 @@ bool is_public(operation what) {
 /// name them, and nothing that is closed to strangers.
 role needed_for(operation what, const access_policy& policy) {
     const bool is_closed = policy.authorization_required && !is_public(what);
-    if (what == operation::operate || is_closed) {
+    if (what == operation::operate || what == operation::write_key || is_closed) {
         return role::operator_;
     }
     return what == operation::write_node || what == operation::back_up ? role::user : role::anybody;
@@ -93,6 +97,8 @@ bytes_view name_of(operation what) {
         return "write_node";
     case operation::back_up:
         return "back_up";
+    case operation::write_key:
+        return "write_key";
     case operation::operate:
         break;
     }
@@ -112,7 +118,7 @@ verdict authorize(const access_policy& policy, const caller& by, operation what)
         (by.from == provenance::cross_site_navigation && !is_reading(what))) {
         return verdict::cross_origin;
     }
-    if (what == operation::write_node && !policy.writes_enabled) {
+    if (is_write(what) && !policy.writes_enabled) {
         return verdict::writes_disabled;
     }
     const bool is_about_nodes =
@@ -202,7 +208,7 @@ bytes_view token_file_for(const http_request& asked, const credential_settings& 
                                                              : bytes_view{};
 }
 
-http_response refusal_of(verdict why, bytes_view token_file) {
+http_response refusal_of(verdict why, bytes_view token_file, const access_policy& policy) {
     if (why == verdict::cross_origin) {
         return problem(
             403,
@@ -220,12 +226,16 @@ http_response refusal_of(verdict why, bytes_view token_file) {
             "and password of the super user"
         );
     }
+    const char* const usual_place = policy.serves_only_etcd
+                                        ? "is in member/admin-token of the data directory"
+                                        : "from admin.tokenFile";
     http_response refusal = problem(
         401,
         fmt::format(
             "authentication required, or the credentials are wrong: send Authorization: Bearer "
-            "TOKEN (the token {}), or Basic with a name and password as in digest ACLs",
-            token_file.empty() ? "from admin.tokenFile" : fmt::format("is in {}", token_file)
+            "TOKEN (the token {}){}",
+            token_file.empty() ? usual_place : fmt::format("is in {}", token_file),
+            policy.serves_only_etcd ? "" : ", or Basic with a name and password as in digest ACLs"
         )
     );
     // No Basic here: the console asks by itself, a browser's own window would be in its way.

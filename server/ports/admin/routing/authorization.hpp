@@ -24,6 +24,7 @@ enum class operation {
     write_node,       ///< ACLs of nodes count besides
     back_up,          ///< take everything along; `may_back_up` counts besides
     operate,          ///< log level, sessions of others
+    write_key,        ///< of etcd clients
 };
 
 inline constexpr std::array all_operations{
@@ -36,6 +37,7 @@ inline constexpr std::array all_operations{
     operation::write_node,
     operation::back_up,
     operation::operate,
+    operation::write_key,
 };
 
 /// "read_node"; what /v1/access calls it.
@@ -66,6 +68,8 @@ struct access_policy {
     bool authorization_required = false; ///< operators only, also for reading
     /// ZooKeeper clients need an identity of one of these schemes; empty: they need none.
     std::vector<bytes> client_schemes{};
+    /// The console of the program `etcd`: it has no routes for znodes, and no users.
+    bool serves_only_etcd = false;
 };
 
 enum class verdict {
@@ -118,7 +122,8 @@ may_back_up(const caller& by, bytes_view root_acl, const tree::access_settings& 
 /// The answer `not_authenticated` names it, also in the field Conclave-Token-File
 /// (percent-encoded), so that programs with the permission to read the file need no other
 /// configuration
-[[nodiscard]] http_response refusal_of(verdict why, bytes_view token_file = {});
+[[nodiscard]] http_response
+refusal_of(verdict why, bytes_view token_file = {}, const access_policy& policy = {});
 
 /// The file with the token, if the request comes from this machine; else nothing.
 [[nodiscard]] bytes_view
