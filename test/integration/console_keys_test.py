@@ -42,7 +42,7 @@ class Console(WithKeys):
 
     def test_every_view_fits_the_window(self):
         views = {"keys//app/config": "Changes in revision 4", "leases": "694d77aa9e38260f", "watchers": "/app/ as a prefix",
-                 "locks": "host-1", "traffic": "/locks/deploy/", "overview": "never compacted"}
+                 "locks": "host-1", "traffic": "/locks/deploy/", "overview": "never compacted", "changes": "watching all keys"}
         for theme, width in (("light", 1280), ("dark", 390)):
             self.page.run("setTheme(arguments[0])", theme)
             self.page.set_size(width, 1000)
@@ -97,6 +97,7 @@ class Console(WithKeys):
         page.type("#token", self.token)
         page.press("Enter")
         page.await_text("db-1")
+        self.assertNotRegex(page.text(), "Edit|Delete|Create", "writes are disabled")
         page.click("#sign-in")
         page.click("#sign-out")
         page.await_text("Keys are protected")

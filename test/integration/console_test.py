@@ -523,7 +523,7 @@ class Changes(WithConsole):
         page.click("button", "Edit")
         self.client.must("setData", path="/app/config", data=b"newer")
         page.click("dialog button.primary")
-        page.await_text("another one", "#note")
+        page.await_text("another one", "dialog.wide")
         self.assertEqual(self.client.must("getData", path="/app/config")["data"], b"newer")
 
     def test_a_session_is_ended_after_asking(self):

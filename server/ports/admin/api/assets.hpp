@@ -22,6 +22,7 @@ extern const bytes_view asset_console_live_js;
 extern const bytes_view asset_console_sessions_js;
 extern const bytes_view asset_console_subtree_js;
 extern const bytes_view asset_console_keys_js;
+extern const bytes_view asset_console_key_actions_js;
 extern const bytes_view asset_console_differences_js;
 extern const bytes_view asset_console_leases_js;
 extern const bytes_view asset_console_why_js;

@@ -6,6 +6,10 @@
 
 const $ = id => document.getElementById(id);
 
+/** True under the program `etcd`, which has no nodes and no sessions. The style sheet then hides the class `zookeeper`. */
+const isOnlyEtcd = document.body.classList.contains('only-etcd');
+const epochWord = isOnlyEtcd ? 'term' : 'epoch';
+
 /** An element with attributes and children; text is never taken for markup. */
 function h(name, attributes = {}, ...children) {
   const svg = ['svg', 'polyline', 'line', 'rect'].includes(name);
@@ -46,7 +50,8 @@ const clock = ms => new Date(ms).toISOString().slice(11, 19) + ' UTC';
 
 /** An answer of the server as a sentence: long times in seconds or minutes, of a server line the address alone. */
 const sentence = text => text.replace(/^[a-z]/, first => first.toUpperCase()).replace(/\b(\d{4,}) ms\b/g, (_, ms) => duration(Number(ms)))
-  .replace(/(:\d+):\d+:(participant|observer)\b/g, '$1') + '.';
+  .replace(/(:\d+):\d+:(participant|observer)\b/g, '$1').replace(/ epoch (?=\d)/g, ' ' + epochWord + ' ')
+  .replace(' (slowRequestThresholdMs)', key => isOnlyEtcd ? '' : key) + '.';
 
 const when = ms => ms ? new Date(ms).toISOString().replace('T', ' ').replace('Z', ' UTC') : '-';
 const encodePath = path => path.split('/').map(encodeURIComponent).join('/');
@@ -115,14 +120,14 @@ function confirmed(question, detail, verb) {
 }
 
 /** Runs something that may fail, and shows the result. */
-async function attempt(what, doneText) {
+async function attempt(what, doneText, showFailure = text => notify(text, true)) {
   try {
     await what();
     notify(doneText);
     return true;
   } catch (problem) {
     if (problem.status === 401) askForCredentials(true);
-    notify(problem.message + (problem.status === 0 ? ' The change may have been made or not.' : ''), true);
+    showFailure(problem.message + (problem.status === 0 ? ' The change may have been made or not.' : ''));
     return false;
   }
 }
@@ -160,24 +165,28 @@ async function refreshAndRepeat(mine) {
   timer = setTimeout(() => refreshAndRepeat(mine), document.hidden ? 10000 : current.everyMs);
 }
 
+function leaveView() {
+  current?.leave?.();
+  current = null;
+  $('view').replaceChildren();
+}
+
 function show() {
   clearTimeout(timer);
-  // A question about one view makes no sense over another.
-  document.querySelectorAll('dialog[open]:not(#sign-in-dialog)').forEach(each => each.close());
   generation++;
   const [, name, rest] = location.hash.match(/^#\/([a-z]*)(.*)$/) || [null, 'overview', ''];
-  const views = {overview, tree, keys, leases, watchers, live, sessions, locks, traffic, slow, why, ensemble, configuration};
+  const views = {overview, keys, changes, leases, watchers, locks, traffic, slow, why, ensemble,
+    ...isOnlyEtcd ? {locks: onlyKeyLocks} : {tree, live, sessions, configuration}};
   const view = views[name] || overview;
   for (const link of document.querySelectorAll('nav a')) {
-    const here = link.getAttribute('href').startsWith('#/' + (view === overview ? 'overview' : view === leases || view === watchers ? 'keys' : name));
+    const here = link.getAttribute('href').startsWith('#/' + (view === overview ? 'overview' : [changes, leases, watchers].includes(view) ? 'keys' : name));
     here ? link.setAttribute('aria-current', 'page') : link.removeAttribute('aria-current');
     if (here) link.scrollIntoView({block: 'nearest', inline: 'nearest'});
   }
   if (current && current.name === name && current.select) {
     current.select(rest);
   } else {
-    current?.leave?.();
-    $('view').replaceChildren();
+    leaveView();
     current = view(rest);
   }
   refreshAndRepeat(generation);
@@ -230,14 +239,19 @@ setTheme(localStorage.getItem('theme') || (matchMedia('(prefers-color-scheme: da
 
 document.addEventListener('keydown', event => {
   if (event.ctrlKey || event.metaKey || event.altKey || /^(INPUT|TEXTAREA|SELECT)$/.test(event.target.tagName) || document.querySelector('dialog[open]')) return;
-  const links = [...document.querySelectorAll('nav a')];
+  const links = [...document.querySelectorAll('nav a')].filter(each => each.offsetParent);
   const wanted = links.findIndex(each => each.getAttribute('accesskey') === event.key);
   if (wanted >= 0) links[wanted].click();
   else if (event.key === 't') setTheme(otherTheme());
-  else if (event.key === '/') { event.preventDefault(); if (!$('path')) location.hash = '#/tree/'; setTimeout(() => $('path')?.select()); }
+  else if (event.key === '/') { event.preventDefault(); if (!$('path')) location.hash = isOnlyEtcd ? '#/keys/' : '#/tree/'; setTimeout(() => $('path')?.select()); }
 });
 
-window.addEventListener('hashchange', show);
+window.addEventListener('hashchange', () => {
+  // A question about one view makes no sense over another.
+  document.querySelectorAll('dialog[open]:not(#sign-in-dialog)').forEach(each => each.close());
+  show();
+});
+
 /** At once; what is shown, and what was typed, stays. A loop that runs already ends. */
 function refreshNow() {
   clearTimeout(timer);

@@ -109,7 +109,7 @@ function chartPanel() {
     chart('Mean latency of etcd clients', shortTime, 0.01, ['read', 'write'].map(kind => ({name: kind, past: 'etcd_' + kind + '_ms', value: mean('etcd_' + kind)}))),
   ];
   ofEtcd.forEach(each => each.node.classList.add('etcd'));
-  charts = [
+  charts = isOnlyEtcd ? ofEtcd : [
     chart('Requests', perSecond, 1, [{name: 'reads', past: 'reads_per_s', value: rate('reads_total')}, {name: 'writes', past: 'writes_per_s', value: rate('writes_total')}]),
     chart('Mean latency', shortTime, 0.01, [{name: 'read', past: 'read_ms', value: mean('read')}, {name: 'write', past: 'write_ms', value: mean('write')}]),
     chart('Mean write time by stage', shortTime, 0.01, [{name: 'log', past: 'log_ms', value: mean('log')}, {name: 'replicate', past: 'replicate_ms', value: mean('replicate')}]),

@@ -12,7 +12,7 @@ function memberTable(known, disks) {
   const hasWeights = known.members.some(each => each.weight !== 1);
   const name = each => {
     const url = each.is_self ? null : consoleOf(each);
-    return h('span', {}, url ? h('a', {href: url + location.hash}, serverName(each.server_id)) : serverName(each.server_id),
+    return h('span', {}, url ? h('a', {href: url + location.hash}, serverName(each)) : serverName(each),
       each.is_self ? h('span', {class: 'soft'}, ' (this server)') : null);
   };
   const action = each => canHandOver && each.following && each.is_voter && each.state !== 'witness'
@@ -46,7 +46,7 @@ function factRows(known) {
 function ensemble() {
   const facts = h('tbody'), events = h('tbody'), members = h('div');
   const counted = h('div', {class: 'card scroll', hidden: true}, h('h2', {}, 'Elections and replication since the start'), h('table', {}, events));
-  $('view').append(h('div', {class: 'stack'}, members, backupPanel(), h('div', {class: 'split even'},
+  $('view').append(h('div', {class: 'stack'}, members, isOnlyEtcd ? null : backupPanel(), h('div', {class: 'split even zookeeper'},
     h('div', {class: 'card scroll'}, h('h2', {}, 'What this server knows'), h('table', {}, facts)), counted)));
   return {name: 'ensemble', everyMs: 1000, async refresh() {
     const [known, disks] = await Promise.all([get('/v1/ensemble'), get('/v1/why/disk')]);

@@ -24,13 +24,13 @@ const getIfPermitted = path => get(path).catch(problem => { if (problem.status !
 const keysHidden = title => panel(title, h('p', {}, 'etcd clients must authenticate, so only operators see their keys here.'),
   h('button', {type: 'button', 'data-key': 'unlock', onclick: openSignIn}, 'Sign in with the token'));
 
-const usesEtcd = status => status.etcd.revision > 1 || status.etcd.lease_count + status.etcd.watcher_count > 0;
+const usesEtcd = status => isOnlyEtcd || status.etcd.revision > 1 || status.etcd.lease_count + status.etcd.watcher_count > 0;
 
-/** The frame of the views keys, leases and watchers. Wraps `view.refresh`, and hides the content without permission. */
+/** The frame of the views keys, changes, leases and watchers. Wraps `view.refresh`, and hides the content without permission. */
 function etcdView(view, ...content) {
   const summary = h('span', {class: 'soft'}), body = h('div', {class: 'stack', hidden: true}, content), refusal = h('div');
   const tab = title => h('a', {href: '#/' + title.toLowerCase() + '/', 'aria-current': title.toLowerCase() === view.name ? 'page' : null}, title);
-  $('view').append(h('div', {class: 'bar'}, h('div', {class: 'parts'}, ['Keys', 'Leases', 'Watchers'].map(tab)), summary), refusal, body);
+  $('view').append(h('div', {class: 'bar'}, h('div', {class: 'parts'}, ['Keys', 'Changes', 'Leases', 'Watchers'].map(tab)), summary), refusal, body);
   return {...view, everyMs: 2000, async refresh() {
     const {etcd} = await get('/v1/status');
     summary.textContent = 'Keys: ' + count.format(etcd.key_count) + ', ' + size(etcd.size_bytes) + '. Revision ' + etcd.revision + '.' +
@@ -51,7 +51,7 @@ function etcdView(view, ...content) {
 /** "", "/" and "/a/" for "/a/b". */
 const foldersAbove = id => ['', ...[...id.matchAll(/\//g)].map(slash => id.slice(0, slash.index + 1))];
 
-function keyTree(showsDeleted) {
+function keyTree(showsDeleted, onChoice) {
   const pageCounts = new Map([['', 1], ['/', 1]]);     // of the open folders
   const node = h('div', {class: 'card tree', role: 'tree', 'aria-label': 'Keys'});
   let selected = '', mustScroll = false, readings = 0;
@@ -62,7 +62,7 @@ function keyTree(showsDeleted) {
     const id = keyId(entry.key), isFolder = entry.type === 'folder', isOpen = isFolder && pageCounts.has(id);
     return h('li', {role: 'none'}, h('button', {type: 'button', class: 'item ' + entry.type, role: 'treeitem', 'data-key': entry.type + id,
       'aria-selected': String(!isFolder && id === selected), 'aria-expanded': isFolder ? String(isOpen) : null,
-      onclick: () => { if (isFolder) setPages(id, isOpen ? 0 : 1); else location.hash = '#/keys/' + id; }},
+      onclick: () => { onChoice(id); if (isFolder) setPages(id, isOpen ? 0 : 1); else location.hash = '#/keys/' + id; }},
     !isFolder ? '\u00a0\u00a0' : isOpen ? '\u25be ' : '\u25b8 ', h('span', {}, keyName(id.slice(prefix.length)) || '(this key)')), isOpen ? await folder(id) : null);
   }
 
@@ -132,14 +132,22 @@ function keyPane() {
     onclick: () => { change(); refreshNow(); }}, text);
   const kind = change => !change.version ? h('span', {class: 'bad'}, 'deleted') : change.version === 1 ? h('span', {class: 'good'}, 'created') : 'changed';
 
-  function valueCard(change) {
+  function writeButtons(change) {
+    const writing = write => () => write(id, change).then(() => { chosen = null; refreshNow(); });
+    return h('div', {class: 'tabs'}, isEditable(asText(change.value)) ? h('button', {type: 'button', onclick: writing(editKey)}, 'Edit')
+      : h('span', {class: 'soft'}, 'Use etcdctl to change a binary value, or one with mixed line ends.'),
+    h('button', {type: 'button', class: 'danger', onclick: writing(deleteKey)}, 'Delete'));
+  }
+
+  function valueCard(change, isNewest) {
     const used = change.value && (form || formOf(change.value));
     return h('div', {class: 'card'}, h('h2', {class: 'mono key'}, keyName(id)),
       !change.value ? h('p', {class: 'warn'}, 'Deleted at revision ' + change.mod_revision + '.') : [
         h('p', {class: 'soft'}, 'Revision ' + change.mod_revision + ', version ' + change.version + ', created at revision ' + change.create_revision,
           change.lease_id ? [', lease ', leaseLink(change.lease_id)] : null),
         h('div', {class: 'tabs'}, ['text', 'JSON', 'hex'].map(each => button(each, each === used, () => { form = each; }))),
-        h('pre', {id: 'data'}, shape(change.value, asText(change.value), used) || h('span', {class: 'soft'}, 'empty'))]);
+        h('pre', {id: 'data'}, shape(change.value, asText(change.value), used) || h('span', {class: 'soft'}, 'empty')),
+        may.write_key && isNewest ? writeButtons(change) : null]);
   }
 
   function historyCard(page, current) {
@@ -162,28 +170,36 @@ function keyPane() {
       if (asked !== choice()) return;
       if (!change) before = null;
       // Drawing again would end a selection of text.
-      const state = [asked, page.changes[0]?.mod_revision, page.compacted_revision].join();
+      const state = [asked, page.changes[0]?.mod_revision, page.compacted_revision, may.write_key].join();
       if (state === shown) return;
       shown = state;
-      renew(node, ...change ? [valueCard(change), panel('Changes in revision ' + change.mod_revision, differenceOf(change, earlier)), historyCard(page, change)]
+      const isNewest = !before && change?.mod_revision === page.changes[0]?.mod_revision;
+      renew(node, ...change ? [valueCard(change, isNewest), panel('Changes in revision ' + change.mod_revision, differenceOf(change, earlier)), historyCard(page, change)]
         : [h('div', {class: 'card soft key'}, !id || id.endsWith('/') ? 'Select a key to see its value and its history.' : 'There is no key ' + keyName(id) + '.')]);
     }};
 }
 
 function keys(rest) {
   const deleted = h('input', {type: 'checkbox', onchange: () => refreshNow()});
-  const input = h('input', {id: 'path', placeholder: 'Key or folder', 'aria-label': 'Key or folder', spellcheck: 'false', autocapitalize: 'off', autocomplete: 'off'});
-  const list = keyTree(() => deleted.checked), pane = keyPane();
+  const field = keyField('Key or prefix', '', {id: 'path'});
+  const list = keyTree(() => deleted.checked, field.set), pane = keyPane();
+  const action = (text, run) => h('button', {type: 'button', onclick: () => run(field.id())}, text);
+  const create = action('Create', id => createKey(foldersAbove(id).at(-1)));
   const select = below => {
     const id = idInHash(below);
-    input.value = keyName(id);
+    field.set(id);
     list.select(id);
     pane.select(id);
   };
-  const refresh = () => Promise.all([list.refresh(), pane.refresh()]).then(() => setTimeout(list.scrollToSelected));
+  const refresh = async () => {
+    await Promise.all([list.refresh(), pane.refresh()]);
+    create.hidden = !may.write_key;
+    setTimeout(list.scrollToSelected);
+  };
   select(rest);
   return etcdView({name: 'keys', select, refresh},
-    h('form', {class: 'path', onsubmit: event => { event.preventDefault(); location.hash = '#/keys/' + idOfText(input.value); }},
-      input, h('button', {type: 'submit'}, 'Go'), h('label', {class: 'inline'}, deleted, 'deleted keys')),
+    h('form', {class: 'path', onsubmit: event => { event.preventDefault(); location.hash = '#/keys/' + field.id(); }},
+      field.node, h('button', {type: 'submit'}, 'Go'), action('Search', searchKeys), action('Watch', id => { location.hash = '#/changes/' + id; }),
+      action('Export', exportKeys), create, h('label', {class: 'inline'}, deleted, 'deleted keys')),
     h('div', {class: 'split'}, list.node, pane.node));
 }

@@ -77,22 +77,28 @@ function keyLocks() {
     renew(node, !queue ? '' : panel(h('span', {class: 'mono key'}, keyName(chosen)), h('p', {class: 'key'}, sentence(queue.answer)),
       table(['', 'Contender', 'Client', 'Lease', 'Expires in'], queue.contenders.map((each, index) =>
         [index ? ['waits, place ' + index, 'still'] : ['holds it', 'good still'], ...contender(each)]), 'No contenders.')),
-    page.is_complete && !page.locks.length ? '' : panel(title, table(['Lock', 'Holder', 'Client', 'Lease', 'Expires in', 'Waiting'], page.locks.map(each =>
+    page.is_complete && !page.locks.length && !isOnlyEtcd ? '' : panel(title, table(['Lock', 'Holder', 'Client', 'Lease', 'Expires in', 'Waiting'], page.locks.map(each =>
       [chooser(keyId(each.name)), ...each.holder ? contender(each.holder) : ['-', '-', '-', '-'], number(each.waiter_count)]), 'None found.'),
-    page.is_complete ? null : h('p', {class: 'soft'}, 'The list is incomplete. conclave why lock -kv NAME shows any lock.')));
+    page.is_complete ? null : h('p', {class: 'soft'}, 'The list is incomplete.', h('span', {class: 'zookeeper'}, ' conclave why lock -kv NAME shows any lock.'))));
   }};
+}
+
+function onlyKeyLocks() {
+  const {node, refresh} = keyLocks();
+  $('view').append(node);
+  return {name: 'locks', everyMs: 2000, refresh};
 }
 
 /** `rate(list, key, entry)` makes the cell with the rate of an entry. */
 function callPanels(top, rate) {
-  if (!top.methods.length) return [];
+  if (!top.methods.length && !isOnlyEtcd) return [];
   const talkers = (list, key, head, name) => table([head, 'Calls', 'Rate', 'Writes', 'Bytes'], top[list].slice(0, 20).map(each =>
     [name(each[key]), number(each.count), rate(list, key, each), number(each.writes), [size(each.bytes), 'number']]), 'No calls yet.');
   const title = 'The busiest folders of keys';
   return [top.prefixes ? panel(title, talkers('prefixes', 'prefix', 'Folder', text => keyLink(idOfText(text)))) : keysHidden(title),
     h('div', {class: 'split even'},
       panel('Calls of etcd clients', table(['Method', 'Calls', 'Rate', 'Failed'], [...top.methods].sort((left, right) => right.count - left.count).map(each =>
-        [each.method, number(each.count), rate('methods', 'method', each), number(each.failed_count)]))),
+        [each.method, number(each.count), rate('methods', 'method', each), number(each.failed_count)]), 'No calls yet.')),
       panel('Busiest hosts of etcd clients', talkers('hosts', 'host', 'Host', mono)))];
 }
 

@@ -10,7 +10,10 @@ const pulse = {
 };
 
 const silenceMs = 3000;     // a server that has not answered for so long is taken for lost
-const serverName = id => 'server ' + id;
+
+/** Messages of the server name members by their numbers, while operators of etcd know their names. */
+const memberLabel = member => member.server_id + (isOnlyEtcd && member.name ? ' (' + member.name + ')' : '');
+const serverName = member => 'server ' + memberLabel(member);
 
 /** "10.0.0.1:2888" of "10.0.0.1:2888:3888:participant". */
 const plainAddress = address => (address || '').match(/^(\[[^\]]*\]|[^:]*):\d+/)?.[0] || address || '-';
@@ -23,11 +26,13 @@ function consoleOf(member) {
   return isLocal(url.hostname) && !isLocal(location.hostname) ? null : url.origin + '/';
 }
 
+const roleName = role => isOnlyEtcd && role === 'observer' ? 'learner' : role;
+
 function roleOf(member) {
   if (member.state === 'witness') return 'witness';
   if (member.is_leader) return 'leader';
   if (pulse.known && pulse.known.members.length === 1) return 'standalone';
-  return member.is_voter ? 'follower' : 'observer';
+  return member.is_voter ? 'follower' : roleName('observer');
 }
 
 /** State of a member in a few words, and how bad it is. */
@@ -50,8 +55,8 @@ function memberItem(member) {
   const release = member.version?.match(/conclave-([0-9.]*)/)?.[1];
   const url = member.is_self ? null : consoleOf(member);
   const why = member.is_self || url ? plainAddress(member.address)
-    : plainAddress(member.address) + '; its console cannot be reached from here (admin.serverAddress)';
-  const content = [h('span', {class: 'dot ' + level, 'aria-hidden': 'true'}), h('b', {}, String(member.server_id)), ' ',
+    : plainAddress(member.address) + '; its console cannot be reached from here (' + (isOnlyEtcd ? '--listen-console-url' : 'admin.serverAddress') + ')';
+  const content = [h('span', {class: 'dot ' + level, 'aria-hidden': 'true'}), h('b', {}, memberLabel(member)), ' ',
     ['down', 'looking'].includes(member.state) ? null : roleOf(member) + ' ',
     member.is_leader && level === 'good' ? null : h('span', {class: level === 'good' ? 'soft' : level}, text),
     member.is_self ? h('span', {class: 'soft'}, ' (this server)') : null,
@@ -107,7 +112,7 @@ function showLoss() {
   pulse.isLost = true;
   document.body.classList.add('lost');
   const links = (pulse.known?.members || []).filter(each => !each.is_self && each.state !== 'down' && consoleOf(each))
-    .flatMap((each, index) => [index ? ', ' : '', h('a', {href: consoleOf(each) + location.hash}, serverName(each.server_id))]);
+    .flatMap((each, index) => [index ? ', ' : '', h('a', {href: consoleOf(each) + location.hash}, serverName(each))]);
   $('alert').replaceChildren(name + ' does not answer. This page is of ' + clock(pulse.answeredAt) + '.',
     ...links.length ? [' Other consoles: ', ...links] : []);
   $('alert').hidden = false;
@@ -184,7 +189,7 @@ async function signIn(event) {
   event.preventDefault();
   const [token, user, password] = ['token', 'user', 'password'].map(id => $(id).value);
   const refuse = text => { $('sign-in-problem').textContent = text; $('sign-in-problem').hidden = false; };
-  if (!token && !user) return refuse('Enter a token, or a name and a password.');
+  if (!token && !user) return refuse(isOnlyEtcd ? 'Enter the token.' : 'Enter a token, or a name and a password.');
   const basic = btoa(String.fromCharCode(...new TextEncoder().encode(user + ':' + password)));
   const claim = token ? 'Bearer ' + token.trim() : 'Basic ' + basic;
   try {
@@ -202,12 +207,20 @@ async function signIn(event) {
   closeSignIn();
 }
 
+/** Nothing that needed the credentials stays on the page. */
+function signOut() {
+  setAuthorization(null);
+  closeSignIn();
+  leaveView();
+  show();
+}
+
 function startMembers() {
   $('sign-in').addEventListener('click', openSignIn);
   $('sign-in-dialog').querySelector('form').addEventListener('submit', signIn);
   $('sign-in-dialog').addEventListener('cancel', () => { hasDeclined = true; });
   $('sign-in-cancel').addEventListener('click', () => { hasDeclined = true; closeSignIn(); });
-  $('sign-out').addEventListener('click', () => { setAuthorization(null); closeSignIn(); });
+  $('sign-out').addEventListener('click', signOut);
   showIdentity();
   beat();
   setInterval(beat, 1000);

@@ -27,8 +27,8 @@ function latencyPanel(status) {
 function showCards(cards, status) {
   const isAlone = status.mode === 'standalone';
   const leader = status.mode === 'follower' || status.mode === 'observer' ? ', leader: server ' + status.leader_id : '';
-  cards.mode.set(status.serving ? status.mode : 'not serving', isAlone ? 'a server alone' : 'server ' + status.server_id +
-    (status.epoch ? ', epoch ' + status.epoch : '') + (status.serving ? leader : '')).className = 'value ' + (status.serving ? 'good' : 'bad');
+  cards.mode.set(status.serving ? roleName(status.mode) : 'not serving', isAlone ? 'a server alone' : 'server ' + status.server_id +
+    (status.epoch ? ', ' + epochWord + ' ' + status.epoch : '') + (status.serving ? leader : '')).className = 'value ' + (status.serving ? 'good' : 'bad');
   cards.zxid.set(status.last_applied_zxid, count.format(status.commits_total) + ' commits since the start');
   cards.nodes.set(count.format(status.node_count), size(status.data_size_bytes) + ' of data, ' + count.format(status.ephemeral_count) + ' ephemeral');
   cards.sessions.set(count.format(status.session_count), count.format(status.connection_count) + ' connections to this server, ' +
@@ -74,6 +74,7 @@ function overview() {
     cards[key] = card(label);
     grid.appendChild(cards[key].node).classList.add('etcd');
   }
+  for (const key of ['zxid', 'nodes', 'sessions', 'watches', 'outstanding']) cards[key].node.classList.add('zookeeper');
   const lines = chartPanel();
   const latencies = h('div');
   const scrub = h('p', {id: 'scrub'});

@@ -2,7 +2,7 @@
 'use strict';
 
 // The browser keeps the results in memory. The shell has no such limits.
-const subtreeLimits = {searchedCount: 200000, matchCount: 200, exportedCount: 20000, exportedSize: 64 << 20, backupSize: 1 << 30};
+const subtreeLimits = {searchedCount: 200000, matchCount: 200, exportedCount: 20000, exportedSize: 64 << 20, downloadSize: 1 << 30};
 
 /** Yields the nodes below a path, each before its children. `signal` ends the walk with an exception. */
 async function* descendants(path, withData, signal) {
@@ -61,19 +61,27 @@ function excerpt(text, sought) {
   return at < 0 ? null : [text.slice(Math.max(0, at - 30), at), h('mark', {}, text.slice(at, end)), text.slice(end, end + 30)];
 }
 
-function searchBelow(path) {
-  const input = h('input', {type: 'search', required: true, placeholder: 'Text in a name or in data', 'aria-label': 'Text to search for'});
-  const inData = h('input', {type: 'checkbox', checked: true});
+/** `search(text, matches, signal, report)` adds what it finds to the element `matches`; see `workDialog`. */
+function searchDialog(title, inputAttributes, option, search) {
+  const input = h('input', {type: 'search', 'aria-label': 'Text to search for', ...inputAttributes});
   const matches = h('div', {class: 'matches'});
-  const start = workDialog('Search below ' + path, h('form', {class: 'path', onsubmit: event => { event.preventDefault(); start(search); }},
-    input, h('label', {class: 'inline'}, inData, 'also data'), h('button', {type: 'submit', class: 'primary'}, 'Search')), matches);
+  const onsubmit = event => {
+    event.preventDefault();
+    matches.replaceChildren();
+    start((signal, report) => search(input.value, matches, signal, report));
+  };
+  const start = workDialog(title, h('form', {class: 'path', onsubmit}, input, option, h('button', {type: 'submit', class: 'primary'}, 'Search')), matches);
+}
 
-  async function search(signal, report) {
-    const sought = input.value.toLowerCase();
+function searchBelow(path) {
+  const inData = h('input', {type: 'checkbox', checked: true});
+  searchDialog('Search below ' + path, {required: true, placeholder: 'Text in a name or in data'}, h('label', {class: 'inline'}, inData, 'also data'), search);
+
+  async function search(text, matches, signal, report) {
+    const sought = text.toLowerCase();
     let seen = 0, unreadable = 0;
     const summary = () => matches.childElementCount + ' of ' + count.format(seen) + ' nodes match.' +
       (unreadable ? ' No permission to read ' + count.format(unreadable) + ' of the nodes, or below them.' : '');
-    matches.replaceChildren();
     for await (const node of descendants(path, inData.checked, signal)) {
       signal.throwIfAborted();
       if (seen === subtreeLimits.searchedCount || matches.childElementCount === subtreeLimits.matchCount) {
@@ -128,24 +136,30 @@ function exportSubtree(root) {
 
 // ---- backup ----
 
-async function downloadBackup(signal, report) {
-  const broken = () => { throw new Error('Nothing was saved: the connection to the server failed. Try again.'); };
-  const reply = await fetch('/v1/backup', {headers: credentials(), signal}).catch(broken);
+/** Resolves to the headers and the whole body of a long answer. `advice` is for one that is too large. */
+async function download(target, advice, signal, report) {
+  const broken = () => { throw new Error('Nothing was saved: the download was interrupted. Try again.'); };
+  const reply = await fetch(target, {headers: credentials(), signal}).catch(broken);
   if (!reply.ok) throw new Error(sentence((await reply.json()).detail));
   const reader = reply.body.getReader(), parts = [];
   let length = 0;
   for (let part; !(part = await reader.read().catch(broken)).done;) {
     parts.push(part.value);
     length += part.value.length;
-    if (length > subtreeLimits.backupSize) {
+    if (length > subtreeLimits.downloadSize) {
       reader.cancel();
-      throw new Error('Nothing was saved: the backup is too large for the console. Use conclave backup DIRECTORY.');
+      throw new Error('Nothing was saved: the file is too large for the console. ' + advice);
     }
     report(size(length) + ' received ...');
   }
-  const name = 'conclave-' + reply.headers.get('Conclave-Zxid') + '.snapshot';
-  saveFile(name, parts);
-  return 'Saved ' + size(length) + '. To restore it: conclaved restore ' + name + ' DATA_DIRECTORY';
+  return {headers: reply.headers, file: new Blob(parts)};
+}
+
+async function downloadBackup(signal, report) {
+  const {headers, file} = await download('/v1/backup', 'Use conclave backup DIRECTORY.', signal, report);
+  const name = 'conclave-' + headers.get('Conclave-Zxid') + '.snapshot';
+  saveFile(name, [file]);
+  return 'Saved ' + size(file.size) + '. To restore it: conclaved restore ' + name + ' DATA_DIRECTORY';
 }
 
 function backupPanel() {

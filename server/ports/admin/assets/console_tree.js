@@ -148,7 +148,7 @@ function tree(rest) {
     const change = h('div', {class: 'tabs'},
       node.stat.child_count ? h('button', {type: 'button', onclick: () => searchBelow(node.path)}, 'Search below') : null,
       h('button', {type: 'button', onclick: () => exportSubtree(node.path)}, 'Export'), may.write_node ? [
-      node.data === null || text !== null ? h('button', {type: 'button', onclick: () => editNode(node, text)}, 'Edit') : null,
+      isEditable(text) ? h('button', {type: 'button', onclick: () => editNode(node, text)}, 'Edit') : null,
       h('button', {type: 'button', onclick: () => createChild(node.path)}, 'Create child'),
       node.path === '/' ? null : node.stat.child_count ? h('span', {class: 'soft'}, 'To delete this node, first delete its children (conclave rm -r deletes all of them).')
         : h('button', {type: 'button', class: 'danger', onclick: () => deleteNode(node)}, 'Delete')] : null);
@@ -282,44 +282,47 @@ function pathSearch(go) {
 
 // ---- changes ----
 
-/** A dialog with fields; resolves to what is in them, or to nothing. */
-function filledIn(title, fields, verb) {
-  const dialog = h('dialog', {class: 'wide', 'aria-label': title}, h('form', {method: 'dialog'}, h('h2', {}, title), fields,
-    h('menu', {}, h('button', {value: 'no', type: 'submit', formnovalidate: true}, 'Cancel'),
-      h('button', {value: 'yes', type: 'submit', class: 'primary'}, verb))));
+/** A dialog with fields, which stays open with their content until `submit` succeeds. Resolves to whether it did. */
+function formDialog(title, fields, verb, submit, doneText) {
+  const failure = h('p', {class: 'bad', role: 'alert'}), button = h('button', {type: 'submit', class: 'primary',
+    onclick: event => { if (event.detail > 1) event.preventDefault(); }}, verb);     // a double click must not confirm a conflict
+  const onsubmit = async event => {
+    event.preventDefault();
+    button.disabled = true;
+    if (await attempt(submit, doneText, text => { dialog.open ? failure.replaceChildren(text) : notify(text, true); })) dialog.close('done');
+    button.disabled = false;
+  };
+  const dialog = h('dialog', {class: 'wide', 'aria-label': title}, h('form', {onsubmit}, h('h2', {}, title), failure, fields,
+    h('menu', {}, h('button', {type: 'button', onclick: () => dialog.close()}, 'Cancel'), button)));
   document.body.append(dialog);
   dialog.showModal();
   return new Promise(resolve => dialog.addEventListener('close', () => {
-    const given = new FormData(dialog.querySelector('form'));
     dialog.remove();
-    resolve(dialog.returnValue === 'yes' ? given : null);
+    resolve(dialog.returnValue === 'done');
   }));
 }
 
-const dataField = text => h('label', {}, 'Data', h('textarea', {name: 'data', rows: 12, spellcheck: 'false'}, text));
+/** A browser turns each line end in a field into LF. That can be undone only if all are the same. */
+const isEditable = text => text !== null && (!text.includes('\r') || !/[\r\n]/.test(text.replaceAll('\r\n', '')));
+
+function textField(label, text) {
+  const area = h('textarea', {rows: 12, spellcheck: 'false'}, text);
+  return {node: h('label', {}, label, area), text: () => text.includes('\r') ? area.value.replaceAll('\n', '\r\n') : area.value};
+}
 
 async function editNode(node, text) {
-  const given = await filledIn('Edit ' + node.path, [dataField(text)], 'Save');
-  if (!given) return;
-  // A form ends lines with a carriage return; the node does not.
-  const data = given.get('data').replaceAll('\r\n', '\n');
-  await attempt(() => ask('/v1/znodes' + encodePath(node.path) + '?version=' + node.stat.version, {method: 'PUT', body: data}), 'Saved.');
-  show();
+  const data = textField('Data', text);
+  const save = () => ask('/v1/znodes' + encodePath(node.path) + '?version=' + node.stat.version, {method: 'PUT', body: data.text()});
+  if (await formDialog('Edit ' + node.path, data.node, 'Save', save, 'Saved.')) show();
 }
 
 async function createChild(parent) {
-  const given = await filledIn('Create a child of ' + parent, [
-    h('label', {}, 'Name', h('input', {name: 'name', autocomplete: 'off', spellcheck: 'false'})),
-    h('label', {}, 'Type', h('select', {name: 'mode'}, ['persistent', 'persistent_sequential', 'container'].map(each =>
-      h('option', {value: each}, each.replace('_', ', '))))),
-    dataField('')], 'Create');
-  if (!given) return;
-  const target = '/v1/znodes' + encodePath(join(parent, given.get('name'))) + '?mode=' + given.get('mode');
-  let made = null;
-  await attempt(async () => {
-    made = await ask(target, {method: 'POST', body: given.get('data').replaceAll('\r\n', '\n')});
+  const name = h('input', {name: 'name', autocomplete: 'off', spellcheck: 'false'}), data = textField('Data', '');
+  const mode = h('select', {name: 'mode'}, ['persistent', 'persistent_sequential', 'container'].map(each => h('option', {value: each}, each.replace('_', ', '))));
+  await formDialog('Create a child of ' + parent, [h('label', {}, 'Name', name), h('label', {}, 'Type', mode), data.node], 'Create', async () => {
+    const made = await ask('/v1/znodes' + encodePath(join(parent, name.value)) + '?mode=' + mode.value, {method: 'POST', body: data.text()});
+    location.hash = '#/tree' + encodePath(made.path);
   }, 'Created.');
-  if (made) location.hash = '#/tree' + encodePath(made.path);
 }
 
 async function deleteNode(node) {

@@ -5,7 +5,7 @@
 
 function traffic() {
   const operations = h('div'), prefixes = h('div'), connections = h('div'), calls = h('div', {class: 'stack'});
-  $('view').append(h('div', {class: 'stack'}, prefixes, h('div', {class: 'split even'}, operations, connections), calls));
+  $('view').append(isOnlyEtcd ? calls : h('div', {class: 'stack'}, prefixes, h('div', {class: 'split even'}, operations, connections), calls));
   let before = null;
   return {name: 'traffic', everyMs: 2000, async refresh() {
     const now = await get('/v1/top');
@@ -58,20 +58,21 @@ function stageBar(each) {
 const stageLegend = () => h('div', {class: 'legend'}, stages.map((name, index) => h('span', {class: 'stage s' + index}, name)));
 
 function slowTable(requests) {
-  return table(['When', 'Operation', 'Path', 'Total', 'Time by stage', 'Slowest stage', 'Session', 'Address'],
+  return h('div', {class: 'zookeeper'}, stageLegend(), table(['When', 'Operation', 'Path', 'Total', 'Time by stage', 'Slowest stage', 'Session', 'Address'],
     requests.map(each => [ago(each.at_ms), each.operation, each.path ? treeLink(each.path) : '-', [shortTime(each.total_ms), 'number'],
       stageBar(each), [each.slowest_stage + ' ' + shortTime(each.stages_ms[each.slowest_stage]), 'still'], mono(each.session_id), mono(each.address)]),
-    'No slow requests of ZooKeeper clients.');
+    'No slow requests of ZooKeeper clients.'));
 }
 
 /** The clients that take the core's time, and the budgets that limit them. */
 function loadPanel(core) {
   const limit = value => value === null ? '-' : number(value);
+  const ofZooKeeper = (...cells) => isOnlyEtcd ? [] : cells;     // budgets are nodes
   return panel('Who takes the core\u2019s time?', h('p', {}, sentence(core.answer)),
-    table(['Client', 'Session', 'Protocol', 'Prefix', 'Core', '', 'Operations', 'To halve its rate'],
-      core.clients.filter(each => each.core_percent > 0).map(each => [mono(each.address), mono(each.session_id || '-'), each.protocol,
+    table(['Client', ...ofZooKeeper('Session', 'Protocol'), 'Prefix', 'Core', '', 'Operations', ...ofZooKeeper('To halve its rate')],
+      core.clients.filter(each => each.core_percent > 0).map(each => [mono(each.address), ...ofZooKeeper(mono(each.session_id || '-'), each.protocol),
         mono(each.prefix || '-'), [each.core_percent + ' %', 'number'], share(each.core_percent, 100),
-        [count.format(each.operations_per_s) + ' /s', 'number'], mono(each.command || '-')]), 'No client takes 1 % of it.'),
+        [count.format(each.operations_per_s) + ' /s', 'number'], ...ofZooKeeper(mono(each.command || '-'))]), 'No client takes 1 % of it.'),
     core.budgets.length ? table(['Budget', 'Protocol', 'Reads /s', 'Writes /s', 'Bytes /s', 'Watches', 'Watch limit', 'Delayed requests'],
       core.budgets.map(each => [mono(each.prefix), each.protocol, limit(each.read_rate), limit(each.write_rate), limit(each.byte_rate),
         limit(each.watch_count), limit(each.watch_limit), number(each.delayed_count)])) : null);
@@ -82,7 +83,7 @@ function slow() {
   $('view').append(h('div', {class: 'stack'}, shown, load));
   return {name: 'slow', everyMs: 2000, async refresh() {
     const known = await get('/v1/why/slow');
-    renew(shown, panel('Slow requests', h('p', {}, sentence(known.answer)), stageLegend(), slowTable(known.requests), slowCallTable(known.etcd_calls)));
+    renew(shown, panel('Slow requests', h('p', {}, sentence(known.answer)), slowTable(known.requests), slowCallTable(known.etcd_calls)));
     renew(load, loadPanel(known.core));
   }};
 }
@@ -90,19 +91,18 @@ function slow() {
 // ---- why ----
 
 function why() {
-  const leader = h('div'), disk = h('div'), requests = h('div'), sessions = h('div'), lock = h('div'), expired = h('div');
+  const leader = h('div'), disk = h('div'), requests = h('div'), sessions = h('div'), lock = h('div', {class: 'zookeeper'}), expired = h('div');
   const search = pathSearch(path => { location.hash = '#/locks' + encodePath(path); });
   lock.append(panel('Who holds a lock, and who waits?', search.node));
   $('view').append(h('div', {class: 'stack'}, leader, lock, requests, disk, sessions, expired));
   return {name: 'why', everyMs: 3000, async refresh() {
     search.set('/');
-    const [noLeader, disks, slowOnes, ended] = await Promise.all(
-      ['no-leader', 'disk', 'slow', 'sessions'].map(each => get('/v1/why/' + each)));
+    const [noLeader, disks, slowOnes] = await Promise.all(['no-leader', 'disk', 'slow'].map(each => get('/v1/why/' + each)));
     renew(leader, leaderPanel(noLeader));
     renew(disk, diskPanel(disks));
-    renew(requests, panel('Why are requests slow?', h('p', {}, sentence(slowOnes.answer)), stageLegend(), slowTable(slowOnes.requests.slice(0, 5)),
+    renew(requests, panel('Why are requests slow?', h('p', {}, sentence(slowOnes.answer)), slowTable(slowOnes.requests.slice(0, 5)),
       slowCallTable(slowOnes.etcd_calls.slice(0, 5))));
-    renew(sessions, panel('Why did sessions expire?', endedTable(ended.sessions, 'expired')));
+    if (!isOnlyEtcd) renew(sessions, panel('Why did sessions expire?', endedTable((await get('/v1/why/sessions')).sessions, 'expired')));
     const over = await getIfPermitted('/v1/why/leases?limit=20'), question = 'Which leases expired?';
     renew(expired, !over ? keysHidden(question) : over.leases.length ? panel(question, expiredTable(over)) : '');
   }};
@@ -112,15 +112,15 @@ function leaderPanel(known) {
   const link = each => each.is_self ? 'this server' : each.is_linked ? h('span', {class: 'good'}, 'connected')
     : h('span', {class: 'bad'}, each.last_error || 'not connected');
   const vote = each => !each.vote ? '-' : h('span', {class: each.vote.granted ? 'good' : 'warn'},
-    each.vote.granted ? 'granted, epoch ' + each.vote.epoch : each.vote.answer + ', epoch ' + each.vote.epoch);
+    (each.vote.granted ? 'granted' : each.vote.answer) + ', ' + epochWord + ' ' + each.vote.epoch);
   return panel('Why is there no leader?', h('p', {class: known.leader_id === null ? 'bad' : 'good'}, sentence(known.answer)),
     known.reasons.length > 1 ? h('ul', {}, known.reasons.map(each => h('li', {}, sentence(each)))) : null,
     h('p', {class: 'soft'}, 'This server\u2019s own vote: ' + (known.own_vote.candidate_id ? 'for server ' + known.own_vote.candidate_id +
-      ' in epoch ' + known.own_vote.epoch : 'none yet')),
+      ' in ' + epochWord + ' ' + known.own_vote.epoch : 'none yet')),
     table(['Server', 'Voter', 'Connection', 'Reported state', 'Its vote for this server', 'Address'], known.members.map(each => [each.server_id,
       each.is_voter ? 'yes' : 'no', link(each), each.says ? each.says.role + (each.says.leader_id ? ', leader ' + each.says.leader_id : '') : '-',
       vote(each), mono(plainAddress(each.address))]), 'No members.'),
-    known.elections.length ? h('details', {}, h('summary', {}, 'Elections seen by this server'), table(['When', 'Duration', 'Leader', 'Epoch'],
+    known.elections.length ? h('details', {}, h('summary', {}, 'Elections seen by this server'), table(['When', 'Duration', 'Leader', isOnlyEtcd ? 'Term' : 'Epoch'],
       known.elections.map(each => [ago(each.at_ms), [duration(each.took_ms), 'number'], number(each.leader_id), number(each.epoch)]))) : null);
 }
 
