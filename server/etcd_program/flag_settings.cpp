@@ -1,6 +1,7 @@
 #include "server/etcd_program/flag_settings.hpp"
 
 #include "server/configuration/known_keys.hpp"
+#include "server/etcd_program/console_flags.hpp"
 #include "server/etcd_program/listener_flags.hpp"
 #include "server/etcd_program/start_failure.hpp"
 #include "server/etcd_program/tls_flags.hpp"
@@ -38,6 +39,7 @@ public:
                 refuse_start("{}", each.text);
             }
         }
+        set_console(flags_, resolved);
         return {std::move(resolved), out_.entries()};
     }
 

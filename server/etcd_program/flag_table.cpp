@@ -22,6 +22,7 @@ constexpr flag_rule all_flags[] = {
     {"listen-client-http-urls", urls, honoured, "further addresses for clients"},
     {"advertise-client-urls", urls, honoured, "the client URLs in the list of members"},
     {"listen-metrics-urls", urls, honoured, "addresses for /metrics, /health, /livez and /readyz alone"},
+    {"listen-console-url", urls, honoured, "Conclave only: address of the web console; sign in with the file member/admin-token of the data directory"},
     {"listen-peer-urls", urls, honoured, "where members connect; default: http://localhost:2380"},
     {"initial-advertise-peer-urls", urls, honoured, "where members dial this one; first start only"},
     {"initial-cluster", list, honoured, "NAME=URL,... of all members; first start only"},

@@ -69,6 +69,7 @@ if(TARGET conclaved AND CONCLAVE_PYTHON3)
     conclave_integration_test(etcd-port 300)
     conclave_integration_test(etcd-program 300)
     conclave_integration_test(etcd-flags 300)
+    conclave_integration_test(etcd-console 300)
     conclave_integration_test(etcd-members 400)
     conclave_integration_test(etcd-directory 400)
     conclave_integration_test(etcd-takeover 600)
@@ -82,7 +83,9 @@ if(TARGET conclaved AND CONCLAVE_PYTHON3)
     conclave_integration_test(console 600)
     conclave_integration_test(console-ensemble 400)
     conclave_integration_test(console-keys 400)
-    set_tests_properties(integration-console integration-console-ensemble integration-console-keys PROPERTIES SKIP_RETURN_CODE 77
+    conclave_integration_test(console-etcd-program 400)
+    set_tests_properties(integration-console integration-console-ensemble integration-console-keys integration-console-etcd-program
+        PROPERTIES SKIP_RETURN_CODE 77
         ENVIRONMENT "CONCLAVE_SCREENSHOTS=${PROJECT_BINARY_DIR}/screenshots")
 
     if(TARGET conclave)

@@ -1,0 +1,291 @@
+#!/usr/bin/python3
+"""The listener of `etcd --listen-console-url`, over HTTP: etcd_console_test.py CONCLAVED"""
+
+import base64
+import http.client
+import json
+import os
+import pathlib
+import shutil
+import ssl
+import urllib.parse
+
+import harness
+from admin_keys_test import decoded, put
+from admin_test import Answer
+from certificates import Authority
+from etcd_program_test import listening_ports
+from event_streams import Stream
+from harness import LOOPBACK, WAIT_S, await_that, free_port
+from key_clients import EVERYTHING
+from named_members import MemberCase
+
+
+class Console:
+    """Gives a member that is not started yet a console, and is its operator."""
+
+    def __init__(self, member, scheme="http"):
+        self.member, self.port = member, free_port()
+        self.url = member.flags["listen-console-url"] = f"{scheme}://{LOOPBACK}:{self.port}"
+
+    def token(self):
+        return pathlib.Path(self.member.directory, "member", "admin-token").read_text("ascii").strip()
+
+    def operator(self):
+        return {"Authorization": "Bearer " + self.token()}
+
+    def ask(self, path, method="GET", body=None, headers=None, **query):
+        connection = (http.client.HTTPSConnection(LOOPBACK, self.port, timeout=WAIT_S, context=self.member.tls)
+                      if self.url.startswith("https") else http.client.HTTPConnection(LOOPBACK, self.port, timeout=WAIT_S))
+        try:
+            connection.request(method, path + "?" + urllib.parse.urlencode(query), body,
+                               self.operator() if headers is None else headers)
+            return Answer(connection.getresponse())
+        finally:
+            connection.close()
+
+    def put(self, key, revision, value=b"new"):
+        return self.ask("/v1/keys", "PUT", value, key=key, mod_revision=revision).status
+
+    def delete(self, key, revision):
+        return self.ask("/v1/keys", "DELETE", key=key, mod_revision=revision).status
+
+
+def values_in(export):
+    return {base64.b64decode(each["key"]): base64.b64decode(each.get("value", "")) for each in export["kvs"]}
+
+
+class WithConsole(MemberCase):
+
+    def setUp(self):
+        super().setUp()
+        self.etcd = self.member("one")
+        self.console = Console(self.etcd)
+        self.etcd.start()
+
+    def put_all(self, keys, **fields):
+        for at in range(0, len(keys), 100):
+            self.etcd.call_when_possible("kv/txn", success=[put(key, **fields) for key in keys[at:at + 100]])
+
+    def stream(self, target, last_id=""):
+        made = Stream(self.console.port, target, {**self.console.operator(), "Last-Event-ID": last_id})
+        self.addCleanup(made.close)
+        return made
+
+    def compact(self):
+        self.etcd.call("kv/compaction", revision=self.etcd.header()["revision"])
+
+
+class Guards(WithConsole):
+
+    def served_to(self, headers):
+        """The requests of the API that are neither refused nor unknown."""
+        paths = self.console.ask("/v1/openapi.json").json["paths"]
+        return {path for path, methods in paths.items() for method in methods
+                if self.console.ask(path.replace("{id}", "1").replace("{path}", "n"), method.upper(), headers=headers).status
+                not in (401, 403, 404)}
+
+    def test_only_the_flag_opens_a_port(self):
+        self.assertIn(self.console.port, listening_ports(self.etcd.process.pid))
+        other = self.member("two").start()
+        self.assertEqual(listening_ports(other.process.pid), {other.port, other.peer_port})
+
+    def test_everything_but_the_page_and_the_probes_needs_the_token(self):
+        self.assertEqual(self.served_to({}), {"/livez", "/readyz", "/v1/access", "/v1/openapi.json"})
+        for claim in ("digest root:secret", "Bearer wrong", "Bearer"):
+            self.assertEqual(self.served_to({"Authorization": claim}), set(), claim)
+
+    def test_other_sites_and_host_names_are_refused_even_with_the_token(self):
+        for foreign in ({"Origin": "http://other.example"}, {"Host": "other.example"}):
+            self.assertEqual(self.served_to({**self.console.operator(), **foreign}), set(), foreign)
+
+    def test_there_are_no_routes_for_znodes_backups_and_members(self):
+        for path in ("/v1/znodes/a", "/v1/acls/a", "/v1/multi", "/v1/watch/", "/v1/sessions", "/v1/reconfiguration", "/v1/backup",
+                     "/v1/configuration", "/commands/snapshot"):
+            self.assertIn("unknown path", self.console.ask(path, "POST").json["detail"], path)
+
+    def test_with_authentication_only_the_token_of_the_operator_counts(self):
+        self.etcd.call("auth/user/add", name="root", password="secret")
+        self.etcd.call("auth/user/grant", user="root", role="root")
+        self.etcd.call("auth/enable")
+        login = self.etcd.call("auth/authenticate", name="root", password="secret")["token"]
+        self.assertEqual(self.served_to({"Authorization": "Bearer " + login}), set())
+        events = self.stream("/v1/key-events")
+        self.assertEqual(self.console.put(b"a", 0), 200)
+        self.assertEqual([events.next()[0] for _ in range(2)], ["ready", "created"])
+        self.assertEqual(values_in(self.console.ask("/v1/key-export").json), {b"a": b"new"})
+
+
+class Tls(MemberCase):
+
+    def setUp(self):
+        super().setUp()
+        self.authority = Authority(os.path.join(self.scratch, "authority"))
+        self.stem = self.authority.issue("server")
+        self.etcd = self.member("one", scheme="https")
+        self.etcd.flags.update({"cert-file": self.stem + ".crt", "key-file": self.stem + ".key"})
+        self.etcd.trust(self.authority)
+        self.console = Console(self.etcd, "https")
+
+    def test_a_required_certificate_is_needed_in_addition_to_the_token(self):
+        self.etcd.flags.update({"trusted-ca-file": self.authority.certificate, "client-cert-auth": "true"})
+        self.etcd.start()
+        with self.assertRaises(OSError):
+            self.console.ask("/v1/keys")
+        self.etcd.trust(self.authority, self.authority.issue("root"))
+        self.assertEqual(self.console.ask("/v1/keys", headers={}).status, 401)
+        self.assertEqual(self.console.put(b"a", 0), 200)
+        self.assertEqual(values_in(self.console.ask("/v1/key-export").json), {b"a": b"new"})
+        self.etcd.stop()
+
+    def test_a_renewed_certificate_is_served_without_a_restart(self):
+        self.etcd.start()
+        before = ssl.get_server_certificate((LOOPBACK, self.console.port))
+        renewed = self.authority.issue("renewed")
+        for ending in (".key", ".crt"):
+            shutil.copy(renewed + ending, self.stem + ending)
+        await_that(lambda: ssl.get_server_certificate((LOOPBACK, self.console.port)) != before, "the new certificate")
+
+    def test_an_unusable_or_unprotected_url_is_refused(self):
+        for member, url, advice in ((self.etcd, f"http://0.0.0.0:{self.console.port}", "use https"),
+                                    (self.etcd, f"{self.console.url},https://{LOOPBACK}:{free_port()}", "give one"),
+                                    (self.member("plain"), self.console.url, "add an https URL")):
+            member.flags["listen-console-url"] = url
+            self.assert_refused(member, 1, "--listen-console-url", advice)
+
+
+class Writes(WithConsole):
+
+    def test_a_write_succeeds_only_at_the_revision_of_the_key(self):
+        key, console = b"\xff\0 &+", self.console
+        self.assertEqual(console.put(key, 0, b"\xfe\r\n"), 200)
+        self.assertEqual([console.put(key, 0), console.put(key, 1), console.delete(key, 3)], [412] * 3)
+        self.assertEqual(self.etcd.get(key), b"\xfe\r\n")
+        self.assertEqual([console.put(key, 2), console.delete(key, 3), console.put(key, 3)], [200, 200, 412])
+        self.assertIsNone(self.etcd.get(key))
+
+    def test_a_write_needs_a_key_and_a_revision(self):
+        self.assertEqual(self.console.ask("/v1/keys", "PUT", key="a").status, 400)
+        self.assertEqual([self.console.put(b"", 0), self.console.put(b"a", -1), self.console.delete(b"a", 0)], [400] * 3)
+
+    def test_an_edit_keeps_the_lease(self):
+        self.etcd.call("lease/grant", ID=7, TTL=600)
+        self.put_all([b"a"], lease=7)
+        self.assertEqual(self.console.put(b"a", 2), 200)
+        self.assertEqual(self.etcd.call("kv/range", key=b"a")["kvs"][0]["lease"], "7")
+
+    def test_the_limit_of_requests_and_alarms_apply(self):
+        self.assertEqual([self.console.put(b"a", 0, bytes(size)) for size in (1536 << 10, 1535 << 10)], [413, 200])
+        self.etcd.call("maintenance/alarm", action="ACTIVATE", alarm="NOSPACE", memberID=self.etcd.ids()[1])
+        self.assertEqual([self.console.put(b"b", 0), self.console.delete(b"a", 2)], [507, 200])
+
+
+class Reads(WithConsole):
+
+    def found(self, **query):
+        return [decoded(each["key"]) for each in self.console.ask("/v1/keys", **query).json["entries"]]
+
+    def test_a_search_finds_a_part_of_a_key_at_any_depth(self):
+        self.put_all([b"/a/b/Web-1", b"/a/db", b"/b/web", b"/a/web-gone"])
+        self.etcd.call("kv/deleterange", key=b"/a/web-gone")
+        self.assertEqual(self.found(search="wEB"), [b"/a/b/Web-1", b"/b/web"])
+        self.assertEqual(self.found(search="", prefix="/a"), [b"/a/b/Web-1", b"/a/db"])
+
+    def test_a_long_search_stops_and_names_its_next_key(self):
+        self.put_all([b"%04d" % number + b"-" * 12_000 for number in range(4500)])
+        page = self.console.ask("/v1/keys", search="4499").json
+        self.assertEqual(page["entries"], [])
+        self.assertEqual(len(self.found(search="4499", **{"from": decoded(page["next_from"])})), 1)
+
+    def test_an_export_has_the_bytes_of_all_keys_with_the_prefix(self):
+        keys = [b"\0", b"a", b"a\xff", b"a\xff\xff", b"b", b"\xff\x01"]
+        self.put_all(keys, value=bytes(range(256)))
+        for prefix in (b"", b"a", b"a\xff", b"\xff", b"none"):
+            export = self.console.ask("/v1/key-export", prefix=prefix).json
+            self.assertEqual(values_in(export), {key: bytes(range(256)) for key in keys if key.startswith(prefix)})
+            self.assertEqual((export["count"], export["header"]["revision"]), (len(export["kvs"]), 2))
+
+    def test_a_slow_export_keeps_its_revision_and_breaks_if_that_is_compacted(self):
+        self.put_all([b"%04d" % number for number in range(3000)], value=bytes(10_000))
+        revision = int(self.etcd.header()["revision"])
+        first, second = (self.stream("/v1/key-export").response for _ in range(2))
+        self.etcd.call("kv/deleterange", **EVERYTHING)
+        export = json.load(first)
+        self.assertEqual((len(export["kvs"]), export["header"]["revision"]), (3000, revision))
+        self.compact()
+        with self.assertRaises((http.client.IncompleteRead, ConnectionError)):
+            second.read()
+
+
+class Events(WithConsole):
+
+    def watch(self, last_id=""):
+        made = self.stream("/v1/key-events?prefix=k", last_id)
+        self.assertEqual(made.next()[0], "ready")
+        return made
+
+    def test_a_stream_resumes_after_each_event_also_within_a_revision(self):
+        stream = self.watch()
+        self.put_all([b"k1", b"other", b"k2", b"k3"])
+        self.etcd.put(b"k1")
+        self.etcd.call("kv/deleterange", **EVERYTHING)
+        seen = []
+        for _ in range(7):
+            stream = self.watch(stream.last_id)
+            name, data = stream.next()
+            seen.append(f"{data['revision']} {name} {data['key']['value']}")
+        self.assertEqual(seen, ["2 created k1", "2 created k2", "2 created k3", "3 changed k1",
+                                "4 deleted k1", "4 deleted k2", "4 deleted k3"])
+
+    def test_a_slow_reader_gets_every_event_of_revisions_of_any_size(self):
+        stream = self.watch()
+        keys = [b"k%05d" % number + b"-" * 400 for number in range(20_000)]
+        self.put_all(keys)
+        self.etcd.call_when_possible("kv/deleterange", **EVERYTHING)
+        seen = [decoded(stream.next()[1]["key"]) for _ in range(35_000)]
+        stream = self.watch(stream.last_id)
+        seen += [decoded(stream.next()[1]["key"]) for _ in range(5000)]
+        self.assertTrue(seen == keys * 2)
+
+    def test_a_compacted_or_unknown_history_is_reported(self):
+        for key in (b"k2", b"k3", b"k4"):
+            self.etcd.put(key)
+        self.compact()
+        stream = self.watch("1")
+        self.assertEqual([stream.next()[0] for _ in range(2)], ["reset", "end"])
+        self.assertEqual(self.watch(stream.last_id).next()[1]["revision"], 4)
+        self.assertEqual(self.stream("/v1/key-events", "99").next(), ("reset", {"revision": 4}))
+        for invalid in ("x", "-1", "1.", str(2**63 - 1)):
+            self.assertEqual(self.stream("/v1/key-events", invalid).response.status, 400, invalid)
+
+    def test_an_idle_stream_learns_the_newest_revision(self):
+        stream = self.watch()
+        self.etcd.put(b"other")
+        self.assertEqual(stream.response.readline(), b"id: 2\n")
+
+    def test_a_watch_ends_with_its_reader_and_does_not_prevent_a_stop(self):
+        self.watch()
+        self.watch().close()
+        self.console.ask("/v1/key-events", "HEAD")
+        await_that(lambda: self.console.ask("/v1/status").json["etcd"]["watcher_count"] == 1, "one watch remains")
+        self.etcd.stop()
+
+
+class Cluster(MemberCase):
+
+    def test_every_member_writes_while_there_is_a_majority(self):
+        members = self.founders()
+        consoles = [Console(each) for each in members]
+        self.start_all(members)
+        self.assertEqual([each.put(each.member.name, 0) for each in consoles], [200] * 3)
+        self.assertEqual([each.put("m0", 0) for each in consoles], [412] * 3)
+        stream = Stream(consoles[0].port, "/v1/key-events", consoles[0].operator())
+        self.addCleanup(stream.close)
+        for each in members[1:]:
+            each.kill()
+        self.assertEqual(consoles[0].put("alone", 0), 503)
+        self.assertEqual([stream.next()[0] for _ in range(2)], ["ready", "end"])
+
+
+if __name__ == "__main__":
+    harness.main()
