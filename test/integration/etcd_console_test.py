@@ -138,6 +138,17 @@ class Tls(MemberCase):
         self.assertEqual(values_in(self.console.ask("/v1/key-export").json), {b"a": b"new"})
         self.etcd.stop()
 
+    def test_a_certificate_that_the_client_port_refuses_is_refused(self):
+        allowed, revoked, other = map(self.authority.issue, ("allowed", "revoked", "other"))
+        self.etcd.flags.update({"trusted-ca-file": self.authority.certificate, "client-cert-allowed-cn": "allowed,revoked",
+                                "client-crl-file": self.authority.revoke(revoked)})
+        self.etcd.start().trust(self.authority, allowed)
+        self.assertEqual(self.console.ask("/v1/keys").status, 200)
+        for each in (revoked, other):
+            self.etcd.trust(self.authority, each)
+            with self.assertRaises(OSError):
+                self.console.ask("/v1/keys")
+
     def test_a_renewed_certificate_is_served_without_a_restart(self):
         self.etcd.start()
         before = ssl.get_server_certificate((LOOPBACK, self.console.port))
