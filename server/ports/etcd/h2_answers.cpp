@@ -103,6 +103,13 @@ void h2_session::push(h2_stream& of, kv::call_output what) {
     }
     of.unanswered -= of.unanswered == 0 ? 0 : 1;
     of.output.push(std::move(what.message), std::move(what.shared), std::move(what.pieces));
+    // Otherwise nghttp2 sends all output of a stream before any output of a later one.
+    if (of.output.size() > write_size_max) {
+        constexpr nghttp2_extpri in_turns{.urgency = NGHTTP2_EXTPRI_DEFAULT_URGENCY, .inc = 1};
+        nghttp2_session_change_extpri_stream_priority(
+            native_.get(), static_cast<std::int32_t>(of.id), &in_turns, 1
+        );
+    }
 }
 
 /// Ends the answer, after the messages that are queued. The rest of the request does not matter.

@@ -449,6 +449,21 @@ TEST_CASE("h2: an answer that is not read holds up no other", "[h2]") {
     CHECK(pair.client.answer_to(read).is_closed);
 }
 
+TEST_CASE("h2: a small answer overtakes a large one", "[h2]") {
+    h2_pair pair;
+    const std::uint32_t large = pair.client.call(put, as_message("a"));
+    const std::uint32_t small = pair.client.call(put, as_message("b"));
+    pair.run();
+    pair.server.deliver({{1, large}, bytes(1'000'000, 'x'), nullptr, kv::error::none}, pair.asked);
+    pair.server.deliver({{1, small}, "done", nullptr, kv::error::none}, pair.asked);
+    bytes first;
+    pair.server.take_output(first, 100'000);
+    pair.client.receive(first);
+    CHECK(pair.client.answer_to(small).is_closed);
+    pair.run();
+    CHECK(pair.client.answer_to(large).body == as_message(bytes(1'000'000, 'x')));
+}
+
 TEST_CASE("h2: output comes in pieces of about the size that is asked for", "[h2]") {
     h2_pair pair;
     const std::uint32_t stream = pair.client.call(put, as_message("a"));
