@@ -21,7 +21,7 @@ public:
     void on_sent(std::uint32_t number, std::size_t size) override;
     void close(std::uint32_t number) override;
 
-    /// Delivers the answers to its calls, and leaves empty ones for no connection in their place.
+    /// Delivers the answers to its calls. They are empty afterwards, so the port skips them.
     /// To be called after each batch of the core.
     void deliver(std::vector<kv::call_output>& answers);
 

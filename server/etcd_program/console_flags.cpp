@@ -1,6 +1,5 @@
 #include "server/etcd_program/console_flags.hpp"
 
-#include "server/daemon/tls_settings.hpp"
 #include "server/etcd_program/listener_flags.hpp"
 #include "server/etcd_program/start_failure.hpp"
 
@@ -17,7 +16,8 @@ void set_console(const given_flags& flags, configuration::settings& resolved) {
     if (listeners.size() > 1 || !console.socket_path.empty()) {
         refuse_start("{}: give one http or https URL", origin);
     }
-    const bool clients_use_tls = etcd_tls_settings(resolved).has_value();
+    const bool clients_use_tls =
+        resolved.etcd.ports_are_unified || !resolved.etcd.secure_listeners.empty();
     const bool is_loopback = console.at.host.starts_with("127.") || console.at.host == "::1";
     if (console.is_secure && !clients_use_tls) {
         refuse_start(

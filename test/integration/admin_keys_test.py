@@ -6,8 +6,10 @@ import json
 import os
 import re
 import urllib.parse
+from concurrent.futures import ThreadPoolExecutor
 
 import harness
+import shells
 from admin_test import WithEndpoint
 from event_streams import Stream
 from harness import await_that
@@ -235,6 +237,19 @@ class Rights(WithKeys):
         self.audit_lines("root ip=127.0.0.1 operation=Put target=a result=success")
         self.audit_lines("operator ip=127.0.0.1 operation=writeKey target=a result=success")
 
+    def test_a_refused_write_is_audited(self):
+        answer = self.ask("/v1/keys?key=a&mod_revision=0", "PUT", bytes(1536 << 10), {"Authorization": "Bearer " + self.token})
+        self.assertEqual(answer.status, 413)
+        self.audit_lines("operation=writeKey target=a result=failure")
+
+    def test_a_write_that_waits_long_for_its_budget_succeeds(self):
+        def create(number):
+            return self.ask(f"/v1/keys?key=/p/{number}&mod_revision=0", "PUT", "x", {"Authorization": "Bearer " + self.token})
+
+        self.assertEqual(shells.run(self.server, "setquota", "-kv", "-writeRate", "1", "/p/").code, 0)
+        with ThreadPoolExecutor(11) as pool:
+            self.assertEqual([each.status for each in pool.map(create, range(11))], [200] * 11)
+
     def test_a_write_needs_a_port_for_etcd_clients_and_enabled_writes(self):
         for missing, status in (("etcd.clientPort", 409), ("admin.enableWrites", 403)):
             self.server.terminate()
@@ -250,6 +265,12 @@ class Rights(WithKeys):
         self.assertEqual(self.call_as("root", "kv/put", key=b"private"), 200)
         self.assertEqual(stream.next()[0], "end")
         self.assertEqual([self.ask(each).status for each in ("/v1/key-events", "/v1/key-export")], [403, 403])
+
+    def test_authentication_hides_the_names_of_members(self):
+        self.enable_authentication()
+        operator = {"Authorization": "Bearer " + self.token}
+        await_that(lambda: self.get("/v1/ensemble", headers=operator)["members"][0]["name"], "the name is published")
+        self.assertIsNone(self.get("/v1/ensemble")["members"][0]["name"])
 
 
 class Audit(WithKeys):

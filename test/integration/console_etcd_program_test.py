@@ -82,6 +82,7 @@ class Views(WithPage):
 
     def test_a_search_leads_to_a_key(self):
         self.put_all([b"/many/%03d" % number for number in range(250)] + [f"/z/{MARKUP}".encode()], value=b"found")
+        self.show("keys//app/config", "db-1")
         self.page.click("button", "Search")
         for text, result in (("many", "Keys found: 200. The search stopped"), ("ONERROR", "Keys found: 1.")):
             self.page.type("dialog input[type=search]", text)
@@ -90,6 +91,15 @@ class Views(WithPage):
         self.keep("search")
         self.page.click("dialog a", MARKUP)
         self.page.await_text("found", "#data")
+
+    def test_a_binary_key_that_is_shortened_to_a_prefix_keeps_its_bytes(self):
+        self.etcd.put(b"/a\0b/cd", b"the value")
+        self.show("keys//a%00b/cd", "the value")
+        self.page.type("#path", r"/a\x00b/")
+        self.page.click("button", "Watch")
+        self.page.await_text("watching")
+        self.etcd.put(b"/a\0b/later")
+        self.page.await_text("later", "tbody")
 
     def test_an_export_saves_the_chosen_folder_byte_for_byte(self):
         self.etcd.put(b"\xff/\0", b"\xfe\r\n")

@@ -284,6 +284,16 @@ class Events(WithConsole):
 
 class Cluster(MemberCase):
 
+    def test_a_stream_resumes_at_a_member_that_has_not_applied_the_revision_yet(self):
+        members = self.founders()
+        consoles = [Console(each) for each in members]
+        self.start_all(members)
+        for number in range(90):
+            revision, console = members[number % 3].put(b"key")["header"]["revision"], consoles[(number + 1) % 3]
+            stream = Stream(console.port, "/v1/key-events", {**console.operator(), "Last-Event-ID": revision})
+            self.assertEqual(stream.next(), ("ready", {"revision": int(revision)}))
+            stream.close()
+
     def test_every_member_writes_while_there_is_a_majority(self):
         members = self.founders()
         consoles = [Console(each) for each in members]

@@ -4,6 +4,7 @@
 The data is written while the server is open. Then the protection is switched on, and each door is asked for the data.
 """
 
+import base64
 import os
 import re
 
@@ -18,7 +19,8 @@ RESETS = ("/commands/stat_reset", "/commands/connection_stat_reset")
 QUERY = "?key=hidden-key/1&name=hidden-key&from=0x100000001&details&data&streaming=true"
 WORDS = ("admn conf cons crst dirs dump envi gtmk hash isro mntr ruok srst srvr stat wchc wchp wchs").split()
 
-KEY_ROUTES = {"/v1/keys", "/v1/key-history", "/v1/key-locks", "/v1/leases", "/v1/leases/{id}", "/v1/why/key-lock"}
+KEY_ROUTES = {"/v1/keys", "/v1/key-history", "/v1/key-locks", "/v1/leases", "/v1/leases/{id}", "/v1/why/key-lock",
+              "/v1/key-export"}
 NODE_ROUTES = {"/v1/znodes/{path}", "/v1/children/{path}", "/v1/why/lock/{path}", "/v1/locks"}
 BACKUP_ROUTES = {"/v1/backup", "/v1/backup/log"}
 SNAPSHOT_ROUTES = {"/commands/snapshot"}
@@ -70,7 +72,7 @@ class Protections(WithKeys):
         return set(filter(shows, self.routes()))
 
     def showing_keys(self, headers):
-        return self.revealing((KEY, KEY_VALUE), headers)
+        return self.revealing((KEY, KEY_VALUE, base64.b64encode(KEY_VALUE)), headers)
 
     def showing_nodes(self, headers):
         return self.revealing((NODE_DATA, CHILD), headers)

@@ -39,9 +39,9 @@ struct endpoint_settings {
     past_events_port past; ///< without function: whoever comes back has to read anew
     audit_port audit;      ///< what is changed, and who was refused
     health_settings health;
-    local_call_port* calls =
-        nullptr;                    ///< outlives the endpoint; null without a port for etcd clients
-    std::size_t value_size_max = 0; ///< of a key
+    /// It outlives the endpoint. Null without a port for etcd clients.
+    local_call_port* calls = nullptr;
+    std::size_t value_size_max = 0; ///< in a write of a key
 };
 
 /// Runs on a thread of its own, named "admin". It never touches the replica: it asks the core

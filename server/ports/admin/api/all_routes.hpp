@@ -19,7 +19,7 @@ struct route_parts {
     local_clients& clients;
     watch_hub& watches;
     local_calls& calls;
-    std::size_t value_size_max; ///< of a key
+    std::size_t value_size_max; ///< in a write of a key
     command_answers& commands;
     const bytes& command_url; ///< where ZooKeeper's commands are
     const backup_port& backups;

@@ -57,6 +57,17 @@ json configuration_json(const route_context& context) {
     return {{"effective", std::move(effective)}, {"changed", std::move(changed)}};
 }
 
+/// The names are as protected as etcd's MemberList.
+ensemble_view ensemble_for(const caller& by, server_view& view, replica::instant now) {
+    ensemble_view seen = view.ensemble_now(now);
+    for (member_condition& each : seen.members) {
+        if (!each.name.empty() && !may_see_keys(view, by)) {
+            each.name.clear();
+        }
+    }
+    return seen;
+}
+
 } // namespace
 
 void add_metrics_route(route_table& to, const route_context& context) {
@@ -94,7 +105,7 @@ void add_server_routes(route_table& to, const route_context& context) {
             }});
     to.add({"GET", "/v1/ensemble", operation::read_status, [&context](const routed_request& asked) {
                 context.core.ask_at_once(
-                    [](server_view& view, replica::instant now) { return view.ensemble_now(now); },
+                    std::bind_front(ensemble_for, asked.by),
                     [asked](const ensemble_view& seen) { respond_json(asked, ensemble_json(seen)); }
                 );
             }});

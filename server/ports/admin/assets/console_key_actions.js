@@ -3,19 +3,23 @@
 
 const describePrefix = id => id ? keyName(id) + '*' : 'all keys';
 
-/** A field for a key or a prefix. A key that it was given keeps its bytes, also if more is typed after it. */
+/** A field for a key or a prefix. A key that it was given keeps its bytes, also if it is extended or shortened. */
 function keyField(label, id, attributes = {}) {
   const node = h('input', {placeholder: label, 'aria-label': label, spellcheck: 'false', autocapitalize: 'off', autocomplete: 'off', ...attributes});
   const set = given => { id = given; node.value = keyName(id); };
   set(id);
-  return {node, set, id: () => node.value.startsWith(keyName(id)) ? id + idOfText(node.value.slice(keyName(id).length)) : idOfText(node.value)};
+  const idOfName = name => name.replace(/\\x([0-9A-F]{2})|[^]/gu, (part, hex) => hex ? idOfBytes([parseInt(hex, 16)]) : idOfText(part));
+  return {node, set, id() {
+    const shown = keyName(id), hasEscapes = idOfText(shown) !== id;
+    return node.value.startsWith(shown) ? id + idOfText(node.value.slice(shown.length)) : (hasEscapes ? idOfName : idOfText)(node.value);
+  }};
 }
 
 function searchKeys(below) {
   const prefix = keyField('Prefix', below);
   searchDialog('Search keys', {placeholder: 'Part of the key', autofocus: true}, prefix.node, async (text, matches, signal, report) => {
     const query = '/v1/keys?prefix=' + prefix.id() + '&search=' + idOfText(text);
-    const summary = () => 'Keys found: ' + matches.childElementCount + '.';
+    const summary = () => 'Keys found: ' + matches.childElementCount + (prefix.id() ? ' in ' + describePrefix(prefix.id()) : '') + '.';
     for (let from = ''; from !== null;) {
       const room = subtreeLimits.matchCount - matches.childElementCount;
       if (!room) return summary() + ' The search stopped here: give a longer prefix or text.';

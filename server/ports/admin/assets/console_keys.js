@@ -185,8 +185,10 @@ function keys(rest) {
   const list = keyTree(() => deleted.checked, field.set), pane = keyPane();
   const action = (text, run) => h('button', {type: 'button', onclick: () => run(field.id())}, text);
   const create = action('Create', id => createKey(foldersAbove(id).at(-1)));
+  let selected = '';
+  const search = action('Search', id => searchKeys(id === selected && !id.endsWith('/') ? '' : id));
   const select = below => {
-    const id = idInHash(below);
+    const id = selected = idInHash(below);
     field.set(id);
     list.select(id);
     pane.select(id);
@@ -199,7 +201,7 @@ function keys(rest) {
   select(rest);
   return etcdView({name: 'keys', select, refresh},
     h('form', {class: 'path', onsubmit: event => { event.preventDefault(); location.hash = '#/keys/' + field.id(); }},
-      field.node, h('button', {type: 'submit'}, 'Go'), action('Search', searchKeys), action('Watch', id => { location.hash = '#/changes/' + id; }),
+      field.node, h('button', {type: 'submit'}, 'Go'), search, action('Watch', id => { location.hash = '#/changes/' + id; }),
       action('Export', exportKeys), create, h('label', {class: 'inline'}, deleted, 'deleted keys')),
     h('div', {class: 'split'}, list.node, pane.node));
 }

@@ -83,9 +83,12 @@ function changeList(heads, cellsOf, option) {
   async function follow(target, words) {
     reading?.abort();
     const {signal} = reading = new AbortController();
-    [subject, lastId, waiting.length] = [words, '', 0];
-    rows.replaceChildren();
-    hold(false);
+    if (words !== subject) {
+      waiting.length = 0;
+      rows.replaceChildren();
+      hold(false);
+    }
+    [subject, lastId] = [words, ''];
     state.textContent = 'connecting ...';
     while (!signal.aborted) {
       const problem = await read(target, signal).catch(thrown => thrown);

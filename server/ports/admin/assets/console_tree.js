@@ -312,7 +312,10 @@ function textField(label, text) {
 
 async function editNode(node, text) {
   const data = textField('Data', text);
-  const save = () => ask('/v1/znodes' + encodePath(node.path) + '?version=' + node.stat.version, {method: 'PUT', body: data.text()});
+  const save = () => ask('/v1/znodes' + encodePath(node.path) + '?version=' + node.stat.version, {method: 'PUT', body: data.text()}).catch(problem => {
+    if (problem.status === 412) problem.message += ' Copy your text, and open the editor again.';
+    throw problem;
+  });
   if (await formDialog('Edit ' + node.path, data.node, 'Save', save, 'Saved.')) show();
 }
 

@@ -161,14 +161,25 @@ private:
     std::span<const bytes_view> unsent_; ///< of its events
 };
 
-void watch_keys(local_calls& calls, const routed_request& asked) {
-    const bytes_view last_id = asked.asked().field("last-event-id");
-    const std::optional<key_event_id> resumed = key_event_id::parse(last_id);
-    if (!resumed && !last_id.empty()) {
-        return asked.exchange->respond(
-            problem(400, "the header Last-Event-ID must be the id of an event, or a revision")
-        );
+/// A linearizable read. Without it, a member that lags would take an id for that of another
+/// history.
+class key_barrier final : public local_call {
+public:
+    key_barrier(local_calls& all, const routed_request& asked, std::function<void()> then)
+        : local_call(all, asked), then_(std::move(then)) {}
+
+private:
+    void on_message(bytes_view /*message*/) override {
+        close();
+        then_();
     }
+
+    std::function<void()> then_;
+};
+
+void begin_key_watch(
+    local_calls& calls, const routed_request& asked, std::optional<key_event_id> resumed
+) {
     const prefix_range keys{asked.asked()};
     kv::watch_create_request watch;
     watch.key = keys.key;
@@ -177,6 +188,24 @@ void watch_keys(local_calls& calls, const routed_request& asked) {
     watch.fragment = true;
     std::make_shared<key_watch>(calls, asked, resumed)
         ->begin(kv::method::watch, kv::encode(kv::watch_request{watch}));
+}
+
+void watch_keys(local_calls& calls, const routed_request& asked) {
+    const bytes_view last_id = asked.asked().field("last-event-id");
+    const std::optional<key_event_id> resumed = key_event_id::parse(last_id);
+    if (!resumed && !last_id.empty()) {
+        return asked.exchange->respond(
+            problem(400, "the header Last-Event-ID must be the id of an event, or a revision")
+        );
+    }
+    if (!resumed) {
+        return begin_key_watch(calls, asked, std::nullopt);
+    }
+    const kv::range_request any{.key = "/", .count_only = true};
+    std::make_shared<key_barrier>(
+        calls, asked, std::bind_front(begin_key_watch, std::ref(calls), asked, resumed)
+    )
+        ->begin(kv::method::range, kv::encode(any));
 }
 
 } // namespace

@@ -29,6 +29,8 @@ private:
         }
     }
 
+    void on_failure() override { audit("writeKey", percent_encoded(key_), false); }
+
     bytes key_;
     bool is_creation_;
 };
@@ -50,8 +52,7 @@ void write_one_key(local_calls& calls, const routed_request& asked) {
     }
     const bool is_creation = *expected == 0;
     kv::txn_request txn;
-    txn.compare.push_back({.target = kv::compare_target::mod, .key = key, .mod_revision = *expected}
-    );
+    txn.compare = {{.target = kv::compare_target::mod, .key = key, .mod_revision = *expected}};
     auto& change = txn.success.emplace_back().request;
     if (is_put) {
         change = kv::put_request{.key = key, .value = request.body, .ignore_lease = !is_creation};

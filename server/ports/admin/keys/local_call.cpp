@@ -89,14 +89,25 @@ void local_call::begin(kv::method what, bytes request) {
             }
         }
     );
-    after(first_answer_timeout, [this] {
-        if (!is_streaming_) {
+    restart_timeout();
+}
+
+void local_call::restart_timeout() {
+    after(first_answer_timeout, [this, number = ++timeout_number_] {
+        if (!is_streaming_ && number == timeout_number_) {
             finish(kv::error::timeout);
         }
     });
 }
 
 void local_call::on_output(kv::call_output output) {
+    if (output.delay == kv::delay_news::ends) {
+        return restart_timeout();
+    }
+    if (output.delay != kv::delay_news::none) { // a call that waits for a budget is not late
+        ++timeout_number_;
+        return;
+    }
     waiting_.push_back(std::move(output));
     if (!awaits_reader_) {
         translate_next();
@@ -154,6 +165,7 @@ void local_call::finish(kv::error end) {
         return;
     }
     if (!is_streaming_) {
+        on_failure();
         return respond(problem_of_call(end));
     }
     close();

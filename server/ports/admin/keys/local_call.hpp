@@ -42,6 +42,9 @@ protected:
     /// The message is valid until `try_stream_more` returns false.
     virtual void on_message(bytes_view message) = 0;
 
+    /// The response will be a problem.
+    virtual void on_failure() {}
+
     /// Streams a further part of the last message. @return false if there is none
     [[nodiscard]] virtual bool try_stream_more() { return false; }
 
@@ -56,6 +59,9 @@ protected:
 
     /// Closes the call as if the service had ended it.
     void finish(kv::error end);
+
+    /// Closes the call, and leaves the HTTP request as it is.
+    void close();
 
     /// Sends a further message to the service.
     void send(bytes message);
@@ -74,7 +80,7 @@ private:
     void on_output(kv::call_output output);
     void translate_next();
     void await_reader();
-    void close();
+    void restart_timeout();
 
     local_calls& all_;
     routed_request asked_;
@@ -82,6 +88,7 @@ private:
     std::deque<kv::call_output> waiting_;
     bytes message_;              ///< the one that is being translated
     std::size_t taken_size_ = 0; ///< not reported to the service yet
+    unsigned timeout_number_ = 0; ///< timers with another one are cancelled
     bool is_streaming_ = false;
     bool awaits_reader_ = false;
 };
