@@ -207,6 +207,25 @@ class Edits(WithPage):
         self.page.await_text("revision mismatch", "#note")
         self.assertEqual(self.etcd.get(b"/app/config"), b"newer")
 
+    def test_no_button_of_the_previous_key_remains_if_the_next_one_does_not_load(self):
+        self.show("keys//app/config", "db-1")
+        self.page.run("window.fetch = () => new Promise(() => {})")
+        self.page.run("location.hash = '#/keys//app/other'")
+        await_that(lambda: "db-1" not in self.page.text(), "the previous key is gone")
+        self.assertNotIn("Edit", self.page.text())
+
+    def test_escape_keeps_the_typed_text_and_a_byte_order_mark_stays_first(self):
+        key = "\u202emarked".encode()
+        self.etcd.put(key, "\ufeffthe old text".encode())
+        self.show("keys/%E2%80%AEmarked", "the old text")
+        self.assertEqual(self.page.text("h2.key"), r"\xE2\x80\xAEmarked")
+        self.page.click("button", "Edit")
+        self.page.type("textarea", "new")
+        self.page.press("Escape")
+        self.page.await_text("not saved", DIALOG)
+        self.save()
+        self.assertEqual(self.etcd.get(key), "\ufeffnew".encode())
+
     def test_saving_keeps_every_byte(self):
         values = {"crlf": "the first line\r\nand the second line\r\n", "odd": "\ufeffa mark, a \0 and a \u2028 here \U0001f600",
                   "spaces": '\n{"id":  7587869753155676934} \n', "long": "some words in a line\n" * 5000}

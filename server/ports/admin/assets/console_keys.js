@@ -8,10 +8,11 @@ const keyId = data => idOfBytes(bytesOf(data));
 const idOfText = text => idOfBytes(new TextEncoder().encode(text));
 const idInHash = rest => rest.slice(1).replace(/%[0-9a-f]{2}|[^]/giu, part => /^%../.test(part) ? idOfBytes([parseInt(part.slice(1), 16)]) : idOfText(part));
 
-/** A key as text. Control characters, and bytes that are not UTF-8, are written as \xNN. */
+/** A key as text. Invisible characters, and bytes that are not UTF-8, are written as \xNN. */
 function keyName(id) {
+  const escaped = run => run.replaceAll('%', '\\x');
   return id.replace(/%([01].|7F)/g, '\\x$1').replace(/(%..)+/g, run => {
-    try { return decodeURIComponent(run); } catch { return run.replaceAll('%', '\\x'); }
+    try { return decodeURIComponent(run).replace(/[\p{Cc}\p{Bidi_Control}\u200b\ufeff]/gu, each => escaped(idOfText(each))); } catch { return escaped(run); }
   });
 }
 
@@ -127,7 +128,6 @@ function keyPane() {
   const rowCount = 20;
   const node = h('div', {class: 'stack'});
   let id = '', before = null, chosen = null, form = null, shown = null;
-  const read = (limit, end) => get('/v1/key-history?key=' + id + '&limit=' + limit + (end ? '&before=' + end : ''));
   const button = (text, isPressed, change) => h('button', {type: 'button', 'data-key': 'button-' + text, 'aria-pressed': isPressed === null ? null : String(isPressed),
     onclick: () => { change(); refreshNow(); }}, text);
   const kind = change => !change.version ? h('span', {class: 'bad'}, 'deleted') : change.version === 1 ? h('span', {class: 'good'}, 'created') : 'changed';
@@ -160,9 +160,15 @@ function keyPane() {
   }
 
   return {node,
-    select(key) { id = key; before = chosen = form = null; },
+    select(key) {
+      node.replaceChildren();     // its buttons would write the value of the previous key to this one
+      id = key;
+      before = chosen = form = shown = null;
+    },
     async refresh() {
       const choice = () => [id, before, chosen, form].join(), asked = choice();
+      const query = '/v1/key-history?key=' + id;
+      const read = (limit, end) => get(query + '&limit=' + limit + (end ? '&before=' + end : ''));
       const page = id ? await read(rowCount, before) : {changes: []};
       const changeBefore = async end => (await read(1, end)).changes[0];
       const change = chosen && await changeBefore(chosen + 1) || page.changes[0];

@@ -20,7 +20,7 @@ function changeList(heads, cellsOf, option) {
   let lastId = '';        // where it continues when it has to connect again
   const node = h('div', {}, h('div', {class: 'path'}, option, pause, clear, filter, state),
     h('div', {class: 'card scroll changes'}, h('h2', {}, 'Changes, the newest first (up to ' + eventsKept + ')'), h('table', {},
-      h('thead', {}, h('tr', {}, ['Time', 'Event', ...heads].map(each => h('th', {scope: 'col'}, each)))), rows)));
+      h('thead', {}, h('tr', {}, ['Received', 'Event', ...heads].map(each => h('th', {scope: 'col'}, each)))), rows)));
 
   const choose = row => { row.hidden = 'name' in row.dataset && !row.dataset.name.includes(filter.value.trim()); };
 
@@ -94,7 +94,7 @@ function changeList(heads, cellsOf, option) {
       const problem = await read(target, signal).catch(thrown => thrown);
       if (signal.aborted) return;
       if (problem?.status === 401) askForCredentials();
-      state.textContent = problem instanceof Problem ? problem.message : 'connection lost, reconnecting ...';
+      state.textContent = problem?.status === 401 ? 'sign in to continue' : problem instanceof Problem ? problem.message : 'connection lost, reconnecting ...';
       await new Promise(resolve => setTimeout(resolve, 2000));
     }
   }

@@ -292,7 +292,13 @@ function formDialog(title, fields, verb, submit, doneText) {
     if (await attempt(submit, doneText, text => { dialog.open ? failure.replaceChildren(text) : notify(text, true); })) dialog.close('done');
     button.disabled = false;
   };
-  const dialog = h('dialog', {class: 'wide', 'aria-label': title}, h('form', {onsubmit}, h('h2', {}, title), failure, fields,
+  const oncancel = event => {
+    const area = dialog.querySelector('textarea');
+    if (area.value === area.defaultValue.replaceAll('\r', '')) return;
+    event.preventDefault();
+    failure.replaceChildren('Your text is not saved. Cancel discards it.');
+  };
+  const dialog = h('dialog', {class: 'wide', 'aria-label': title, oncancel}, h('form', {onsubmit}, h('h2', {}, title), failure, fields,
     h('menu', {}, h('button', {type: 'button', onclick: () => dialog.close()}, 'Cancel'), button)));
   document.body.append(dialog);
   dialog.showModal();
@@ -306,8 +312,9 @@ function formDialog(title, fields, verb, submit, doneText) {
 const isEditable = text => text !== null && (!text.includes('\r') || !/[\r\n]/.test(text.replaceAll('\r\n', '')));
 
 function textField(label, text) {
-  const area = h('textarea', {rows: 12, spellcheck: 'false'}, text);
-  return {node: h('label', {}, label, area), text: () => text.includes('\r') ? area.value.replaceAll('\n', '\r\n') : area.value};
+  const mark = text.match(/^\ufeff?/)[0];     // invisible, so typed text could end up before it
+  const area = h('textarea', {rows: 12, spellcheck: 'false'}, text.slice(mark.length));
+  return {node: h('label', {}, label, area), text: () => mark + (text.includes('\r') ? area.value.replaceAll('\n', '\r\n') : area.value)};
 }
 
 async function editNode(node, text) {
