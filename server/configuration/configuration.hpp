@@ -77,7 +77,7 @@ struct named_member_options {
     net::cluster_mark mark; ///< all zero: the server is no such member
     std::vector<endpoint> peer_listeners;
     std::vector<net::listen_address> plain_peer_listeners; ///< those of them with http
-    tls::store_settings dialing_keys; ///< no location: those of `quorum_tls`
+    tls::store_settings dialing_keys;                      ///< no location: those of `quorum_tls`
 
     [[nodiscard]] bool is_set() const { return mark != net::cluster_mark{}; }
 };

@@ -22,7 +22,7 @@ struct flag_rule {
     value_kind kind = value_kind::text;
     flag_effect effect = flag_effect::none;
     std::string_view text{}; ///< honoured: its line in --help; else the difference, or the remedy
-    std::string_view key{};     ///< the configuration key that takes the value as it is, if any
+    std::string_view key{};  ///< the configuration key that takes the value as it is, if any
     std::string_view neutral{}; ///< the value that asks for nothing
 };
 

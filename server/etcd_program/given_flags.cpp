@@ -182,7 +182,10 @@ std::vector<url> given_flags::urls(std::string_view name, std::string_view other
         return {};
     }
     std::vector<url> all = *parse_urls(text(name, otherwise));
-    all.erase(std::ranges::unique(all, {}, &url::text).begin(), all.end());
+    const auto is_same = [](const url& one, const url& other) {
+        return one.text == other.text;
+    };
+    all.erase(std::unique(all.begin(), all.end(), is_same), all.end());
     return all;
 }
 

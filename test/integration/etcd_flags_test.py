@@ -18,7 +18,7 @@ import h2_client as h2
 from certificates import Authority
 from harness import LOOPBACK, WAIT_S, await_that, free_port
 from key_clients import Refused
-from named_members import MemberCase, as_words, list_of
+from named_members import MemberCase, as_words
 
 
 def status_at(address, path="/version", tls=None, **request):
@@ -204,7 +204,8 @@ class Certificates(MemberCase):
 
     def test_a_client_needs_an_allowed_host_among_its_alternative_names(self):
         self.start_with({"client-cert-allowed-hostname": "app.example,10.0.0.7,[::1]"})
-        for names, is_allowed in (("DNS:APP.example", True), ("DNS:*.example", True), ("DNS:x,IP:10.0.0.7", True), ("IP:::1", True),
+        for names, is_allowed in (("DNS:APP.example", True), ("DNS:*.example", True), ("DNS:x,IP:10.0.0.7", True),
+                                  ("IP:::1", True),
                                   ("DNS:other.example", False), ("DNS:a*.example", False), ("DNS:10.0.0.7", False), ("", False)):
             with self.subTest(names):
                 self.assertEqual(self.is_served(self.authority.issue("app.example", alternative_names=names)), is_allowed)

@@ -43,7 +43,7 @@ struct settings {
     /// does not say. A client that offers none of them is accepted all the same.
     const char* application_protocols = nullptr;
 
-    bool has_go_rules = false; ///< it also accepts the chains and names that Go accepts
+    bool has_go_rules = false;           ///< it also accepts the chains and names that Go accepts
     certificate_conditions conditions{}; ///< they count only with `has_go_rules`
 };
 

@@ -86,8 +86,8 @@ private:
     routed_request asked_;
     std::uint32_t number_ = all_.next_number++;
     std::deque<kv::call_output> waiting_;
-    bytes message_;              ///< the one that is being translated
-    std::size_t taken_size_ = 0; ///< not reported to the service yet
+    bytes message_;               ///< the one that is being translated
+    std::size_t taken_size_ = 0;  ///< not reported to the service yet
     unsigned timeout_number_ = 0; ///< timers with another one are cancelled
     bool is_streaming_ = false;
     bool awaits_reader_ = false;
