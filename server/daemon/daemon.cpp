@@ -22,15 +22,15 @@
 #include "server/daemon/operator_token.hpp"
 #include "server/daemon/port_list.hpp"
 #include "server/daemon/process_memory.hpp"
-#include "server/daemon/replica_settings.hpp"
+#include "server/daemon/restore_advice.hpp"
 #include "server/daemon/scrubber.hpp"
 #include "server/daemon/service_manager.hpp"
+#include "server/daemon/start_settings.hpp"
 #include "server/daemon/storage.hpp"
 #include "server/daemon/storage_upkeep.hpp"
 #include "server/daemon/takeover_guard/takeover_record.hpp"
 #include "server/daemon/wall_clock.hpp"
 #include "server/daemon/word_queue.hpp"
-#include "server/disk/store/memory_limit.hpp"
 #include "server/ports/admin/api/leadership_log.hpp"
 #include "server/ports/admin/commands/four_letter_words.hpp"
 #include "server/ports/admin/endpoint.hpp"
@@ -43,7 +43,6 @@
 #include <boost/asio/signal_set.hpp>
 #include <boost/asio/steady_timer.hpp>
 
-#include <algorithm>
 #include <chrono>
 #include <csignal>
 #include <stdexcept>
@@ -52,73 +51,6 @@
 #include "conclave/log_line.hpp"
 
 namespace conclave {
-
-namespace {
-
-core::settings make_settings(
-    const configuration::settings& configured,
-    const storage& disk,
-    bool has_sasl,
-    bool is_first_start,
-    const std::string& damage
-) {
-    core::settings made = make_replica_settings(configured, wall_clock_ms());
-    made.damage = damage;
-    made.forces_members = made.forces_members && is_first_start; // others may have joined since
-    made.flow.fit_into(store::memory_limit());
-    made.turns.read_size_max = made.flow.dirty_backlog_max;
-    const txnlog::unique_id& storage = disk.identity().storage;
-    bytes_view octets{reinterpret_cast<const char*>(storage.data()), storage.size()};
-    jute::reader{octets}(made.storage);
-    made.was_new = new_member_mark{configured.data_directory}.is_set();
-    // What was set aside may have belonged to an ensemble.
-    made.may_found = made.may_found && !disk.has_lost_history();
-    made.may_begin_empty = made.may_begin_empty && !find_old_data(configured);
-    // After a takeover, only servers with a finished copy vote, and clients are waiting.
-    if (configuration::is_ensemble(configured) &&
-        fence::takeover_folder{configured.data_directory}.read_record()) {
-        made.may_found = false;
-        made.bootstraps_at_once = true;
-    }
-    const auto minority = fence::takeover_folder{configured.data_directory}.minority_file();
-    if (std::error_code ignored; std::filesystem::exists(minority, ignored)) {
-        made.has_all_data = false;
-        log(log_level::warning,
-            "the takeover was finished with the logs of a minority of ZooKeeper's servers, so this "
-            "server needs a quorum of servers with a finished copy; empty ones do not count. If "
-            "the other copies are lost, remove {} and restart: acknowledged writes may be missing "
-            "then",
-            minority.string());
-    }
-    made.authentication.has_sasl = has_sasl;
-    made.preparation.access.sasl_enabled |= has_sasl;
-    return made;
-}
-
-bool names_other_voters(const configuration::settings& configured) {
-    const core::settings made = make_replica_settings(configured, 0);
-    return std::ranges::any_of(made.ensemble.members, [&](const zab::member& each) {
-        return each.is_voter && each.id != made.self;
-    });
-}
-
-std::string restore_advice(const configuration::settings& configured) {
-    return fmt::format(
-        "This server has no other copy of its data. Check the disk, and read "
-        "docs/repair.md#a-damaged-checkpoint, which may save the newest writes. Then restore the "
-        "newest backup: {}",
-        configured.named.is_set()
-            ? "run `etcdutl snapshot restore FILE --data-dir NEW` with the newest file of `etcdctl "
-              "snapshot save`, and start with that directory (docs/backup.md#with-etcds-flags)"
-            : fmt::format(
-                  "move the folder {}/conclave away, and run `conclaved restore BACKUP CONFIG` "
-                  "with the directory of `conclaved backup` (docs/backup.md#restore-everything)",
-                  configured.data_directory
-              )
-    );
-}
-
-} // namespace
 
 /// Ends the disk's threads, which report to the loop, before the loop goes; also if something
 /// behind it cannot be constructed.
@@ -148,9 +80,9 @@ public:
         : configured_(configured)
         , mechanism_(sasl::load_mechanism(configured))
         , storage_(configured, !damage.empty())
-        , settings_(
-              make_settings(configured, storage_, mechanism_.has_value(), is_first_start, damage)
-          )
+        , settings_(make_start_settings(
+              configured, storage_, mechanism_.has_value(), is_first_start, damage
+          ))
         , replica_(settings_, storage_.tables())
         , view_(replica_, make_view_settings(configured))
         , words_(
