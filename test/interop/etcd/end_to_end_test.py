@@ -23,6 +23,7 @@ from pathlib import Path
 
 from etcd_programs import etcd_program
 from etcd_servers import SKIPPED
+from ensembles import compiled
 from go_test import SOURCES, compile_go, explain_missing
 
 MODULE = "go.etcd.io/etcd/tests/v3"
@@ -31,6 +32,7 @@ PACKAGES = ("e2e", "common")
 ISOLATED = ["unshare", "--net", "--pid", "--fork", "--kill-child", "--mount-proc", "sh", "-c", 'ip link set lo up && "$@"', "sh"]
 PARALLEL_COUNT = 4  # most of the time of a test is waiting
 RUN_ALONE = re.compile("WatchDelay|_Large$")  # they measure delays, or start 1,000 processes
+CUTS_FIRST_MEMBER_OFF = re.compile("TestHTTP(Health|LivezReadyz)Handler$")
 TIMEOUT_S = 600
 FAILURE_TIMEOUT_S = 120  # some of the tests that fail wait for a line in the log without end
 RESULT_LINE = re.compile(r"^\s*--- (PASS|FAIL|SKIP): (\S+) \(", re.MULTILINE)
@@ -54,6 +56,21 @@ def prepare(program, scratch):
     return names
 
 
+def wrap_for_partition(programs, folder):
+    """Returns a copy of `programs` with which the first member cannot dial the proxies before the two other members.
+
+    etcd's tests cut a member off only at its own proxy. Here either side may dial a link, which would then outlast the cut.
+    """
+    wrapper = shutil.copytree(programs, Path(folder, "bin"), symlinks=True) / "etcd"
+    wrapper.unlink()
+    wrapper.write_text(f"""#!/bin/sh
+        case "$1" in --name=*-test-0) export LD_PRELOAD='{compiled("redirect_connections.c", folder)}' ;; esac
+        CONCLAVE_REDIRECTED_PORTS=20008:1,20013:1 exec '{programs}/etcd' "$@"
+        """)
+    wrapper.chmod(0o755)
+    return wrapper.parent
+
+
 def run_test(name, scratch, timeout_s):
     """Returns "passes", "fails" or "skips", and the names of the cases that failed."""
     package, test = name.split(".")
@@ -62,6 +79,8 @@ def run_test(name, scratch, timeout_s):
     with tempfile.TemporaryDirectory(dir=scratch / "tests") as folder, tempfile.TemporaryDirectory() as data, \
             open(log, "wb") as output:
         command = [*ISOLATED, scratch / package, "-test.v", f"-test.run=^{test}$", f"-test.timeout={timeout_s}s"]
+        if CUTS_FIRST_MEMBER_OFF.search(name):
+            command.append(f"-bin-dir={wrap_for_partition(scratch / 'bin', folder)}")
         # Not the exit code: it is also 1 if a goroutine of the test still waits for a server that is stopping.
         subprocess.run(command, cwd=folder, env={**environment, "TMPDIR": data, "EXPECT_DEBUG": "1"},
                        stdin=subprocess.DEVNULL, stdout=output, stderr=output, check=False)
