@@ -312,7 +312,8 @@ replica::disk_space storage::review_space() {
          .checkpoint_found_no_room = checkpoint_found_no_room_,
          .log_free_size = log_->free_size(),
          .log_lacks_segment = log_->nearly_full(),
-         .log_has_old_segments = log_->has_old_segments()},
+         .log_has_old_segments = log_->has_old_segments(),
+         .log_purged_at = log_->purged_at()},
         storage_space::clock::now()
     );
     if (may_purge_ && log_->size() > space_.log_retention_max()) {

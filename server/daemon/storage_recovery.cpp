@@ -5,6 +5,7 @@
 #include "server/daemon/storage.hpp"
 #include "server/disk/log/log_relocation.hpp"
 #include "server/disk/log/recovery.hpp"
+#include "server/disk/log/segment_format.hpp"
 
 #include <fmt/format.h>
 
@@ -81,10 +82,10 @@ void storage::prepare_upkeep() {
     if (upkeep_ != nullptr) {
         return;
     }
-    // The log has removed its prepared segment, and takes that space again when it starts.
-    constexpr std::uint64_t small_files_size = std::uint64_t{256} << 10U;
     reserve_ = std::make_unique<store::checkpoint_reserve>(
-        *store_, segment_size_min + small_files_size, segment_size_min
+        *store_,
+        segment_size_min,
+        std::filesystem::path{directory_->log_path()} / txnlog::prepared_segment_name
     );
     upkeep_ = std::make_unique<store::checkpoint_upkeep>(*store_, *reserve_);
 }

@@ -32,14 +32,18 @@ storage_space::update(const space_measurement& measured, clock::time_point now) 
     const bool may_be_full = is_full_ || !std::exchange(has_measured_, true);
     const bool is_checkpoint_short =
         measured.checkpoint_room < room_min + (may_be_full ? resuming_margin : 0);
-    const bool may_end = measured.log_has_old_segments && !is_full_;
-    const bool is_checkpoint_full = of_checkpoint_.update(is_checkpoint_short, may_end, now);
-    const bool is_log_full =
-        of_log_.update(measured.log_lacks_segment, measured.log_has_old_segments, now);
+    // Other threads may have measured before the purged segments were removed.
+    const bool may_end = measured.log_has_old_segments || now < measured.log_purged_at + patience;
+    const bool is_checkpoint_full =
+        of_checkpoint_.update(is_checkpoint_short, may_end && !is_full_, now);
+    const bool is_log_full = of_log_.update(measured.log_lacks_segment, may_end, now);
     is_full_ = is_checkpoint_full || is_log_full || measured.checkpoint_found_no_room;
 
     const bool is_log_short = measured.log_lacks_segment;
-    log_retention_max_ = is_log_short ? 0 : measured.log_free_size / 2;
+    // The room of the next segment is free also on a full disk, where no old segment should stay.
+    const std::uint64_t spare_size =
+        measured.log_free_size - std::min(measured.log_free_size, segment_size_min);
+    log_retention_max_ = is_log_short ? 0 : spare_size / 2;
 
     replica::disk_space limits;
     if (is_full_) {

@@ -25,6 +25,7 @@ struct space_measurement {
     std::uint64_t log_free_size = 0;       ///< of its disk
     bool log_lacks_segment = false;        ///< the next one cannot be prepared
     bool log_has_old_segments = false;
+    std::chrono::steady_clock::time_point log_purged_at{};
 };
 
 /// The disk is full if the checkpoint has little more than its reserve, or if the log gets no next

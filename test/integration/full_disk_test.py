@@ -99,6 +99,14 @@ class Standalone(SmallDisks):
             self.assertTrue(accepts_put(keys, b"x" * 300000))
             self.assertEqual(health_status(keys), 200)
 
+    def test_a_full_disk_leaves_the_log_the_same_room_at_each_size(self):
+        for size_mib in range(28, 36, 2):  # the disk fills up with and without a prepared segment
+            node = self.mount(self.node(), size_mib).start()
+            self.fill_with_history(keys_of(self, node))
+            node.kill()
+            shutil.rmtree(node.log_directory)
+            self.assertEqual(shutil.disk_usage(node.data_directory).free // MEBIBYTE, 12, "three segments")
+
     def test_deleted_nodes_make_room_while_another_program_takes_all_free_space(self):
         node = self.mount(self.node()).start()
         for _ in range(3):

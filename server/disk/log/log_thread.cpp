@@ -167,7 +167,11 @@ void log_thread::tell_room() {
 
 void log_thread::carry_out(const std::optional<purge_order>& order) {
     if (order && !writer_.failed()) {
-        worker_.remove(writer_.take_purgeable(order->up_to, order->retained_size));
+        std::vector<std::string> names = writer_.take_purgeable(order->up_to, order->retained_size);
+        if (!names.empty()) {
+            purged_at_ = clock::now();
+        }
+        worker_.remove(std::move(names));
         // They are rarely read, and would displace the checkpoint from the page cache.
         worker_.release_cache(writer_.take_unneeded(order->up_to));
         note_size();

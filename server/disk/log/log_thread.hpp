@@ -121,6 +121,9 @@ public:
     /// True if there are segments before the one that is written.
     [[nodiscard]] bool has_old_segments() const { return has_old_segments_; }
 
+    /// The last time at which old segments were given to the worker, which removes them later.
+    [[nodiscard]] std::chrono::steady_clock::time_point purged_at() const { return purged_at_; }
+
     /// Bytes that are free on the disk of the log, as of the last `prepare_retry_interval`.
     [[nodiscard]] std::uint64_t free_size() const { return worker_.free_size(); }
 
@@ -178,6 +181,7 @@ private:
     std::atomic<bool> nearly_full_ = false;
     std::atomic<std::uint64_t> size_ = 0;
     std::atomic<bool> has_old_segments_ = false;
+    std::atomic<std::chrono::steady_clock::time_point> purged_at_{};
     std::atomic<std::uint64_t> durable_sequence_ = 0;
 
     segment_worker worker_;

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <utility>
 
 namespace conclave::store {
 
@@ -13,6 +14,7 @@ namespace {
 
 constexpr std::uint64_t reserve_size_min = std::uint64_t{1} << 20U;
 constexpr std::uint64_t reserve_size_max = std::uint64_t{64} << 20U;
+constexpr std::uint64_t small_files_size = std::uint64_t{256} << 10U;
 
 /// Stands for the free space of a file system that does not report it.
 constexpr std::uint64_t ample_size = std::uint64_t{1} << 60U;
@@ -25,13 +27,13 @@ constexpr std::uint64_t excess_over(std::uint64_t size, std::uint64_t limit) {
 } // namespace
 
 checkpoint_reserve::checkpoint_reserve(
-    checkpoint_store& store, std::uint64_t margin, std::uint64_t claimed_size
+    checkpoint_store& store, std::uint64_t segment_size, std::filesystem::path next_segment
 )
-    : store_(store), margin_(margin) {
+    : store_(store), segment_size_(segment_size), next_segment_(std::move(next_segment)) {
     measure_file();
     // A file that an earlier run has given its reserve needs no more, however full the disk is.
     allocated_end_ = allocated_size_of(data_file(store.directory()));
-    replenish_leaving(margin + claimed_size);
+    replenish();
 }
 
 std::uint64_t checkpoint_reserve::size() const {
@@ -47,7 +49,11 @@ void checkpoint_reserve::measure_file() {
     occupied_size_ = store_.occupied_size();
 }
 
-void checkpoint_reserve::replenish_leaving(std::uint64_t margin) {
+void checkpoint_reserve::replenish() {
+    // The next segment counts whether it is prepared or not. Otherwise the room would change with
+    // each segment, and a disk could be full only until the next one, or until a restart.
+    const std::uint64_t margin = small_files_size + segment_size_ +
+                                 excess_over(segment_size_, allocated_size_of(next_segment_));
     const std::filesystem::path file = data_file(store_.directory());
     const std::uint64_t begin = std::max<std::uint64_t>(allocated_end_, file_size_);
     free_size_ = std::min(free_size_of(store_.directory()).value_or(ample_size), ample_size);

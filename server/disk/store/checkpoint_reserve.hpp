@@ -5,6 +5,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <filesystem>
 
 namespace conclave::store {
 
@@ -17,10 +18,10 @@ namespace conclave::store {
 class checkpoint_reserve {
 public:
     /// Replenishes once. `store` must outlive this, and no commit may be running.
-    /// `margin`: bytes of the disk that are left to other files, above all the next log segment.
-    /// `claimed_size`: further bytes that it leaves this time, because they are about to be taken.
+    /// `segment_size`: bytes of the disk that are left to each of the next two log segments.
+    /// `next_segment`: the file in which the first of them is prepared.
     checkpoint_reserve(
-        checkpoint_store& store, std::uint64_t margin, std::uint64_t claimed_size = 0
+        checkpoint_store& store, std::uint64_t segment_size, std::filesystem::path next_segment = {}
     );
 
     /// See `checkpoint_store::commit`.
@@ -35,7 +36,7 @@ public:
     void on_file_replaced() { allocated_end_ = 0; }
 
     /// Allocates what is missing, as far as the disk has it, and measures the room.
-    void replenish() { replenish_leaving(margin_); }
+    void replenish();
 
     /// Bytes that commits can use, the reserve included.
     [[nodiscard]] std::uint64_t room() const { return room_; }
@@ -55,10 +56,10 @@ public:
 
 private:
     void measure_file();
-    void replenish_leaving(std::uint64_t margin);
 
     checkpoint_store& store_;
-    const std::uint64_t margin_;
+    const std::uint64_t segment_size_;
+    const std::filesystem::path next_segment_;
     std::uint64_t occupied_size_ = 0;
     std::uint64_t allocated_end_ = 0;
     std::uint64_t allocated_size_ = 0;
