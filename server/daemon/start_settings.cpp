@@ -30,7 +30,7 @@ core::settings make_start_settings(
     bytes_view octets{reinterpret_cast<const char*>(storage.data()), storage.size()};
     jute::reader{octets}(made.storage);
     made.was_new = new_member_mark{configured.data_directory}.is_set();
-    // What was set aside may have belonged to an ensemble.
+    // The data that were set aside may have belonged to an ensemble.
     made.may_found = made.may_found && !disk.has_lost_history();
     made.may_begin_empty = made.may_begin_empty && !find_old_data(configured);
     // After a takeover, only servers with a finished copy vote, and clients are waiting.
