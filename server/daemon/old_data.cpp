@@ -155,7 +155,7 @@ find_old_data_before_first_start(const configuration::settings& configured) {
 void retire_etcd_data(const configuration::settings& configured) {
     namespace fs = std::filesystem;
     const auto found = find_etcd_member(configured.data_directory);
-    if (!found) {
+    if (!found || configured.named.is_set()) { // the program `etcd` guards its own folder
         return;
     }
     const fs::path member = member_in(*found);

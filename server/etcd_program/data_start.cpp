@@ -97,7 +97,6 @@ private:
     }
 
     void inspect_directory() {
-        configured_.data_directory = folder_.path();
         configured_.log_directory = folder_.log_directory();
         lock_directories();
         if (std::error_code ignored; std::filesystem::exists(directory_ + "/myid", ignored)) {
@@ -109,6 +108,9 @@ private:
             );
         }
         written_ = folder_.open(joins_);
+        configured_.data_directory = folder_.home();
+        configured_.log_directory = folder_.log_directory();
+        force_mark_ = folder_.home() / "conclave-forced";
         record_ = written_;
         has_data_ = folder_.has_own_data();
         if (const auto bad = find_bad_import(configured_); bad && bad->prevents_start) {
@@ -170,7 +172,7 @@ private:
         make_private_directory(configured_.log_directory);
         lock_directories();
         if (record_ != written_) {
-            write_record(folder_.path(), *record_);
+            write_record(folder_.home(), *record_);
         }
     }
 
@@ -195,8 +197,8 @@ private:
     const given_flags& flags_;
     configuration::settings& configured_;
     const std::string directory_ = configured_.data_directory;
-    const member_folder folder_{directory_, configured_.log_directory};
-    const std::string force_mark_ = folder_.path() / "conclave-forced";
+    member_folder folder_{directory_, configured_.log_directory};
+    std::string force_mark_;
     const bool joins_ = joins_existing_cluster(flags_);
     std::set<std::string> locked_;
     bool has_data_ = false; ///< of Conclave, from before this start

@@ -18,7 +18,7 @@ member_folder::member_folder(fs::path data_directory, const fs::path& log_direct
     }
 }
 
-std::optional<member_record> member_folder::open(bool joins) const {
+std::optional<member_record> member_folder::open(bool joins) {
     if (fs::exists(etcd_guard::database_in(root_)) && !fs::exists(path_)) {
         refuse_start(
             "{} is the folder member of a data directory; give --data-dir the directory above it",
@@ -27,6 +27,9 @@ std::optional<member_record> member_folder::open(bool joins) const {
     }
     if (fs::exists(root_ / "conclave")) {
         move_files_in(joins);
+    }
+    if (home_ == root_) {
+        return read_record(root_);
     }
     std::optional<member_record> record = has_own_data() ? read_record(path_) : std::nullopt;
     if (record && record->state == member_state::importing) {
@@ -55,7 +58,7 @@ std::optional<member_record> member_folder::open(bool joins) const {
 
 /// Release 0.3.0 kept its files beside `member`. The data move last, so the next start finishes an
 /// interrupted move.
-void member_folder::move_files_in(bool joins) const {
+void member_folder::move_files_in(bool joins) {
     if (has_own_data()) {
         refuse_start(
             "{0} has two sets of data, {0}/conclave and {0}/member/conclave; move the unwanted "
@@ -90,6 +93,11 @@ void member_folder::move_files_in(bool joins) const {
     }
     if (!record || record->state != member_state::importing) {
         check_imported(path_, root_, record);
+        // The manual of that release tells operators to delete `member` after the import.
+        if (etcd_guard::has_database(path_) && fs::exists(record_file(root_))) {
+            home_ = root_;
+            return;
+        }
     }
     make_private_directory(path_);
     fs::remove(etcd_guard::mark_in(path_));
@@ -174,10 +182,13 @@ void member_folder::replace_data(function_ref<void()> fill) const {
 }
 
 bool member_folder::has_own_data() const {
-    return fs::exists(path_ / "conclave") && !fs::is_empty(path_ / "conclave");
+    return fs::exists(home_ / "conclave") && !fs::is_empty(home_ / "conclave");
 }
 
 void member_folder::guard() const {
+    if (home_ == root_) {
+        return;
+    }
     if (!fs::exists(etcd_guard::mark_in(path_))) {
         etcd_guard::install(path_, etcd_log());
     }

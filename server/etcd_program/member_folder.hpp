@@ -22,7 +22,7 @@ public:
     /// folder has one set of data.
     /// @param joins  the member is started with --initial-cluster-state=existing
     /// @return the record; nothing if it is missing or Conclave has no data here
-    [[nodiscard]] std::optional<member_record> open(bool joins) const;
+    [[nodiscard]] std::optional<member_record> open(bool joins);
 
     /// Refuses to begin an empty cluster beside the remains of earlier data.
     void check_empty_start() const;
@@ -36,13 +36,16 @@ public:
 
     [[nodiscard]] const std::filesystem::path& path() const { return path_; }
 
+    /// The directory with the folder `conclave` and the record, as `open` has found it.
+    [[nodiscard]] const std::filesystem::path& home() const { return home_; }
+
     /// The directory whose folder `conclave` has the log.
-    [[nodiscard]] std::filesystem::path log_directory() const { return other_log_.value_or(path_); }
+    [[nodiscard]] std::filesystem::path log_directory() const { return other_log_.value_or(home_); }
 
     [[nodiscard]] bool has_own_data() const;
 
 private:
-    void move_files_in(bool joins) const;
+    void move_files_in(bool joins);
     void discard_import() const;
     void check_guard() const;
 
@@ -52,6 +55,7 @@ private:
 
     const std::filesystem::path root_;
     const std::filesystem::path path_ = root_ / "member";
+    std::filesystem::path home_ = path_;
     std::optional<std::filesystem::path> other_log_;
 };
 

@@ -196,6 +196,28 @@ class StaleFiles(DirectoryCase):
         self.assertEqual(list(self.data.iterdir()), [self.folder])
 
 
+class FirstLayout(DirectoryCase):
+    """Release 0.3.0 kept its data beside the folder member."""
+
+    def import_beside(self):
+        """Leaves the directory as after an import by 0.3.0, with a later write."""
+        self.fill_with_etcd()
+        self.one.start().put(b"state", b"later")
+        self.one.stop()
+        subprocess.run("mv member/conclave* member/before-conclave . && rm -r member && mv before-conclave member",
+                       shell=True, check=True, cwd=self.data)
+
+    def test_deleting_the_imported_files_after_the_upgrade_keeps_the_data(self):
+        self.import_beside()
+        self.assert_serves(b"later")
+        self.one.start()
+        shutil.rmtree(self.folder)
+        self.one.put(b"state", b"last")
+        self.one.kill()
+        self.assert_serves(b"last")
+        self.assertEqual(list(self.data.iterdir()), [self.folder])
+
+
 class Terms(DirectoryCase):
     def restart_often(self):
         """Returns the last status."""
