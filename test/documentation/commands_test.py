@@ -339,7 +339,10 @@ class ThreeMembersWithFlagsTest(WithHosts):
     def back_up_and_restore(self):
         self.first.run(block("backup", "snapshot save"))
         *variables, job = self.first.file("/etc/cron.d/etcd-backup").read_text().splitlines()
-        self.first.run(f"env -i {' '.join(variables)} {job.partition(' root ')[2]}")
+        as_cron = f"env -i {' '.join(variables)} sh -c '{job.partition(' root ')[2]}'"
+        self.first.run(as_cron)
+        self.first.run("etcdctl del backup-id")
+        self.assertIn("cannot read backup-id", self.first.run(f"! {as_cron} 2>&1"))
         self.first.run("etcdctl snapshot status /var/backups/etcd-*.db")
         self.first.run("etcdctl del greeting")
         for each in self.hosts[1:]:

@@ -62,7 +62,7 @@ persistence:
 backup:
   enabled: false
   schedule: "0 * * * *"
-  # The volume holds so many verified backups, each in a directory of its own.
+  # The volume holds so many verified backups of the running cluster, each in a directory of its own.
   keep: 24
   # An existing claim. Without one, the chart makes NAME-backups, which outlasts the release.
   claim: ""

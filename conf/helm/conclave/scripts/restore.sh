@@ -11,4 +11,7 @@ shared=/backups/.restores.json
 [ ! -d "/backups/$BACKUP" ] || [ ! -e "$shared" ] || cp "$shared" "$record"
 conclaved restore "/backups/$BACKUP" /var/lib/conclave
 [ ! -e "$record" ] || cp "$record" "$shared"
+# A snapshot file or a copied directory may bring a cluster id that the claim does not know. The next backup accepts it.
+[[ $(realpath "/backups/$BACKUP") == /backups/2???????T??????Z ]] || touch "/backups/.restored-$NAME" ||
+    echo "warning: cannot record the restore in the claim, so the backups of $NAME may need another backup.claim" >&2
 sync -f /backups

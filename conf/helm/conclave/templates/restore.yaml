@@ -39,6 +39,7 @@ spec:
         - name: restore
           {{- include "conclave.script" (list . "restore.sh") | nindent 10 }}
           env:
+            - {name: NAME, value: {{ include "conclave.name" . }}}
             - {name: BACKUP, value: {{ quote .Values.restore.path }}}
           resources: {{ toJson .Values.resources }}
           volumeMounts:
