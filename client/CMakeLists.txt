@@ -1,7 +1,8 @@
 file(GLOB protocol_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/protocol/*.cpp)
 
 conclave_library(conclave-client USES conclave-common conclave-client-asio conclave-client-asio-ssl Boost::headers OpenSSL::SSL Threads::Threads)
-target_link_libraries(conclave-client PRIVATE $<BUILD_INTERFACE:conclave-kerberos> ${CMAKE_DL_LIBS})
+target_link_libraries(conclave-client PRIVATE
+    $<BUILD_INTERFACE:conclave-certificates> $<BUILD_INTERFACE:conclave-kerberos> ${CMAKE_DL_LIBS})
 add_library(Conclave::client ALIAS conclave-client)
 target_sources(conclave-client PRIVATE ${protocol_sources})
 conclave_public_headers(conclave-client)

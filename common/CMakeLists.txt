@@ -1,6 +1,7 @@
 conclave_library(conclave-common USES fmt::fmt PRIVATE_USES OpenSSL::Crypto XXHASH)
 conclave_public_headers(conclave-common)
 
+add_subdirectory(certificates)
 add_subdirectory(kerberos)
 if(CONCLAVE_SERVER OR CONCLAVE_SHELL)
     add_subdirectory(files)

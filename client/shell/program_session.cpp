@@ -4,7 +4,9 @@
 #include "client/shell/ensemble_file.hpp"
 
 #include <conclave/client/tls.hpp>
+#include <conclave/log_line.hpp>
 
+#include <cstdio>
 #include <cstdlib>
 #include <stdexcept>
 #include <unistd.h>
@@ -12,6 +14,10 @@
 namespace conclave::shell {
 
 namespace {
+
+void print_library_error(log_level /*level*/, std::string_view line) {
+    static_cast<void>(std::fputs(fmt::format("conclave: {}\n", line).c_str(), stderr));
+}
 
 constexpr std::chrono::milliseconds usual_connect_timeout{5000};
 constexpr std::size_t jute_buffer_max = std::size_t{1} << 30U;
@@ -45,6 +51,7 @@ outcome<client::settings> session_settings(const invocation& called) {
         settings.auth.push_back({identity.substr(0, colon), identity.substr(colon + 1)});
     }
     if (called.uses_tls) {
+        set_log_sink(&print_library_error, log_level::error); // reports an unusable renewal
         try {
             settings.tls = client::make_tls_context(called.tls);
         } catch (const std::runtime_error& wrong) {

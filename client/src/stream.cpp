@@ -1,7 +1,9 @@
 #include "client/src/stream.hpp"
 
+#include "common/certificates/client_context.hpp"
+#include "common/certificates/host_name.hpp"
+
 #include <boost/asio/ip/address.hpp>
-#include <boost/asio/ssl/host_name_verification.hpp>
 #include <boost/asio/ssl/stream.hpp>
 #include <boost/asio/write.hpp>
 
@@ -41,6 +43,10 @@ public:
     tls_stream(tcp::socket socket, asio::ssl::context& context)
         : stream_(std::move(socket), context) {}
 
+    [[nodiscard]] bool use_renewed_files() {
+        return tls::use_renewed_files(stream_.native_handle());
+    }
+
     /// @return false if OpenSSL refuses the name
     [[nodiscard]] bool expect_host(const std::string& host, bool verifies) {
         error_code is_name;
@@ -50,7 +56,13 @@ public:
         }
         if (verifies) {
             error_code failed;
-            stream_.set_verify_callback(asio::ssl::host_name_verification{host}, failed);
+            const auto verify = [host](bool is_valid, asio::ssl::verify_context& step) {
+                X509_STORE_CTX* const chain = step.native_handle();
+                return is_valid &&
+                       (X509_STORE_CTX_get_error_depth(chain) > 0 ||
+                        tls::matches_dialed_host(X509_STORE_CTX_get0_cert(chain), host));
+            };
+            stream_.set_verify_callback(verify, failed);
             return !failed;
         }
         return true;
@@ -86,7 +98,7 @@ make_stream(tcp::socket socket, const settings& chosen, const std::string& host)
         return std::make_unique<tcp_stream>(std::move(socket));
     }
     auto made = std::make_unique<tls_stream>(std::move(socket), *chosen.tls);
-    if (!made->expect_host(host, chosen.verifies_host_name)) {
+    if (!made->use_renewed_files() || !made->expect_host(host, chosen.verifies_host_name)) {
         return nullptr;
     }
     return made;

@@ -66,10 +66,12 @@ std::vector<std::string> default_configuration(const configuration::settings& co
     return configuration::describe(defaults);
 }
 
-/// A renewed or revoked certificate must count at the console as it does at the client port.
-admin::current_keys follow_console_keys(const tls::settings& files, net::asio::io_context& loop) {
-    const auto keys = std::make_shared<net::tls_keys>(loop, loop, files, "console");
-    keys->follow_files();
+admin::current_keys
+load_admin_keys(const tls::settings& files, bool is_reloaded, net::asio::io_context& loop) {
+    const auto keys = std::make_shared<net::tls_keys>(loop, loop, files, files.listener);
+    if (is_reloaded) {
+        keys->follow_files();
+    }
     return std::bind_front(&net::tls_keys::current, keys);
 }
 
@@ -84,9 +86,9 @@ admin::endpoint_settings make_endpoint_settings(const configuration::loaded& rea
         if (const std::optional<tls::settings> keys = endpoint_tls_settings(configured)) {
             made.door->security = {
                 std::make_shared<const tls::context>(*keys), configured.admin_forces_https};
-            if (serves_only_etcd) {
-                made.door->security.follow_files = std::bind_front(follow_console_keys, *keys);
-            }
+            made.door->security.follow_files = std::bind_front(
+                load_admin_keys, *keys, configured.quorum_certificates_are_reloaded
+            );
         }
     }
     if (configuration::has_metrics_port(configured)) {

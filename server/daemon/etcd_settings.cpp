@@ -26,6 +26,7 @@ probe_settings(const configuration::etcd_options& options, net::network_settings
     if (made.secure_listeners.empty()) {
         made.tls.reset();
     } else if (made.tls) {
+        made.tls->keys.listener = "metrics";
         made.tls->unifies_ports = false;
         made.tls->keys.application_protocols = "\x08http/1.1";
     }

@@ -20,6 +20,7 @@ tls::settings keys_of(const configuration::tls_options& configured, const std::s
 net::client_tls_settings settings_for_clients(const configuration::settings& configured) {
     net::client_tls_settings made = configured.secure_clients;
     made.keys = keys_of(configured.client_tls, "ssl.");
+    made.keys.listener = "zookeeper";
     made.verifies_host_name =
         configured.client_tls.verifies_host_name && configured.client_tls.verifies_client_host_name;
     made.handshake_count_max = configured.handshake_count_max < 0
@@ -47,6 +48,7 @@ std::optional<net::client_tls_settings> etcd_tls_settings(const configuration::s
         return std::nullopt;
     }
     net::client_tls_settings made = settings_for_clients(configured);
+    made.keys.listener = "etcd";
     made.keys.authentication = options.authentication;
     made.keys.application_protocols = "\x02h2\x08http/1.1";
     made.unifies_ports = options.ports_are_unified;
@@ -57,7 +59,9 @@ std::optional<tls::settings> peer_tls_settings(const configuration::settings& co
     if (!configured.quorum_uses_tls && !configured.quorum_ports_are_unified) {
         return std::nullopt;
     }
-    return keys_of(configured.quorum_tls, "ssl.quorum.");
+    tls::settings made = keys_of(configured.quorum_tls, "ssl.quorum.");
+    made.listener = "peer";
+    return made;
 }
 
 std::optional<tls::settings> endpoint_tls_settings(const configuration::settings& configured) {
@@ -67,9 +71,11 @@ std::optional<tls::settings> endpoint_tls_settings(const configuration::settings
     if (configured.admin_access.serves_only_etcd) {
         tls::settings of_clients = etcd_tls_settings(configured).value().keys;
         of_clients.application_protocols = "\x08http/1.1";
+        of_clients.listener = "console";
         return of_clients;
     }
     tls::settings made = keys_of(configured.quorum_tls, "ssl.quorum.");
+    made.listener = "admin";
     made.authentication =
         configured.admin_needs_client_auth ? tls::client_auth::need : tls::client_auth::none;
     return made;
@@ -104,6 +110,7 @@ net::peer_stream_factory make_peer_streams(
     net::peer_tls_keys keys{read()};
     if (!configured.named.dialing_keys.location.empty()) {
         files->key_store = configured.named.dialing_keys;
+        files->listener = "peer-client";
         keys.for_dialing = read();
     }
     return net::make_tls_streams(user, std::move(keys), peer_tls_policy(configured));

@@ -1,7 +1,7 @@
 #include "server/system/tls/certificate_filter.hpp"
 
+#include "common/certificates/store.hpp"
 #include "server/system/tls/go_rules.hpp"
-#include "server/system/tls/store.hpp"
 #include "server/system/tls/subject_name.hpp"
 
 #include <algorithm>

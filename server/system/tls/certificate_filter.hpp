@@ -1,7 +1,7 @@
 /// Refuses trusted certificates by their names and serial numbers.
 #pragma once
 
-#include "server/system/tls/openssl.hpp"
+#include "common/certificates/openssl.hpp"
 #include "server/system/tls/settings.hpp"
 
 #include <vector>

@@ -1,8 +1,8 @@
 #include "server/system/tls/context.hpp"
 
+#include "common/certificates/store.hpp"
 #include "server/system/tls/certificate_filter.hpp"
 #include "server/system/tls/go_rules.hpp"
-#include "server/system/tls/store.hpp"
 
 #include <fmt/format.h>
 #include <openssl/err.h>
@@ -18,13 +18,6 @@ namespace {
 
 /// Certificates between a peer's own and one that is believed.
 constexpr int chain_length_max = 10;
-
-/// OpenSSL fails in these calls only when memory is short or a value is out of its range.
-void must(bool succeeded, std::string_view what) {
-    if (!succeeded) {
-        throw std::runtime_error{fmt::format("cannot {}: {}", what, take_error_text())};
-    }
-}
 
 void set_behaviour(SSL_CTX* to) {
     SSL_CTX_set_options(
@@ -115,19 +108,6 @@ void set_cipher_suites(SSL_CTX* to, const std::vector<std::string>& suites) {
     }
 }
 
-void use(SSL_CTX* to, const own_identity& own, const std::string& path) {
-    const auto must_use = [&](bool succeeded) {
-        if (!succeeded) {
-            throw std::runtime_error{fmt::format("cannot use {}: {}", path, take_error_text())};
-        }
-    };
-    must_use(SSL_CTX_use_certificate(to, own.certificate.get()) == 1);
-    must_use(SSL_CTX_use_PrivateKey(to, own.key.get()) == 1);
-    for (const certificate_pointer& each : own.intermediates) {
-        must_use(SSL_CTX_add1_chain_cert(to, each.get()) == 1);
-    }
-}
-
 /// Passes over what the revocation lists say, or fail to say, of the last certificate of a chain.
 /// That one is believed because it stands in the trust store: its list would have to come from an
 /// issuer who need not be known here. Java never looks for it either.
@@ -159,12 +139,9 @@ int pass_over_anchor(int is_fine, X509_STORE_CTX* check) {
 
 void believe(SSL_CTX* to, const trust& whom, bool checks_revocation) {
     X509_STORE* const store = SSL_CTX_get_cert_store(to);
+    must(try_add_trust(store, whom), "use the trust store");
     for (const certificate_pointer& each : whom.certificates) {
-        must(X509_STORE_add_cert(store, each.get()) == 1, "use a certificate");
         must(SSL_CTX_add_client_CA(to, each.get()) == 1, "use a certificate");
-    }
-    for (const revocation_pointer& each : whom.revocations) {
-        must(X509_STORE_add_crl(store, each.get()) == 1, "use a revocation list");
     }
     // As in Java, whatever stands in the trust store is believed, also what is not a root.
     unsigned long flags = X509_V_FLAG_PARTIAL_CHAIN;
@@ -246,9 +223,11 @@ context::context(const settings& from)
     set_behaviour(made);
     set_protocols(made, from.protocols);
     set_cipher_suites(made, from.cipher_suites);
-    use(made, load_own_identity(from.key_store), from.key_store.location);
+    const own_identity own = load_own_identity(from.key_store);
+    use_identity(made, own, from.key_store.location);
+    trust whom;
     if (from.authentication != client_auth::none) {
-        const trust whom = load_trust(from.trust_store);
+        whom = load_trust(from.trust_store);
         if (from.checks_revocation && whom.revocations.empty()) {
             throw std::runtime_error{fmt::format(
                 "certificates are checked for revocation, but {} contains no revocation list: "
@@ -261,12 +240,21 @@ context::context(const settings& from)
             use_go_rules(made, from.conditions);
         }
     }
+    expiry_ = find_expiry(own, whom);
     SSL_CTX_set_verify(made, verify_mode(from.authentication), nullptr);
     if (from.application_protocols != nullptr) {
         SSL_CTX_set_alpn_select_cb(
             made, &choose_protocol, const_cast<char*>(from.application_protocols)
         );
     }
+}
+
+std::vector<std::string> files_of(const settings& from) {
+    std::vector<std::string> all = files_of(from.key_store);
+    const std::vector<std::string> of_trust = files_of(from.trust_store);
+    all.insert(all.end(), of_trust.begin(), of_trust.end());
+    all.push_back(from.conditions.revocation_file);
+    return all;
 }
 
 } // namespace conclave::tls

@@ -1,7 +1,8 @@
 /// What all connections under one set of keys share.
 #pragma once
 
-#include "server/system/tls/openssl.hpp"
+#include "common/certificates/openssl.hpp"
+#include "server/system/tls/expiry.hpp"
 #include "server/system/tls/settings.hpp"
 
 namespace conclave::tls {
@@ -21,9 +22,15 @@ public:
 
     [[nodiscard]] bool has_go_rules() const { return has_go_rules_; }
 
+    [[nodiscard]] const certificate_expiry& expiry() const { return expiry_; }
+
 private:
     context_pointer native_;
     bool has_go_rules_;
+    certificate_expiry expiry_;
 };
+
+/// The files that a context reads. Some names may be empty.
+[[nodiscard]] std::vector<std::string> files_of(const settings& from);
 
 } // namespace conclave::tls

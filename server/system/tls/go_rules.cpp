@@ -48,7 +48,9 @@ private:
 
     [[nodiscard]] bool is_usable(X509* which) const {
         const EVP_PKEY* const key = X509_get0_pubkey(which);
-        return (X509_get_extension_flags(which) & (EXFLAG_INVALID | EXFLAG_CRITICAL)) == 0 &&
+        const int use = usage_ == XKU_SSL_CLIENT ? X509_TRUST_SSL_CLIENT : X509_TRUST_SSL_SERVER;
+        return X509_check_trust(which, use, 0) != X509_TRUST_REJECTED &&
+               (X509_get_extension_flags(which) & (EXFLAG_INVALID | EXFLAG_CRITICAL)) == 0 &&
                X509_cmp_current_time(X509_get0_notBefore(which)) < 0 &&
                X509_cmp_current_time(X509_get0_notAfter(which)) > 0 &&
                (X509_get_extended_key_usage(which) & (usage_ | XKU_ANYEKU)) != 0 &&

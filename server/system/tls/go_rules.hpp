@@ -1,7 +1,7 @@
 /// The rules by which Go, and so etcd, accepts certificates that OpenSSL refuses.
 #pragma once
 
-#include "server/system/tls/openssl.hpp"
+#include "common/certificates/openssl.hpp"
 
 #include <string_view>
 

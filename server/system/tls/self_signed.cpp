@@ -1,6 +1,6 @@
 #include "server/system/tls/self_signed.hpp"
 
-#include "server/system/tls/openssl.hpp"
+#include "common/certificates/openssl.hpp"
 
 #include <openssl/pem.h>
 #include <openssl/rand.h>

@@ -1,20 +1,12 @@
 /// The TLS settings of a connection.
 #pragma once
 
+#include "common/certificates/store_settings.hpp"
+
 #include <string>
 #include <vector>
 
 namespace conclave::tls {
-
-/// A file with keys or certificates. Its content tells the format.
-struct store_settings {
-    std::string location;        ///< a path; empty: there is none
-    std::string password{};      ///< secret
-    std::string password_file{}; ///< its first line is the password; goes before `password`
-    /// The beginning of its configuration keys, such as "ssl.keyStore", for messages; may be empty.
-    std::string key_prefix{};
-    std::string key_file{}; ///< PEM with the private key, if `location` has only certificates
-};
 
 /// What an acceptor asks of the other side. Whatever certificate is shown must be trusted.
 enum class client_auth {
@@ -45,6 +37,8 @@ struct settings {
 
     bool has_go_rules = false;           ///< it also accepts the chains and names that Go accepts
     certificate_conditions conditions{}; ///< they count only with `has_go_rules`
+
+    std::string listener{}; ///< the label of its certificates in the metrics
 };
 
 } // namespace conclave::tls

@@ -1,7 +1,7 @@
 /// How OpenSSL reaches a socket.
 #pragma once
 
-#include "server/system/tls/openssl.hpp"
+#include "common/certificates/openssl.hpp"
 
 namespace conclave::tls {
 

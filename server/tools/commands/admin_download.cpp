@@ -36,20 +36,19 @@ class admin_exchange {
 public:
     admin_exchange(const admin_address& from, function_ref<bool(bytes_view)> sink)
         : from_(from), sink_(sink) {
-        constexpr std::uint32_t head_size_max = 100U << 10U; // a proxy may add long fields
-        parser_.header_limit(head_size_max);
-        parser_.body_limit(std::numeric_limits<std::uint64_t>::max());
+        expect_response();
     }
 
-    result<download_outcome, download_failure> run(const std::string& target) {
+    result<download_outcome, download_failure>
+    run(std::string_view method, const std::string& target) {
         try {
             remote::stream server{
                 {from_.host, text::parse_port(from_.port).value()}, from_.patience};
             if (from_.is_secure) {
-                server.secure(from_.keys, "http/1.1");
+                server.secure(*from_.keys, "http/1.1");
             }
             is_reached_ = true;
-            server.send(request_for(target));
+            server.send(request_for(method, target));
             if (const boost::system::error_code failed = read_response(server)) {
                 return unexpected{failure_of(failed)};
             }
@@ -60,13 +59,23 @@ public:
     }
 
 private:
-    [[nodiscard]] std::string request_for(const std::string& target) const {
+    void expect_response() {
+        constexpr std::uint32_t head_size_max = 100U << 10U; // a proxy may add long fields
+        parser_.emplace();
+        parser_->header_limit(head_size_max);
+        parser_->body_limit(std::numeric_limits<std::uint64_t>::max());
+    }
+
+    [[nodiscard]] std::string
+    request_for(std::string_view method, const std::string& target) const {
         const std::string proof = text::without_controls(from_.authorization);
         return fmt::format(
-            "GET {} HTTP/1.1\r\nHost: {}\r\nUser-Agent: conclaved/{}\r\nAccept: */*\r\n{}\r\n",
+            "{} {} HTTP/1.1\r\nHost: {}\r\nUser-Agent: conclaved/{}\r\nAccept: */*\r\n{}\r\n{}\r\n",
+            method,
             target,
             to_string(from_),
             program_version,
+            method == "GET" ? "Conclave-Confirmation: follows" : "Content-Length: 0",
             proof.empty() ? "" : fmt::format("Authorization: {}\r\n", proof)
         );
     }
@@ -77,7 +86,7 @@ private:
         bytes piece(piece_size, '\0');
         bytes input;
         bytes_view unread;
-        for (boost::system::error_code failed = http::error::need_more; !parser_.is_done();) {
+        for (boost::system::error_code failed = http::error::need_more; !parser_->is_done();) {
             if (failed == http::error::need_more || unread.empty()) {
                 const bytes_view more = server.receive();
                 if (more.empty()) {
@@ -89,15 +98,18 @@ private:
                     return http::error::bad_chunk;
                 }
             }
-            http::buffer_body::value_type& body = parser_.get().body();
+            http::buffer_body::value_type& body = parser_->get().body();
             body = {piece.data(), piece.size(), true};
             failed = {};
-            unread.remove_prefix(parser_.put(boost::asio::buffer(unread), failed));
+            unread.remove_prefix(parser_->put(boost::asio::buffer(unread), failed));
             if (failed && failed != http::error::need_more && failed != http::error::need_buffer) {
                 return failed;
             }
             if (!take_body(bytes_view{piece}.substr(0, piece.size() - body.size))) {
                 break;
+            }
+            if (parser_->is_done() && parser_->get().result_int() < http_ok) {
+                expect_response(); // that was an interim response of a proxy
             }
         }
         return {};
@@ -105,9 +117,9 @@ private:
 
     boost::system::error_code end_of_input() {
         boost::system::error_code failed = http::error::end_of_stream;
-        if (parser_.got_some()) {
+        if (parser_->got_some()) {
             failed = {};
-            parser_.put_eof(failed);
+            parser_->put_eof(failed);
         }
         return failed;
     }
@@ -122,18 +134,19 @@ private:
     }
 
     [[nodiscard]] bool is_accepted() const {
-        return parser_.is_header_done() && parser_.get().result_int() == http_ok;
+        return parser_->is_header_done() && parser_->get().result_int() == http_ok;
     }
 
     [[nodiscard]] std::string field(const char* name) const {
-        return std::string{parser_.get()[name]};
+        return std::string{parser_->get()[name]};
     }
 
     [[nodiscard]] download_outcome outcome(const remote::stream& server) const {
         download_outcome made;
-        made.status = parser_.get().result_int();
+        made.status = parser_->get().result_int();
         made.problem = detail_of(problem_);
         made.cluster = field("Conclave-Cluster");
+        made.expects_confirmation = field("Conclave-Confirmation") == "expected";
         made.lacks_leader = field("Conclave-Has-Leader") == "false";
         if (made.status == http_unauthorized) {
             const auto file = admin::percent_decoded(field("Conclave-Token-File"), false);
@@ -152,7 +165,7 @@ private:
         if (failed == http::error::end_of_stream) {
             step = "closed without an answer. Either its server has stopped, or it does not speak "
                    "HTTP, so this may be the port for clients or for HTTPS";
-        } else if (!parser_.is_header_done() && failed != http::error::partial_message) {
+        } else if (!parser_->is_header_done() && failed != http::error::partial_message) {
             step = "does not speak HTTP, so this may be the port for clients or for HTTPS";
         }
         download_failure made = failure(step, failed.message());
@@ -188,7 +201,7 @@ private:
 
     const admin_address& from_;
     function_ref<bool(bytes_view)> sink_;
-    http::response_parser<http::buffer_body> parser_;
+    std::optional<http::response_parser<http::buffer_body>> parser_;
     bytes problem_;
     bool is_reached_ = false; ///< with TLS, after its handshake
 };
@@ -231,7 +244,26 @@ std::string to_string(const admin_address& address) {
 result<download_outcome, download_failure> download(
     const admin_address& from, const std::string& target, function_ref<bool(bytes_view)> sink
 ) {
-    return admin_exchange{from, sink}.run(target);
+    return admin_exchange{from, sink}.run("GET", target);
+}
+
+result<void, std::string> confirm_backup(const admin_address& to) {
+    constexpr unsigned http_no_content = 204;
+    const auto ignore = [](bytes_view) {
+        return true;
+    };
+    const auto answer = admin_exchange{to, ignore}.run("POST", "/v1/backup/confirmation");
+    if (!answer) {
+        return unexpected{answer.error().text};
+    }
+    if (answer->status != http_no_content) {
+        return unexpected{fmt::format(
+            "the admin endpoint {} answered POST /v1/backup/confirmation with status {}",
+            to_string(to),
+            answer->status
+        )};
+    }
+    return {};
 }
 
 } // namespace conclave

@@ -8,6 +8,7 @@
 #include <conclave/types.hpp>
 
 #include <chrono>
+#include <memory>
 #include <optional>
 #include <string>
 #include <sys/types.h>
@@ -19,7 +20,8 @@ struct admin_address {
     std::string port;
     std::string authorization; ///< value of the Authorization header; empty: no header
     bool is_secure = false;    ///< use TLS; the certificate must be for `host`
-    remote::tls_files keys;
+    std::shared_ptr<remote::tls_client> keys =
+        std::make_shared<remote::tls_client>(remote::tls_files{});
     std::chrono::seconds patience{180}; ///< longest wait for a connection, or for the next bytes
 };
 
@@ -36,6 +38,7 @@ struct download_outcome {
     std::string cluster;       ///< hexadecimal id of the ensemble, if the server sent one
     std::string token_file;    ///< with status 401: where the token is, if the server has named it
     bool lacks_leader = false; ///< the server has said so; releases before 0.4.0 do not
+    bool expects_confirmation = false; ///< see `confirm_backup`; releases before 0.5.0 do not
     /// With `token_file`: the user whose process has answered, if it runs on this machine.
     std::optional<uid_t> answered_by;
 };
@@ -52,5 +55,9 @@ struct download_failure {
 /// or the connection ended before the body was complete
 [[nodiscard]] result<download_outcome, download_failure>
 download(const admin_address& from, const std::string& target, function_ref<bool(bytes_view)> sink);
+
+/// Tells the server that its backup is stored and verified. Only then do its metrics count it.
+/// @return the reason of a failure
+[[nodiscard]] result<void, std::string> confirm_backup(const admin_address& to);
 
 } // namespace conclave

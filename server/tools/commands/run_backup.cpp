@@ -154,12 +154,13 @@ result<backup_order, std::string> order_of(const backup_arguments& given) {
         return unexpected{authorization.error()};
     }
     backup_order order{{}, given.directory, given.is_whole};
+    const auto keys = std::make_shared<remote::tls_client>(given.keys);
     for (const std::string& each : text::parse_words(addresses)) {
         auto from = parse_admin_address(each);
         if (!from) {
             return unexpected{from.error()};
         }
-        from->keys = given.keys;
+        from->keys = keys;
         from->patience = std::chrono::seconds{given.timeout_s};
         from->authorization = *authorization;
         order.from.push_back(*std::move(from));

@@ -1,3 +1,4 @@
+#include "server/daemon/log_output.hpp"
 #include "server/tools/commands/admin_download.hpp"
 #include "server/tools/commands/all_commands.hpp"
 #include "server/tools/commands/command_parser.hpp"
@@ -107,6 +108,7 @@ int follow_etcd(const mirror_order& order, const maintenance::data_place& into) 
     if (!source) {
         return usage_error(source.error());
     }
+    print_log_lines(log_level::error); // reports an unusable renewal of the TLS files
     catch_stop_signals();
     std::signal(SIGPIPE, SIG_IGN);
     try {

@@ -28,7 +28,9 @@ kv::range_request probe(std::int64_t revision = 0) {
 
 } // namespace
 
-etcd_source::etcd_source(source_settings settings) : settings_(std::move(settings)) {}
+etcd_source::etcd_source(source_settings settings)
+    : settings_(std::move(settings))
+    , target_{{}, std::make_shared<remote::tls_client>(settings_.tls), {}} {}
 
 template <class Response, class Request>
 Response etcd_source::call(const char* method, const Request& request) {
@@ -48,7 +50,7 @@ Response etcd_source::call(const char* method, const Request& request) {
 
 void etcd_source::connect() {
     for (std::size_t tried_count = 1;; ++tried_count) {
-        target_ = {settings_.urls[member_index_], settings_.tls, {}};
+        target_ = {settings_.urls[member_index_], target_.tls, {}};
         last_call_.reset();
         try {
             log_in();

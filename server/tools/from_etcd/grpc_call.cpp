@@ -61,7 +61,7 @@ public:
             if (!server_) {
                 server_.emplace(*address, connect_time_max);
                 if (is_secure) {
-                    server_->secure(to.tls, "h2");
+                    server_->secure(*to.tls, "h2");
                 }
             }
             send_output();

@@ -16,7 +16,7 @@ namespace conclave::migration {
 
 struct grpc_target {
     std::string url; ///< http://HOST:PORT or https://HOST:PORT
-    remote::tls_files tls;
+    std::shared_ptr<remote::tls_client> tls;
     bytes token; ///< empty: no user
 };
 

@@ -1,7 +1,11 @@
 #include "server/tools/remote/stream.hpp"
 
+#include "common/certificates/client_context.hpp"
+#include "common/certificates/host_name.hpp"
 #include "server/system/tls/socket_bio.hpp"
 #include "server/tools/maintenance/progress.hpp"
+
+#include <conclave/text.hpp>
 
 #include <fmt/format.h>
 #include <openssl/err.h>
@@ -20,57 +24,25 @@ using kind = stream_failure::kind;
 
 constexpr std::size_t portion_size = std::size_t{256} << 10U;
 
-void require_file(int returned, const std::string& file) {
-    if (returned != 1) {
-        const unsigned long first = ERR_peek_error();
-        const std::string reason =
-            ERR_SYSTEM_ERROR(first) ? std::strerror(ERR_GET_REASON(first)) : tls::take_error_text();
-        throw stream_failure{kind::unusable_file, fmt::format("{}: {}", file, reason)};
-    }
+[[noreturn]] void reject_certificate(long reason) {
+    throw stream_failure{
+        kind::untrusted,
+        fmt::format("SSL certificate problem: {}", X509_verify_cert_error_string(reason))};
 }
 
-tls::context_pointer make_context(const tls_files& files) {
-    tls::context_pointer made{SSL_CTX_new(TLS_client_method())};
-    require_file(made != nullptr ? 1 : 0, "the configuration of OpenSSL");
-    SSL_CTX* const context = made.get();
-    SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
-    SSL_CTX_set_verify(context, SSL_VERIFY_PEER, nullptr);
-    // HTTP has lengths and end marks of its own, which reveal an answer that was cut short.
-    SSL_CTX_set_options(context, SSL_OP_IGNORE_UNEXPECTED_EOF);
-    // The trusted file may have an intermediate authority without its root.
-    X509_STORE_set_flags(SSL_CTX_get_cert_store(context), X509_V_FLAG_PARTIAL_CHAIN);
-    if (files.trusted.empty()) {
-        require_file(SSL_CTX_set_default_verify_paths(context), "the certificates of the system");
-    } else {
-        require_file(SSL_CTX_load_verify_file(context, files.trusted.c_str()), files.trusted);
-    }
-    if (!files.certificate.empty()) {
-        const std::string& chain = files.certificate;
-        const std::string& key = files.private_key.empty() ? chain : files.private_key;
-        require_file(SSL_CTX_use_certificate_chain_file(context, chain.c_str()), chain);
-        require_file(SSL_CTX_use_PrivateKey_file(context, key.c_str(), SSL_FILETYPE_PEM), key);
-        require_file(SSL_CTX_check_private_key(context), key);
-    }
-    return made;
-}
-
-void expect_host(SSL* session, const std::string& host) {
-    if (X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(session), host.c_str()) == 1) {
-        return;
-    }
-    const std::string name = host.ends_with('.') ? host.substr(0, host.size() - 1) : host;
-    SSL_set_hostflags(session, X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
-    // Without a name, OpenSSL would accept the certificate of any host.
-    if (name.empty() || SSL_set1_host(session, name.c_str()) != 1) {
-        throw stream_failure{kind::untrusted, "the name of the host cannot be checked"};
-    }
-    SSL_set_tlsext_host_name(session, name.c_str());
+std::string without_root_label(const std::string& host) {
+    return host.ends_with('.') ? host.substr(0, host.size() - 1) : host;
 }
 
 result<fence::descriptor, fence::dial_error>
 dial_once(const endpoint& to, std::chrono::milliseconds timeout) {
     if (to.host != "localhost") {
-        return fence::dial(to, timeout);
+        auto dialed = fence::dial(to, timeout);
+        // RFC 6761 reserves these names for the loopback addresses, but few resolvers know that.
+        const std::string name = '.' + text::lower_case(without_root_label(to.host));
+        if (dialed || !name.ends_with(".localhost")) {
+            return dialed;
+        }
     }
     // /etc/hosts may list only one of the two addresses, and a small container has no such file.
     auto first = fence::dial({"127.0.0.1", to.port}, timeout);
@@ -103,6 +75,27 @@ fence::descriptor connect_to(const endpoint& to, std::chrono::seconds patience) 
 
 } // namespace
 
+SSL_CTX* tls_client::context() {
+    if (context_ != nullptr) {
+        return context_.get();
+    }
+    tls::context_pointer made{SSL_CTX_new(TLS_client_method())};
+    const bool has_key_file = !files_.certificate.empty() && !files_.private_key.empty();
+    const std::string& key = has_key_file ? files_.private_key : files_.certificate;
+    try {
+        tls::set_up_client(made.get(), {files_.trusted, files_.certificate, key});
+    } catch (const std::runtime_error& problem) {
+        throw stream_failure{kind::unusable_file, problem.what()};
+    }
+    SSL_CTX_set_min_proto_version(made.get(), TLS1_2_VERSION);
+    // HTTP has lengths and end marks of its own, which reveal an answer that was cut short.
+    SSL_CTX_set_options(made.get(), SSL_OP_IGNORE_UNEXPECTED_EOF);
+    // A proxy may ask for the client certificate only after it has seen the path of the request.
+    SSL_CTX_set_post_handshake_auth(made.get(), 1);
+    context_ = std::move(made);
+    return context_.get();
+}
+
 stream::stream(const endpoint& to, std::chrono::seconds patience)
     : host_(to.host)
     , patience_(patience)
@@ -110,15 +103,20 @@ stream::stream(const endpoint& to, std::chrono::seconds patience)
     , layers_(tls::make_socket_bio(socket_.get()))
     , input_(portion_size, '\0') {}
 
-void stream::secure(const tls_files& files, std::string_view protocol) {
-    BIO* const top = BIO_new_ssl(make_context(files).get(), 1);
+void stream::secure(tls_client& client, std::string_view protocol) {
+    BIO* const top = BIO_new_ssl(client.context(), 1);
     if (top == nullptr) {
         throw std::bad_alloc{};
     }
     layers_.reset(BIO_push(top, layers_.release()));
     SSL* session = nullptr;
     BIO_get_ssl(top, &session);
-    expect_host(session, host_);
+    if (!tls::use_renewed_files(session)) {
+        throw stream_failure{kind::unusable_file, tls::take_error_text()};
+    }
+    if (!tls::is_address(host_)) {
+        SSL_set_tlsext_host_name(session, without_root_label(host_).c_str());
+    }
     const bytes offer = static_cast<char>(protocol.size()) + bytes{protocol};
     SSL_set_alpn_protos(
         session,
@@ -130,9 +128,7 @@ void stream::secure(const tls_files& files, std::string_view protocol) {
         done = try_complete(patience_, [top] { return static_cast<int>(BIO_do_handshake(top)); });
     } catch (const stream_failure& failed) {
         if (const long verdict = SSL_get_verify_result(session); verdict != X509_V_OK) {
-            throw stream_failure{
-                kind::untrusted,
-                fmt::format("SSL certificate problem: {}", X509_verify_cert_error_string(verdict))};
+            reject_certificate(verdict);
         }
         throw stream_failure{kind::no_tls, failed.what()};
     }
@@ -141,6 +137,11 @@ void stream::secure(const tls_files& files, std::string_view protocol) {
     }
     if (*done == 0) {
         throw stream_failure{kind::no_tls, "it closed the connection during the TLS handshake"};
+    }
+    if (!tls::matches_dialed_host(SSL_get0_peer_certificate(session), host_)) {
+        reject_certificate(
+            tls::is_address(host_) ? X509_V_ERR_IP_ADDRESS_MISMATCH : X509_V_ERR_HOSTNAME_MISMATCH
+        );
     }
 }
 

@@ -1,8 +1,8 @@
 /// Connects a tool to a server, with or without TLS.
 #pragma once
 
+#include "common/certificates/openssl.hpp"
 #include "server/system/sockets/sockets.hpp"
-#include "server/system/tls/openssl.hpp"
 
 #include <conclave/function_ref.hpp>
 #include <conclave/types.hpp>
@@ -33,6 +33,20 @@ private:
     kind which_;
 };
 
+/// The TLS state that the connections of a tool share. It first reads its files when a connection
+/// needs them, and keeps their last usable content. One thread at a time.
+class tls_client {
+public:
+    explicit tls_client(tls_files files) : files_(std::move(files)) {}
+
+    /// @throws stream_failure if the files have never been usable
+    [[nodiscard]] SSL_CTX* context();
+
+private:
+    tls_files files_;
+    tls::context_pointer context_;
+};
+
 /// A TCP connection with blocking calls, for one thread. All calls throw `stream_failure`, or
 /// `maintenance::interruption` after a signal.
 class stream {
@@ -42,7 +56,7 @@ public:
 
     /// Starts TLS. The certificate of the server must be for the host that was dialed.
     /// @param protocol  the name for ALPN, such as "h2"
-    void secure(const tls_files& files, std::string_view protocol);
+    void secure(tls_client& client, std::string_view protocol);
 
     void send(bytes_view data);
 

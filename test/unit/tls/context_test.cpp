@@ -1,8 +1,10 @@
+#include "common/certificates/store.hpp"
 #include "server/system/tls/context.hpp"
-#include "server/system/tls/store.hpp"
 #include "test/support/certificates.hpp"
 
 #include <catch2/catch.hpp>
+
+#include <ctime>
 
 using namespace conclave;
 using namespace conclave::test;
@@ -288,4 +290,19 @@ TEST_CASE("tls context: an authority without a list accepts nobody", "[tls]") {
         between.certificate_pem() + keys.authority.certificate_pem() + between.revocation_pem({})
     );
     CHECK(verdict_on(tls::context{from}, keys.alice) == X509_V_ERR_UNABLE_TO_GET_CRL);
+}
+
+TEST_CASE("tls context: an expired CA counts only if the listener depends on it", "[tls]") {
+    const public_key_infrastructure keys;
+    const credentials expired{{{{"CN", "expired"}}, "", true, true}};
+    const credentials orphan{for_subject("orphan"), &expired};
+    const auto has_expired_ca = [&](const credentials& own, const std::string& trusted) {
+        keys.directory.write("server.pem", own.pem());
+        keys.directory.write("trust.pem", trusted);
+        return tls::context{settings_of(keys)}.expiry().authority_s.value() < std::time(nullptr);
+    };
+    const std::string both = expired.certificate_pem() + keys.authority.certificate_pem();
+    CHECK_FALSE(has_expired_ca(keys.server, both));
+    CHECK(has_expired_ca(orphan, both));
+    CHECK(has_expired_ca(keys.server, expired.certificate_pem()));
 }

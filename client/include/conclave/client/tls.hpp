@@ -18,7 +18,9 @@ struct tls_files {
     std::string private_key_password;
 };
 
-/// Creates a client context that uses TLS 1.2 or later and verifies the servers.
+/// Creates a client context that uses TLS 1.2 or later and verifies the servers. When the files
+/// change, sessions use the new content for their next connection. While the new content is
+/// unusable, they keep the previous one.
 /// @throws std::runtime_error  if a file cannot be used, with its name and the reason
 [[nodiscard]] std::shared_ptr<boost::asio::ssl::context> make_tls_context(const tls_files& files);
 

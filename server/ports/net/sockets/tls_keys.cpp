@@ -1,94 +1,82 @@
 #include "server/ports/net/sockets/tls_keys.hpp"
 
-#include "server/system/tls/store.hpp"
-
-#include <conclave/log_line.hpp>
-
 #include <boost/asio/post.hpp>
 
-#include <stdexcept>
-#include <sys/stat.h>
+#include <mutex>
 #include <utility>
 
 namespace conclave::net {
+
+namespace {
+
+/// All keys register here, so no listener can be missing from the metrics. They live on different
+/// threads, and the core thread reads the table. The mutex is held only to copy entries.
+struct expiry_table {
+    std::mutex mutex;
+    std::map<const tls::settings*, tls::certificate_expiry> entries;
+};
+
+expiry_table& expiries() {
+    static expiry_table table;
+    return table;
+}
+
+void publish_expiry(const tls::settings& of, const tls::context& loaded) {
+    const std::lock_guard lock{expiries().mutex};
+    expiries().entries[&of] = loaded.expiry();
+}
+
+} // namespace
+
+std::map<std::string, tls::certificate_expiry> certificates_in_use() {
+    const std::lock_guard lock{expiries().mutex};
+    std::map<std::string, tls::certificate_expiry> all;
+    for (const auto& [files, expiry] : expiries().entries) {
+        all.emplace(files->listener, expiry);
+    }
+    return all;
+}
 
 tls_keys::tls_keys(
     asio::io_context& loader, asio::io_context& user, tls::settings from, std::string whose
 )
     : user_(user)
     , settings_(std::move(from))
-    , whose_(std::move(whose))
     , next_look_(loader)
-    // Before they are read, so that what changes meanwhile is read again.
-    , loaded_(marks())
-    , seen_(loaded_)
-    , current_(std::make_shared<const tls::context>(settings_)) {}
+    , reloader_(tls::files_of(settings_), std::move(whose))
+    , current_(std::make_shared<const tls::context>(settings_)) {
+    publish_expiry(settings_, *current_);
+}
+
+tls_keys::~tls_keys() {
+    const std::lock_guard lock{expiries().mutex};
+    expiries().entries.erase(&settings_);
+}
 
 void tls_keys::follow_files(std::chrono::milliseconds interval) {
     interval_ = interval;
     wait();
 }
 
-tls_keys::file_mark tls_keys::mark_of(const std::string& file) {
-    struct ::stat found {};
-
-    if (::stat(file.c_str(), &found) != 0) {
-        return {};
-    }
-    constexpr std::int64_t ns_per_s = 1'000'000'000;
-    return {
-        found.st_dev,
-        found.st_ino,
-        found.st_size,
-        found.st_mtim.tv_sec * ns_per_s + found.st_mtim.tv_nsec};
-}
-
-std::vector<tls_keys::file_mark> tls_keys::marks() const {
-    std::vector<file_mark> all{mark_of(settings_.conditions.revocation_file)};
-    for (const tls::store_settings& store : {settings_.key_store, settings_.trust_store}) {
-        for (const std::string& file : tls::files_of(store)) {
-            all.push_back(mark_of(file));
-        }
-    }
-    return all;
-}
-
 void tls_keys::wait() {
     next_look_.expires_after(interval_);
     next_look_.async_wait([self = shared_from_this()](error_code cancelled) {
         if (!cancelled) {
-            self->look();
+            // A file that is still being written may be valid, but lack its last certificates.
+            if (self->reloader_.have_files_settled()) {
+                self->reloader_.reload_if_changed([&self] { self->load(); });
+            }
             self->wait();
         }
     });
 }
 
-/// A change counts when it is the same at a second look, so that files are read when they are
-/// written, not while.
-void tls_keys::look() {
-    const std::vector<file_mark> now = marks();
-    if (now != loaded_ && now == seen_) {
-        loaded_ = now;
-        load();
-    }
-    seen_ = now;
-}
-
 void tls_keys::load() {
-    try {
-        asio::post(
-            user_,
-            [self = shared_from_this(), read = std::make_shared<const tls::context>(settings_)] {
-                self->current_ = read;
-            }
-        );
-        log(log_level::info, "TLS keys read again for={}", whose_);
-    } catch (const std::runtime_error& why) {
-        log(log_level::error,
-            "TLS keys not read again for={} reason=\"{}\"; the previous keys stay in use",
-            whose_,
-            why.what());
-    }
+    const auto read = std::make_shared<const tls::context>(settings_);
+    asio::post(user_, [self = shared_from_this(), read] {
+        self->current_ = read;
+        publish_expiry(self->settings_, *read);
+    });
 }
 
 } // namespace conclave::net

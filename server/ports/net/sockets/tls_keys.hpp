@@ -1,13 +1,13 @@
 /// Keys and certificates that follow their files.
 #pragma once
 
+#include "common/certificates/reloader.hpp"
 #include "server/ports/net/sockets/asio.hpp"
 #include "server/system/tls/context.hpp"
 
-#include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
-#include <vector>
 
 namespace conclave::net {
 
@@ -23,6 +23,7 @@ public:
     tls_keys(
         asio::io_context& loader, asio::io_context& user, tls::settings from, std::string whose
     );
+    ~tls_keys();
     tls_keys(const tls_keys&) = delete;
     tls_keys& operator=(const tls_keys&) = delete;
 
@@ -32,30 +33,18 @@ public:
     void follow_files(std::chrono::milliseconds interval = std::chrono::seconds{1});
 
 private:
-    /// What shows that a file is another one; zeros if there is none.
-    struct file_mark {
-        std::uint64_t device{};
-        std::uint64_t inode{};
-        std::int64_t size{};
-        std::int64_t changed_ns{};
-
-        friend bool operator==(const file_mark&, const file_mark&) = default;
-    };
-
-    [[nodiscard]] static file_mark mark_of(const std::string& file);
-    [[nodiscard]] std::vector<file_mark> marks() const;
     void wait();
-    void look();
     void load();
 
     asio::io_context& user_;
     const tls::settings settings_;
-    const std::string whose_;
     timer next_look_;
     std::chrono::milliseconds interval_{};
-    std::vector<file_mark> loaded_; ///< of the files that were read last
-    std::vector<file_mark> seen_;   ///< when they were looked at last
+    tls::reloader reloader_;
     std::shared_ptr<const tls::context> current_;
 };
+
+/// The certificates that this process has in use, by `tls::settings::listener`. Any thread.
+[[nodiscard]] std::map<std::string, tls::certificate_expiry> certificates_in_use();
 
 } // namespace conclave::net

@@ -127,7 +127,7 @@ int run_switch(int count, char** values) {
     }
     for (const std::string& each : names) {
         if (auto address = parse_admin_address(each); address && !std::filesystem::exists(each)) {
-            address->keys = keys;
+            address->keys = std::make_shared<remote::tls_client>(keys);
             address->patience = std::chrono::seconds{2};
             address->authorization =
                 token_file.empty() ? "" : "Bearer " + read_operator_token(token_file).text;

@@ -5,7 +5,7 @@
 #include "server/daemon/takeover_guard.hpp"
 #include "server/daemon/tls_settings.hpp"
 #include "server/system/sockets/sockets.hpp"
-#include "server/system/tls/context.hpp"
+#include "server/system/tls/dialing_keys.hpp"
 #include "server/tools/commands/data_arguments.hpp"
 #include "server/tools/from_zookeeper/takeover/refusal.hpp"
 #include "server/tools/maintenance/founding.hpp"
@@ -53,7 +53,9 @@ takeover::credentials credentials_of(const configuration::settings& configured) 
     made.observer_id =
         static_cast<std::int64_t>(id_range + maintenance::founding::draw_number() % id_range);
     if (configured.quorum_uses_tls && configured.takeover.uses_tls) {
-        made.keys = std::make_shared<const tls::context>(*peer_tls_settings(configured));
+        made.keys = std::make_shared<tls::dialing_keys>(
+            *peer_tls_settings(configured), configured.quorum_certificates_are_reloaded
+        );
         made.verifies_host_name = configured.quorum_tls.verifies_host_name;
     }
     if (!configured.takeover.jaas_file.empty()) {

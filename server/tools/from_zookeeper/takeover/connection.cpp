@@ -1,5 +1,6 @@
 #include "server/tools/from_zookeeper/takeover/connection.hpp"
 
+#include "server/system/tls/dialing_keys.hpp"
 #include "server/tools/maintenance/founding.hpp"
 
 #include <conclave/digest_md5.hpp>
@@ -120,7 +121,12 @@ void connection::secure(const credentials& own, const std::string& host) {
         return;
     }
     const bool may_be_sent = host.find('_') == std::string::npos; // Java refuses such a name
-    tls_.emplace(*own.keys, socket_.get(), tls::session::side::dialer, may_be_sent ? host : "");
+    tls_.emplace(
+        *own.keys->for_next_connection(),
+        socket_.get(),
+        tls::session::side::dialer,
+        may_be_sent ? host : ""
+    );
     complete([&] { return tls::transfer{tls_->shake_hands(), 0}; });
     if (problem_.empty() && own.verifies_host_name && !tls_->is_peer_named(host)) {
         fail(fmt::format("TLS failed: the certificate of the server is not for {}", host));

@@ -12,7 +12,7 @@
 #include <vector>
 
 namespace conclave::tls {
-class context;
+class dialing_keys;
 }
 
 namespace conclave::takeover {
@@ -21,7 +21,7 @@ namespace conclave::takeover {
 struct credentials {
     /// Must be above 255: the leader would count acknowledgements under the id of a voter.
     std::int64_t observer_id = 0;
-    std::shared_ptr<const tls::context> keys; ///< null without TLS
+    std::shared_ptr<tls::dialing_keys> keys; ///< null without TLS
     bool verifies_host_name = true;
     std::string user; ///< for DIGEST-MD5; empty without SASL
     std::string password;

@@ -1,4 +1,4 @@
-#include "server/system/tls/store.hpp"
+#include "common/certificates/store.hpp"
 
 #include <conclave/text_encoding.hpp>
 
@@ -12,6 +12,7 @@
 #include <cstdio>
 #include <cstring>
 #include <stdexcept>
+#include <utility>
 
 namespace conclave::tls {
 
@@ -138,13 +139,16 @@ bio_pointer reader_of(std::string_view content) {
 
 struct asked_password {
     std::string text;
+    std::function<std::string()> ask;
     bool was_asked_for = false;
 };
 
-/// Gives the password that is there; asks nobody on the terminal.
+/// Replaces the callback of OpenSSL, with which a server would prompt on its terminal.
 int give_password(char* into, int size_max, int, void* password) {
     auto& known = *static_cast<asked_password*>(password);
-    known.was_asked_for = true;
+    if (!std::exchange(known.was_asked_for, true) && known.text.empty() && known.ask) {
+        known.text = known.ask();
+    }
     if (known.text.size() > static_cast<std::size_t>(size_max)) {
         return -1;
     }
@@ -154,13 +158,15 @@ int give_password(char* into, int size_max, int, void* password) {
 
 /// The text of a PEM file without the blanks around its lines, which OpenSSL does not expect.
 std::string pem_text_of(const store_settings& store, const std::string& content) {
-    constexpr std::string_view blanks = " \t\r";
+    constexpr std::string_view blanks = " \t\r\f\v\x1a";
+    constexpr std::string_view byte_order_mark = "\xef\xbb\xbf"; // of each concatenated file
     const std::string text = text_of(file_of(store), content);
     const char line_end = text.find('\n') == std::string::npos ? '\r' : '\n';
     std::string lines;
     for (std::size_t begin = 0; begin < text.size();) {
         const std::size_t end = std::min(text.find(line_end, begin), text.size());
         std::string_view line = std::string_view{text}.substr(begin, end - begin);
+        line.remove_prefix(line.starts_with(byte_order_mark) ? byte_order_mark.size() : 0);
         line.remove_prefix(std::min(line.find_first_not_of(blanks), line.size()));
         line = line.substr(0, line.find_last_not_of(blanks) + 1);
         lines.append(line).push_back('\n');
@@ -188,23 +194,23 @@ read_all(const store_settings& store, const std::string& content, std::string_vi
 
 std::vector<certificate_pointer>
 read_certificates(const store_settings& store, const std::string& content) {
-    return read_all<certificate_pointer, PEM_read_bio_X509>(store, content, "certificate");
+    // This reader also takes a TRUSTED CERTIFICATE, with the uses that it allows and rejects.
+    return read_all<certificate_pointer, PEM_read_bio_X509_AUX>(store, content, "certificate");
 }
 
 [[noreturn]] void refuse_key(const store_settings& store, bool was_locked, const std::string& why) {
-    if (was_locked && store.password.empty() && store.password_file.empty()) {
+    if (was_locked && store.password.empty() && store.password_file.empty() &&
+        !store.ask_for_password) {
         fail(
             store,
             "its private key is encrypted, and no password is configured: " + password_advice(store)
         );
     }
+    const char* const with_password =
+        store.ask_for_password ? " with the given password" : " with the configured password";
     fail(
         store,
-        fmt::format(
-            "its private key cannot be read{} ({})",
-            was_locked ? " with the configured password" : "",
-            why
-        )
+        fmt::format("its private key cannot be read{} ({})", was_locked ? with_password : "", why)
     );
 }
 
@@ -218,7 +224,7 @@ std::vector<key_pointer> read_keys(const store_settings& store, std::string_view
         if ((at != 0 && content[at - 1] != '\n') || !label.ends_with("PRIVATE KEY-----")) {
             continue;
         }
-        asked_password password{password_of(store)};
+        asked_password password{password_of(store), store.ask_for_password};
         key_pointer key{PEM_read_bio_PrivateKey(
             reader_of(content.substr(at)).get(), nullptr, &give_password, &password
         )};
@@ -306,18 +312,30 @@ own_identity pair_up(std::vector<key_pointer> keys, std::vector<certificate_poin
     return found;
 }
 
-own_identity parse_pem(const store_settings& store, const std::string& content) {
-    const std::string lines = pem_text_of(store, content);
-    if (store.key_file.empty()) {
-        return pair_up(read_keys(store, lines), read_certificates(store, lines));
-    }
-    const store_settings of_key{store.key_file, store.password, store.password_file};
+std::vector<key_pointer> read_key_file(const store_settings& store) {
+    store_settings of_key{store.key_file, store.password, store.password_file};
+    of_key.ask_for_password = store.ask_for_password;
     std::vector<key_pointer> keys =
         read_keys(of_key, pem_text_of(of_key, read_file(file_of(of_key))));
     if (keys.empty()) {
         fail(of_key, "it contains no private key in PEM format");
     }
+    return keys;
+}
+
+own_identity parse_pem(const store_settings& store, const std::string& content) {
+    const std::string lines = pem_text_of(store, content);
+    const bool is_one_file = store.key_file.empty() || store.key_file == store.location;
+    std::vector<key_pointer> keys = is_one_file ? read_keys(store, lines) : read_key_file(store);
     return pair_up(std::move(keys), read_certificates(store, lines));
+}
+
+own_identity parse_pem_chain(const store_settings& store, const std::string& content) {
+    try {
+        return parse_pem(store, content);
+    } catch (const std::runtime_error&) { // if the key is not the cause, this throws again
+        return pair_up({}, read_certificates(store, pem_text_of(store, content)));
+    }
 }
 
 trust parse_pkcs12_trust(const store_settings& store, const std::string& content) {
@@ -386,6 +404,22 @@ own_identity load_own_identity(const store_settings& from) {
     return found;
 }
 
+own_identity load_chain(const store_settings& from) {
+    own_identity found = load(from, parse_pem_chain, parse_pkcs12);
+    if (found.certificate == nullptr) {
+        fail(from, "it contains no certificate");
+    }
+    if (found.key && X509_check_private_key(found.certificate.get(), found.key.get()) != 1) {
+        (void)take_error_text();
+        found.key.reset();
+    }
+    return found;
+}
+
+key_pointer load_key(const store_settings& from) {
+    return std::move(read_key_file(from).front());
+}
+
 trust load_trust(const store_settings& from) {
     trust found = load(from, parse_pem_trust, parse_pkcs12_trust);
     if (found.certificates.empty()) {
@@ -414,6 +448,26 @@ std::vector<revocation_pointer> load_revocations(const std::string& path) {
         fail(from, "it contains no revocation list in DER or PEM");
     }
     return found;
+}
+
+void use_identity(SSL_CTX* to, const own_identity& own, const std::string& path) {
+    const std::string what = "use " + path;
+    must(!own.certificate || SSL_CTX_use_certificate(to, own.certificate.get()) == 1, what);
+    must(!own.key || SSL_CTX_use_PrivateKey(to, own.key.get()) == 1, what);
+    for (const certificate_pointer& each : own.intermediates) {
+        must(SSL_CTX_add1_chain_cert(to, each.get()) == 1, what);
+    }
+}
+
+bool try_add_trust(X509_STORE* to, const trust& whom) {
+    const auto add_certificate = [to](const certificate_pointer& each) {
+        return X509_STORE_add_cert(to, each.get()) == 1;
+    };
+    const auto add_list = [to](const revocation_pointer& each) {
+        return X509_STORE_add_crl(to, each.get()) == 1;
+    };
+    return std::all_of(whom.certificates.begin(), whom.certificates.end(), add_certificate) &&
+           std::all_of(whom.revocations.begin(), whom.revocations.end(), add_list);
 }
 
 std::vector<std::string> files_of(const store_settings& store) {

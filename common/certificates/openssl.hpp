@@ -9,6 +9,7 @@
 
 #include <memory>
 #include <string>
+#include <string_view>
 
 namespace conclave::tls {
 
@@ -37,5 +38,9 @@ using ssl_pointer = std::unique_ptr<SSL, freed_by<SSL_free>>;
 /// The oldest error of this thread that was not taken yet, which is the cause of the others; all
 /// are forgotten. Empty if there is none.
 [[nodiscard]] std::string take_error_text();
+
+/// For calls of OpenSSL that fail only when memory is short or a value is out of its range.
+/// @throws std::runtime_error "cannot WHAT: REASON"
+void must(bool succeeded, std::string_view what);
 
 } // namespace conclave::tls

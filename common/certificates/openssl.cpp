@@ -1,7 +1,10 @@
-#include "server/system/tls/openssl.hpp"
+#include "common/certificates/openssl.hpp"
 
+#include <fmt/format.h>
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
+
+#include <stdexcept>
 
 namespace conclave::tls {
 
@@ -28,6 +31,12 @@ std::string take_error_text() {
         return reason;
     }
     return "error " + std::to_string(code) + " of OpenSSL";
+}
+
+void must(bool succeeded, std::string_view what) {
+    if (!succeeded) {
+        throw std::runtime_error{fmt::format("cannot {}: {}", what, take_error_text())};
+    }
 }
 
 } // namespace conclave::tls

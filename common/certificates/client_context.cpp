@@ -1,0 +1,196 @@
+#include "common/certificates/client_context.hpp"
+
+#include "common/certificates/reloader.hpp"
+#include "common/certificates/store.hpp"
+
+#include <openssl/pem.h>
+
+#include <algorithm>
+#include <array>
+#include <filesystem>
+#include <mutex>
+#include <optional>
+#include <stdexcept>
+
+namespace conclave::tls {
+
+namespace {
+
+struct client_material {
+    trust authorities;
+    own_identity own;
+};
+
+std::string prompt_for_password() {
+    std::array<char, PEM_BUFSIZE> typed{};
+    const int size = PEM_def_callback(typed.data(), PEM_BUFSIZE, 0, nullptr);
+    return {typed.data(), static_cast<std::size_t>(std::max(size, 0))};
+}
+
+/// The application may change its working directory before the files are read again.
+client_files with_absolute_paths(client_files files) {
+    for (std::string* each : {&files.trusted, &files.certificate, &files.private_key}) {
+        if (!each->empty()) {
+            *each = std::filesystem::absolute(*each).string();
+        }
+    }
+    return files;
+}
+
+bool contains(const trust& in, const X509* wanted) {
+    return std::any_of(in.certificates.begin(), in.certificates.end(), [wanted](const auto& each) {
+        return X509_cmp(each.get(), wanted) == 0;
+    });
+}
+
+bool contains(const trust& in, const X509_CRL* wanted) {
+    return std::any_of(in.revocations.begin(), in.revocations.end(), [wanted](const auto& each) {
+        return X509_CRL_match(each.get(), wanted) == 0;
+    });
+}
+
+/// Copies what the application has added to a store that was filled with `loaded`.
+bool copy_additions(X509_STORE* from, const trust& loaded, X509_STORE* to) {
+    X509_STORE_set_verify_cb(to, X509_STORE_get_verify_cb(from));
+    if (X509_STORE_set1_param(to, X509_STORE_get0_param(from)) != 1 || X509_STORE_lock(from) != 1) {
+        return false;
+    }
+    bool is_copied = true;
+    const STACK_OF(X509_OBJECT)* const all = X509_STORE_get0_objects(from);
+    for (int index = 0; is_copied && index < sk_X509_OBJECT_num(all); ++index) {
+        const X509_OBJECT* const each = sk_X509_OBJECT_value(all, index);
+        if (X509* const certificate = X509_OBJECT_get0_X509(each)) {
+            is_copied = contains(loaded, certificate) || X509_STORE_add_cert(to, certificate) == 1;
+        } else if (X509_CRL* const list = X509_OBJECT_get0_X509_CRL(each)) {
+            is_copied = contains(loaded, list) || X509_STORE_add_crl(to, list) == 1;
+        }
+    }
+    X509_STORE_unlock(from);
+    return is_copied;
+}
+
+bool replace_trust(SSL* connection, const trust& first, const trust& renewed) {
+    const std::unique_ptr<X509_STORE, freed_by<X509_STORE_free>> store{X509_STORE_new()};
+    X509_STORE* const of_context = SSL_CTX_get_cert_store(SSL_get_SSL_CTX(connection));
+    return store != nullptr && try_add_trust(store.get(), renewed) &&
+           copy_additions(of_context, first, store.get()) &&
+           SSL_set1_verify_cert_store(connection, store.get()) == 1 &&
+           SSL_set1_chain_cert_store(connection, store.get()) == 1;
+}
+
+bool replace_identity(SSL* connection, const own_identity& own) {
+    SSL_certs_clear(connection); // OpenSSL would keep the old key beside one of another type
+    return SSL_use_cert_and_key(connection, own.certificate.get(), own.key.get(), nullptr, 1) ==
+               1 &&
+           std::all_of(own.intermediates.begin(), own.intermediates.end(), [&](const auto& each) {
+               return SSL_add1_chain_cert(connection, each.get()) == 1;
+           });
+}
+
+/// The files of one context, which owns this object. The CA file and the identity are reloaded
+/// separately, because they are renewed separately.
+class renewable_files {
+public:
+    renewable_files(SSL_CTX* context, const client_files& files)
+        : trust_store_{files.trusted, files.password}
+        , key_store_{files.certificate, files.password, {}, {}, files.private_key}
+        , trust_reloader_(files_of(trust_store_), "client")
+        , key_reloader_(files_of(key_store_), "client") {
+        if (files.trusted.empty()) {
+            must(
+                SSL_CTX_set_default_verify_paths(context) == 1, "use the certificates of the system"
+            );
+        } else {
+            first_.authorities = load_trust(trust_store_);
+            must(
+                try_add_trust(SSL_CTX_get_cert_store(context), first_.authorities),
+                "use " + files.trusted
+            );
+        }
+        first_.own = load_first_identity();
+        use_identity(context, first_.own, files.certificate);
+    }
+
+    bool renew(SSL* connection) {
+        const std::lock_guard lock{mutex_};
+        trust_reloader_.reload_if_changed([this] { renewed_trust_ = load_trust(trust_store_); });
+        const bool has_loaded_identity =
+            first_.own.key && first_.own.certificate &&
+            SSL_get_certificate(connection) == first_.own.certificate.get();
+        if (has_loaded_identity) {
+            key_reloader_.reload_if_changed([&] {
+                reload_identity(SSL_get_security_level(connection));
+            });
+        }
+        return (!renewed_trust_ || replace_trust(connection, first_.authorities, *renewed_trust_)
+               ) &&
+               (!renewed_own_ || !has_loaded_identity || replace_identity(connection, *renewed_own_)
+               );
+    }
+
+private:
+    /// An application may name only one half of its identity, and set the other in the context.
+    own_identity load_first_identity() {
+        if (key_store_.key_file.empty()) {
+            return key_store_.location.empty() ? own_identity{} : load_chain(key_store_);
+        }
+        store_settings prompting = key_store_;
+        prompting.ask_for_password = [this] {
+            return key_store_.password = prompt_for_password();
+        };
+        return prompting.location.empty() ? own_identity{load_key(prompting), {}, {}}
+                                          : load_own_identity(prompting);
+    }
+
+    /// The trial rejects a key that is too weak before it replaces a usable one.
+    void reload_identity(int security_level) {
+        own_identity own = load_own_identity(key_store_);
+        const context_pointer trial{SSL_CTX_new(TLS_client_method())};
+        must(trial != nullptr, "set up TLS");
+        SSL_CTX_set_security_level(trial.get(), security_level);
+        use_identity(trial.get(), own, key_store_.location);
+        renewed_own_ = std::move(own);
+    }
+
+    store_settings trust_store_;
+    store_settings key_store_;
+    client_material first_;
+
+    /// Guards the members below. Sessions on different threads may share a context, and the library
+    /// has no thread of its own that could do the reloading for them.
+    std::mutex mutex_;
+    reloader trust_reloader_;
+    reloader key_reloader_;
+    std::optional<trust> renewed_trust_;
+    std::optional<own_identity> renewed_own_;
+};
+
+int slot_of_files() {
+    const auto free_files = [](void*, void* files, CRYPTO_EX_DATA*, int, long, void*) {
+        delete static_cast<renewable_files*>(files);
+    };
+    static const int slot = SSL_CTX_get_ex_new_index(0, nullptr, nullptr, nullptr, free_files);
+    return slot;
+}
+
+} // namespace
+
+void set_up_client(SSL_CTX* context, const client_files& files) {
+    must(context != nullptr, "set up TLS");
+    SSL_CTX_set_options(
+        context, SSL_OP_ALL | SSL_OP_NO_SSLv3 | SSL_OP_NO_TLSv1 | SSL_OP_NO_TLSv1_1
+    );
+    SSL_CTX_set_verify(context, SSL_VERIFY_PEER, nullptr);
+    // The CA file may have an intermediate CA without its root. As a flag of the store, this would
+    // also shorten the chain that OpenSSL completes from the CA file and sends to the server.
+    X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context), X509_V_FLAG_PARTIAL_CHAIN);
+    auto loaded = std::make_unique<renewable_files>(context, with_absolute_paths(files));
+    must(SSL_CTX_set_ex_data(context, slot_of_files(), loaded.release()) == 1, "set up TLS");
+}
+
+bool use_renewed_files(SSL* connection) {
+    void* const files = SSL_CTX_get_ex_data(SSL_get_SSL_CTX(connection), slot_of_files());
+    return files == nullptr || static_cast<renewable_files*>(files)->renew(connection);
+}
+
+} // namespace conclave::tls
