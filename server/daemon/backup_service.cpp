@@ -211,7 +211,7 @@ open_log(storage& disk, const admin::log_range& which) {
 
 } // namespace
 
-admin::backup_port make_backup_port(storage& disk, core::server& server) {
+admin::backup_port make_backup_port(storage& disk, core::server& server, last_backup& last) {
     return {
         [&disk, &server](admin::backup_format format, zxid at_least) {
             return std::bind_front(
@@ -219,9 +219,8 @@ admin::backup_port make_backup_port(storage& disk, core::server& server) {
                 std::make_shared<wanted_backup>(disk, server, format, at_least)
             );
         },
-        [&disk](const admin::log_range& which) {
-            return open_log(disk, which);
-        }};
+        [&disk](const admin::log_range& which) { return open_log(disk, which); },
+        std::bind_front(&last_backup::record, &last)};
 }
 
 } // namespace conclave

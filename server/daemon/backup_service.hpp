@@ -2,12 +2,14 @@
 #pragma once
 
 #include "server/core/server.hpp"
+#include "server/daemon/last_backup.hpp"
 #include "server/daemon/storage.hpp"
 #include "server/ports/admin/api/backup_port.hpp"
 
 namespace conclave {
 
-/// Both must outlive what the port opens, and the port.
-[[nodiscard]] admin::backup_port make_backup_port(storage& disk, core::server& server);
+/// All three must outlive what the port opens, and the port.
+[[nodiscard]] admin::backup_port
+make_backup_port(storage& disk, core::server& server, last_backup& last);
 
 } // namespace conclave

@@ -292,7 +292,7 @@ private:
                 loop_.close_local(gone);
             }};
         made.calls = etcd_ ? &console_calls_ : nullptr;
-        made.backups = make_backup_port(storage_, replica_);
+        made.backups = make_backup_port(storage_, replica_, last_backup_);
         made.past = make_past_events_port(storage_);
         if (audit_) {
             made.audit = [this](replica::audit_event event) {
@@ -423,6 +423,7 @@ private:
         made.log_queue_size = [this] {
             return storage_.log_queue_size();
         };
+        made.upkeep = std::bind_front(make_upkeep_facts, std::cref(last_backup_));
         made.scrub = [this] {
             return scrubber_->facts();
         };
@@ -498,6 +499,7 @@ private:
     missing_ports missing_ports_;
     std::optional<sasl::mechanism> mechanism_;
     storage storage_;
+    last_backup last_backup_{configured_.data_directory};
     core::settings settings_;
     core::server replica_;
     admin::server_view view_;
@@ -521,7 +523,7 @@ private:
     bool has_new_founders_ = false;
     bool has_etcd_clients_ = false; ///< during a stop: not all of their connections are closed
     std::unique_ptr<audit_log> audit_;
-    etcd_snapshots etcd_snapshots_{storage_, replica_, loop_.context(), [this] {
+    etcd_snapshots etcd_snapshots_{storage_, replica_, last_backup_, loop_.context(), [this] {
                                        return loop_.begin_input();
                                    }};
     etcd_calls etcd_calls_{

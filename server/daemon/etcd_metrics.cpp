@@ -4,6 +4,7 @@
 #include "server/core/replica/membership_text.hpp"
 #include "server/ports/admin/metrics/process_info.hpp"
 #include "server/ports/admin/metrics/scrub_metrics.hpp"
+#include "server/ports/admin/metrics/upkeep_metrics.hpp"
 #include "server/ports/etcd/metrics_text.hpp"
 #include "server/version.hpp"
 
@@ -317,6 +318,7 @@ bytes etcd_metrics_text(
         add_keys(made, measured, server.etcd().key_watches());
     }
     admin::add_scrub_metrics(made, measured);
+    admin::add_upkeep_metrics(made, measured);
     add_operations(made, measured.server.counters);
     add_port(made, port);
     add_process(made, now.wall_ms - measured.server.status.uptime_ms);

@@ -16,11 +16,13 @@ namespace conclave {
 etcd_snapshots::etcd_snapshots(
     storage& disk,
     core::server& server,
+    last_backup& last,
     boost::asio::io_context& core,
     std::function<replica::instant()> begin_input
 )
     : disk_(disk)
     , server_(server)
+    , last_backup_(last)
     , core_(core)
     , begin_input_(std::move(begin_input))
     , timer_(core) {}
@@ -127,6 +129,9 @@ kv::error etcd_snapshots::try_open(kv::call_id id, transfer& which) {
 
 void etcd_snapshots::read_more(kv::call_id id, transfer& which) {
     which.last_progress = std::chrono::steady_clock::now();
+    if (which.last_message) {
+        return finish_if_sent(id, which);
+    }
     if (!which.source || which.is_reading || which.unsent_size > snapshot_messages::read_size) {
         return;
     }
@@ -138,10 +143,29 @@ void etcd_snapshots::read_more(kv::call_id id, transfer& which) {
     });
 }
 
+void etcd_snapshots::finish_if_sent(kv::call_id id, transfer& which) {
+    if (which.unsent_size > 0 || std::exchange(which.is_reading, true)) {
+        return;
+    }
+    boost::asio::post(*reader_, [this, id] {
+        last_backup_.record();
+        boost::asio::post(core_, [this, id] {
+            if (auto ended = transfers_.extract(id)) {
+                output_.push_back(*std::move(ended.mapped().last_message));
+                begin_input_();
+            }
+        });
+    });
+}
+
 void etcd_snapshots::on_read(kv::call_id id, std::vector<kv::call_output> messages) {
     const auto found = transfers_.find(id);
     if (found == transfers_.end()) {
         return;
+    }
+    if (!messages.empty() && messages.back().end == kv::error::none) {
+        found->second.last_message = std::move(messages.back());
+        messages.pop_back();
     }
     const bool is_over = !messages.empty() && messages.back().end;
     found->second.is_reading = false;

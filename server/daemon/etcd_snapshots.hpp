@@ -2,6 +2,7 @@
 #pragma once
 
 #include "server/core/server.hpp"
+#include "server/daemon/last_backup.hpp"
 #include "server/daemon/storage.hpp"
 
 #include <boost/asio/io_context.hpp>
@@ -30,6 +31,7 @@ public:
     etcd_snapshots(
         storage& disk,
         core::server& server,
+        last_backup& last,
         boost::asio::io_context& core,
         std::function<replica::instant()> begin_input
     );
@@ -49,6 +51,8 @@ private:
         std::shared_ptr<snapshot_messages> source{}; ///< null while it waits for the checkpoint
         bool is_reading = false;                     ///< the thread uses `source`
         std::size_t unsent_size = 0;
+        /// Held back until all data is sent, so that an aborted transfer is not recorded.
+        std::optional<kv::call_output> last_message{};
     };
 
     [[nodiscard]] bool try_make_room(kv::call_id newcomer);
@@ -60,11 +64,13 @@ private:
     /// @return the error that ends the call, if there is one
     [[nodiscard]] kv::error try_open(kv::call_id id, transfer& which);
     void read_more(kv::call_id id, transfer& which);
+    void finish_if_sent(kv::call_id id, transfer& which);
     void on_read(kv::call_id id, std::vector<kv::call_output> messages);
     void await_newer_checkpoint(transfer& which);
 
     storage& disk_;
     core::server& server_;
+    last_backup& last_backup_;
     boost::asio::io_context& core_;
     std::function<replica::instant()> begin_input_;
     boost::asio::steady_timer timer_; ///< runs while there are transfers

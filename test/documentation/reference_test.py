@@ -14,6 +14,7 @@ ROOT = Path(__file__).resolve().parents[2]
 sys.path.append(str(ROOT / "test/integration"))
 
 import harness  # noqa: E402
+from certificates import Authority  # noqa: E402
 from ensembles import Ensemble  # noqa: E402
 
 REMEDY = "cmake --build --preset dev --target reference-pages"
@@ -93,7 +94,10 @@ class ReferenceTest(harness.TestCase):
                          "commands of `conclave`.", flag_sections())
 
     def test_the_page_of_metrics_follows_from_an_ensemble(self):
-        ensemble = Ensemble(self, {"admin.enableServer": "true"})
+        authority = Authority(Path(self.scratch, "keys"))
+        ensemble = Ensemble(self, {"admin.enableServer": "true", "sslQuorum": "true",
+                                   "ssl.quorum.keyStore.location": authority.issue("servers") + ".pem",
+                                   "ssl.quorum.trustStore.location": authority.certificate})
         for node in ensemble.nodes:
             node.settings.update({"admin.serverPort": harness.free_port(), "etcd.clientPort": harness.free_port()})
         ensemble.start()
@@ -101,6 +105,7 @@ class ReferenceTest(harness.TestCase):
         # Some metrics exist only once there is something to count.
         for command in ("create /app", "setquota -n 5 /app", "setquota -readRate 1000 /app", "kv put key value"):
             output_of("conclave", "-s", leader.connect_string, *command.split())
+        output_of("conclaved", "backup", "-a", f"127.0.0.1:{leader.settings['admin.serverPort']}", f"{self.scratch}/backup")
         declared = {name for file in (*ROOT.glob("server/ports/admin/metrics/*.cpp"), *ROOT.glob("server/core/**/status.hpp"))
                     for name in re.findall(r'"(conclave_\w+)"', file.read_text())}
 

@@ -742,6 +742,7 @@ class Metrics(WithEndpoint):
         known = self.names() | {"up", "job", "synced_followers", "quorum_size", "conclave_follower_lag_transactions",
                                 "conclave_peer_up", "conclave_member_log_sync_seconds", "conclave_operations_total",
                                 "conclave_member_log_sync_recent_seconds",
+                                "conclave_backup_timestamp_seconds", "conclave_tls_certificate_expiry_timestamp_seconds",
                                 "conclave_top_prefix_requests"}
         with open(os.path.join(ROOT, "conf", "grafana-dashboard.json"), encoding="utf-8") as file:
             dashboard = json.load(file)
@@ -750,7 +751,8 @@ class Metrics(WithEndpoint):
             expressions += re.findall(r"^\s+expr: (.*)$", file.read(), re.MULTILINE)
         self.assertGreater(len(expressions), 30)
         functions = {"rate", "increase", "sum", "by", "histogram_quantile", "instance", "le", "max", "topk", "server",
-                     "operation", "prefix", "stage", "on", "method", "kind", "group_left", "ignoring", "without", "or"}
+                     "operation", "prefix", "stage", "on", "method", "kind", "group_left", "ignoring", "without", "or",
+                     "time", "max_over_time"}
         for expression in expressions:
             bare = re.sub(r"\{[^}]*\}|\[[^\]]*\]|\"[^\"]*\"", "", expression)
             for name in set(re.findall(r"[a-zA-Z_]\w*", bare)) - functions:

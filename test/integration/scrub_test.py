@@ -5,7 +5,6 @@ import http.server
 import json
 import re
 import shutil
-import subprocess
 import threading
 import unittest
 import urllib.error
@@ -13,11 +12,11 @@ import urllib.request
 from pathlib import Path
 
 import harness
+import monitoring
 import shells
 from ensembles import Ensemble
 from harness import LOOPBACK, await_that, four_letter_word, free_port, main
 
-ALERTS = Path(__file__).resolve().parents[2] / "conf" / "prometheus-alerts.yml"
 SETTINGS = {"admin.enableServer": "true", "checkpointIntervalMs": 200, "4lw.commands.whitelist": "*",
             "readonlymode.enabled": "true"}
 NAME = b"a-name-with-one-bad-bit"
@@ -158,14 +157,7 @@ class Alerts(harness.TestCase):
 
     def assert_firing(self, alerts, **values):
         """Each metric keeps its value for two hours."""
-        case = {"interval": "1m",
-                "input_series": [{"series": f"conclave_{name}", "values": f"{value}+0x120"} for name, value in values.items()],
-                "promql_expr_test": [{"expr": 'count by (alertname) (ALERTS{alertstate="firing"})', "eval_time": "2h",
-                                      "exp_samples": [{"labels": f'{{alertname="{each}"}}', "value": 1} for each in alerts]}]}
-        path = Path(self.scratch, "rules_test.json")
-        path.write_text(json.dumps({"rule_files": [str(ALERTS)], "tests": [case]}))
-        done = subprocess.run(["promtool", "test", "rules", path], capture_output=True, text=True, timeout=60, check=False)
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        monitoring.assert_firing(self, alerts, {f"conclave_{name}": f"{value}+0x120" for name, value in values.items()})
 
     def test_damage(self):
         self.assert_firing([], scrub_damage_total=0, witness=0)

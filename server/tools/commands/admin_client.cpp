@@ -115,6 +115,7 @@ admin_client::download(const std::string& target, function_ref<bool(bytes_view)>
         server.authorization = *token;
         answer = reach(target, sink);
     }
+    expects_confirmation_ = answer && answer->expects_confirmation;
     was_aborted_ = !answer && answer.error().is_aborted;
     if (!answer) {
         return unexpected{
@@ -125,6 +126,19 @@ admin_client::download(const std::string& target, function_ref<bool(bytes_view)>
         return unexpected{refusal(server, *answer)};
     }
     return *answer;
+}
+
+void admin_client::confirm_backup() const {
+    if (!expects_confirmation_) {
+        return;
+    }
+    if (const auto done = conclave::confirm_backup(servers_.front()); !done) {
+        fmt::print(
+            stderr,
+            "the backup is complete, but the metrics of the server will not show it: {}\n",
+            done.error()
+        );
+    }
 }
 
 } // namespace conclave

@@ -27,6 +27,10 @@ public:
     [[nodiscard]] result<download_outcome, std::string>
     download(const std::string& target, function_ref<bool(bytes_view)> sink);
 
+    /// Confirms the last download as a completed backup, if its server expects that. A failure is
+    /// only a warning on standard error, because the backup itself is intact.
+    void confirm_backup() const;
+
     /// True if the server has aborted the last download.
     [[nodiscard]] bool was_aborted() const { return was_aborted_; }
 
@@ -36,6 +40,7 @@ private:
 
     std::vector<admin_address> servers_; ///< those before the first were unavailable
     std::string advice_;
+    bool expects_confirmation_ = false;
     bool was_aborted_ = false;
 };
 

@@ -90,6 +90,7 @@ answer take_snapshot(backup_directory& into, admin_client& from) {
     if (!added) {
         return unexpected{added.error()};
     }
+    from.confirm_backup();
     return fmt::format(
         "snapshot {}: {} as of zxid {}, {}, {} bytes, digest {} verified\n",
         added->file,
@@ -130,6 +131,7 @@ take_increment(backup_directory& into, admin_client& from, std::string& obstacle
     if (!added) {
         return unexpected{added.error()};
     }
+    from.confirm_backup();
     if (added->transaction_count == 0) {
         return std::optional{fmt::format("nothing new after zxid {}\n", to_string(end))};
     }

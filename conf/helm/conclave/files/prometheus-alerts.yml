@@ -75,6 +75,39 @@ groups:
             It has not completed a scrub for {{ $value | humanizeDuration }}, so damage may be unnoticed. Run conclave
             scrub for this server, which shows the reason.
 
+      # Any member may give the backup, so the newest one of the job counts. The range covers a member that is down or replaced.
+      - alert: ConclaveBackupOverdue
+        expr: time() - max by (job) (max_over_time(conclave_backup_timestamp_seconds[7d])) > 26 * 3600
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Conclave cluster {{ $labels.job }} has no recent backup"
+          description: >-
+            The last backup was completed {{ $value | humanizeDuration }} ago. Check that the backup job still runs, and
+            read its output.
+
+      - alert: ConclaveCertificateExpiresSoon
+        expr: (conclave_tls_certificate_expiry_timestamp_seconds - time() > 0) < 14 * 86400
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A TLS certificate of Conclave server {{ $labels.instance }} expires soon"
+          description: >-
+            The {{ $labels.certificate }} certificate of the {{ $labels.listener }} listener expires in
+            {{ $value | humanizeDuration }}. Renew it. If you already have, search the log for "TLS keys not read again".
+
+      - alert: ConclaveCertificateExpired
+        expr: conclave_tls_certificate_expiry_timestamp_seconds <= time()
+        labels:
+          severity: critical
+        annotations:
+          summary: "A TLS certificate of Conclave server {{ $labels.instance }} has expired"
+          description: >-
+            New connections fail, because the {{ $labels.certificate }} certificate of the {{ $labels.listener }} listener
+            has expired. Renew it, and do not restart the server: its open connections still work.
+
       - alert: ConclaveFollowerMissing
         expr: synced_followers + 1 < quorum_size
         for: 5m

@@ -62,6 +62,10 @@ struct backup_port {
     /// An archive of transactions (docs/formats/backup.md); an error message if the log does not
     /// reach back so far. Waits for the disk; any thread but the core's.
     std::function<result<std::shared_ptr<backup_source>, bytes>(const log_range& which)> open_log;
+
+    /// Notes that a backup is complete. Waits for the disk; any thread but the core's.
+    std::function<void()> record_completion = [] {
+    };
 };
 
 } // namespace conclave::admin

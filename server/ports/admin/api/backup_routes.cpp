@@ -1,4 +1,4 @@
-/// Backups: /v1/backup, /v1/backup/log, and ZooKeeper's /commands/snapshot and /commands/restore.
+/// Backups: the routes of /v1/backup, and ZooKeeper's /commands/snapshot and /commands/restore.
 #include "server/ports/admin/api/backup_port.hpp"
 #include "server/ports/admin/commands/command_json.hpp"
 #include "server/ports/admin/commands/commands.hpp"
@@ -163,7 +163,25 @@ public:
              {"Conclave-Has-Leader", has_leader_ ? "true" : "false"}}};
     }
 
-    void send(std::shared_ptr<backup_source> source, http_response head) {
+    template <class Then>
+    void record_completion(Then then) {
+        desk_.worker.run(
+            [record = desk_.port.record_completion] {
+                record();
+                return true;
+            },
+            [then](bool) { then(); }
+        );
+    }
+
+    /// @param has_all_data  false for an export that must not count as a backup
+    void send(std::shared_ptr<backup_source> source, http_response head, bool has_all_data = true) {
+        // Only the client knows whether it could store and verify what it has received.
+        const bool will_confirm = asked_.asked().field("conclave-confirmation") == "follows";
+        if (will_confirm) {
+            head.fields.emplace_back("Conclave-Confirmation", "expected");
+        }
+        counts_when_sent_ = has_all_data && !will_confirm && asked_.asked().method == "GET";
         source_ = std::move(source);
         asked_.exchange->begin_stream(std::move(head), [self = shared_from_this()] {
             self->source_.reset(); // its reader is gone
@@ -204,7 +222,10 @@ private:
         piece_ = std::move(part);
         if (!*more) {
             source_.reset();
-            return asked_.exchange->end_stream();
+            const auto end = [exchange = asked_.exchange] {
+                exchange->end_stream();
+            };
+            return counts_when_sent_ ? record_completion(end) : end();
         }
         send_more();
     }
@@ -222,6 +243,7 @@ private:
     bytes cluster_;
     bool has_leader_ = false;
     bool has_keys_ = false;
+    bool counts_when_sent_ = false;
     replica::time_point permitted_at_{};
     std::chrono::milliseconds waited_{};
 };
@@ -285,6 +307,14 @@ void answer_log(backup_desk& desk, const routed_request& asked) {
     );
 }
 
+/// It needs the permissions of a backup, but is not subject to the limit on transfers.
+void answer_confirmation(backup_desk& desk, const routed_request& asked) {
+    const auto transfer = std::make_shared<backup_transfer>(desk, asked);
+    transfer->when_permitted(backup_format::conclave, [transfer, exchange = asked.exchange](zxid) {
+        transfer->record_completion([exchange] { exchange->respond({204, "", "", {}}); });
+    });
+}
+
 /// In the form of ZooKeeper's commands.
 http_response refusal_of_command(unsigned status, bytes_view name, bytes_view why) {
     return {status, "application/json", pretty(command_error(name, why)) + "\n", {}};
@@ -342,7 +372,9 @@ void answer_snapshot(backup_desk& desk, const routed_request& asked) {
                     }
                     if (is_streaming) {
                         return transfer->send(
-                            std::move(opened.source), {200, "application/octet-stream", "", fields}
+                            std::move(opened.source),
+                            {200, "application/octet-stream", "", fields},
+                            opened.omitted_key_count == 0
                         );
                     }
                     const nlohmann::ordered_json told{{"command", "snapshot"}, {"error", nullptr}};
@@ -384,6 +416,7 @@ void add_backup_routes(
     };
     to.add({"GET", "/v1/backup", operation::back_up, with_desk(answer_backup)});
     to.add({"GET", "/v1/backup/log", operation::back_up, with_desk(answer_log)});
+    to.add({"POST", "/v1/backup/confirmation", operation::back_up, with_desk(answer_confirmation)});
     to.add({"POST", "/v1/restore", operation::operate, {}, 0, refusal_of_restore});
     for (const char* const name : {"/snapshot", "/snap"}) {
         to.add({"GET", command_url + name, operation::back_up, with_desk(answer_snapshot)});

@@ -6,6 +6,7 @@
 #include "server/ports/admin/facts/key_facts.hpp"
 #include "server/ports/admin/facts/load_facts.hpp"
 #include "server/ports/admin/facts/scrub_facts.hpp"
+#include "server/ports/admin/facts/upkeep_facts.hpp"
 
 #include <conclave/types.hpp>
 
@@ -144,6 +145,7 @@ struct measured_facts {
     key_facts keys{};
     load_facts load{};
     scrub_facts scrub{};
+    upkeep_facts upkeep{};
     bool is_witness = false; ///< the figures of nodes, sessions and keys are not those of the data
     std::vector<server_id> other_witnesses{};
     std::int64_t wall_ms = 0;

@@ -4,6 +4,7 @@
 #include "server/ports/admin/metrics/load_metrics.hpp"
 #include "server/ports/admin/metrics/metrics.hpp"
 #include "server/ports/admin/metrics/scrub_metrics.hpp"
+#include "server/ports/admin/metrics/upkeep_metrics.hpp"
 #include "server/system/prometheus/exposition.hpp"
 
 #include <conclave/request_info.hpp>
@@ -414,6 +415,7 @@ bytes prometheus_text(const measured_facts& measured, const process_facts& proce
     add_state(out, measured);
     add_ensemble(out, measured.ensemble);
     add_scrub_metrics(out, measured);
+    add_upkeep_metrics(out, measured);
     if (!measured.is_witness) {
         add_key_metrics(out, measured.keys);
     }

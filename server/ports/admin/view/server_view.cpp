@@ -74,6 +74,7 @@ measured_facts server_view::measured_now(replica::instant now) const {
         settings_.log_queue_size ? settings_.log_queue_size() : 0,
         keys_now()};
     measured.scrub = settings_.scrub ? settings_.scrub() : scrub_facts{.started_ms = now.wall_ms};
+    measured.upkeep = settings_.upkeep ? settings_.upkeep() : upkeep_facts{};
     measured.is_witness = replica_.is_witness();
     if (measured.is_witness) {
         measured.scrub.last_pass.reset(); // it has read the temporary checkpoint

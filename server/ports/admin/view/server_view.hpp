@@ -28,6 +28,7 @@ struct view_settings {
     std::function<std::vector<summary>()> summaries;
     std::function<std::vector<link_facts>()> links;
     std::function<std::size_t()> log_queue_size;
+    std::function<upkeep_facts()> upkeep;
     std::function<scrub_facts()> scrub;
     /// Begins a scrub, and returns the `pass_count` at its end.
     std::function<std::uint64_t()> request_scrub;
