@@ -120,6 +120,7 @@ class ChartTest(unittest.TestCase):
         job = objects["ServiceMonitor", "shop-conclave"]["spec"]["endpoints"][0]["relabelings"][0]["replacement"]
         for rule in rules["groups"][0]["rules"]:
             self.assertEqual(set(re.findall('job="(.*?)"', rule["expr"])), {job})
+            self.assertIn("and on (job)" if rule["alert"] == "ConclaveBackupOverdue" else "and on (instance)", rule["expr"])
         self.assertEqual(json.loads(objects["ConfigMap", "shop-conclave-dashboard"]["data"]["conclave.json"]),
                          json.loads((ROOT / "conf/grafana-dashboard.json").read_text()))
 

@@ -20,7 +20,8 @@ spec:
 {{- $alerts := .Files.Get "files/prometheus-alerts.yml" | replace `job="conclave"` (printf "job=%q" $job) | fromYaml }}
 {{- range $alerts.groups }}
 {{- range .rules }}
-{{- $_ := set . "expr" (printf "(%s) and on (instance) up{job=%q}" .expr $job) }}
+{{- $scope := contains "by (job)" .expr | ternary "job" "instance" }}
+{{- $_ := set . "expr" (printf "(%s) and on (%s) up{job=%q}" .expr $scope $job) }}
 {{- end }}
 {{- end }}
 apiVersion: monitoring.coreos.com/v1
