@@ -1,5 +1,6 @@
 #include "server/system/addresses/local_address.hpp"
 
+#include <cerrno>
 #include <cstring>
 #include <netinet/in.h>
 #include <unistd.h>
@@ -18,6 +19,15 @@ bool is_local_address(const sockaddr* address, socklen_t size) {
     const bool is_bound = ::bind(probe, reinterpret_cast<const sockaddr*>(&any_port), size) == 0;
     ::close(probe);
     return is_bound;
+}
+
+bool supports_ip_v6() {
+    const int probe = ::socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (probe < 0) {
+        return errno != EAFNOSUPPORT;
+    }
+    ::close(probe);
+    return true;
 }
 
 } // namespace conclave

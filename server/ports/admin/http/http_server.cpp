@@ -34,7 +34,7 @@ std::vector<tcp::endpoint> endpoints_of(asio::io_context& context, const http_do
     boost::system::error_code failed;
     const asio::ip::address literal = asio::ip::make_address(door.host, failed);
     if (!failed) {
-        return {{literal, door.port}};
+        return {with_supported_wildcard(tcp::endpoint{literal, door.port})};
     }
     tcp::resolver resolver{context};
     std::vector<tcp::endpoint> found;

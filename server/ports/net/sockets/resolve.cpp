@@ -40,7 +40,7 @@ resolve(asio::io_context& context, const std::vector<listen_address>& addresses)
     std::vector<tcp::endpoint> all;
     for (const listen_address& address : addresses) {
         for (const tcp::endpoint& found : resolve_one(resolver, address)) {
-            add_once(all, found);
+            add_once(all, with_supported_wildcard(found));
         }
     }
     return all;
