@@ -180,6 +180,9 @@ void apply_environment(invocation& to) {
     if (to.admin.empty()) {
         to.admin = environment_variable("CONCLAVE_ADMIN");
     }
+    if (to.token_file.empty()) {
+        to.token_file = environment_variable("CONCLAVE_TOKEN_FILE");
+    }
 }
 
 } // namespace

@@ -94,7 +94,8 @@ void add_connection_options(CLI::App& app, raw_options& to) {
     app.add_option(
            "--token-file",
            to.chosen.token_file,
-           "A file with the token for the admin endpoint in its first line"
+           "A file with the token for the admin endpoint in its first line. Default: "
+           "$CONCLAVE_TOKEN_FILE"
     )
         ->type_name("FILE");
 }

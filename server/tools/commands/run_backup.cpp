@@ -106,8 +106,8 @@ void add_options(CLI::App& to, backup_arguments& given) {
         "--token-file",
         "FILE",
         given.token_file,
-        "Authenticate as an operator with the token in the first line of FILE. Default: the token "
-        "that the server has created, if it runs on this machine"
+        "Authenticate as an operator with the token in the first line of FILE. Default: "
+        "$CONCLAVE_TOKEN_FILE, or the token that the server has created, if it runs on this machine"
     );
     add_option(
         to,
@@ -139,8 +139,14 @@ result<std::string, std::string> authorization_of(const backup_arguments& given)
     if (!given.token_file.empty()) {
         return read_authorization("Bearer", given.token_file);
     }
-    return given.credentials_file.empty() ? result<std::string, std::string>{std::string{}}
-                                          : read_authorization("digest", given.credentials_file);
+    if (!given.credentials_file.empty()) {
+        return read_authorization("digest", given.credentials_file);
+    }
+    const char* const usual = std::getenv("CONCLAVE_TOKEN_FILE");
+    if (usual != nullptr && usual[0] != '\0') {
+        return read_authorization("Bearer", usual);
+    }
+    return std::string{};
 }
 
 /// @return an error message if an argument cannot be used
