@@ -95,8 +95,9 @@ key_topic admin_keys(draft& into) {
         {path("admin.tokenFile", values.admin_token_file),
          "File whose first line is the token of operators, who have all permissions "
          "(Authorization: Bearer TOKEN). At least 16 characters; make the file unreadable to "
-         "others. Not set: the server creates a token in the file admin-token of dataDir at its "
-         "first start."},
+         "others. A new token in the file is valid at once; the one from the start stays valid "
+         "until a restart. Not set: the server creates a token in the file admin-token of dataDir "
+         "at its first start."},
         {java_flag("admin.portUnification", values.admin_port_is_unified),
          "Accept HTTPS on the port as well as HTTP, with the key and certificate of "
          "ssl.quorum.keyStore."},

@@ -103,6 +103,9 @@ admin::endpoint_settings make_endpoint_settings(const configuration::loaded& rea
     if (made.door && !configured.admin_token_file.empty()) {
         operator_token chosen = read_operator_token(configured.admin_token_file);
         made.credentials.token = std::move(chosen.text);
+        made.credentials.reread_token = [file = chosen.file] {
+            return reread_operator_token(file);
+        };
         made.credentials.token_file = std::move(chosen.file);
     }
     if (!configured.super_digest.empty()) {

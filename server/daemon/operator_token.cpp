@@ -73,6 +73,15 @@ operator_token read_operator_token(const std::string& path) {
     return read_token(path, "admin.tokenFile=" + path);
 }
 
+std::string reread_operator_token(const std::string& path) {
+    try {
+        // A second read of a pipe would block.
+        return fs::is_regular_file(path) ? read_operator_token(path).text : "";
+    } catch (const std::runtime_error&) {
+        return {}; // not logged, because any request with a wrong token comes here
+    }
+}
+
 operator_token keep_operator_token(const std::string& data_directory) {
     const std::string path = (fs::path{data_directory} / "admin-token").string();
     try {

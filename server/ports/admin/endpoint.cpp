@@ -181,7 +181,11 @@ http_service::admission endpoint::admit(const http_request& head) {
 void endpoint::serve(const exchange_pointer& asked) {
     const http_request& head = asked->request();
     route_table::match to = routes_.find(head.method, head.path);
-    to.found->serve({asked, *identify(head, settings_.credentials), std::move(to.tail)});
+    std::optional<caller> by = identify(head, settings_.credentials);
+    if (!by) { // the token file has changed since the request was admitted
+        return asked->respond(refusal_of(verdict::not_authenticated, {}, settings_.access));
+    }
+    to.found->serve({asked, *std::move(by), std::move(to.tail)});
 }
 
 } // namespace conclave::admin

@@ -62,6 +62,12 @@ provenance provenance_of(const http_request& asked) {
     return provenance::direct;
 }
 
+bool is_operator_token(bytes_view given, const credential_settings& known) {
+    return !given.empty() &&
+           (equal_in_constant_time(known.token, given) ||
+            (known.reread_token && equal_in_constant_time(known.reread_token(), given)));
+}
+
 bool add_digest(caller& to, bytes_view credentials, const credential_settings& known) {
     if (!known.digest_enabled || credentials.find(':') == bytes_view::npos) {
         return false;
@@ -140,8 +146,7 @@ std::optional<caller> identify(const http_request& asked, const credential_setti
     const std::size_t space = std::min(claim.find(' '), claim.size());
     const bytes scheme = lower_case(claim.substr(0, space));
     const bytes_view credentials = claim.substr(std::min(space + 1, claim.size()));
-    if (scheme == "bearer" && !known.token.empty() &&
-        equal_in_constant_time(known.token, credentials)) {
+    if (scheme == "bearer" && is_operator_token(credentials, known)) {
         found.is = role::operator_;
         found.who.push_back({"super", ""});
         return found;

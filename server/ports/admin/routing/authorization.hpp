@@ -7,6 +7,7 @@
 #include <conclave/identity.hpp>
 
 #include <array>
+#include <functional>
 #include <optional>
 #include <vector>
 
@@ -95,6 +96,9 @@ struct credential_settings {
     bytes digest_algorithm = "SHA1";
     bool digest_enabled = true;
     bool skip_acl = false;
+    /// Returns the token that the file has now, or an empty one. Both it and `token` are valid, so
+    /// callers may get a replaced file before or after this server. May be null.
+    std::function<bytes()> reread_token{};
 };
 
 /// Understands `Authorization: Bearer TOKEN`, `Basic ...` (name and password of the scheme
