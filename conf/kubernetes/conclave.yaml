@@ -12,8 +12,8 @@ kind: NetworkPolicy
 metadata:
   name: conclave
   labels:
+    app.kubernetes.io/instance: conclave
     app.kubernetes.io/name: conclave
-    app.kubernetes.io/instance: "conclave"
 spec:
   podSelector:
     matchLabels:
@@ -37,8 +37,8 @@ kind: PodDisruptionBudget
 metadata:
   name: conclave
   labels:
+    app.kubernetes.io/instance: conclave
     app.kubernetes.io/name: conclave
-    app.kubernetes.io/instance: "conclave"
 spec:
   maxUnavailable: 1
   selector:
@@ -50,8 +50,8 @@ kind: ConfigMap
 metadata:
   name: conclave
   labels:
+    app.kubernetes.io/instance: conclave
     app.kubernetes.io/name: conclave
-    app.kubernetes.io/instance: "conclave"
 data:
   conclave.cfg: |
     dataDir=/var/lib/conclave
@@ -59,11 +59,11 @@ data:
     bootstrapNeedsAllMembers=true
     standaloneEnabled=false
     quorumListenOnAllIPs=true
-    clientPortAddress=*
+    clientPortAddress=::
+    etcd.clientPortAddress=::
+    metricsProvider.httpHost=::
     etcd.clientPort=2379
-    etcd.clientPortAddress=*
     metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider
-    metricsProvider.httpHost=0.0.0.0
     metricsProvider.httpPort=7000
     metricsProvider.public=true
     server.1=conclave-0.conclave-servers:2888:3888;2181
@@ -76,8 +76,8 @@ kind: Service
 metadata:
   name: conclave
   labels:
+    app.kubernetes.io/instance: conclave
     app.kubernetes.io/name: conclave
-    app.kubernetes.io/instance: "conclave"
 spec:
   type: ClusterIP
   selector: {app.kubernetes.io/name: conclave}
@@ -91,8 +91,8 @@ kind: Service
 metadata:
   name: conclave-servers
   labels:
+    app.kubernetes.io/instance: conclave
     app.kubernetes.io/name: conclave
-    app.kubernetes.io/instance: "conclave"
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -108,11 +108,11 @@ kind: StatefulSet
 metadata:
   name: conclave
   labels:
+    app.kubernetes.io/instance: conclave
     app.kubernetes.io/name: conclave
-    app.kubernetes.io/instance: "conclave"
   annotations:
     conclave/chart: "conclave"
-    conclave/pod: "7cfea54fea7ecf11a4580a13d5bbdda8671a3efee868477dd5b0d57b61a6945d"
+    conclave/pod: "8b0ae7ffec09e243a62696c765f6ed30878d32067f1f17978d14e0cc54194757"
     conclave/size: 10Gi
     conclave/hooks: "false"
     conclave/tls-between-servers: disabled
@@ -130,7 +130,7 @@ spec:
         app.kubernetes.io/instance: conclave
         app.kubernetes.io/name: conclave
       annotations:
-        conclave/configuration: a0ededad3f6c4a02aa68706dddc9bc6aec5761ebdc56d1fe5152b103cbb04ae7
+        conclave/configuration: 971ceca2d9db07d61c094dbb766d2afaae8f77364fd9e9129ae9c4f8b3611b83
         prometheus.io/port: "7000"
         prometheus.io/scrape: "true"
     spec:
@@ -195,11 +195,24 @@ spec:
               if [ -e conclave ] && [ -s myid ]; then
                   [ "$(<myid)" = "$id" ] || refuse "server $(<myid), and this is server $id"
               fi
+              # kubectl apply starts the pods together with the restore. The other servers cannot bootstrap without the first one.
+              if [[ -n ${AWAITS_RESTORE:-} && $id == 1 && (! -e conclave || -e restoring) ]]; then
+                  echo "cannot start $POD yet: restore.claim is set, and the claim data-$POD has no finished restore. See the log of the" \
+                      "restore Job. If the other servers have the data, remove restore.claim and delete this pod." >&2
+                  exit 1
+              fi
               # A full volume must not keep the server from starting.
               [ "$(cat myid 2>/dev/null)" = "$id" ] || echo "$id" >myid
               [ "$(cat release 2>/dev/null)" = "$SERVERS" ] || echo "$SERVERS" >release || true
-              # The shell in the pod finds only a token that belongs to the server's user.
-              [ ! -e /run/conclave/admin/token ] || (umask 077 && cat /run/conclave/admin/token >/tmp/admin-token)
+              [ -e /run/conclave/admin/token ] || exit 0
+              rm -f /tmp/admin-token
+              if [[ $(conclave --help) == *CONCLAVE_TOKEN_FILE* ]]; then
+                  # The server must follow the Secret, because each run of helm template generates another token.
+                  ln -s /run/conclave/admin/token /tmp/admin-token
+              else
+                  # Before 0.5.0, the shell in the pod finds only a token that belongs to the server's user.
+                  (umask 077 && cat /run/conclave/admin/token >/tmp/admin-token)
+              fi
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: FIRST_ID, value: "1"}

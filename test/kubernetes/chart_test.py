@@ -28,14 +28,20 @@ EVERYTHING = {
     "restore": {"claim": "old"}, "monitoring": {"enabled": True, "labels": {"release": "prometheus"}},
     "networkPolicy": {"enabled": True, "clients": [{"podSelector": {}}], "metrics": [{"namespaceSelector": {}}]},
     "nodeSelector": {"disk": "fast"}, "tolerations": [{"operator": "Exists"}], "priorityClassName": "high",
-    "podLabels": {"team": "a"}, "podAnnotations": {"note": "b"}, "service": {"annotations": {"note": "c"}},
+    "podLabels": {"team": "a"}, "podAnnotations": {"note": "b"}, "commonLabels": {"owner": "b", "app.kubernetes.io/name": "x"},
+    "service": {"annotations": {"note": "c"}, "type": "LoadBalancer", "loadBalancerSourceRanges": ["192.0.2.0/24"]},
+    "global": {"imageRegistry": "mirror.example.org", "imagePullSecrets": ["pull", {"name": "shared"}], "storageClass": "shared"},
+    "serviceAccount": {"create": True, "annotations": {"role": "d"}},
+    "jobAnnotations": {"job": "e"}, "jobPodAnnotations": {"pod": "f"},
+    "extraVolumes": [{"name": "keytab", "secret": {"secretName": "keytab"}}],
+    "extraVolumeMounts": [{"name": "keytab", "mountPath": "/keytab"}],
 }
 VARIANTS = ({}, EVERYTHING, {"replicas": 1, "zookeeper": {"enabled": False}, "configuration": {"forceSync": True}},
             {"etcd": {"enabled": False}, "tls": {"servers": {"mode": "accepted"}, "clients": {"secret": "keys"}}})
 
 
-def template(values, name="shop", chart=CHART, major=3, check=True):
-    return run(helm_program(major), "template", name, chart, "--namespace=prod", "--values=-",
+def template(values, name="shop", chart=CHART, major=3, check=True, flags=()):
+    return run(helm_program(major), "template", name, chart, "--namespace=prod", "--values=-", *flags,
                input=json.dumps(values), check=check)
 
 
@@ -47,6 +53,20 @@ def rendered(values, **options):
 
 def configuration(objects):
     return objects["ConfigMap", "shop-conclave"]["data"]["conclave.cfg"]
+
+
+def pods_of(objects):
+    """The pods and the pod templates, by the kind and name of their object."""
+    return {key: each["spec"].get("jobTemplate", each)["spec"].get("template", each)
+            for key, each in objects.items() if key[0] in ("StatefulSet", "CronJob", "Job", "Pod")}
+
+
+def immutable_fields(objects):
+    """The fields of each lasting object that an upgrade must keep. Jobs and the test pod are replaced instead."""
+    fields = {"StatefulSet": ("selector", "serviceName", "podManagementPolicy", "volumeClaimTemplates"),
+              "Service": ("selector", "clusterIP"), "PersistentVolumeClaim": ("accessModes", "storageClassName")}
+    return {f"{kind}/{name}": {field: each["spec"].get(field) for field in fields.get(kind, ())}
+            for (kind, name), each in objects.items() if kind not in ("Job", "Pod")}
 
 
 class ChartTest(unittest.TestCase):
@@ -102,6 +122,8 @@ class ChartTest(unittest.TestCase):
             ({"backup": {"enabled": True}, "admin": {"remote": False}}, "admin.remote"),
             ({"backup": {"upload": {"args": ["a"]}}}, "needs an image"),
             ({"restore": {"claim": "old"}, "hooks": False}, "would start empty"),
+            ({"voters": 5}, "needs more pods"), ({"voters": 2}, "voters"),
+            ({"zookeeper": {"enabled": False}, "configuration": {"clientPortAddress": "::"}}, "the chart decides"),
             ({"restore": {"path": "a"}}, "restores nothing"),
             ({"configuration": {"sslQuorum": False}}, "the chart decides"),
             ({"configuration": {"server.4": "x"}}, "the chart decides"),
@@ -111,6 +133,51 @@ class ChartTest(unittest.TestCase):
                 refused = template(values, check=False)
                 self.assertEqual((refused.returncode, refused.stdout), (1, ""))
                 self.assertIn(cause, refused.stderr)
+
+    def test_released_values_keep_their_object_names_and_immutable_fields(self):
+        for file in sorted((ROOT / "test/kubernetes/released").iterdir()):
+            release = yaml.safe_load(file.read_text())
+            reusing = shutil.copytree(CHART, self.scratch / file.stem)  # --reuse-values replaces the defaults by the old ones
+            (reusing / "values.yaml").write_text(yaml.safe_dump(release["defaults"]))
+            for case in release["cases"]:
+                for chart in (CHART, reusing):
+                    self.assertEqual(immutable_fields(rendered(case["values"], chart=chart)), case["objects"])
+
+    def test_common_values_reach_each_object_and_pod(self):
+        objects = rendered(EVERYTHING)
+        for (kind, name), each in objects.items():
+            self.assertEqual((each["metadata"]["namespace"], each["metadata"]["labels"]["owner"]), ("prod", "b"), name)
+            if kind in ("Job", "CronJob"):
+                self.assertEqual(each["spec"].get("jobTemplate", each)["metadata"]["annotations"]["job"], "e")
+        for key, pod in pods_of(objects).items():
+            is_early = "pre-" in objects[key]["metadata"].get("annotations", {}).get("helm.sh/hook", "")
+            self.assertEqual(pod["spec"].get("serviceAccountName"), None if is_early else "shop-conclave")
+            self.assertEqual(pod["metadata"]["labels"]["owner"], "b")
+            self.assertEqual("pod" in pod["metadata"]["annotations"], key[0] != "StatefulSet")
+            self.assertEqual(pod["spec"]["imagePullSecrets"], [{"name": "pull"}, {"name": "shared"}])
+            images = {each["image"] for each in pod["spec"]["containers"] + pod["spec"].get("initContainers", [])}
+            self.assertEqual(images - {"uploader"}, {"mirror.example.org/conclave:latest"})
+        self.assertEqual(immutable_fields(objects), immutable_fields(rendered({**EVERYTHING, "commonLabels": {}})))
+        servers = objects["StatefulSet", "shop-conclave"]["spec"]
+        self.assertIn(*EVERYTHING["extraVolumes"], servers["template"]["spec"]["volumes"])
+        self.assertIn(*EVERYTHING["extraVolumeMounts"], servers["template"]["spec"]["containers"][0]["volumeMounts"])
+        self.assertEqual(servers["volumeClaimTemplates"][0]["spec"]["storageClassName"], "fast")
+        self.assertEqual(objects["PersistentVolumeClaim", "shop-conclave-backups"]["spec"]["storageClassName"], "shared")
+        self.assertEqual(objects["Service", "shop-conclave"]["spec"]["loadBalancerSourceRanges"], ["192.0.2.0/24"])
+
+    def test_a_released_image_keeps_its_registry_and_its_addresses(self):
+        objects = rendered({"global": EVERYTHING["global"], "image": {"repository": "own.example.org/conclave", "tag": "0.4.0"}})
+        self.assertEqual({each["spec"]["containers"][0]["image"] for each in pods_of(objects).values()},
+                         {"own.example.org/conclave:0.4.0"})
+        self.assertNotIn("::", configuration(objects))
+
+    def test_openshift_assigns_the_ids_only_on_request(self):
+        ids, on_openshift = {"runAsUser", "runAsGroup", "fsGroup"}, ["--api-versions=security.openshift.io/v1"]
+        for mode, flags, kept in (("force", [], set()), ("auto", on_openshift, set()), ("auto", [], ids),
+                                  (None, on_openshift, ids)):
+            values = {**EVERYTHING, "global": {"compatibility": {"openshift": {"adaptSecurityContext": mode}}}}
+            for pod in pods_of(rendered(values, flags=flags)).values():
+                self.assertEqual(ids & pod["spec"]["securityContext"].keys(), kept)
 
     def test_the_alerts_are_valid_and_concern_only_their_release(self):
         objects = rendered(EVERYTHING)

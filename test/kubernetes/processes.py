@@ -14,7 +14,7 @@ from cluster import SKIPPED, run
 from servers import WAIT_S, await_that
 
 NAMESPACES = ["unshare", "--map-root-user", "--net", "--mount-proc", "--pid", "--kill-child"]
-TOKEN = "a-token-that-the-user-chose"
+TOKEN = b"a-token-that-the-user-chose"
 
 
 def enter_namespaces():
@@ -26,6 +26,8 @@ def enter_namespaces():
         os.execvp("unshare", [*NAMESPACES, sys.executable, "-B", *sys.argv])
     run("ip", "link", "set", "lo", "up")
     run("ip", "address", "add", "192.0.2.250/24", "dev", "lo")
+    for number in (1, 2, 3):
+        run("ip", "address", "add", f"fd00::{number}/128", "dev", "lo", "nodad")
     run("mount", "-t", "tmpfs", "none", "/dev/shm")
 
 
@@ -37,7 +39,9 @@ class Release:
     """The release `conclave`, as a tool applies it that renders with `helm template`."""
 
     def __init__(self, folder):
-        self.folder, self.objects, self.pods = folder, {}, {}
+        self.folder, self.pods = folder, {}
+        self.objects = {("Secret", "token"): {"data": {"token": base64.b64encode(TOKEN)}}}
+        self.server_variables = {}
         self.network = "192.0.2."
         self.narrows_wildcards = True  # several pods share one network, so each must listen on its own address
         (folder / "resolv.conf").write_text("search prod.svc.cluster.local\nnameserver 127.0.0.1\n")
@@ -80,7 +84,8 @@ class Release:
             run(*command, env=variables)
             command, variables = self._prepare_server(ordinal)
             with open(self.folder / f"{ordinal}.log", "ab") as log:
-                self.pods[ordinal] = subprocess.Popen(command, env=variables, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+                self.pods[ordinal] = subprocess.Popen(command, env=variables | self.server_variables,
+                                                      stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
     def stop(self, *ordinals):
         for ordinal in ordinals:
@@ -136,7 +141,8 @@ class Release:
                 config_map = self.objects["ConfigMap", volume["configMap"]["name"]]
                 files |= {place / key: text for key, text in config_map["data"].items()}
             if "secret" in volume:
-                files[place / "token"] = TOKEN
+                secret = self.objects["Secret", volume["secret"]["secretName"]]
+                files |= {place / key: base64.b64decode(text).decode() for key, text in secret["data"].items()}
 
         def translate(text):
             if address:

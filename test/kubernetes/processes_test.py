@@ -3,6 +3,7 @@
 
 import contextlib
 import os
+import re
 import shutil
 import sys
 import tempfile
@@ -10,9 +11,10 @@ import time
 import unittest
 from pathlib import Path
 
-from cluster import helm_program, run
+from chart_test import ROOT
+from cluster import HERE, helm_program, run
 from processes import Release, enter_namespaces
-from servers import await_that
+from servers import WAIT_S, await_that
 
 WITH_BACKUPS = {"replicas": 1, "backup": {"enabled": True, "keep": 2}}
 
@@ -100,6 +102,92 @@ class BackupTest(ReleaseTest):
         self.assertEqual([self.first, self.back_up(), self.back_up()], self.backups())
         self.start_empty()
         self.assert_backup_is_refused()
+
+
+class AddressTest(ReleaseTest):
+    def open_ports(self, address):
+        return [port for port in (2180, 2181, 2379, 2888, 7000) if run("nc", "-z", address, port, check=False).returncode == 0]
+
+    def test_a_pod_serves_both_families_and_the_backup_uses_ipv6(self):
+        self.release.network, self.release.narrows_wildcards = "fd00::", False
+        self.install(**WITH_BACKUPS)
+        for address in ("fd00::1", "192.0.2.1"):
+            self.assertEqual(self.open_ports(address), [2180, 2181, 2379, 2888, 7000])
+        self.back_up()
+
+    def test_a_pod_serves_on_a_kernel_without_ipv6(self):
+        run("cc", "-shared", "-fPIC", "-o", self.scratch / "preload.so", HERE / "without_ipv6.c")
+        self.release.server_variables, self.release.narrows_wildcards = {"LD_PRELOAD": str(self.scratch / "preload.so")}, False
+        self.install(replicas=1)
+        self.assertEqual((self.open_ports("192.0.2.1"), self.open_ports("fd00::1")), ([2180, 2181, 2379, 2888, 7000], []))
+
+    def test_a_star_in_the_configuration_opens_only_ipv4(self):
+        self.release.narrows_wildcards = False
+        self.install(replicas=1, configuration={"clientPortAddress": "*", "admin.serverAddress": "*"})
+        self.assertEqual(self.open_ports("fd00::1"), [2379, 2888, 7000])
+
+
+class WithoutLookupTest(ReleaseTest):
+    def test_the_steps_of_the_manual_shrink_without_hooks(self):
+        section = (ROOT / "docs/kubernetes.md").read_text().partition("### Shrink without hooks")[2]
+        first, second = ({key: int(value) for key, value in re.findall(r"(\w+)=(\d)", step)}
+                         for step in re.findall(r"--set (\S+) \| kubectl apply", section))
+        wait = re.search(r"(?m)^.*kubectl exec.*", section)[0].replace("kubectl exec conclave-0 -c conclave -- ", "")
+        self.install(hooks=False)
+        self.release.put(b"kept")
+        self.assertEqual(self.release.sync(hooks=False, **first), "")
+        self.assertEqual(self.release.execute(0, "timeout", WAIT_S, "sh", "-c", wait).returncode, 0)
+        self.install(hooks=False, **second)
+        self.release.put(b"new")
+        self.assertEqual((list(self.release.pods), self.release.has(b"kept")), ([0], True))
+
+    def test_the_hooks_shrink_over_ipv6(self):
+        self.release.network = "fd00::"
+        self.install()
+        self.install(replicas=1)
+        self.release.put(b"new")
+
+    def test_a_hook_refuses_to_shrink_to_an_empty_or_stopped_server(self):
+        self.install()
+        self.lose_volumes(0, 1)
+        for replicas in (3, 0):
+            self.assertEqual(self.release.sync(replicas=replicas), "")
+            self.assertIn("the pod conclave-0 is not ready", self.release.sync(replicas=1))
+            self.assertEqual(self.release.objects["ConfigMap", "conclave-members"]["data"]["replicas"], "3")
+
+    def test_a_restart_and_a_backup_work_after_the_secrets_are_generated_again(self):
+        for _ in range(2):
+            self.install(tls={}, admin={}, backup={"enabled": True})
+        self.release.stop(2)
+        self.release.start(2)
+        self.release.await_ready()
+        self.back_up()
+
+    def test_the_programs_in_the_pod_use_the_token_of_the_user(self):
+        self.release.narrows_wildcards = False
+        self.install(replicas=1)
+        for command in (["conclave", "why", "no-leader"], ["conclaved", "backup", self.scratch / "backup"]):
+            done = self.release.execute(0, *command)
+            self.assertEqual(done.returncode, 0, done.stderr)
+        (self.scratch / "wrong").write_text("a-token-of-another-release")
+        refused = self.release.execute(0, "conclave", "--token-file", self.scratch / "wrong", "why", "no-leader")
+        self.assertIn("authentication required", refused.stderr)
+
+    def test_a_repeated_restore_never_replaces_newer_data(self):
+        restore = {"claim": "conclave-backups"}
+        self.install(**WITH_BACKUPS)
+        self.back_up()
+        self.assertIn("data-conclave-0 is not empty", self.release.sync(restore=restore))
+        self.lose_volumes(0)
+        self.install(restore=restore)
+        self.release.put(b"newer")
+        self.install(restore=restore)
+        self.lose_volumes(0)
+        self.assertIn("the pod conclave-1 has data", self.release.sync(restore=restore))
+        with self.assertRaisesRegex(AssertionError, "cannot start conclave-0 yet"):
+            self.release.start(0)
+        self.install()
+        self.assertTrue(self.release.has(b"newer"))
 
 
 if __name__ == "__main__":

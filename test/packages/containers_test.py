@@ -103,7 +103,7 @@ class ContainersTest(unittest.TestCase):
         text += "server.1={}:{}:{}\n".format(LOOPBACK, *free_ports(2))
         text = text.replace("quorumListenOnAllIPs=true", "")
         (directory / "myid").write_text("1\n", encoding="ascii")
-        text = re.sub(r"(?m)=(\*|0\.0\.0\.0)$", f"={LOOPBACK}", text)
+        text = re.sub(r"(?m)=::$", f"={LOOPBACK}", text)
         text = re.sub(r"(?m)(?<==)\d{4}$", lambda found: ports[found[0]], text)
         (directory / "conclave.cfg").write_text(text.replace("/var/lib/conclave", str(directory)), encoding="utf-8")
         server = self.enterContext(subprocess.Popen([CONCLAVED, directory / "conclave.cfg"], stderr=subprocess.DEVNULL))

@@ -2,8 +2,23 @@
 
 # Servers with a vote: 1, 3, 5, 7 or 9. 0 stops all servers and keeps their data.
 replicas: 3
+# Only for shrinking without hooks: the number of replicas that keep their vote. Lower this first, and replicas afterwards. 0: all.
+voters: 0
 # Further servers that serve clients and have no vote.
 observers: 0
+
+# These values are shared with a parent chart.
+global:
+  # The registry for an image.repository that names none.
+  imageRegistry: ""
+  # Added to image.pullSecrets: names, or entries with a name.
+  imagePullSecrets: []
+  # For new claims whose own storageClass is empty.
+  storageClass: ""
+  compatibility:
+    openshift:
+      # force omits the user and group ids of podSecurityContext, so that OpenShift assigns them. auto does so only on OpenShift.
+      adaptSecurityContext: disabled
 
 # conf/container/build.sh makes the image. Push it to your registry.
 image:
@@ -54,10 +69,12 @@ admin:
   # A Secret whose key token has 16 characters or more. Without one, the chart makes a token.
   secret: ""
 
-# Kubernetes does not let an upgrade change these two.
+# Kubernetes does not let an upgrade change these.
 persistence:
   size: 10Gi
   storageClass: ""
+  # false ignores global.storageClass, also for the backups.
+  useGlobalStorageClass: true
 
 backup:
   enabled: false
@@ -95,6 +112,17 @@ monitoring:
 service:
   type: ClusterIP
   annotations: {}
+  # For the type LoadBalancer.
+  loadBalancerSourceRanges: []
+
+# The chart needs no rights in the cluster. An uploader may need an account for its cloud identity.
+serviceAccount:
+  # Hooks run before the chart creates the account, so they use the namespace's default one.
+  create: false
+  # Default: NAME if the chart creates the account, otherwise the namespace's default one.
+  name: ""
+  annotations: {}
+  automount: false
 
 resources:
   requests: {cpu: 500m, memory: 512Mi}
@@ -116,8 +144,18 @@ affinity: {}
 nodeSelector: {}
 tolerations: []
 priorityClassName: ""
+# For the servers' pods.
 podAnnotations: {}
+# For all pods.
 podLabels: {}
+# For all objects and pods. They are never part of a selector.
+commonLabels: {}
+# For all Jobs, and for their pods, such as sidecar.istio.io/inject: "false".
+jobAnnotations: {}
+jobPodAnnotations: {}
+# For the server's container, such as a Kerberos keytab that `configuration` names.
+extraVolumes: []
+extraVolumeMounts: []
 
 # The name of the Service and the StatefulSet, which cannot change. Default: RELEASE-conclave, or RELEASE if it contains "conclave".
 fullnameOverride: ""

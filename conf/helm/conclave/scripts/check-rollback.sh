@@ -1,10 +1,11 @@
 # shellcheck shell=bash
-# A rollback skips the checks in the templates, so this repeats the one that protects the data.
+# A rollback and `helm template` skip the checks against the cluster, so this repeats the one that protects the data.
 ((${BEFORE:-0} > REPLICAS)) || exit 0
 for ((ordinal = 0; ordinal < REPLICAS; ordinal++)); do
     if ! ask "$(host_of "$NAME-$ordinal")" 7000 /readyz; then
         echo "cannot reduce $NAME from $BEFORE to $REPLICAS replicas: the pod $NAME-$ordinal is not ready, and the newest data" \
-            "may be on the other volumes. Helm may now call this rollback pending: roll back to the last revision with $BEFORE replicas." >&2
+            "may be on the other volumes. Keep $BEFORE replicas until the pod is ready (docs/kubernetes.md#scale). If Helm" \
+            "now reports a pending rollback, roll back to the last revision with $BEFORE replicas." >&2
         exit 1
     fi
 done

@@ -1,17 +1,41 @@
 # shellcheck shell=bash
-# All backups of the claim share one record of restores, so each restore continues after the zxids and revisions of the others.
-set -euo pipefail
+# Restores BACKUP of the claim CLAIM into the volume of the first server.
+data=/var/lib/conclave
+
+refuse() {
+    echo "cannot restore over existing data: $1. Nothing was changed. Remove restore.claim, or restore into a release with" \
+        "another name." >&2
+    exit 1
+}
+
+# Argo CD cannot tell an installation from an upgrade, and repeats this hook at each sync.
+if [ -e "$data/conclave" ]; then
+    [ ! -e "$data/restoring" ] || refuse "an earlier restore into the claim data-$NAME-0 was interrupted"
+    [ "$(cat "$data/restored-from" 2>/dev/null)" = "$CLAIM/$BACKUP" ] || refuse "the claim data-$NAME-0 is not empty"
+    echo "$NAME has been restored already; remove restore.claim"
+    exit 0
+fi
+# Restored data gets a higher epoch, so it would replace the newer data of the other servers.
+for ordinal in {1..8}; do
+    page=$(ask "$(host_of "$NAME-$ordinal")" 7000 /metrics 2>/dev/null) || continue
+    [[ $(metric conclave_last_applied_zxid "$page") != [1-9]* ]] || refuse "the pod $NAME-$ordinal has data"
+done
+
 if [ ! -e "/backups/$BACKUP" ]; then
     echo "cannot restore: the claim has no $BACKUP. Set restore.path to one of:" >&2
     ls /backups >&2
     exit 1
 fi
+# All backups of the claim share one record of restores, so each restore continues after the zxids and revisions of the others.
 record=/backups/$BACKUP/restores.json
 shared=/backups/.restores.json
 [ ! -d "/backups/$BACKUP" ] || [ ! -e "$shared" ] || cp "$shared" "$record"
-conclaved restore "/backups/$BACKUP" /var/lib/conclave
+echo "$CLAIM/$BACKUP" >"$data/restoring"
+conclaved restore "/backups/$BACKUP" "$data"
 [ ! -e "$record" ] || cp "$record" "$shared"
 # A snapshot file or a copied directory may bring a cluster id that the claim does not know. The next backup accepts it.
 [[ $(realpath "/backups/$BACKUP") == /backups/2???????T??????Z ]] || touch "/backups/.restored-$NAME" ||
     echo "warning: cannot record the restore in the claim, so the backups of $NAME may need another backup.claim" >&2
 sync -f /backups
+mv "$data/restoring" "$data/restored-from"
+sync -f "$data"

@@ -1,9 +1,26 @@
+{{- define "conclave.voters" -}}
+{{ min .Values.replicas (.Values.voters | default .Values.replicas) }}
+{{- end }}
+
+{{- /* :: serves both IP families. Before 0.5.0, a server cannot start with it on a kernel without IPv6. */}}
+{{- define "conclave.allAddresses" -}}
+{{ if regexMatch "^v?0\\.[1-4]\\.[0-9]" (toString .Values.image.tag) }}0.0.0.0{{ else }}::{{ end }}
+{{- end }}
+
+{{- /* The settings that open a port to other pods, separated by spaces. `configuration` may replace their values. */}}
+{{- define "conclave.addressKeys" -}}
+{{ if .Values.zookeeper.enabled }}{{ if include "conclave.clientsSecret" . }}secureClientPortAddress{{ else }}clientPortAddress{{ end }} {{ end -}}
+{{ if .Values.etcd.enabled }}etcd.clientPortAddress {{ end -}}
+{{ if .Values.admin.remote }}admin.serverAddress {{ end -}}
+metricsProvider.httpHost
+{{- end }}
+
 {{- /* The declared list. The pod NAME-0 is server 1, and NAME-observer-0 is server 101. */}}
 {{- define "conclave.serverLines" -}}
 {{- $name := include "conclave.name" . }}
 {{- $domain := include "conclave.domain" . }}
 {{- $clientPort := and .Values.zookeeper.enabled (not (include "conclave.clientsSecret" .)) | ternary ";2181" "" }}
-{{- range until (int .Values.replicas) }}
+{{- range until (include "conclave.voters" . | int) }}
 server.{{ add . 1 }}={{ $name }}-{{ . }}.{{ $domain }}:2888:3888{{ $clientPort }}
 {{- end }}
 {{- range until (int .Values.observers) }}
@@ -27,20 +44,21 @@ quorumListenOnAllIPs=true
 {{- if .Values.hooks }}
 dynamicConfigFile=/run/conclave/members/members.cfg
 {{- end }}
-{{- if and .Values.zookeeper.enabled (not $hasTls) }}
-clientPortAddress=*
-{{- else }}
+{{- range include "conclave.addressKeys" . | splitList " " }}
+{{- if not (hasKey ($.Values.configuration | default dict) .) }}
+{{ . }}={{ include "conclave.allAddresses" $ }}
+{{- end }}
+{{- end }}
+{{- if or $hasTls (not .Values.zookeeper.enabled) }}
 # For the shell in the pod.
 clientPort=2181
 clientPortAddress=127.0.0.1
 {{- end }}
 {{- if and .Values.zookeeper.enabled $hasTls }}
 secureClientPort=2281
-secureClientPortAddress=*
 {{- end }}
 {{- if .Values.etcd.enabled }}
 etcd.{{ if $hasTls }}secureClientPort{{ else }}clientPort{{ end }}=2379
-etcd.clientPortAddress=*
 {{- if $hasTls }}
 etcd.listenClientUrls=http://127.0.0.1:2378
 etcd.clientAuth={{ .Values.tls.clients.requireCertificate | ternary "need" "none" }}
@@ -64,13 +82,11 @@ portUnification={{ ne .Values.tls.servers.mode "required" }}
 ssl.quorum.trustStore.location=/run/conclave/servers/ca.crt
 {{- end }}
 {{- if .Values.admin.remote }}
-admin.serverAddress=*
 admin.requireAuthorization=true
 admin.tokenFile=/tmp/admin-token
 admin.portUnification={{ ne .Values.tls.servers.mode "disabled" }}
 {{- end }}
 metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider
-metricsProvider.httpHost=0.0.0.0
 metricsProvider.httpPort=7000
 metricsProvider.public=true
 {{- end }}

@@ -17,15 +17,37 @@ matchExpressions: [{key: app.kubernetes.io/component, operator: NotIn, values: [
 matchLabels: { {{- include "conclave.selector" . }}, app.kubernetes.io/component: observer}
 {{- end }}
 
-{{- define "conclave.labels" -}}
+{{- define "conclave.ownLabels" -}}
 {{ include "conclave.selector" . }}
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}
+
+{{- define "conclave.labels" -}}
+{{ merge (include "conclave.ownLabels" . | fromYaml) (.Values.commonLabels | default dict) | toYaml }}
+{{- end }}
+
+{{- /* Is empty for output that fits any namespace, such as the plain manifest: `kubectl apply -n` would refuse another one. */}}
+{{- define "conclave.namespace" -}}
+{{ if or .Values.clusterDomain (ne .Release.Namespace "default") }}namespace: {{ quote .Release.Namespace }}{{ end }}
 {{- end }}
 
 {{- /* Takes the root and the end of the name. */}}
 {{- define "conclave.metadata" -}}
 name: {{ include "conclave.name" (first .) }}{{ last . }}
+{{ include "conclave.namespace" (first .) }}
 labels: {{- include "conclave.labels" (first .) | nindent 2 }}
+{{- end }}
+
+{{- /*
+Takes the root and the spec of a hook. Helm deletes a hook before it creates the next one. `kubectl apply` would try to change
+its immutable fields instead, so there each spec gets a name of its own. Five digits keep the longest name at 63 characters.
+*/}}
+{{- define "conclave.hookSuffix" -}}
+{{ if not (include "conclave.seesCluster" (first .)) }}-{{ last . | sha256sum | trunc 5 }}{{ end }}
+{{- end }}
+
+{{- define "conclave.serviceAccount" -}}
+{{ (.Values.serviceAccount).name | default ((.Values.serviceAccount).create | empty | ternary "" (include "conclave.name" .)) }}
 {{- end }}
 
 {{- /* The name of a server is that of its pod, a dot, and this. */}}

@@ -1,9 +1,30 @@
+{{- /* OpenShift assigns the ids. With `auto`, running servers keep theirs, because their files belong to that user. */}}
+{{- define "conclave.podSecurityContext" -}}
+{{- $mode := (((.Values.global).compatibility).openshift).adaptSecurityContext | toString }}
+{{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "conclave.name" .) }}
+{{- $hasUser := dig "spec" "template" "spec" "securityContext" "runAsUser" 0 $live }}
+{{- if or (eq $mode "force") (and (eq $mode "auto") (.Capabilities.APIVersions.Has "security.openshift.io/v1") (not $hasUser)) }}
+{{- omit (.Values.podSecurityContext | default dict) "runAsUser" "runAsGroup" "fsGroup" | toYaml }}
+{{- else }}
+{{- toYaml .Values.podSecurityContext }}
+{{- end }}
+{{- end }}
+
 {{- /* The fields that all pods share. */}}
 {{- define "conclave.pod" -}}
-automountServiceAccountToken: false
+automountServiceAccountToken: {{ (.Values.serviceAccount).automount | default false }}
+{{- with include "conclave.serviceAccount" . }}
+serviceAccountName: {{ quote . }}
+{{- end }}
 enableServiceLinks: false
-securityContext: {{- toYaml .Values.podSecurityContext | nindent 2 }}
-{{- with .Values.image.pullSecrets }}
+securityContext: {{- include "conclave.podSecurityContext" . | nindent 2 }}
+{{- $secrets := .Values.image.pullSecrets | default list }}
+{{- if kindIs "slice" (.Values.global).imagePullSecrets }}
+{{- range .Values.global.imagePullSecrets }}
+{{- if kindIs "map" . }}{{ $secrets = append $secrets .name }}{{ else }}{{ $secrets = append $secrets . }}{{ end }}
+{{- end }}
+{{- end }}
+{{- with $secrets | compact | uniq }}
 imagePullSecrets:
   {{- range . }}
   - name: {{ quote . }}
@@ -24,24 +45,44 @@ affinity: {nodeAffinity: {{ toJson . }}}
 {{- end }}
 {{- end }}
 
-{{- /* Takes values with size and storageClass. */}}
-{{- define "conclave.claim" -}}
-accessModes: [ReadWriteOnce]
-resources:
-  requests: {storage: {{ .size }}}
-{{- with .storageClass }}
-storageClassName: {{ quote . }}
-{{- end }}
+{{- /* A hook may run before the chart has created its service account. */}}
+{{- define "conclave.hookPod" -}}
+{{- $pod := include "conclave.jobPod" . | fromYaml }}
+{{- if (.Values.serviceAccount).create }}{{ $pod = set (omit $pod "serviceAccountName") "automountServiceAccountToken" false }}{{ end }}
+{{- toYaml $pod }}
 {{- end }}
 
 {{- /* No Service must select the pods of jobs. */}}
 {{- define "conclave.jobLabels" -}}
-{{ toYaml (merge (dict "app.kubernetes.io/name" (printf "%s-jobs" (include "conclave.name" .))) (.Values.podLabels | default dict)) }}
+{{- $own := dict "app.kubernetes.io/name" (printf "%s-jobs" (include "conclave.name" .)) -}}
+{{ merge $own (.Values.podLabels | default dict) (.Values.commonLabels | default dict) | toYaml }}
+{{- end }}
+
+{{- define "conclave.jobPodMetadata" -}}
+labels: {{- include "conclave.jobLabels" . | nindent 2 }}
+{{- with .Values.jobPodAnnotations }}
+annotations: {{ toJson . }}
+{{- end }}
+{{- end }}
+
+{{- /* Takes the root and the chart's own annotations of a Job. */}}
+{{- define "conclave.jobAnnotations" -}}
+{{- with merge (last .) ((first .).Values.jobAnnotations | default dict) -}}
+annotations: {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- end }}
+
+{{- /* A repository that names its own registry keeps it. */}}
+{{- define "conclave.image" -}}
+{{- if not (regexMatch "^(localhost|[^/]*[.:][^/]*)/" .Values.image.repository) }}
+{{- with (.Values.global).imageRegistry }}{{ toString . | trimSuffix "/" }}/{{ end }}
+{{- end }}
+{{- .Values.image.repository }}:{{ .Values.image.tag }}
 {{- end }}
 
 {{- /* The fields that all containers share. */}}
 {{- define "conclave.container" -}}
-image: "{{ .Values.image.repository }}:{{ .Values.image.tag }}"
+image: {{ include "conclave.image" . | quote }}
 imagePullPolicy: {{ .Values.image.pullPolicy }}
 terminationMessagePolicy: FallbackToLogsOnError
 securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}

@@ -5,11 +5,11 @@
 {{- with first . }}
 {{- $name := include "conclave.name" . }}
 {{- $hasTls := include "conclave.clientsSecret" . }}
-{{- $secrets := dict "servers" (include "conclave.serversSecret" .) "clients" $hasTls "zookeeper-login" .Values.logins.zookeeper }}
-{{- $otherSecrets := dict "admin" (include "conclave.adminSecret" .) "etcd-login" .Values.logins.etcd -}}
+{{- $secrets := dict "servers" (include "conclave.serversSecret" .) "clients" $hasTls "admin" (include "conclave.adminSecret" .) "zookeeper-login" .Values.logins.zookeeper }}
+{{- $otherSecrets := dict "etcd-login" .Values.logins.etcd -}}
 metadata:
-  {{- $labels := set (include "conclave.labels" . | fromYaml) "app.kubernetes.io/component" $role }}
-  labels: {{- merge $labels (.Values.podLabels | default dict) | toYaml | nindent 4 }}
+  {{- $labels := set (include "conclave.ownLabels" . | fromYaml) "app.kubernetes.io/component" $role }}
+  labels: {{- merge $labels (.Values.podLabels | default dict) (.Values.commonLabels | default dict) | toYaml | nindent 4 }}
   {{- $annotations := dict "conclave/configuration" (print (include "conclave.keys" .) .Values.clusterDomain | sha256sum) }}
   {{- $scraping := dict "prometheus.io/scrape" (not .Values.monitoring.enabled | toString) "prometheus.io/port" "7000" }}
   annotations: {{- merge $annotations (.Values.podAnnotations | default dict) $scraping | toYaml | nindent 4 }}
@@ -45,6 +45,9 @@ spec:
         - {name: FIRST_ID, value: "{{ $votes | ternary 1 101 }}"}
         - {name: SERVERS, value: {{ $name }}-servers{{ if .Values.clusterDomain }}.{{ .Release.Namespace }}{{ end }}}
         - {name: DATA, value: /var/lib/conclave}
+        {{- if and .Values.restore.claim (not (include "conclave.seesCluster" .)) }}
+        - {name: AWAITS_RESTORE, value: "true"}
+        {{- end }}
       resources: {{- toYaml .Values.resources | nindent 8 }}
       volumeMounts:
         - {name: data, mountPath: /var/lib/conclave}
@@ -65,6 +68,9 @@ spec:
         # For the shell in the pod. Under the name localhost, it would count this server twice.
         - {name: CONCLAVE_SERVERS, value: "{{ if and .Values.zookeeper.enabled (not $hasTls) }}$(POD){{ else }}127.0.0.1{{ end }}:2181"}
         - {name: CONCLAVE_ADMIN, value: "127.0.0.1:2180"}
+        {{- if .Values.admin.remote }}
+        - {name: CONCLAVE_TOKEN_FILE, value: /tmp/admin-token}
+        {{- end }}
       ports:
         {{- range $protocol, $port := include "conclave.clientPorts" . | fromYaml }}
         - {name: {{ $protocol }}, containerPort: {{ $port }}}
@@ -86,6 +92,9 @@ spec:
         {{- if $isUsed }}
         - {name: {{ $volume }}, mountPath: /run/conclave/{{ $volume }}, readOnly: true}
         {{- end }}
+        {{- end }}
+        {{- range .Values.extraVolumeMounts }}
+        - {{ toJson . }}
         {{- end }}
     {{- if .Values.logins.etcd }}
     - name: etcd-login
@@ -112,6 +121,9 @@ spec:
     - name: {{ $volume }}
       secret: {secretName: {{ quote $secret }}, defaultMode: 0440}
     {{- end }}
+    {{- end }}
+    {{- range .Values.extraVolumes }}
+    - {{ toJson . }}
     {{- end }}
 {{- end }}
 {{- end }}

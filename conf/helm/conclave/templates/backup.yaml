@@ -2,8 +2,7 @@
 {{- $servers := include "conclave.serversSecret" . -}}
 activeDeadlineSeconds: 21600
 template:
-  metadata:
-    labels: {{- include "conclave.jobLabels" . | nindent 6 }}
+  metadata: {{- include "conclave.jobPodMetadata" . | nindent 4 }}
   spec:
     {{- include "conclave.jobPod" . | nindent 4 }}
     restartPolicy: OnFailure
@@ -56,6 +55,9 @@ spec:
   suspend: {{ not (int .Values.replicas) }}
   concurrencyPolicy: Forbid
   jobTemplate:
+    metadata:
+      labels: {{- include "conclave.jobLabels" . | nindent 8 }}
+      {{- include "conclave.jobAnnotations" (list . dict) | nindent 6 }}
     spec: {{- $job | nindent 6 }}
 {{- if int .Values.replicas }}
 ---
@@ -63,15 +65,22 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata: {{- include "conclave.metadata" (list . (print $job .Release.Revision | sha256sum | trunc 8 | printf "-backup-%s")) | nindent 2 }}
+  {{- include "conclave.jobAnnotations" (list . dict) | nindent 2 }}
 spec: {{- $job | nindent 2 }}
 {{- end }}
 {{- if not .Values.backup.claim }}
+{{- $live := lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "%s-backups" (include "conclave.name" .)) }}
+{{- $class := include "conclave.storageClass" (list . .Values.backup $live) }}
 ---
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata: {{- include "conclave.metadata" (list . "-backups") | nindent 2 }}
   annotations:
     helm.sh/resource-policy: keep
-spec: {{- include "conclave.claim" .Values.backup | nindent 2 }}
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    {{- with $class }}
+    conclave/storage-class: {{ quote . }}
+    {{- end }}
+spec: {{- include "conclave.claim" (list .Values.backup.size $class) | nindent 2 }}
 {{- end }}
 {{- end }}

@@ -1,10 +1,11 @@
 {{- if .Values.monitoring.enabled }}
 {{- $job := printf "%s/%s" .Release.Namespace (include "conclave.name" .) }}
-{{- $labels := merge (include "conclave.labels" . | fromYaml) (.Values.monitoring.labels | default dict) }}
+{{- $labels := merge (include "conclave.ownLabels" . | fromYaml) (.Values.monitoring.labels | default dict) (.Values.commonLabels | default dict) }}
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
   name: {{ include "conclave.name" . }}
+  {{- include "conclave.namespace" . | nindent 2 }}
   labels: {{ toJson $labels }}
 spec:
   selector:
@@ -28,6 +29,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
   name: {{ include "conclave.name" . }}
+  {{- include "conclave.namespace" . | nindent 2 }}
   labels: {{ toJson $labels }}
 spec: {{- toYaml $alerts | nindent 2 }}
 ---
@@ -35,6 +37,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ include "conclave.name" . }}-dashboard
+  {{- include "conclave.namespace" . | nindent 2 }}
   labels: {{ merge dict $labels (dict "grafana_dashboard" "1") | toJson }}
 data:
   conclave.json: {{ .Files.Get "files/grafana-dashboard.json" | fromJson | toJson | quote }}

@@ -8,6 +8,9 @@ metadata: {{- include "conclave.metadata" (list . "") | nindent 2 }}
   {{- end }}
 spec:
   type: {{ .Values.service.type }}
+  {{- if and (eq .Values.service.type "LoadBalancer") .Values.service.loadBalancerSourceRanges }}
+  loadBalancerSourceRanges: {{ toJson .Values.service.loadBalancerSourceRanges }}
+  {{- end }}
   selector: { {{- include "conclave.selector" . -}} }
   ports:
     {{- /* Pods get the first port as NAME_SERVICE_PORT, and that has always been ZooKeeper's. */}}

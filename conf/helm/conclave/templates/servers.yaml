@@ -3,16 +3,25 @@
 {{- range $role := $roles }}
 {{- $votes := eq $role "voter" }}
 {{- $pod := include "conclave.serverPod" (list $ $role) }}
+{{- $suffix := $votes | ternary "" "-observer" }}
+{{- $live := lookup "apps/v1" "StatefulSet" $.Release.Namespace (print $name $suffix) }}
+{{- $class := include "conclave.storageClass" (list $ $.Values.persistence $live) }}
 {{- with $ }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
-metadata: {{- include "conclave.metadata" (list . ($votes | ternary "" "-observer")) | nindent 2 }}
+metadata: {{- include "conclave.metadata" (list . $suffix) | nindent 2 }}
   {{- /* cluster-check.yaml reads these at the next upgrade. */}}
   annotations:
     conclave/chart: {{ quote .Chart.Name }}
     conclave/pod: {{ sha256sum $pod | quote }}
     conclave/size: {{ .Values.persistence.size }}
+    {{- with $class }}
+    conclave/storage-class: {{ quote . }}
+    {{- end }}
+    {{- with .Values.voters }}
+    conclave/voters: {{ quote . }}
+    {{- end }}
     conclave/hooks: {{ quote .Values.hooks }}
     {{- if not (int .Values.replicas) }}
     conclave/earlier-replicas: {{ include "conclave.earlierReplicas" . | quote }}
@@ -36,7 +45,7 @@ spec:
   volumeClaimTemplates:
     - metadata:
         name: data
-      spec: {{- include "conclave.claim" .Values.persistence | nindent 8 }}
+      spec: {{- include "conclave.claim" (list .Values.persistence.size $class) | nindent 8 }}
 {{- end }}
 {{- end }}
 ---
@@ -47,7 +56,7 @@ metadata: {{- include "conclave.metadata" (list . "") | nindent 2 }}
 spec:
   {{- if .Values.hooks }}
   {{- /* maxUnavailable would follow a `kubectl scale`, which removes no voter. */}}
-  minAvailable: {{ max 0 (sub .Values.replicas 1) }}
+  minAvailable: {{ max 0 (sub (include "conclave.voters" .) 1) }}
   {{- else }}
   maxUnavailable: 1
   {{- end }}

@@ -6,6 +6,10 @@
 {{- fail (printf "replicas=%d is an even number, which survives no more failures than %d. Use %d or %d, or add observers." $replicas (sub $replicas 1) (sub $replicas 1) (add1 $replicas)) }}
 {{- end }}
 
+{{- if and $replicas (gt (int .Values.voters) $replicas) }}
+{{- fail (printf "voters=%d needs more pods than replicas=%d. Remove voters, or raise replicas." (int .Values.voters) $replicas) }}
+{{- end }}
+
 {{- if not (regexMatch "^[a-z]([-a-z0-9]{0,40}[a-z0-9])?$" $name) }}
 {{- fail (printf "%q cannot begin the names of pods and jobs. Set fullnameOverride to at most 42 lowercase letters, digits and hyphens, a letter first." $name) }}
 {{- end }}
