@@ -11,9 +11,10 @@ from pathlib import Path
 import lmdb
 
 from backup_test import conclaved, tree_of
+from ensembles import Ensemble
 from harness import main
 from key_clients import Keys, keys_of, open_port
-from make_earlier_data import LARGE_PATHS, LARGE_VALUE, archive_of, described, described_keys, described_member
+from make_earlier_data import LARGE_PATHS, LARGE_VALUE, archive_of, await_report, described, described_keys, described_member
 from named_members import MemberCase
 from releases import RELEASES, since
 
@@ -110,6 +111,26 @@ class EarlierData(MemberCase):
             self.assertEqual([client.must("getData", path=path)["data"] for path in paths],
                              [b"new " + path.encode() if path.endswith("0") else LARGE_VALUE for path in paths])
         self.for_each(since("0.3.0"), check)
+
+    def test_the_stored_page_checksums_find_damage(self):
+        def check():
+            file = Path(self.earlier.own_directory, "checkpoint", "data.mdb")
+            file.write_bytes(file.read_bytes().replace(b"node-39", b"node-3x"))
+            code, text = conclaved("doctor", self.earlier.data_directory)
+            self.assertEqual(code, 1, text)
+            self.assertIn("the bytes there do not match their checksum", text)
+        self.for_each(since("0.4.0"), check)
+
+    def test_declared_members_continue_to_follow_their_files(self):
+        def check():
+            _, kept, added = Ensemble(self, {"declaredMembers": "true"}).nodes
+            shutil.copytree(self.kept / "declared", kept.data_directory, dirs_exist_ok=True)
+            for node in (kept, added):
+                del node.settings["server.1"]
+                node.start()
+            await_report(added, "declared 2, voters 2")
+            self.assertEqual(self.nodes_of(added)["/declared"], self.expected["declared"]["/declared"])
+        self.for_each(since("0.4.0"), check)
 
     def test_the_first_format_rises_with_the_first_write_of_an_etcd_client(self):
         self.unpack("0.1.0")

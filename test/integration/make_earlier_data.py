@@ -16,7 +16,8 @@ from pathlib import Path
 
 import harness
 from backup_test import BackupTest, tree_of
-from harness import await_that
+from ensembles import Ensemble
+from harness import await_that, four_letter_word
 from key_clients import keys_of, open_port
 from named_members import Member, MemberCase
 from releases import program_of, since
@@ -74,6 +75,8 @@ class Maker(BackupTest, MemberCase):
         if VERSION in since("0.3.0"):
             expected["member"] = self.write_member()
             self.write_runs()
+        if VERSION in since("0.4.0"):
+            expected["declared"] = self.write_declared_members()
         Path(node.data_directory, "expected.json").write_text(json.dumps(expected), encoding="ascii")
         with tarfile.open(archive_of(VERSION), "w:xz", preset=9) as archive:
             archive.add(node.data_directory, ".", filter=without_owner)
@@ -122,6 +125,15 @@ class Maker(BackupTest, MemberCase):
         os.remove(member.log_paths[0])
         return found
 
+    def write_declared_members(self):
+        """Keeps server 2 after it has replaced server 1. Returns the nodes that it holds."""
+        old, new = Ensemble(self, {"declaredMembers": "true", "preAllocSize": 1}, count=2).nodes
+        replace_declared_server(self, old, new)
+        found = described(tree_of(self.session(new)))
+        new.kill()
+        shutil.move(new.data_directory, self.kept / "declared")
+        return found
+
     def write_runs(self):
         node = self.node({"preAllocSize": 1, "checkpointIntervalMs": 200}).start()
         session = self.session(node)
@@ -135,6 +147,26 @@ class Maker(BackupTest, MemberCase):
         await_checkpoint_with(node, b"in a later checkpoint")
         node.kill()
         shutil.move(node.data_directory, self.kept / "runs")
+
+
+def replace_declared_server(test, old, new):
+    """Server 1 begins alone and stores /declared. Then server 2 joins, and server 1 leaves."""
+    line = old.settings.pop("server.2")
+    test.session(old.start()).must("create", path="/declared", data=b"from server 1")
+    old.settings["server.2"] = line
+    old.write_configuration()
+    new.start()
+    await_report(new, "declared 2, voters 2")
+    for node in (old, new):
+        del node.settings["server.1"]
+        node.write_configuration()
+    await_report(new, "declared 1, voters 1")
+    await_that(lambda: "Mode: leader" in (four_letter_word(new, b"srvr") or ""), "server 2 leads")
+    old.kill()
+
+
+def await_report(node, text):
+    await_that(lambda: f"Members: {text}\n" in (four_letter_word(node, b"admn") or ""), text)
 
 
 def await_checkpoint_with(node, text):

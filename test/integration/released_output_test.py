@@ -15,8 +15,8 @@ import harness
 import shells
 
 TRANSCRIPT = Path(__file__).with_name("released_output.txt")
-# Their output is help for people, comes from servers that this test does not have, or is in no release yet.
-NOT_RECORDED = {"help", "completion", "mirror", "import-zookeeper", "scrub"}
+# Their output is help for people, or comes from servers that this test does not have.
+NOT_RECORDED = {"help", "completion", "mirror", "import-zookeeper"}
 
 
 def records():

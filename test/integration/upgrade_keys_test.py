@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""From a release with etcd's API to this program, and back: CONCLAVE_RELEASE=0.3.0 upgrade_keys_test.py CONCLAVED
+"""From a release with etcd's API to this program, and back: CONCLAVE_RELEASE=0.4.0 upgrade_keys_test.py CONCLAVED
 
 All of them store the same formats, for znodes and for keys. Only a request above 2 MiB ends the way back to 0.2.0.
 """
@@ -18,6 +18,7 @@ from backup_test import BackupTest, tree_of
 from ensembles import DEFAULT_ELECTIONS, Ensemble
 from harness import await_that, main
 from key_clients import Keys, Refused, keys_of, open_port, to_json
+from make_earlier_data import replace_declared_server
 from named_members import MemberCase
 from releases import RELEASES, program_of, since
 from steady_writers import KeyWriters, ZnodeWriter
@@ -243,6 +244,17 @@ class ThreeServers(Versions):
             return keys_of(self, node).put(b"key", b"1")
         except Refused:
             return None
+
+
+class DeclaredMembers(Versions):
+
+    @only_for(*since("0.4.0"))
+    def test_a_server_of_each_version_replaces_one_of_the_other(self):
+        for programs in ((self.earlier, self.present), (self.present, self.earlier)):
+            old, new = Ensemble(self, {"declaredMembers": "true"}, count=2).nodes
+            old.binary, new.binary = programs
+            replace_declared_server(self, old, new)
+            self.session(new).must("create", path="/declared/child")
 
 
 class NamedMembers(MemberCase):
