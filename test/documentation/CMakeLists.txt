@@ -15,7 +15,8 @@ add_test(NAME documentation COMMAND ${CONCLAVE_PYTHON3} -B ${CMAKE_CURRENT_SOURC
 set_tests_properties(documentation PROPERTIES LABELS unit TIMEOUT 300 SKIP_RETURN_CODE 77)
 
 add_test(NAME documentation-links COMMAND ${CONCLAVE_PYTHON3} -B ${CMAKE_CURRENT_SOURCE_DIR}/links_test.py)
-set_tests_properties(documentation-links PROPERTIES LABELS unit TIMEOUT 60)
+add_test(NAME documentation-released-names COMMAND ${CONCLAVE_PYTHON3} -B ${CMAKE_CURRENT_SOURCE_DIR}/released_names_test.py)
+set_tests_properties(documentation-links documentation-released-names PROPERTIES LABELS unit TIMEOUT 60)
 
 if(CONCLAVE_EXAMPLES)
     add_test(NAME documentation-examples COMMAND ${CONCLAVE_PYTHON3} -B -W ignore
