@@ -270,6 +270,11 @@ public:
     /// The server follows and lacks few entries, so it may become a voter.
     [[nodiscard]] bool is_caught_up(server_id peer) const;
 
+    /// The storage id that each linked server has reported.
+    [[nodiscard]] const std::map<server_id, storage_id>& linked_storages() const {
+        return linked_storages_;
+    }
+
     /// A quorum of this membership has caught up, with the storage ids that it names.
     [[nodiscard]] bool could_decide(const membership& next) const;
 
