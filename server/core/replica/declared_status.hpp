@@ -20,6 +20,7 @@ struct declared_status {
     std::size_t voter_count = 0;   ///< in the own file
     std::size_t surplus_count = 0; ///< servers that may still vote, although the file denies it
     awaited awaits{};
+    bytes obstacle;     ///< the part of `sentence` after "waiting for"
     bytes sentence;     ///< "declared 3, voters 5: waiting for ..."
     bytes own_obstacle; ///< why this server lacks its declared place; empty if it has that place
 

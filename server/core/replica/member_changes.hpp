@@ -41,6 +41,9 @@ public:
     /// The own file has these members now; nothing if it is unusable.
     void on_own_lines(std::optional<zab::membership> listed);
 
+    /// See `replica::preview_members`.
+    void preview_own_lines(std::optional<zab::membership> listed) { preview_ = std::move(listed); }
+
     /// `version`: of the protocol on the link.
     void send_own_lines(server_id to, std::uint16_t version);
 
@@ -58,6 +61,9 @@ public:
 
     /// How the own server lines differ from the members, as last logged.
     [[nodiscard]] const bytes& other_lines() const { return other_lines_; }
+
+    /// See `ensemble_status::voters_await`.
+    [[nodiscard]] bytes voters_await() const;
 
     [[nodiscard]] declared_status declared() const;
 
@@ -80,6 +86,8 @@ private:
     // member_changes_declared.cpp
     void approach_declared_members();
     [[nodiscard]] declared_step plan_declared_step(const zab::membership& from) const;
+    [[nodiscard]] declared_step await_completion() const;
+    [[nodiscard]] declared_step await_files() const;
     [[nodiscard]] bytes own_obstacle() const;
 
     host& host_;
@@ -89,6 +97,7 @@ private:
     configured_members configured_;
     std::optional<own_write> awaiting_activation_;
     std::optional<bytes> announcement_;
+    std::optional<zab::membership> preview_;
     bytes other_lines_;
     bool is_file_unusable_ = false;          ///< the own list is the last usable one
     std::optional<time_point> next_warning_; ///< while a change of the files cannot be proposed

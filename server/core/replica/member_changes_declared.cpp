@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include <map>
 #include <set>
 #include <utility>
 
@@ -64,6 +65,65 @@ bytes member_changes::own_obstacle() const {
     return listed != nullptr && listed->is_voter && !votes ? "this server has no vote yet" : "";
 }
 
+/// The members in force can look right while other servers are still needed: this server may be
+/// replaying an old membership, or the log may hold the next one.
+declared_step member_changes::await_completion() const {
+    const zab::membership& in_force = members_in_force();
+    const zab::role role = core_->current_role();
+    if (core_->leader() == server_id{}) {
+        return {awaited::leader, "a leader"};
+    }
+    if (role != zab::role::leading && role != zab::role::following) {
+        return {awaited::catch_up, fmt::format("server {} to catch up", settings_.self.value)};
+    }
+    if (core_->members().is_joint || core_->members().stable != in_force ||
+        in_force.version == zxid{}) {
+        return {awaited::catch_up, "the membership change to commit"};
+    }
+    if (!in_force.is_voter(core_->leader())) {
+        return {awaited::leader, "a leader among the new voters"};
+    }
+    std::map storages = core_->linked_storages();
+    storages[settings_.self] = settings_.storage;
+    for (const auto& [id, storage] : storages) {
+        if (in_force.is_voter(id) && in_force.find(id)->storage != storage) {
+            return {awaited::catch_up, fmt::format("server {} to get its vote", id.value)};
+        }
+    }
+    return {};
+}
+
+/// Finds a change that has been written into a file, but that the planner does not act on yet.
+declared_step member_changes::await_files() const {
+    if (preview_) {
+        return {awaited::file, fmt::format("server {} to read its file", settings_.self.value)};
+    }
+    for (const zab::member& each : members_in_force().members) {
+        const zab::membership* const listed = configured_.list_of(each.id);
+        if (listed != nullptr && !configured_.agrees_with(*listed)) {
+            return {
+                awaited::file,
+                fmt::format(
+                    "servers {} and {} to have the same lines", settings_.self.value, each.id.value
+                )};
+        }
+    }
+    return {};
+}
+
+bytes member_changes::voters_await() const {
+    if (declared_step step = await_completion(); step.awaits != awaited::nothing) {
+        return std::move(step.text);
+    }
+    for (const zab::member& each : members_in_force().members) {
+        if (each.is_voter && each.id != settings_.self &&
+            !core_->linked_storages().contains(each.id)) {
+            return fmt::format("server {} to connect", each.id.value);
+        }
+    }
+    return {};
+}
+
 declared_status member_changes::declared() const {
     declared_status made;
     if (!settings_.has_declared_members) {
@@ -74,7 +134,9 @@ declared_status member_changes::declared() const {
     std::set<server_id> surplus;
     for (const zab::membership* const list : {&members_in_force(), &logged.stable, &newest}) {
         for (const zab::member& each : list->members) {
-            if (each.is_voter && !configured_.own().is_voter(each.id)) {
+            const bool stays =
+                configured_.own().is_voter(each.id) && (!preview_ || preview_->is_voter(each.id));
+            if (each.is_voter && !stays) {
                 surplus.insert(each.id);
             }
         }
@@ -87,9 +149,16 @@ declared_status member_changes::declared() const {
         step = {awaited::leader, "a leader"};
         step.text += surplus.empty() ? "" : "; voters that are not declared must run to be removed";
     }
+    if (step.awaits == awaited::nothing) {
+        step = await_files();
+    }
+    if (step.awaits == awaited::nothing) {
+        step = await_completion();
+    }
     made.voter_count = configured_.own().voter_count();
     made.surplus_count = surplus.size();
     made.awaits = step.awaits;
+    made.obstacle = step.text;
     made.sentence = fmt::format(
         "declared {}, voters {}{}{}",
         made.voter_count,

@@ -122,6 +122,12 @@ public:
     /// names no members, those of the start count for elections: restart the replica instead.
     void declare_members(std::optional<zab::membership> listed, instant now);
 
+    /// The file has lines that `declare_members` has not received yet; nothing if it has none. They
+    /// affect only the status.
+    void preview_members(std::optional<zab::membership> listed) {
+        member_changes_.preview_own_lines(std::move(listed));
+    }
+
     // ---- queries ----
 
     [[nodiscard]] bool is_leading() const;

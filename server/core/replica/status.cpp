@@ -61,6 +61,7 @@ ensemble_status replica::current_ensemble_status() const {
     told.saving_size = rows_.frozen_size();
     told.other_lines = member_changes_.other_lines();
     told.declared = member_changes_.declared();
+    told.voters_await = member_changes_.voters_await();
     told.counted = core_->statistics();
     told.heartbeat_times = core_->heartbeat_times();
     for (const server_id id : core_->members().servers()) {

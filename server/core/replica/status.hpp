@@ -120,6 +120,9 @@ struct ensemble_status {
     std::vector<member_status> members;
     bytes other_lines; ///< how the server lines of the configuration differ; empty if they do not
     declared_status declared;
+    /// Completes "waiting for". It is empty if the newest membership is committed, and each of its
+    /// voters is connected and has a vote that counts.
+    bytes voters_await;
     zab::core_counters counted;
     std::map<server_id, zab::round_trips> heartbeat_times; ///< from the times in which it has led
 };
