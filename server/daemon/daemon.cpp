@@ -93,6 +93,7 @@ public:
           )
         , loop_(make_network_settings(configured), replica_, storage_, storage_, make_word_port())
         , disk_stopper_(storage_)
+        , declared_check_(read, replica_, loop_.context(), [this] { return listed(); })
         , signals_(loop_.context(), SIGTERM, SIGINT)
         , storage_timer_(loop_.context()) {
         storage_.recover_into(replica_, upkeep_.reports());
@@ -307,7 +308,8 @@ private:
                         const auto answer = [this, question] {
                             question(view_, loop_.begin_input());
                         };
-                        question.needs_whole_state ? loop_.when_state_is_whole(answer) : answer();
+                        question.needs_whole_state ? loop_.when_state_is_whole(answer)
+                                                   : declared_check_.run_before(answer);
                     });
                 }
             );
@@ -510,7 +512,8 @@ private:
     storage_upkeep upkeep_{storage_, replica_, view_, loop_, restore_advice(configured_)};
     disk_stopper disk_stopper_;        ///< later members use the threads, and end before them
     std::optional<scrubber> scrubber_; ///< from the end of the recovery on
-    word_queue listed_words_{words_, view_, loop_};
+    declared_check declared_check_;
+    word_queue listed_words_{words_, view_, loop_, declared_check_};
     std::unique_ptr<ensemble_services> ensemble_; ///< null for a standalone server
     std::optional<sasl::login_service> logins_;
     new_member_mark new_mark_{configured_.data_directory};

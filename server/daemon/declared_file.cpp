@@ -44,6 +44,15 @@ std::optional<declared_lines> declared_file::look() {
     return lines;
 }
 
+declared_lines declared_file::peek() {
+    if (const std::string found = contents(); found != parsed_) {
+        lines_ = load();
+        // An error may lie in another file, such as a certificate, and end without a change here.
+        parsed_ = lines_ && contents() == found ? found : "";
+    }
+    return lines_;
+}
+
 std::string declared_file::contents() const {
     return content_or_problem(started_.values.configuration_file) + '\n' +
            content_or_problem(dynamic_path_);

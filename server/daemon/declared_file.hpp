@@ -15,7 +15,8 @@ using declared_lines = result<server_list, std::string>;
 
 /// Compares contents, because orchestrators exchange links and tools preserve times.
 ///
-/// Owner: `ensemble_services`. It reads files, so it is used by one other thread at a time.
+/// `ensemble_services` and `declared_check` each own one. It reads files, so they use it on one
+/// other thread at a time.
 class declared_file {
 public:
     /// `started` must outlive this.
@@ -26,6 +27,10 @@ public:
     /// just being written could pass for a shorter list.
     [[nodiscard]] std::optional<declared_lines> look();
 
+    /// Returns the present lines, even if the file is still being written. Any client can cause
+    /// this call, so it parses a usable content only once.
+    [[nodiscard]] declared_lines peek();
+
 private:
     [[nodiscard]] std::string contents() const;
     [[nodiscard]] declared_lines load();
@@ -33,7 +38,9 @@ private:
     const configuration::loaded& started_;
     std::string dynamic_path_;
     std::string seen_;
-    std::string taken_; ///< contents of the last result
+    std::string taken_;  ///< contents of the last result of `look`
+    std::string parsed_; ///< contents from which `lines_` came
+    declared_lines lines_{server_list{}};
 };
 
 } // namespace conclave

@@ -1,6 +1,8 @@
 /// Answers the four-letter words that list connections, watches or ephemerals, between other work.
+/// It also answers `admn`, which waits for a read of the configuration file.
 #pragma once
 
+#include "server/daemon/declared_check.hpp"
 #include "server/ports/admin/commands/four_letter_words.hpp"
 #include "server/ports/net/core_loop.hpp"
 
@@ -14,13 +16,18 @@ namespace conclave {
 /// One listing is made at a time, and all who have asked for it before it began get the same text.
 /// A long text is written on a thread of its own.
 ///
-/// Core thread only. All three arguments must outlive it.
+/// Core thread only. All arguments must outlive it.
 class word_queue {
 public:
-    word_queue(admin::four_letter_words& words, admin::server_view& view, net::core_loop& loop)
-        : words_(words), view_(view), loop_(loop) {}
+    word_queue(
+        admin::four_letter_words& words,
+        admin::server_view& view,
+        net::core_loop& loop,
+        declared_check& check
+    )
+        : words_(words), view_(view), loop_(loop), check_(check) {}
 
-    /// @return false if the word lists nothing, and `reply` will not be called
+    /// @return false if the word need not wait, and `reply` will not be called
     [[nodiscard]] bool try_add(bytes_view word, const net::word_port::receiver& reply);
 
 private:
@@ -38,6 +45,7 @@ private:
     admin::four_letter_words& words_;
     admin::server_view& view_;
     net::core_loop& loop_;
+    declared_check& check_;
     std::deque<job> jobs_; ///< the first one is in work; the others have different words
     std::optional<boost::asio::thread_pool> writer_; ///< started by the first long text
 };

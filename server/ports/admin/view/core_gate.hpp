@@ -46,7 +46,8 @@ public:
         send(contained(std::move(ask)), if_answered(std::move(then)), true);
     }
 
-    /// Like `ask`, for a question that shows no znodes and so need not wait for a long entry.
+    /// Like `ask`, for a question that shows no znodes and so need not wait for a long entry. The
+    /// status of the declared members is current only in such a question.
     template <class Ask, class Then>
     void ask_at_once(Ask ask, Then then) {
         send(contained(std::move(ask)), if_answered(std::move(then)), false);
