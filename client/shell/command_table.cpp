@@ -407,11 +407,14 @@ manual_section ensemble_commands() {
         "Ensemble",
         {
             {using_session(own("status", 0, 0, 0, commands::status)),
-             "",
+             "[-voters IDS [-t MS]]",
              "show each server of the ensemble",
-             {"conclave status"},
-             {},
-             "The exit code is 3 if one of them does not serve requests."},
+             {"conclave status", "conclave status -voters 1,4,5 -t 60000"},
+             {{"-voters IDS", "instead, wait until exactly these servers vote and are in sync"},
+              {"-t MS", "wait at most this long; 0: check once. Default: 300000"}},
+             "The exit code is 3 if one of them does not serve requests. With -voters, it is 0 "
+             "once the other servers may be stopped, 1 after the timeout, and 3 if no server "
+             "answers by then."},
             {local(own("why", 1, 2, 0, commands::why)),
              "[-a HOST:PORT] [-k FILE] no-leader|sessions|session ID|leases|lock [-kv] "
              "PATH|slow|disk",

@@ -243,11 +243,8 @@ class ThreeServersTest(WithHosts):
         on([new], block("members", "the dead server"))
 
     def replace_a_dead_server(self):
-        admissions = "grep 'storage of a member admitted' /var/log/conclave.journal | wc -l"
-        before = int(self.first.run(admissions))
         self.replace_the_third(3)
-        self.await_two_followers()
-        await_success(self.first, f"[ $({admissions}) -gt {before} ]")
+        self.assertEqual(self.first.run(block("members", "status -voters")), "voters 1,2,3\n")
         self.hosts[1].run("systemctl stop conclave")  # the new one must vote now
         await_success(self.first, "conclave set /app second")
         self.on_all("systemctl start conclave")

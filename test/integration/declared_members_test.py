@@ -2,8 +2,10 @@
 """Running servers follow the server lines of their files: declared_members_test.py CONCLAVED"""
 
 import contextlib
+import fcntl
 import re
 import shutil
+import signal
 import subprocess
 from http.client import HTTPConnection
 from pathlib import Path
@@ -26,6 +28,18 @@ def get(node, path):
         answer = connection.getresponse()
         return answer.status, answer.read().decode()
     return 0, ""
+
+
+def shell_status(nodes, *options):
+    """The exit code and all output of `conclave status`."""
+    servers = ",".join(node.connect_string for node in nodes)
+    done = subprocess.run([Path(harness.PROGRAM).with_name("conclave"), "-s", servers, "status", *options],
+                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
+    return done.returncode, done.stdout
+
+
+def await_voters(nodes, voters, timeout_s=WAIT_S):
+    return shell_status(nodes, "-voters", voters, "-t", str(int(timeout_s * 1000)))
 
 
 class DeclaredMembersTest(harness.TestCase):
@@ -103,6 +117,89 @@ class DeclaredMembersTest(harness.TestCase):
         self.assert_says(get(self.at[1], "/metrics")[1], "conclave_declared_voters 3", "conclave_voters 3",
                          "conclave_undeclared_voters 2", 'conclave_declared_members_waiting{awaits="connection"} 1')
         self.assertEqual(self.voters(1), (1, 2, 3))
+
+    def test_the_old_voters_may_stop_as_soon_as_the_status_has_no_obstacle(self):
+        self.scale(1, 2, 3)
+        self.declare(1, 4, 5, on=[4, 5])
+        self.at[4].launch()
+        self.at[5].launch()
+        self.declare(1, 4, 5, on=[1, 2, 3])
+        await_that(lambda: shell_status([self.at[1]])[1].endswith("declared 3, voters 3\n"), "the change ends")
+        self.at[2].kill()
+        self.at[3].kill()
+        self.assertEqual(self.voters(1), (1, 4, 5))
+
+    def test_each_report_shows_a_file_that_has_just_been_written(self):
+        self.scale(1)
+        node = self.at[1]
+        for report, text in ((lambda: four_letter_word(node, b"admn"), "voters 1: waiting for"),
+                             (lambda: get(node, "/readyz")[1], "voters 1: waiting for"),
+                             (lambda: get(node, "/metrics")[1], "conclave_undeclared_voters 1")):
+            self.declare(2, on=[1])
+            self.assertIn(text, report())
+            self.scale(1)
+
+    def test_a_file_that_blocks_its_reader_is_reported_and_stops_nothing(self):
+        self.scale(1)
+        self.addCleanup(signal.signal, signal.SIGIO, signal.signal(signal.SIGIO, signal.SIG_IGN))
+        with open(self.at[1].write_configuration(), "r+b") as file:
+            def takes_lease():
+                """A lease blocks `open` in other processes. It is refused while the server has the file open."""
+                with contextlib.suppress(BlockingIOError):
+                    return fcntl.fcntl(file, fcntl.F_SETLEASE, fcntl.F_WRLCK) == 0
+            await_that(takes_lease, "the test holds a lease on the file")
+            self.assertIn("waiting for server 1 to read its file", four_letter_word(self.at[1], b"admn"))
+            self.assertEqual(get(self.at[1], "/readyz")[0], 200)
+            self.session(self.at[1]).must("create", path="/served")
+        self.await_report(1, "declared 1, voters 1")
+
+    def test_the_shell_waits_for_named_voters_whose_files_arrive_late(self):
+        self.scale(1, 2, 3)
+        self.declare(1, 4, 5, on=[4, 5])
+        self.at[4].launch()
+        self.at[5].launch()
+        code, text = await_voters([self.at[1]], "1,4,5", 0.3)
+        self.assertEqual(code, 1)
+        self.assert_says(text, "timed out waiting for the voters 1,4,5", ": voters 1,2,3")
+        self.declare(1, 4, 5, on=[2])
+        self.await_report(1, "declared 3, voters 3: waiting for servers 1 and 2 to have the same lines")
+        self.assertEqual(await_voters([self.at[1]], "1,2,3", 0)[0], 1)
+        self.declare(1, 4, 5, on=[1])  # the file of server 3 never arrives
+        for asked in ([self.at[2]], self.ensemble.nodes):
+            self.assertEqual(await_voters(asked, "5,4,1"), (0, "voters 1,4,5\n"))
+        self.at[2].kill()
+        self.at[3].kill()
+        self.session(self.at[5]).must("create", path="/survived")
+        self.assertEqual(await_voters(self.ensemble.nodes, "1,4,5")[0], 0)
+
+    def test_the_shell_waits_for_the_vote_of_a_replaced_disk_without_declared_members(self):
+        ensemble = Ensemble(self).start()
+        leader = ensemble.leader()
+        asked, replaced = ensemble.followers(leader)
+        self.assertEqual(await_voters([asked], "1,2,3")[0], 0)
+        replaced.kill()
+        await_that(lambda: "to connect" in await_voters([asked], "1,2,3", 0)[1], "the voter is missed")
+        shutil.rmtree(replaced.own_directory)
+        replaced.launch()
+        self.assertEqual(await_voters([asked], "1,2,3")[0], 0)
+        leader.kill()
+        await_that(lambda: any("Mode: leader" in (four_letter_word(each, b"srvr") or "") for each in (asked, replaced)),
+                   "the other two elect a leader")
+
+    def test_the_shell_does_not_take_a_second_ensemble_for_the_new_voters(self):
+        self.scale(1)
+        self.declare(2, on=[2])
+        self.assertEqual(await_voters([self.at[2].start()], "2")[0], 0)
+        self.assertEqual(await_voters([self.at[2], self.at[1]], "2", 0)[0], 1)
+
+    def test_the_wait_for_voters_fails_on_wrong_arguments_and_without_an_ensemble(self):
+        node = self.node()
+        for options in (*(("-voters", each) for each in ("", "1,,2", "1,1", "s1")), ("-t", "5"), ("-voters", "1", "-t", "1s")):
+            self.assertEqual(shell_status([node], *options)[0], 2, options)
+        self.assertEqual(await_voters([node], "1", 0)[0], 3)
+        code, text = await_voters([node.start()], "1", 0)
+        self.assertEqual(code, 1)
+        self.assertIn("reports no voters", text)
 
     def test_voters_that_were_stopped_too_early_can_start_without_their_lines(self):
         self.scale(1, 2, 3)

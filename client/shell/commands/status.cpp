@@ -3,6 +3,7 @@
 #include "client/shell/arguments.hpp"
 #include "client/shell/ensemble_members.hpp"
 #include "client/shell/shell.hpp"
+#include "client/shell/voter_wait.hpp"
 #include "client/shell/word_probe.hpp"
 
 #include <conclave/text.hpp>
@@ -248,7 +249,10 @@ void remark_on_declared_members(shell& in, const std::vector<asked_server>& aske
 
 } // namespace
 
-outcome<> status(shell& in, const arguments&) {
+outcome<> status(shell& in, const arguments& given) {
+    if (given.has("voters") || given.has("t")) {
+        return await_voters(in, given);
+    }
     std::vector<asked_server> servers;
     if (auto named = client::parse_connect_string(in.chosen().servers())) {
         ask_more(in, servers, std::move(named->servers));

@@ -61,12 +61,14 @@ template <>
 bytes answer_to<"admn">(const word_request& asked) {
     const auto& address = asked.view.settings().admin_address;
     const auto& etcd = asked.view.settings().etcd_addresses;
-    const bytes members = asked.view.server().current_ensemble_status().declared.sentence;
+    const ensemble_view seen = asked.view.ensemble_now(asked.now);
+    const bytes& members = seen.known.declared.sentence;
     return fmt::format(
-        "Server: {}\nAdmin: {}\n{}{}",
+        "Server: {}\nAdmin: {}\n{}{}{}",
         asked.view.settings().configured.server_id,
         address ? address() : "none",
         etcd && !etcd().empty() ? "Etcd: " + etcd() + "\n" : "",
+        seen.known.is_alone ? "" : "Voters: " + voters_report(seen.known, seen.members) + "\n",
         members.empty() ? "" : "Members: " + members + "\n"
     );
 }

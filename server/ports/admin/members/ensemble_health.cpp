@@ -231,6 +231,27 @@ conditions_of(const ensemble_facts& facts, const member_directory& others) {
     return made;
 }
 
+bytes voters_report(
+    const replica::ensemble_status& known, const std::vector<member_condition>& members
+) {
+    bytes obstacle = known.declared.obstacle.empty() ? known.voters_await : known.declared.obstacle;
+    std::vector<std::uint32_t> ids;
+    for (const member_condition& each : members) {
+        if (!each.is_voter) {
+            continue;
+        }
+        ids.push_back(each.id.value);
+        if (obstacle.empty() && each.state != member_state::in_sync) {
+            obstacle = fmt::format(
+                "server {} to be in sync (state: {})", each.id.value, name_of(each.state)
+            );
+        }
+    }
+    const bool serves = known.role == zab::role::leading || known.role == zab::role::following;
+    const bytes list = serves ? fmt::format("{}", fmt::join(ids, ",")) : "unknown";
+    return obstacle.empty() ? list : list + ": waiting for " + obstacle;
+}
+
 std::size_t failures_survived(const zab::membership_state& members, std::vector<server_id> alive) {
     const auto has_quorum = [&](server_id without) {
         return members.is_quorum([&](const zab::member& each) {

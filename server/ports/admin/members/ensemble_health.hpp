@@ -69,6 +69,11 @@ conditions_of(const ensemble_facts& facts, const member_directory& others);
 [[nodiscard]] ensemble_health
 health_of(const ensemble_facts& facts, const std::vector<member_condition>& members);
 
+/// Returns "1,4,5" if these voters are in sync and need no other server; else it appends ": waiting
+/// for ...". A server that does not serve has "unknown" as its list. The shell parses this text.
+[[nodiscard]] bytes
+voters_report(const replica::ensemble_status& known, const std::vector<member_condition>& members);
+
 /// How many more of the servers in `alive` may fail, whichever they are, until no quorum is left.
 [[nodiscard]] std::size_t
 failures_survived(const zab::membership_state& members, std::vector<server_id> alive);
