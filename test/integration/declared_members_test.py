@@ -164,7 +164,7 @@ class DeclaredMembersTest(harness.TestCase):
         self.declare(1, 4, 5, on=[2])
         self.await_report(1, "declared 3, voters 3: waiting for servers 1 and 2 to have the same lines")
         self.assertEqual(await_voters([self.at[1]], "1,2,3", 0)[0], 1)
-        self.declare(1, 4, 5, on=[1])  # the file of server 3 never arrives
+        self.declare(1, 4, 5, on=[1, 3])
         for asked in ([self.at[2]], self.ensemble.nodes):
             self.assertEqual(await_voters(asked, "5,4,1"), (0, "voters 1,4,5\n"))
         self.at[2].kill()

@@ -149,8 +149,11 @@ declared_status member_changes::declared() const {
         step = {awaited::leader, "a leader"};
         step.text += surplus.empty() ? "" : "; voters that are not declared must run to be removed";
     }
-    if (step.awaits == awaited::nothing) {
-        step = await_files();
+    // A new server cannot catch up with a leader whose old file lacks its address.
+    if (declared_step files = await_files();
+        files.awaits != awaited::nothing &&
+        (step.awaits == awaited::nothing || step.awaits == awaited::catch_up)) {
+        step = std::move(files);
     }
     if (step.awaits == awaited::nothing) {
         step = await_completion();
