@@ -30,6 +30,10 @@ void rate_bucket::take(std::size_t count, std::int64_t rate, time_point now) {
     }
 }
 
+time_point prefix_budgets::loan::end() const {
+    return std::max({reads_until, writes_until, sizes_until});
+}
+
 // ---- requests ----
 
 void prefix_budgets::claim::add(bytes_view name, bool is_write, std::size_t size) {
@@ -81,7 +85,42 @@ time_point prefix_budgets::claim::due() const {
              each.write_count != 0 ? of.writes.due() : latest}
         );
     }
+    return std::max(latest, repaid_at());
+}
+
+time_point prefix_budgets::claim::repaid_at() const {
+    time_point latest = time_point::min();
+    for (const demand& each : demands_) {
+        const auto& loans = each.on->second.loans;
+        if (const auto found = loans.find(by_); found != loans.end()) {
+            latest = std::max(
+                {latest,
+                 found->second.sizes_until,
+                 each.read_count != 0 ? found->second.reads_until : latest,
+                 each.write_count != 0 ? found->second.writes_until : latest}
+            );
+        }
+    }
     return latest;
+}
+
+void prefix_budgets::claim::borrow(time_point now) {
+    constexpr std::size_t loan_count_max = 256;
+    const auto extend = [now](time_point& until, std::size_t count, std::int64_t rate) {
+        until = std::max(until, now) + cost_of(count, rate);
+    };
+    for (const demand& each : std::exchange(demands_, {})) {
+        budget& of = each.on->second;
+        loan& own = of.loans[by_];
+        extend(own.reads_until, each.read_count, of.limits.read_rate);
+        extend(own.writes_until, each.write_count, of.limits.write_rate);
+        extend(own.sizes_until, each.size, of.limits.byte_rate);
+        if (of.loans.size() > loan_count_max) { // the loan that ends first is usually repaid
+            of.loans.erase(std::ranges::min_element(of.loans, {}, [](const auto& entry) {
+                return entry.second.end();
+            }));
+        }
+    }
 }
 
 time_point prefix_budgets::claim::duration() const {

@@ -50,6 +50,15 @@ class prefix_budgets {
 public:
     enum class names { paths, keys }; ///< the prefix of a path ends between two components
 
+    /// The time until which one session pays for requests that have passed on credit.
+    struct loan {
+        time_point reads_until{};
+        time_point writes_until{};
+        time_point sizes_until{};
+
+        [[nodiscard]] time_point end() const;
+    };
+
     struct budget {
         budget_limits limits;
         rate_bucket reads{};
@@ -61,6 +70,7 @@ public:
         std::optional<time_point> warned_at{};
         time_point reserved_until{};  ///< for the long claim that is being paid
         std::size_t demand_index = 0; ///< in the last claim that has named it
+        std::map<session_id, loan> loans{};
     };
 
     using budget_map = std::map<bytes, budget, std::less<>>;
@@ -72,7 +82,8 @@ public:
     /// `set`.
     class claim {
     public:
-        explicit claim(prefix_budgets& on) : on_(on) {}
+        /// @param by  needed only for `borrow`
+        explicit claim(prefix_budgets& on, session_id by = {}) : on_(on), by_(by) {}
 
         void add(bytes_view name, bool is_write, std::size_t size);
 
@@ -102,6 +113,12 @@ public:
         [[nodiscard]] bool
         pay(time_point now, std::size_t count_max = std::numeric_limits<std::size_t>::max());
 
+        /// Turns the unpaid rest into a loan, which delays only the later claims of its session.
+        void borrow(time_point now);
+
+        /// When its session has repaid the loans of the rates that this claim needs.
+        [[nodiscard]] time_point repaid_at() const;
+
         void note_delay();
 
     private:
@@ -115,6 +132,7 @@ public:
         [[nodiscard]] bool is_long() const;
 
         prefix_budgets& on_;
+        session_id by_;
         std::vector<demand> demands_; ///< the unpaid ones
         budget_map::value_type* first_ = nullptr;
         double answer_share_ = 0;

@@ -120,20 +120,64 @@ TEST_CASE_METHOD(
     CHECK(replies_to(large) == 0);
 }
 
-TEST_CASE_METHOD(
-    budgeted_server, "budgets: a multi that cannot be paid for leaves no debt", "[budgets]"
-) {
-    const bool has_right = GENERATE(false, true);
-    const auto acl = world_acl(has_right ? permission::all : permission::write);
+TEST_CASE_METHOD(budgeted_server, "budgets: a denied multi leaves no debt", "[budgets]") {
+    const auto acl = world_acl(permission::write);
     server->call(operator_client, request_frame(1, opcode::set_acl, bytes_view{"/a"}, acl, -1));
     set_limits("writeRate=10");
-    const errc error = server->call(server->open(), checks_frame(1000)).header.error;
-    CHECK(error == (has_right ? errc::operation_timeout : errc::ok)); // its result has NoAuth
+    const auto client = server->open();
+    CHECK(server->call(client, checks_frame(1000)).header.error == errc::ok); // its result: NoAuth
 
-    const auto other = server->open();
-    server->send(other, request_frame(1, opcode::set_data, bytes_view{"/a"}, bytes_view{}, -1));
+    server->send(client, request_frame(1, opcode::set_data, bytes_view{"/a"}, bytes_view{}, -1));
     server->settle();
-    CHECK(replies_to(other) == 1);
+    CHECK(replies_to(client) == 1);
+}
+
+TEST_CASE_METHOD(budgeted_server, "budgets: a large multi passes on credit", "[budgets]") {
+    set_limits("writeRate=10,readRate=10");
+    const auto client = server->open(6000);
+    const auto is_served_after = [&](auto which, const bytes& frame, auto time) {
+        server->send(which, frame);
+        server->settle();
+        run_for(time);
+        return replies_to(which) == 1 && server->log_of(which).take().header.error == errc::ok;
+    };
+    REQUIRE(is_served_after(client, checks_frame(200), 2s));
+
+    SECTION("other sessions and other rates do not pay for it") {
+        CHECK(is_served_after(client, get_frame("/a"), 0s));
+        CHECK(is_served_after(server->open(), checks_frame(1), 100ms));
+    }
+    SECTION("small writes of its session wait and pass") {
+        CHECK_FALSE(is_served_after(client, checks_frame(2), 1990ms));
+        run_for(10ms);
+        CHECK(server->log_of(client).take().header.error == errc::ok);
+    }
+    SECTION("further ones keep the rate while the client pings") {
+        server->send(client, checks_frame(200));
+        server->send(client, checks_frame(200));
+        std::vector<int> served_at_s;
+        for (int second = 4; second <= 40; second += 2) {
+            run_for(2s);
+            if (replies_to(client) != 0) {
+                CHECK(server->log_of(client).take().header.error == errc::ok);
+                served_at_s.push_back(second);
+            }
+            server->call(client, request_frame(ping_xid.value, opcode::ping));
+        }
+        CHECK(served_at_s == std::vector{14, 34});
+    }
+    SECTION("a client that does not ping is refused until it has credit again") {
+        for (int count = 0; count < 3; ++count) {
+            server->send(client, checks_frame(200));
+            run_for(3s);
+            CHECK(server->log_of(client).take().header.error == errc::operation_timeout);
+        }
+        CHECK(is_served_after(client, checks_frame(200), 3s));
+    }
+    SECTION("a new rate cancels the debt") {
+        set_limits("writeRate=1000");
+        CHECK(is_served_after(client, checks_frame(200), 0s));
+    }
 }
 
 TEST_CASE_METHOD(budgeted_server, "budgets: long multis pass one after the other", "[budgets]") {
@@ -142,8 +186,13 @@ TEST_CASE_METHOD(budgeted_server, "budgets: long multis pass one after the other
     for (const auto each : clients) {
         server->send(each, checks_frame(600));
     }
-    run_for(6100ms);
-    CHECK(server->log_of(clients[0]).take().header.error == errc::ok);
+    run_for(6300ms); // the second one shares the rate with the last 50 operations of the first
+    REQUIRE(replies_to(clients[0]) == 1);
+    CHECK(replies_to(clients[1]) + replies_to(clients[2]) == 0);
+    run_for(3800ms);
+    for (const auto each : clients) {
+        CHECK(server->log_of(each).take().header.error == errc::ok);
+    }
 }
 
 TEST_CASE_METHOD(budgeted_server, "budgets: a client is served before its timeout", "[budgets]") {

@@ -63,6 +63,7 @@ private:
         connection_id of;
         time_point due{};       ///< when the first one is looked at again
         time_point served_at{}; ///< when the last one has passed
+        time_point pinged_at{}; ///< when the last ping was answered
         std::deque<bytes> frames{};
         std::size_t size = 0;          ///< bytes of memory
         bool awaits_replies = false;   ///< to the requests before the first one
@@ -75,6 +76,7 @@ private:
     [[nodiscard]] replica::prefix_budgets::claim
     claim_of(connection& by, opcode type, bytes_view body);
     [[nodiscard]] time_point latest_service(const delayed_requests& of) const;
+    [[nodiscard]] time_point latest_refusal(const delayed_requests& of) const;
     [[nodiscard]] bool may_release(const delayed_requests& which) const;
     [[nodiscard]] bool try_pay(
         connection& from, delayed_requests& which, const request_header& header, bytes_view body

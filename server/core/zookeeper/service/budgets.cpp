@@ -12,7 +12,7 @@ namespace conclave::zookeeper {
 
 namespace {
 
-/// A multi passes at its `latest_service` if it lacks no more than this time of its rate.
+/// A multi that lacks more than this time of its rate at its `latest_service` needs a loan.
 constexpr std::chrono::seconds unpaid_time_max{1};
 
 std::size_t memory_size_of(bytes_view frame) {
@@ -75,7 +75,7 @@ bool budget_delays::is_denied(const connection& by, opcode type, bytes_view path
 /// A multi ends at its first operation that fails, so one without the right pays for no more.
 replica::prefix_budgets::claim
 budget_delays::claim_of(connection& by, opcode type, bytes_view body) {
-    replica::prefix_budgets::claim made{budgets_};
+    replica::prefix_budgets::claim made{budgets_, by.session};
     if (type == opcode::multi || type == opcode::multi_read) {
         bool has_failed = false;
         for_each_operation(body, [&](opcode of_operation, bytes_view record) {
@@ -107,6 +107,16 @@ time_point budget_delays::latest_service(const delayed_requests& of) const {
                               (is_read ? 3 : parts_if_unread);
 }
 
+/// Most clients ping in each third of their timeout while they wait, so they can wait without end.
+/// The C client does not, and needs a reply before two thirds have passed.
+time_point budget_delays::latest_refusal(const delayed_requests& of) const {
+    if (!has_room(of.of)) { // its pings are not read
+        return latest_service(of);
+    }
+    return std::max(of.served_at, of.pinged_at) +
+           std::chrono::milliseconds{clients_.find(of.of)->timeout_ms} / 2;
+}
+
 /// @return false if the request may pass, and is paid for
 bool budget_delays::try_delay(
     connection& from, const request_header& header, bytes_view frame, time_point arrived
@@ -117,6 +127,7 @@ bool budget_delays::try_delay(
         const std::size_t size_before = from.outbox.size();
         append_reply(from.outbox, {ping_xid, last_applied(), errc::ok});
         statistics_.note_reply(from, header, arrived, from.outbox.size() - size_before);
+        delayed_places_.at(from.id)->pinged_at = now_.monotonic;
         return true;
     }
     if (!from.is_delayed) {
@@ -147,8 +158,9 @@ bool budget_delays::may_release(const delayed_requests& which) const {
            requests_.can_take(from, which.frames.front());
 }
 
-/// Pays one instalment for the first request. At the `latest_service`, a request passes unpaid,
-/// unless it is a multi that would overdraw its budget much. @return true if it has waited enough
+/// Pays one instalment for the first request. At the `latest_service`, a request passes unpaid, and
+/// a large multi passes on credit. A session gets no further credit while it owes more time than
+/// its timeout, or its multis would escape the rate. @return true if it has waited enough
 bool budget_delays::try_pay(
     connection& from, delayed_requests& which, const request_header& header, bytes_view body
 ) {
@@ -163,13 +175,22 @@ bool budget_delays::try_pay(
     auto& claim =
         which.unpaid ? *which.unpaid : which.unpaid.emplace(claim_of(from, header.type, body));
     const time_point now = now_.monotonic;
-    const time_point latest = std::max(latest_service(which), now);
-    which.is_first_refused = is_multi && now + claim.duration() > latest + unpaid_time_max;
+    const std::chrono::milliseconds credit{from.timeout_ms};
+    const bool needs_loan = is_multi && claim.duration() > unpaid_time_max;
+    const bool lacks_credit = needs_loan && claim.repaid_at() > now + credit;
+    const time_point latest = std::max(
+        now,
+        lacks_credit ? std::min<time_point>(claim.repaid_at() - credit, latest_refusal(which))
+                     : latest_service(which)
+    );
+    which.is_first_refused = lacks_credit && latest == now;
     // A refusal must not show an earlier state than the replies before it.
     which.awaits_replies =
         must_be_first(claim, from) || (which.is_first_refused && !from.waiting.empty());
-    if (!which.awaits_replies && (claim.due() <= now || latest == now) &&
-        (claim.pay(now, 1) || which.is_first_refused || latest == now)) {
+    if (!which.awaits_replies && (claim.pay(now, 1) || latest == now)) {
+        if (needs_loan && !lacks_credit) {
+            claim.borrow(now);
+        }
         return true;
     }
     which.due = std::min(claim.due(), latest);
@@ -204,9 +225,9 @@ bool budget_delays::try_release(delayed_requests& which) {
         return true;
     }
     complain(
-        "multi refused peer={}:{} prefix={} reason=\"its share of the rates cannot pay for it "
-        "within a third of the session timeout\". Send fewer operations and bytes at once, or "
-        "raise the rates",
+        "multi refused peer={}:{} prefix={} reason=\"its session has not paid for its earlier "
+        "multis "
+        "yet, and the client cannot wait any longer\". Try again later, or raise the rates",
         from.peer.ip,
         from.peer.port,
         prefix
