@@ -64,6 +64,7 @@ constexpr flag_rule all_flags[] = {
     {"quota-backend-bytes", number, honoured, "limit of the keys with their history; default: 2 GiB"},
     {"max-request-bytes", number, honoured, "limit of a write; default: 1572864", "etcd.maxRequestBytes"},
     {"max-txn-ops", number, honoured, "limit of the operations in a transaction; default: 128", "etcd.maxTxnOps"},
+    {"max-rows-per-write", number, honoured, "Conclave only: limit of the rows that a transaction reads repeatedly; default: 1000000", "maxRowsPerWrite"},
     {"auto-compaction-mode", text, honoured, "periodic or revision", "etcd.autoCompactionMode"},
     {"auto-compaction-retention", text, honoured, "history to keep: a duration, hours, or revisions"},
     {"watch-progress-notify-interval", duration, honoured, "default: 10m"},

@@ -202,6 +202,10 @@ private:
         if (is_ignored && value.type != YAML_SCALAR_NODE) {
             return;
         }
+        if (rule->name == "feature-gates" && value.type == YAML_MAPPING_NODE) {
+            // Release 0.3.0 started with it.
+            return found_.warn(origin + " has no effect; write the gates as NAME=true,NAME=false");
+        }
         std::string written = text_of(value, origin);
         if (name.find("-cert-allowed-") != std::string_view::npos &&
             value.type == YAML_SEQUENCE_NODE) {

@@ -182,6 +182,15 @@ TEST_CASE("etcd file: numbers may have the forms that YAML and Helm give them", 
     CHECK_FALSE(flags.has("discovery-token"));
 }
 
+TEST_CASE("etcd file: feature gates as a mapping give a warning", "[flags]") {
+    CHECK_THAT(flags_in_file("feature-gates: {A: true}").warnings().at(0), Contains("no effect"));
+}
+
+TEST_CASE("etcd flags: the rows of a transaction can be raised", "[flags]") {
+    const auto read = settings_of(flags_of({"--max-rows-per-write=5000000"}));
+    CHECK(read.values.core.flow.write_row_count_max == 5'000'000);
+}
+
 TEST_CASE("etcd flags: 0 means the default and a limit above ours is lowered", "[flags]") {
     const auto read = settings_of(flags_of({"--max-txn-ops=0", "--max-request-bytes=104857600"}));
     CHECK(read.values.core.keys.txn_operation_count_max == 128);
