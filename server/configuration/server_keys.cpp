@@ -100,7 +100,8 @@ key_topic storage_keys(draft& into) {
          "Number of transactions that starts a checkpoint. At least 2."},
         {number("maxRowsPerWrite", values.core.flow.write_row_count_max, 1000),
          "Rows that one multi or Txn may read, as the leader counts them. A multi may also change "
-         "nodes of 64 times as many bytes. All other writes wait for such a write. At least 1000."},
+         "nodes of 64 to 256 times as many bytes, depending on the memory. All other writes wait "
+         "for such a write. At least 1000."},
         {number("scrubIntervalMs", values.scrub.interval, 0),
          "Time in milliseconds between the starts of two scrubs. A scrub reads the checkpoint and "
          "the log from the disk, at 32 MiB/s at most, and finds damage before a client or a "

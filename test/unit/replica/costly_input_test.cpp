@@ -9,9 +9,12 @@ namespace {
 
 using kv::method;
 
-core::settings with_small_limits() {
+/// The rows that 1,024 visits of keys count as.
+constexpr std::size_t few_rows = 32;
+
+core::settings with_small_limits(std::size_t row_count = 1000) {
     core::settings made;
-    made.flow.write_row_count_max = 1000;
+    made.flow.write_row_count_max = row_count;
     made.flow.dirty_backlog_max = 100'000;
     made.flow.watch_size_max = 100'000;
     return made;
@@ -63,7 +66,7 @@ struct server_with_parents {
 } // namespace
 
 TEST_CASE("costly input: all members refuse a Txn that reads too many rows", "[replica]") {
-    etcd_ensemble servers{3, with_small_limits()};
+    etcd_ensemble servers{3, with_small_limits(few_rows)};
     for (int number = 0; number < 100; ++number) {
         servers.must(method::put, kv::put_request{fmt::format("k{}", number), "1"});
     }
@@ -76,8 +79,39 @@ TEST_CASE("costly input: all members refuse a Txn that reads too many rows", "[r
     CHECK(servers.must<kv::txn_response>(method::txn, comparing_all(8))->succeeded);
 }
 
-TEST_CASE("costly input: keys that are not stored yet count as rows", "[replica]") {
+TEST_CASE("costly input: a range counts only the values that it reads", "[replica]") {
     etcd_ensemble server{1, with_small_limits()};
+    for (int number = 100; number < 200; ++number) {
+        server.must(method::put, kv::put_request{fmt::format("k{}", number), bytes(4096, 'v')});
+    }
+    const bytes_view end = GENERATE(bytes_view{"l"}, bytes_view{"\0", 1});
+    const auto is_refused = [&](int count, kv::range_request range) {
+        std::deque<bytes> keys;
+        kv::txn_request txn = comparing_all(0);
+        for (int number = 100; number < 100 + count; ++number) {
+            range.key = keys.emplace_back(fmt::format("k{}", number));
+            range.range_end = end;
+            txn.success.push_back({range});
+        }
+        txn.failure = txn.success; // only one branch runs
+        return server.call(method::txn, txn).end == kv::error::too_many_operations;
+    };
+
+    CHECK_FALSE(is_refused(8, {}));
+    CHECK(is_refused(9, {}));
+    CHECK_FALSE(is_refused(100, {.limit = 1}));
+    CHECK(is_refused(100, {.limit = 10}));
+    CHECK_FALSE(is_refused(100, {.count_only = true}));
+    CHECK_FALSE(is_refused(40, {.keys_only = true}));
+    CHECK_FALSE(is_refused(40, {.limit = 1, .sort_order = kv::sort_order::descend}));
+    CHECK(is_refused(
+        40,
+        {.limit = 1, .sort_order = kv::sort_order::descend, .sort_target = kv::sort_target::value}
+    ));
+}
+
+TEST_CASE("costly input: keys that are not stored yet count as rows", "[replica]") {
+    etcd_ensemble server{1, with_small_limits(few_rows)};
     server.must(method::put, kv::put_request{"other", "1"});
     std::deque<bytes> keys;
     kv::txn_request puts;
@@ -106,7 +140,7 @@ TEST_CASE("costly input: a logged Txn keeps its result under a lower limit", "[r
     }
     REQUIRE(server->ask<kv::txn_response>(method::txn, comparing_all(100))->succeeded);
 
-    server.emplace(disk, with_small_limits());
+    server.emplace(disk, with_small_limits(few_rows));
     CHECK(server->ask<kv::range_response>(method::range, kv::range_request{"written"})->count == 1);
 }
 
@@ -136,6 +170,17 @@ TEST_CASE_METHOD(
     CHECK_FALSE(exists("/p0/c"));
     CHECK(server->call(owner, children_frame(3)).header.error == errc::ok);
     CHECK(exists("/p2/c"));
+}
+
+TEST_CASE_METHOD(
+    server_with_parents, "costly input: more memory allows a larger multi", "[replica]"
+) {
+    core::settings usual_memory;
+    usual_memory.flow.write_row_count_max = 1000;
+    server.emplace(disk, usual_memory);
+    owner = server->open();
+    CHECK(server->call(owner, children_frame(13)).header.error == errc::marshalling_error);
+    CHECK(server->call(owner, children_frame(12)).header.error == errc::ok);
 }
 
 TEST_CASE_METHOD(

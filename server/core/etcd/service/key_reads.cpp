@@ -294,8 +294,8 @@ bool key_reads::must_give_way(const lane& of, const running_read& which) {
             which.from,
             which.key,
             kv::error::too_many_requests,
-            "the Txn has read more than maxRowsPerWrite rows, and other reads or a compaction wait "
-            "for it"
+            "the Txn has read more than maxRowsPerWrite (--max-rows-per-write) rows, and other "
+            "reads or a compaction wait for it"
         );
         return true;
     }

@@ -374,7 +374,6 @@ bool long_preparation::try_operations(
     const write_rules& rules,
     std::size_t& steps
 ) {
-    constexpr std::size_t held_bytes_per_row = 64;
     operation_reader reader{preparation, by, body.substr(offset_)};
     for (std::size_t index = changes_.changes.size(); !failed_ && index < operations_.size();
          ++index) {
@@ -389,7 +388,7 @@ bool long_preparation::try_operations(
         rows::spend(steps, tree::steps_per_change + extra_steps);
         row_count_ += 1 + extra_steps;
         is_too_costly_ =
-            prepared && std::max(row_count_, preparation.tried_size() / held_bytes_per_row) >
+            prepared && std::max(row_count_, preparation.tried_size() / rules.held_bytes_per_row) >
                             rules.row_count_max;
         if (prepared && counts_again(*prepared)) {
             prepared = unexpected{errc::bad_arguments};

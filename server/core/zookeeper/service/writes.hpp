@@ -32,6 +32,7 @@ struct write_rules {
     std::size_t transaction_size_max = std::numeric_limits<std::size_t>::max();
     std::size_t named_ephemerals_size_max = std::numeric_limits<std::size_t>::max();
     std::size_t row_count_max = std::numeric_limits<std::size_t>::max(); ///< of a multi
+    std::size_t held_bytes_per_row = 1; ///< bytes of rewritten nodes that count as one row
 };
 
 /// The path of the first change, or of the first named ephemeral; empty if there is none.
