@@ -2,6 +2,7 @@
 """The admin endpoint, the metrics and the audit log about etcd clients: admin_keys_test.py CONCLAVED"""
 
 import base64
+import hashlib
 import json
 import os
 import re
@@ -227,7 +228,8 @@ class Protection(WithKeys):
 
 class Rights(WithKeys):
 
-    settings = {"admin.enableWrites": "true"}
+    super_digest = "super:" + base64.b64encode(hashlib.sha1(b"super:pw").digest()).decode()
+    settings = {"admin.enableWrites": "true", "DigestAuthenticationProvider.superDigest": super_digest}
 
     def create(self, authorization=None):
         return self.ask("/v1/keys?key=a&mod_revision=0", "PUT", "x", authorization and {"Authorization": authorization}).status
@@ -236,6 +238,17 @@ class Rights(WithKeys):
         self.assertEqual([self.create(each) for each in (None, "digest any:body", "Bearer " + self.token)], [401, 403, 200])
         self.audit_lines("root ip=127.0.0.1 operation=Put target=a result=success")
         self.audit_lines("operator ip=127.0.0.1 operation=writeKey target=a result=success")
+
+    def test_the_super_user_changes_keys_only_while_etcd_needs_no_login(self):
+        super_user, token = {"Authorization": "digest super:pw"}, {"Authorization": "Bearer " + self.token}
+        self.assertTrue(self.get("/v1/access", headers=super_user)["may"]["write_key"])
+        self.assertEqual(self.create("digest super:pw"), 200)
+        self.enable_authentication()
+        self.assertFalse(self.get("/v1/access", headers=super_user)["may"]["write_key"])
+        key = "/v1/keys?key=a&mod_revision=2"
+        self.assertEqual([self.ask(key, method, None, super_user).status for method in ("PUT", "DELETE")], [403, 403])
+        self.assertEqual(self.ask("/v1/key-export", headers=super_user).status, 200)
+        self.assertEqual(self.ask(key, "PUT", "y", token).status, 200)
 
     def test_a_refused_write_is_audited(self):
         answer = self.ask("/v1/keys?key=a&mod_revision=0", "PUT", bytes(1536 << 10), {"Authorization": "Bearer " + self.token})

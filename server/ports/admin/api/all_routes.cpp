@@ -13,12 +13,13 @@ namespace conclave::admin {
 namespace {
 
 /// What the caller may do here: the console shows no button that would be refused.
-void add_access_route(route_table& to, const access_policy& access) {
-    const auto tell = [&access](const routed_request& asked) {
+void add_access_route(route_table& to, const route_context& context, const access_policy& access) {
+    const auto tell = [&access](const routed_request& asked, bool are_keys_open) {
         constexpr std::array names{"anybody", "user", "operator"};
         nlohmann::ordered_json may;
         for (const operation each : all_operations) {
-            may[bytes{name_of(each)}] = authorize(access, asked.by, each) == verdict::allowed;
+            may[bytes{name_of(each)}] = authorize(access, asked.by, each) == verdict::allowed &&
+                                        (each != operation::write_key || are_keys_open);
         }
         respond_json(
             asked,
@@ -27,7 +28,20 @@ void add_access_route(route_table& to, const access_policy& access) {
              {"may", std::move(may)}}
         );
     };
-    to.add({"GET", "/v1/access", operation::see_console, tell});
+    const auto serve = [&context, tell](const routed_request& asked) {
+        // Only the rights of the super user depend on the state, so others do not wait for the
+        // core.
+        if (asked.by.is != role::operator_ || asked.by.has_token) {
+            return tell(asked, true);
+        }
+        context.core.ask_at_once(
+            [by = asked.by](const server_view& view, replica::instant) {
+                return may_change_keys(view, by);
+            },
+            [tell, asked](bool are_keys_open) { tell(asked, are_keys_open); }
+        );
+    };
+    to.add({"GET", "/v1/access", operation::see_console, serve});
 }
 
 /// Adds routes that show nodes, keys or sessions. A new member or a witness refuses them, instead
@@ -124,7 +138,7 @@ void add_routes_of_both_protocols(route_table& to, const route_parts& parts) {
     add_key_export_route(to, parts.calls);
     add_key_event_route(to, parts.calls);
     add_command_routes(to, parts.commands, parts.command_url);
-    add_access_route(to, parts.access);
+    add_access_route(to, parts.context, parts.access);
     add_backup_routes(
         to, parts.context, parts.backups, parts.worker, parts.command_url, parts.snapshot_commands
     );

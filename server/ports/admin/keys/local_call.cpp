@@ -59,10 +59,13 @@ void local_call::begin(kv::method what, bytes request) {
         ));
     }
     all_.open.emplace(number_, shared_from_this());
+    // A write without a user also fails if an entry before it in the log enables authentication.
+    const bool is_write = what == kv::method::txn;
+    const bool is_root = is_write ? asked_.by.has_token : asked_.by.is == role::operator_;
     local_call_port::call made{
         what,
         std::move(request),
-        asked_.by.is == role::operator_ ? kv::encode(kv::caller{kv::root_name}) : bytes{},
+        is_root ? kv::encode(kv::caller{kv::root_name}) : bytes{},
         peer_of_call(asked_.asked().peer_ip),
         [post = all_.post, weak = weak_from_this()](kv::call_output output) {
             post([weak, output = std::move(output)]() mutable {
@@ -72,10 +75,10 @@ void local_call::begin(kv::method what, bytes request) {
             });
         }};
     all_.context.core.command(
-        [port = all_.port, number = number_, by = asked_.by, made = std::move(made)](
+        [port = all_.port, number = number_, by = asked_.by, is_write, made = std::move(made)](
             const server_view& view, replica::instant
         ) mutable {
-            const bool is_permitted = may_see_keys(view, by);
+            const bool is_permitted = is_write ? may_change_keys(view, by) : may_see_keys(view, by);
             if (is_permitted) {
                 port->begin(number, std::move(made));
             }

@@ -83,6 +83,11 @@ bool add_digest(caller& to, bytes_view credentials, const credential_settings& k
     return true;
 }
 
+bool are_keys_protected(const server_view& view) {
+    return view.settings().etcd_needs_certificates ||
+           view.server().etcd().keys().access().is_enabled();
+}
+
 } // namespace
 
 bytes_view name_of(operation what) {
@@ -148,6 +153,7 @@ std::optional<caller> identify(const http_request& asked, const credential_setti
     const bytes_view credentials = claim.substr(std::min(space + 1, claim.size()));
     if (scheme == "bearer" && is_operator_token(credentials, known)) {
         found.is = role::operator_;
+        found.has_token = true;
         found.who.push_back({"super", ""});
         return found;
     }
@@ -193,9 +199,11 @@ http_response refusal_of_backup() {
 }
 
 bool may_see_keys(const server_view& view, const caller& by) {
-    const bool are_protected = view.settings().etcd_needs_certificates ||
-                               view.server().etcd().keys().access().is_enabled();
-    return !are_protected || by.is == role::operator_;
+    return !are_keys_protected(view) || by.is == role::operator_;
+}
+
+bool may_change_keys(const server_view& view, const caller& by) {
+    return !are_keys_protected(view) || by.has_token;
 }
 
 http_response refusal_of_keys() {

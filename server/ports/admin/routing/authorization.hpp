@@ -62,6 +62,7 @@ struct caller {
     role is = role::anybody;
     identities who; ///< for the ACLs of nodes
     provenance from = provenance::direct;
+    bool has_token = false; ///< false for ZooKeeper's super user, who is an operator too
 };
 
 struct access_policy {
@@ -117,6 +118,11 @@ may_back_up(const caller& by, bytes_view root_acl, const tree::access_settings& 
 /// The guard of keys: while etcd clients need a login or a certificate, only operators see keys and
 /// values, in backups too. ACLs of nodes say nothing about keys. Core thread only.
 [[nodiscard]] bool may_see_keys(const server_view& view, const caller& by);
+
+/// While etcd clients need a login or a certificate, only the token changes keys: the password of
+/// ZooKeeper's super user is no credential of etcd. It counts besides `authorize`. Core thread
+/// only.
+[[nodiscard]] bool may_change_keys(const server_view& view, const caller& by);
 
 [[nodiscard]] http_response refusal_of_keys();
 
