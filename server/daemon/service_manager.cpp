@@ -9,9 +9,31 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
+#include <thread>
 #include <unistd.h>
 
 namespace conclave {
+
+namespace {
+
+/// @return 0, or the error number
+int send_datagram(const sockaddr_un& address, socklen_t size, std::string_view message, int flags) {
+    const auto* const to = reinterpret_cast<const sockaddr*>(&address);
+    const int sender = ::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    if (sender < 0) {
+        return errno;
+    }
+    int error = EINTR;
+    while (error == EINTR) {
+        const auto sent =
+            ::sendto(sender, message.data(), message.size(), MSG_NOSIGNAL | flags, to, size);
+        error = sent < 0 ? errno : 0;
+    }
+    ::close(sender);
+    return error;
+}
+
+} // namespace
 
 void notify_systemd(std::string_view message) {
     const char* const named = std::getenv("NOTIFY_SOCKET");
@@ -26,15 +48,17 @@ void notify_systemd(std::string_view message) {
         address.sun_path[0] = '\0'; // the abstract namespace
     }
     const auto size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + path.size());
-    const auto* const to = reinterpret_cast<const sockaddr*>(&address);
-    const int sender = ::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    if (::sendto(sender, message.data(), message.size(), MSG_NOSIGNAL, to, size) < 0) {
+    const int error = send_datagram(address, size, message, MSG_DONTWAIT);
+    if (error == EAGAIN && message.find("READY=1") != std::string_view::npos) {
+        // systemd's queue is full, and it waits for this message without a timeout. The thread
+        // shares nothing, and is detached so that it cannot hold up the end of the process.
+        std::thread{send_datagram, address, size, std::string{message}, 0}.detach();
+    } else if (error != 0) {
         log(log_level::error,
             "cannot notify systemd at NOTIFY_SOCKET={}: {}",
             path,
-            std::strerror(errno));
+            std::strerror(error));
     }
-    ::close(sender);
 }
 
 /// Child processes inherit the variable, so it counts only for the stream that it describes.

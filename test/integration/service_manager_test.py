@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """The server behaves as systemd expects: service_manager_test.py CONCLAVED"""
 
+import contextlib
 import os
 import signal
 import socket
@@ -49,6 +50,16 @@ class ServiceManagerTest(harness.TestCase):
         node.process.send_signal(signal.SIGHUP)
         self.session(node).must("create", path="/a")
         self.assertEqual(node.terminate(), 0)
+
+    def test_readiness_arrives_although_the_queue_of_systemd_was_full(self):
+        node = self.node()
+        systemd = self.listen_to(node)
+        with contextlib.suppress(BlockingIOError):
+            while True:  # one sender could fill its own buffer first
+                with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as other:
+                    other.sendto(b"STATUS=of another service", socket.MSG_DONTWAIT, systemd.getsockname())
+        self.session(node.start()).must("create", path="/a")
+        self.await_ready(systemd)
 
     def test_only_the_journal_gets_priorities(self):
         for is_journal in (True, False):

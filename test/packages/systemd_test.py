@@ -29,6 +29,10 @@ for n in 1 2 3; do
     printf '%s\\n' dataDir=/var/lib/s$n clientPort=218$n admin.enableServer=false misspeltKey=1 electionTimeout=10000 \\
         server.1=127.0.0.1:2881:3881 server.2=127.0.0.1:2882:3882 server.3=127.0.0.1:2883:3883 >/etc/conclave/s$n.cfg
 done
+# The third server is the child of a wrapper that does not exec.
+mkdir /etc/systemd/system/s3.service.d
+printf '%s\\n' '[Service]' ExecStart= 'ExecStart=sh -c "trap : TERM; conclaved /etc/conclave/s3.cfg; exit"' \\
+    >/etc/systemd/system/s3.service.d/wrapper.conf
 systemctl daemon-reload
 """
 # Right after each start, the next server stops, and a write needs the vote of the one that has just started.
