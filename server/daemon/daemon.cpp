@@ -492,7 +492,9 @@ private:
             const admin::leadership_facts facts =
                 admin::leadership_of(view_, {time.time_since_epoch(), wall_clock_ms()});
             leadership_log_.look(facts);
-            state = facts.ensemble.leader == server_id{} ? waiting : catching_up;
+            // A witness never catches up, so its start must end like one without a leader.
+            state =
+                facts.ensemble.leader == server_id{} || facts.is_witness ? waiting : catching_up;
         }
         notify_systemd(start_report_.update(state, time));
     }
