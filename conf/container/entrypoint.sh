@@ -5,6 +5,7 @@ set -euf -o pipefail
 file=/etc/conclave/conclave.cfg
 original=/usr/share/conclave/container.cfg
 volume=/var/lib/conclave
+key_and_value='^[[:alnum:]._-]+='
 
 declare -A key_of=(
     [ZOO_TICK_TIME]=tickTime [ZOO_INIT_LIMIT]=initLimit [ZOO_SYNC_LIMIT]=syncLimit
@@ -39,23 +40,66 @@ warn_of() {
     [ -z "$names" ] || warn "${names}will have no effect: $1"
 }
 
+# The record has digests, because a value may contain a password.
+fingerprint() {
+    echo "$1 $(printf %s "${!1}" | sha256sum)"
+}
+
+# Images up to 0.3.0 read no variables. Following a leftover one could close a port, or join servers with different data into
+# an ensemble. The data of those releases has no data.sums. The next start adds that file, so the leftovers are recorded.
+unset_leftover_variables() {
+    local name names leftovers='' record=$data/ignored-variables checkpoint=$data/conclave/checkpoint
+    names=$(given ZOO_MY_ID "${settings[@]}")
+    [[ -n $names && -d $data ]] || return 0
+    if [ -r "$record" ]; then
+        leftovers=$(<"$record")
+    else
+        # A repair may remove data.sums too, and a member must never start without its server lines.
+        if [[ -e $checkpoint/data.mdb && ! -e $checkpoint/data.sums && ! (-e $data/myid && -n ${ZOO_SERVERS:-}) ]]; then
+            leftovers=$(for name in $names; do fingerprint "$name"; done)
+        fi
+        if [ -f "$operand" ] && ! (umask 077 && printf %s "$leftovers" >"$record.new" && mv "$record.new" "$record"); then
+            [ -z "$leftovers" ] || warn "cannot write $record, so a later start may follow ${names% }; remove what is left over"
+        fi
+    fi
+    for name in $names; do
+        if [[ $leftovers == *"$(fingerprint "$name")"* ]]; then
+            warn_of "the earlier image of this server ignored it. Remove the variable, or delete $record to follow it" "$name"
+            unset "$name"
+        fi
+    done
+}
+
+check_server_lines() {
+    local line object=$object
+    [ ! -e "$data/myid" ] || object=refuse # without its lines, a member would serve alone
+    for line in ${ZOO_SERVERS:-}; do
+        if [[ ! $line =~ $key_and_value || $line == *=*=* ]]; then
+            $object "ZOO_SERVERS has ${line@Q}; write each server as server.1=HOST:2888:3888, with blanks between"
+            unset ZOO_SERVERS ZOO_MY_ID # a stored id would make the next start refuse
+            return
+        fi
+    done
+}
+
 lines_of_variables() {
-    local name line key_and_value='^[[:alnum:]._-]+='
+    local name line
     for name in $(given "${!key_of[@]}"); do
         echo "${key_of[$name]}=${!name}"
     done
     case ${ZOO_ADMINSERVER_ENABLED:-true} in
     [Tt]rue | TRUE) ;;
     [Ff]alse | FALSE) echo admin.serverAddress=127.0.0.1 ;; # the health check still needs the endpoint
-    *) refuse "ZOO_ADMINSERVER_ENABLED is '$ZOO_ADMINSERVER_ENABLED'; use true or false" ;;
+    *) $object "ZOO_ADMINSERVER_ENABLED is '$ZOO_ADMINSERVER_ENABLED'; use true or false" ;;
     esac
     for line in ${ZOO_SERVERS:-}; do
-        [[ $line =~ $key_and_value && $line != *=*=* ]] ||
-            refuse "ZOO_SERVERS has ${line@Q}; write each server as server.1=HOST:2888:3888, with blanks between"
         printf '%s\n' "$line"
     done
     for line in ${ZOO_CFG_EXTRA:-}; do
-        [[ $line =~ $key_and_value ]] || refuse "ZOO_CFG_EXTRA has ${line@Q}; write KEY=VALUE without quotes, with blanks between"
+        if [[ ! $line =~ $key_and_value ]]; then
+            $object "ZOO_CFG_EXTRA has ${line@Q}; write KEY=VALUE without quotes, with blanks between"
+            continue
+        fi
         [[ ! $line =~ ^admin\.(enableServer=false|serverPort=) || $line == *=2180 ]] ||
             warn "with $line, the image's health check on port 2180 fails; remove the key, or replace the check"
         printf '%s\n' "$line"
@@ -83,30 +127,35 @@ merge() {
     done <<<"$defaults"
 }
 
+# A missing id needs no refusal here, because conclaved refuses to start a member without one.
 store_id() {
-    local data stored
-    [[ $ZOO_MY_ID =~ ^[0-9]{1,3}$ && $((10#$ZOO_MY_ID)) -le 255 ]] ||
-        refuse "ZOO_MY_ID is ${ZOO_MY_ID@Q}; use a number from 0 to 255"
-    data=$(sed -n 's/[[:space:]]*$//; s/^[[:space:]]*dataDir[[:space:]]*=[[:space:]]*//p' "$1" | tail -n 1)
-    [ -d "$data" ] || refuse "ZOO_MY_ID cannot be stored, because the dataDir '$data' of $1 does not exist; mount a volume there"
+    local stored
+    if [[ ! $ZOO_MY_ID =~ ^[0-9]{1,3}$ ]] || ((10#$ZOO_MY_ID > 255)); then
+        $object "ZOO_MY_ID is ${ZOO_MY_ID@Q}; use a number from 0 to 255"
+        return
+    fi
+    if [ ! -d "$data" ]; then
+        warn "ZOO_MY_ID cannot be stored, because the dataDir '$data' does not exist; mount a volume there"
+        return
+    fi
     [ ! -e "$data/myid" ] || stored=$(tr -dc 0-9 <"$data/myid")
     if [ -n "${stored:-}" ]; then
         ((10#$stored != 10#$ZOO_MY_ID)) || return 0
         [[ ! -e $data/conclave && ! -e $data/version-2 ]] ||
             refuse "ZOO_MY_ID is $ZOO_MY_ID, but $data/myid says $stored; correct the variable, or mount the volume of this server"
     fi
-    echo "$ZOO_MY_ID" >"$data/myid" || refuse "ZOO_MY_ID cannot be stored; let user $EUID write to $data"
+    echo "$ZOO_MY_ID" >"$data/myid" || $object "ZOO_MY_ID cannot be stored; let user $EUID write to $data"
 }
 
-# Ignoring these would leave a server without its login or TLS. But earlier releases started with Java's flags and with any
-# mounted file, so a server that has run before only gets warnings about them. An import leaves no token.
+# Ignoring these would leave a new server without its login or TLS.
 check_foreign_settings() {
-    local names object=refuse
-    [ ! -e "$volume/admin-token" ] || object=warn
+    local name names
     names=$(given "${directories[@]}")
-    [ -z "$names" ] || refuse "this image does not take ${names% }; mount the data at $volume, and a configuration at $file"
-    names=$(given "${of_bitnami[@]}")
-    [ -z "$names" ] || refuse "this image does not take Bitnami's ${names% }; use ZOO_MY_ID, and keys in ZOO_CFG_EXTRA"
+    [ -z "$names" ] || $object "this image does not take ${names% }; mount the data at $volume, and a configuration at $file"
+    for name in $(given "${of_bitnami[@]}"); do
+        [[ ${!name,,} =~ ^(no|false)$ ]] ||
+            $object "this image does not take Bitnami's $name; use ZOO_MY_ID, and keys in ZOO_CFG_EXTRA"
+    done
     [[ ! "${JVMFLAGS:-} ${SERVER_JVMFLAGS:-}" =~ -D((zookeeper\.|jute\.|java\.security\.auth)[^=\ ]*) ]] ||
         $object "this image does not take ${BASH_REMATCH[1]} from the flags for Java; move it into ZOO_CFG_EXTRA, without -D"
     [ ! -e /conf/zoo.cfg ] ||
@@ -147,12 +196,27 @@ first_operand() {
     echo "${1:-}"
 }
 
+data_directory_of() {
+    sed -n 's/[[:space:]]*$//; s/^[[:space:]]*dataDir[[:space:]]*=[[:space:]]*//p' "$1" | tail -n 1
+}
+
 arguments=("$@")
+operand=$(first_operand "$@")
+data=$volume
+[[ ! -f $operand || ! -r $operand ]] || data=$(data_directory_of "$operand")
+unset_leftover_variables
+# Earlier releases started with any variables and files, so a server that has run before only gets warnings about them.
+# An import leaves no token. Neither does a server whose options -D name another token file or turn the endpoint off.
+object=refuse
+if [[ -e $data/admin-token || (-e $data/conclave && $* =~ admin\.(tokenFile|enableServer)=) ]]; then
+    object=warn
+fi
 if [[ " $* " == *" $file "* ]] && cmp -s "$file" "$original"; then
-    if [ "$(first_operand "$@")" = "$file" ]; then
+    if [ "$operand" = "$file" ]; then
         check_foreign_settings
         check_volumes
     fi
+    check_server_lines
     lines=$(lines_of_variables)
     if [ -n "$lines" ]; then
         # Options -D would show passwords in the list of processes, and only this directory is writable in every container.
@@ -169,6 +233,7 @@ warn_of "there is no Java" JVMFLAGS SERVER_JVMFLAGS
 warn_of_unknown_variables
 operand=$(first_operand "${arguments[@]}")
 if [ -f "$operand" ] && [ -n "${ZOO_MY_ID:-}" ]; then
-    store_id "$operand"
+    data=$(data_directory_of "$operand") # ZOO_CFG_EXTRA may have moved it
+    store_id
 fi
 exec conclaved "${arguments[@]}"
