@@ -39,6 +39,7 @@ class Release:
     """The release `conclave`, as a tool applies it that renders with `helm template`."""
 
     def __init__(self, folder):
+        self.job_variables = {}
         self.folder, self.pods = folder, {}
         self.objects = {("Secret", "token"): {"data": {"token": base64.b64encode(TOKEN)}}}
         self.server_variables = {}
@@ -75,7 +76,7 @@ class Release:
     def run_job(self, job):
         pod = job["spec"]["template"]["spec"]
         command, variables = self._prepare(pod, pod["containers"][0], "job")
-        return run(*command, env=variables, check=False, timeout=WAIT_S)
+        return run(*command, env=variables | self.job_variables, check=False, timeout=WAIT_S)
 
     def start(self, *ordinals):
         self._publish({*self.pods, *ordinals})

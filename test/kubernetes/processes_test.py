@@ -184,6 +184,11 @@ class WithoutLookupTest(ReleaseTest):
         self.install(restore=restore)
         self.lose_volumes(0)
         self.assertIn("the pod conclave-1 has data", self.release.sync(restore=restore))
+        self.release.pods[1].kill()  # its name still resolves
+        self.release.job_variables = {"SECONDS": "1000"}  # bash then counts as if the hook had waited
+        self.assertIn("the pod conclave-1 may have data", self.release.sync(restore=restore))
+        self.release.job_variables = {}
+        self.release.stop(1)
         with self.assertRaisesRegex(AssertionError, "cannot start conclave-0 yet"):
             self.release.start(0)
         self.install()

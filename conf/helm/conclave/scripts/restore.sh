@@ -8,6 +8,17 @@ refuse() {
     exit 1
 }
 
+# Prints nothing for a pod that does not exist, and fails if that is unknown or the pod is silent.
+metrics_of_pod() {
+    local domain
+    domain=$(namespace_domain)
+    if getent ahosts "$(host_of "$1")" >/dev/null; then
+        ask "$(host_of "$1")" 7000 /metrics 2>/dev/null
+    else
+        getent ahosts "kubernetes.default.${domain#*.}." >/dev/null
+    fi
+}
+
 # Argo CD cannot tell an installation from an upgrade, and repeats this hook at each sync.
 if [ -e "$data/conclave" ]; then
     [ ! -e "$data/restoring" ] || refuse "an earlier restore into the claim data-$NAME-0 was interrupted"
@@ -17,7 +28,10 @@ if [ -e "$data/conclave" ]; then
 fi
 # Restored data gets a higher epoch, so it would replace the newer data of the other servers.
 for ordinal in {1..8}; do
-    page=$(ask "$(host_of "$NAME-$ordinal")" 7000 /metrics 2>/dev/null) || continue
+    until page=$(metrics_of_pod "$NAME-$ordinal"); do
+        ((SECONDS < 120)) || refuse "the pod $NAME-$ordinal may have data, because it or the name server does not answer"
+        sleep 2
+    done
     [[ $(metric conclave_last_applied_zxid "$page") != [1-9]* ]] || refuse "the pod $NAME-$ordinal has data"
 done
 

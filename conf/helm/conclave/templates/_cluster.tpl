@@ -1,6 +1,7 @@
 {{- /* Is empty under `helm template`, where `lookup` finds nothing. Otherwise a list has fields even without items. */}}
 {{- define "conclave.seesCluster" -}}
-{{ if lookup "apps/v1" "StatefulSet" .Release.Namespace "" }}true{{ end }}
+{{ if lookup "apps/v1" "StatefulSet" .Release.Namespace (include "conclave.name" .) }}true
+{{- else if lookup "apps/v1" "StatefulSet" .Release.Namespace "" }}true{{ end }}
 {{- end }}
 
 {{- /* The largest size that the volumes may count on: the running one, the one before a stop, or the declared one. */}}
