@@ -38,12 +38,16 @@ void replica::on_link_down(server_id peer, zab::link_loss why, instant now) {
 
 void replica::on_link_refused(server_id peer, link_refusal why, instant now) {
     now_ = now;
-    if (!why.is_member) {
-        return why.may_have_data ? core_->postpone_empty_start(now.monotonic) : void();
+    if (why.is_member) {
+        core_->link_refused(peer, why.may_have_data);
+    } else if (why.may_have_data) {
+        core_->postpone_empty_start(now.monotonic);
     }
-    core_->link_refused(peer, why.may_have_data);
-    if (why.is_other_ensemble && why.may_have_data && !member_changes_.is_newcomer(peer)) {
-        second_ensemble_.note(peer, std::move(why.sentence), now.monotonic);
+    if (why.is_other_ensemble && why.may_have_data) {
+        // The finding outlasts an election, and without a leader the server is not ready anyway.
+        cluster_standing own = standing_towards(peer);
+        own.voter_count = static_cast<std::uint32_t>(members_in_force().voter_count());
+        second_ensemble_.note(peer, own, std::move(why), now.monotonic);
     }
 }
 

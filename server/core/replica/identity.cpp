@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <stdexcept>
 
 #include "conclave/log_line.hpp"
@@ -13,6 +14,25 @@ namespace conclave::replica {
 std::optional<cluster_id> replica::cluster() const {
     return history_.password_key() ? std::optional{cluster_id_of(*history_.password_key())}
                                    : std::nullopt;
+}
+
+cluster_standing replica::standing_towards(server_id peer) const {
+    // A routine election must not make the other cluster ready.
+    const bool has_leader = !leaderless_since_ ||
+                            (served_epoch_ != epoch{} &&
+                             now_.monotonic - *leaderless_since_ < 10 * settings_.election_timeout);
+    const zab::member* const seat = members().find(peer);
+    const zxid version = members().version();
+    const bool has_first_members = !history_.began().had_data && version.counter() == 0 &&
+                                   version.in_epoch() == history_.began().first_epoch;
+    const bool was_passed_over = has_first_members && seat != nullptr && seat->is_voter &&
+                                 seat->storage == zab::storage_id{};
+    // A server without the whole state cannot speak for the size or the content of its cluster.
+    return {
+        history_.began(),
+        has_leader && !is_new() ? static_cast<std::uint32_t>(members_in_force().voter_count()) : 0,
+        !is_new() && std::ranges::none_of(services_, &service::has_client_data),
+        (seat != nullptr || member_changes_.lists(peer)) && !was_passed_over};
 }
 
 bool replica::has_history() const {
@@ -69,18 +89,6 @@ void replica::check_storage() const {
                 settings_.self.value
             )};
         }
-    }
-}
-
-/// A standalone server without data would wait without end. A member of an ensemble can wait for
-/// the others.
-void replica::check_beginning() const {
-    if (settings_.ensemble.members.size() == 1 && !settings_.may_found &&
-        core_->last().at == zxid{}) {
-        throw std::runtime_error{
-            "the data directory is empty, and db.autocreate=false: restore the data, or, to start "
-            "this server without data, make a file \"initialize\" in dataLogDir (in dataDir, if "
-            "dataLogDir is not set)"};
     }
 }
 

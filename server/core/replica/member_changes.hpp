@@ -67,8 +67,10 @@ public:
 
     [[nodiscard]] declared_status declared() const;
 
-    /// True for a declared server whose foreign data need not take this one out of service.
-    [[nodiscard]] bool is_newcomer(server_id peer) const;
+    /// True if the own server lines name that server.
+    [[nodiscard]] bool lists(server_id peer) const {
+        return configured_.own().find(peer) != nullptr;
+    }
 
 private:
     [[nodiscard]] const zab::membership& members_in_force() const {

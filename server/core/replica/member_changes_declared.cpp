@@ -45,14 +45,6 @@ void member_changes::approach_declared_members() {
     }
 }
 
-/// Two ensembles under one list must not both be ready. The first declared server belongs to only
-/// one of them, and lists grow at their end.
-bool member_changes::is_newcomer(server_id peer) const {
-    const zab::membership_state& members = core_->members();
-    return settings_.has_declared_members && members.find(peer) == nullptr &&
-           members.find(configured_.own().members.front().id) != nullptr;
-}
-
 bytes member_changes::own_obstacle() const {
     const zab::member* const listed = configured_.own().find(settings_.self);
     const zab::member* const seat = members_in_force().find(settings_.self);

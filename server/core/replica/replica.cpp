@@ -112,6 +112,7 @@ void replica::start(instant now) {
     core.seed = settings_.boot;
     core.may_found = settings_.may_found;
     core.may_begin_empty = settings_.may_begin_empty;
+    core.has_met_data = settings_.has_met_data;
     core.needs_all_members = settings_.needs_all_members;
     core.has_all_data = settings_.has_all_data;
     core.epoch_floor = settings_.epoch_floor;
@@ -126,7 +127,6 @@ void replica::start(instant now) {
     core_ = std::make_unique<zab::core>(std::move(core), std::move(*recovery_).finish());
     recovery_.reset();
     check_storage();
-    check_beginning();
     epoch_start own{settings_.fresh_password_key, settings_.boot, settings_.self};
     if (settings_.tells_version) {
         own.peer_version = peer_version_max;

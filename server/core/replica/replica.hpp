@@ -59,6 +59,9 @@ public:
     void on_link_down(server_id peer, zab::link_loss why, instant now);
     void on_link_refused(server_id peer, link_refusal why, instant now);
 
+    /// A handshake has shown a server with data; see `zab::core::meet_data`.
+    [[nodiscard]] bool meet_data() { return core_->meet_data(); }
+
     /// @return false if the frame is no message: the link is not worth keeping.
     [[nodiscard]] bool on_peer_frame(server_id from, bytes_view frame, instant now);
 
@@ -178,7 +181,8 @@ public:
     /// To which ensemble this server belongs: known once its first EpochStart is applied.
     [[nodiscard]] std::optional<cluster_id> cluster() const;
 
-    [[nodiscard]] const beginning& began() const { return history_.began(); }
+    /// Precondition: `start` was called.
+    [[nodiscard]] cluster_standing standing_towards(server_id peer) const;
 
     /// Returns the oldest known epoch, if the history reaches further back and has a later one.
     /// After a takeover, this is the last epoch of the old servers.
@@ -276,7 +280,6 @@ private:
     // identity.cpp
     void take_over_lone_data();
     void check_storage() const;
-    void check_beginning() const;
 
     const bool is_alone_;
     const settings settings_;

@@ -112,6 +112,9 @@ public:
     /// Equal on all servers that applied the same entries, if none is unfinished.
     [[nodiscard]] virtual rows::digest digest() const = 0;
 
+    /// False if the state has no node or key of a client.
+    [[nodiscard]] virtual bool has_client_data() const = 0;
+
     /// Writes what it keeps outside of the rows into them: a checkpoint begins.
     virtual void save() = 0;
 

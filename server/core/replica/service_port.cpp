@@ -37,7 +37,7 @@ ensemble_place service_port::place() const {
     ensemble_place told;
     told.is_alone = replica_.is_alone();
     told.is_new = replica_.is_new();
-    told.has_rival = !replica_.second_ensemble_.describe(replica_.now_.monotonic).empty();
+    told.has_rival = replica_.second_ensemble_.worst(replica_.now_.monotonic).yields;
     told.leaderless_since = replica_.leaderless_since_;
     if (core != nullptr) {
         told.has_started = true;

@@ -81,6 +81,7 @@ struct settings {
     /// It has no data because it never had any: it may help to found an ensemble.
     bool may_found = true;
     bool may_begin_empty = true;    ///< see `zab::core_settings`
+    bool has_met_data = false;      ///< the same
     bool needs_all_members = false; ///< the same
     bool has_all_data = true;       ///< the same
     bool was_new = false;           ///< when its last process ended; see `catch_up::is_new`

@@ -47,7 +47,8 @@ ensemble_status replica::current_ensemble_status() const {
     told.is_joint = core_->members().is_joint;
     told.membership_version = core_->members().version();
     told.quarantine = core_->quarantine();
-    told.second_ensemble = second_ensemble_.describe(now_.monotonic);
+    told.second_ensemble = second_ensemble_.worst(now_.monotonic).sentence;
+    told.yields = second_ensemble_.worst(now_.monotonic).yields;
     told.began = history_.began();
     told.received_size = core_->received_size();
     if (leaderless_since_) {

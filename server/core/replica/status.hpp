@@ -108,6 +108,7 @@ struct ensemble_status {
     zxid membership_version;
     bytes quarantine;      ///< why it takes part in nothing any more; empty if it does
     bytes second_ensemble; ///< a sentence about a member with other data; empty if there is none
+    bool yields = false;   ///< to that second ensemble, so this server is not ready
     beginning began;
     std::int64_t leaderless_ms = 0;
     std::uint64_t received_size = 0; ///< of entries and snapshots from its leader

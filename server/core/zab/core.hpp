@@ -109,6 +109,8 @@ struct core_settings {
     bool may_found = true;
     /// If false, it helps to bootstrap an ensemble only with a candidate that has data.
     bool may_begin_empty = true;
+    /// An earlier process on this empty disk has met a server with data; see `core::meet_data`.
+    bool has_met_data = false;
     /// An ensemble without data begins only after all members have reported empty logs.
     bool needs_all_members = false;
     /// If false, its data may be incomplete, so it bootstraps only with voters that have data too.
@@ -211,6 +213,11 @@ public:
 
     /// The peer has answered, but there is no link with it.
     void link_refused(server_id peer, bool may_have_data);
+
+    /// Another server belongs to a cluster. This one never again helps to bootstrap an empty store,
+    /// because silence would not prove that the data are gone.
+    /// @return true if that is news, which the caller must keep for the next start
+    [[nodiscard]] bool meet_data();
 
     /// An unknown server with data takes this one for a member: `timing::empty_start` begins again.
     void postpone_empty_start(time_point now);
@@ -513,6 +520,7 @@ private:
     /// The newest report of a peer. It outlasts the link: a server that stops keeps its data.
     struct founder_facts {
         bool may_have_data = false;
+        bool has_met_data = false;
         bool lists_other_servers = false;
     };
 

@@ -3,11 +3,16 @@
 #include "server/core/zab/core.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace conclave::zab {
 
 void core::link_refused(server_id peer, bool may_have_data) {
     founders_[peer].may_have_data = may_have_data;
+}
+
+bool core::meet_data() {
+    return history_.last().at == zxid{} && !std::exchange(settings_.has_met_data, true);
 }
 
 void core::postpone_empty_start(time_point now) {
@@ -25,6 +30,9 @@ bootstrap_obstacle core::obstacle_from(server_id member) const {
     const founder_facts known = found != founders_.end() ? found->second : founder_facts{};
     if (known.may_have_data) {
         return bootstrap_obstacle::data;
+    }
+    if (known.has_met_data) {
+        return bootstrap_obstacle::met_data;
     }
     if (!settings_.needs_all_members) {
         return bootstrap_obstacle::none;
@@ -47,7 +55,8 @@ bool core::may_begin_without_data() const {
     const auto is_empty = [](const auto& each) {
         return each.second.what.last.at == zxid{};
     };
-    return settings_.may_begin_empty && std::ranges::all_of(members().servers(), is_no_obstacle) &&
+    return settings_.may_begin_empty && !settings_.has_met_data &&
+           std::ranges::all_of(members().servers(), is_no_obstacle) &&
            std::ranges::all_of(looking_.statuses, is_empty);
 }
 

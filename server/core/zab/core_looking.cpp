@@ -64,7 +64,8 @@ void core::send_status(server_id to, bool wants_answer) {
     what.storage = settings_.storage;
     what.promised = state.promised;
     what.last = state.last;
-    what.members_version = members().version();
+    what.members_version =
+        refuses_vote && settings_.has_met_data ? members_elsewhere : members().version();
     what.priority = settings_.priority;
     what.is_impaired = is_impaired_;
     what.wants_answer = wants_answer;
@@ -94,6 +95,7 @@ void core::on(server_id from, const status_message& what) {
         linked_storages_[from] = what.storage;
     }
     founders_[from].may_have_data = what.last.at > zxid{};
+    founders_[from].has_met_data = what.members_version == members_elsewhere;
     if (what.wants_answer) {
         send_status(from, false);
     }
@@ -290,6 +292,7 @@ election_view core::election() const {
     view.own_vote = promised_;
     view.is_impaired = is_impaired_;
     view.stands_aside = stands_aside();
+    view.has_met_data = settings_.has_met_data && history_.last().at == zxid{};
     view.is_electable = may_lead(settings_.self);
     const auto is_disk_new = [&](server_id id, const storage_id& storage) {
         return members().is_voter(id) && !counts(*members().find(id), storage, members().stable);
@@ -308,7 +311,7 @@ election_view core::election() const {
             const auto age = now_ - heard->second.at;
             peer.status = {
                 what.in, what.leader, what.promised, what.last.at, what.is_impaired, age};
-            peer.status->is_bootstrapped = what.members_version > zxid{};
+            peer.status->is_bootstrapped = what.members_version > members_elsewhere;
             peer.is_disk_new = is_disk_new(id, what.storage);
         }
         if (const auto vote = last_votes_.find(id); vote != last_votes_.end()) {

@@ -31,6 +31,7 @@ struct told_vote {
 enum class bootstrap_obstacle : std::uint8_t {
     none,
     data,          ///< it has data, or refuses the link without saying that it has none
+    met_data,      ///< it is empty, but has met a server with data
     silence,       ///< only with `needs_all_members`
     other_servers, ///< in its configuration file; only with `needs_all_members`
 };
@@ -51,6 +52,7 @@ struct election_view {
     bool is_electable{};
     bool is_disk_new{};           ///< as that of a peer
     std::vector<peer_view> peers; ///< the other members
+    bool has_met_data{};          ///< it is empty, but has met a server with data
 };
 
 } // namespace conclave::zab

@@ -61,6 +61,10 @@ struct follower_state {
     friend bool operator==(const follower_state&, const follower_state&) = default;
 };
 
+/// The `members_version` with which an empty server tells other empty ones that it has met a server
+/// with data (2.4.4). No membership has this version, because epochs count from 1.
+inline constexpr zxid members_elsewhere{1};
+
 /// Not binding: who is where. Answered in kind if `wants_answer`.
 struct status_message {
     role in{};

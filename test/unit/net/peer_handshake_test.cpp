@@ -108,7 +108,7 @@ TEST_CASE("peer handshake: a refusal says whether its sender is empty", "[net][p
     end acceptor{side::acceptor, 2, 0, two.links};
     converse(dialer, acceptor);
     REQUIRE(dialer.result == outcome::refused_there);
-    CHECK(dialer.handshake.is_peer_empty() == is_empty);
+    CHECK(dialer.handshake.describe_refusal().may_have_data != is_empty);
 }
 
 TEST_CASE("peer handshake: clusters must not differ", "[net][peer]") {
@@ -128,6 +128,18 @@ TEST_CASE("peer handshake: clusters must not differ", "[net][peer]") {
             Catch::Contains("server 1 belongs to cluster " + std::string(32, 'a')) &&
                 Catch::Contains("which began first is unknown") && Catch::EndsWith("#two-ensembles")
         );
+    }
+    SECTION("both sides learn the standing of the other cluster") {
+        const replica::cluster_standing first{{10, epoch{1}, false}, 3, false, true};
+        const replica::cluster_standing second{{20, epoch{2}, true}, 1, true, false};
+        one.links.set_cluster(id_of(0xaa));
+        two.links.set_cluster(id_of(0xbb));
+        one.links.set_standing([&](server_id) { return first; });
+        two.links.set_standing([&](server_id) { return second; });
+        converse(dialer, acceptor);
+        CHECK(dialer.handshake.describe_refusal().standing == second);
+        CHECK(acceptor.handshake.describe_refusal().standing == first);
+        CHECK(acceptor.handshake.describe_refusal().is_other_ensemble);
     }
     SECTION("the same cluster is fine") {
         one.links.set_cluster(id_of(0xaa));

@@ -123,18 +123,6 @@ TEST_CASE("member: a server that still votes alone warns the operator", "[identi
     CHECK(warnings_after(60) == 1);
 }
 
-TEST_CASE("member: a server alone does not begin without data if it must not", "[initialize]") {
-    replica_disk disk;
-    core::settings configured;
-    configured.may_found = false;
-    CHECK_THROWS_WITH((replica_driver{disk, configured}), Catch::Contains("db.autocreate=false"));
-    configured.may_found = true;
-    replica_driver{disk, configured};
-    configured.may_found = false;
-    replica_driver again{disk, configured};
-    CHECK(again.server().is_serving());
-}
-
 TEST_CASE("member: what a connection may do whose client has moved", "[sessions]") {
     replica_disk disk;
     replica_driver server{disk, settings_of(with_an_observer())};

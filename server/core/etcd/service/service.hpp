@@ -151,6 +151,9 @@ private:
 
     // service.cpp
     [[nodiscard]] rows::digest digest() const override;
+
+    [[nodiscard]] bool has_client_data() const override { return keys_.key_count() != 0; }
+
     void on_start() override;
     void save() override;
     [[nodiscard]] bool has_swept_enough() const;

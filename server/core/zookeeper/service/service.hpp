@@ -164,6 +164,11 @@ private:
 
     [[nodiscard]] rows::digest digest() const override { return nodes().current_digest(); }
 
+    [[nodiscard]] bool has_client_data() const override {
+        constexpr std::int64_t reserved_count = 5; // the root counts twice
+        return nodes().node_count() > reserved_count;
+    }
+
     void after_resending(replica::new_contact why) override { keeper_.after_resending(why); }
 
     void before_sending() override { keeper_.resume_awaited_sessions(); }

@@ -97,7 +97,7 @@ json reasons_against(const health_facts& facts, const health_state& state) {
     const auto add = [&](bytes_view what, bytes detail) {
         reasons.push_back({{"reason", what}, {"detail", std::move(detail)}});
     };
-    if (!facts.ensemble.second_ensemble.empty()) {
+    if (facts.ensemble.yields) {
         add("two_ensembles", facts.ensemble.second_ensemble);
     }
     if (!facts.ensemble.quarantine.empty()) {
@@ -129,7 +129,8 @@ json reasons_against(const health_facts& facts, const health_state& state) {
 json warnings_of(const health_facts& facts, health_state& state) {
     const auto now = std::chrono::steady_clock::now().time_since_epoch();
     json warnings = json::array();
-    if (facts.health.level == health_level::degraded && !facts.ensemble.is_alone) {
+    if (facts.health.level == health_level::degraded &&
+        (!facts.ensemble.is_alone || !facts.ensemble.second_ensemble.empty())) {
         warnings.push_back({{"reason", "degraded"}, {"detail", facts.health.answer}});
     }
     for (obstacle& each : state.obstacles.find(

@@ -335,6 +335,9 @@ std::vector<bytes> obstacles_to_bootstrap(const zab::election_view& election) {
             add("has answered and is not known to be empty. Keep its data directory, which may be "
                 "the only copy, and see docs/deploy.md#the-first-start");
             break;
+        case zab::bootstrap_obstacle::met_data:
+            add("has met a server with data; its log has the remedy");
+            break;
         case zab::bootstrap_obstacle::silence:
             add("does not answer and may have the data. Start it: the configuration asks to wait "
                 "for all members (docs/deploy.md#the-first-start)");
@@ -343,6 +346,13 @@ std::vector<bytes> obstacles_to_bootstrap(const zab::election_view& election) {
             add("lists other members. Restart the servers with the same server lines");
             break;
         }
+    }
+    if (election.has_met_data) {
+        reasons.emplace_back(
+            "this server has no data, and does not bootstrap an empty store because it has met a "
+            "server with data. Start that server, or restore a backup. To give up those data, "
+            "see docs/deploy.md#the-first-start"
+        );
     }
     return reasons;
 }

@@ -273,7 +273,7 @@ std::size_t failures_survived(const zab::membership_state& members, std::vector<
 
 ensemble_health
 health_of(const ensemble_facts& facts, const std::vector<member_condition>& members) {
-    if (!facts.known.second_ensemble.empty()) {
+    if (facts.known.yields) {
         return {health_level::failing, facts.known.second_ensemble, 0};
     }
     if (!facts.known.quarantine.empty()) {
@@ -282,7 +282,7 @@ health_of(const ensemble_facts& facts, const std::vector<member_condition>& memb
     if (facts.is_witness) {
         return {health_level::failing, bytes{witness_text}, 0};
     }
-    if (facts.known.is_alone) {
+    if (facts.known.is_alone && facts.known.second_ensemble.empty()) {
         return facts.refuses_writes
                    ? ensemble_health{health_level::degraded, "the disk of this server is full", 0}
                    : ensemble_health{health_level::ok, "a server alone: no failure is survived", 0};
@@ -300,7 +300,10 @@ health_of(const ensemble_facts& facts, const std::vector<member_condition>& memb
         }
     }
     const std::size_t survived = failures_survived(facts.members, std::move(alive));
-    const std::vector<bytes> complaints = complaints_about(facts, members);
+    std::vector<bytes> complaints = complaints_about(facts, members);
+    if (!facts.known.second_ensemble.empty()) {
+        complaints.push_back(facts.known.second_ensemble);
+    }
     if (!complaints.empty()) {
         return {
             health_level::degraded,

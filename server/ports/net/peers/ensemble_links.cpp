@@ -67,12 +67,12 @@ void ensemble_links::use_addresses() {
 
 /// A server without history belongs to no cluster, until it has applied the beginning of one.
 void ensemble_links::adopt_cluster() {
-    network_.set_beginning(replica_.began());
     if (is_cluster_known_) {
         return;
     }
     if (const std::optional<cluster_id> cluster = replica_.cluster()) {
         is_cluster_known_ = true;
+        network_.set_standing([this](server_id peer) { return replica_.standing_towards(peer); });
         network_.set_cluster(*cluster, replica_.origin());
     } else if (replica_.last_applied() > zxid{}) {
         network_.set_cluster(provisional_cluster(replica_.last_applied().in_epoch()));
@@ -123,6 +123,9 @@ void ensemble_links::on_link_up(server_id peer, link_generation generation) {
     links_.insert_or_assign(
         peer, link{generation, version >= peer_version_of_pieces, piece_joiner{frame_size_max_}}
     );
+    if (network_.has_data(peer)) {
+        meet_data();
+    }
     replica_.on_link_up(peer, open_batch_(), version);
 }
 
@@ -148,7 +151,16 @@ void ensemble_links::on_dial_refused(server_id peer) {
 }
 
 void ensemble_links::on_link_refused(server_id peer, const replica::link_refusal& why) {
+    if (why.has_data) {
+        meet_data();
+    }
     replica_.on_link_refused(peer, why, open_batch_());
+}
+
+void ensemble_links::meet_data() {
+    if (replica_.meet_data() && keep_data_met_) {
+        keep_data_met_();
+    }
 }
 
 /// The replication core keeps what is in flight within its own window.

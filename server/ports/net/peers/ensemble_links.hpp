@@ -27,6 +27,9 @@ public:
         peer_stream_factory make_stream = make_plain_stream
     );
 
+    /// `keep` is called when this server, while it is empty, first meets one with data.
+    void on_data_met(std::function<void()> keep) { keep_data_met_ = std::move(keep); }
+
     /// Listens and dials, from now on.
     /// @throws std::runtime_error with a sentence for the operator
     void start();
@@ -63,6 +66,7 @@ private:
 
     void send(const link& on, replica::peer_output what);
     [[nodiscard]] bool receive(server_id from, bytes_view frame);
+    void meet_data();
     void adopt_cluster();
     void use_addresses();
 
@@ -70,6 +74,7 @@ private:
     std::pair<zxid, bool> followed_; ///< the members that the network knows, and whether both sides
     core::server& replica_;
     std::function<replica::instant()> open_batch_;
+    std::function<void()> keep_data_met_;
     std::size_t frame_size_max_;
     peer_network network_;
     std::map<server_id, link> links_;

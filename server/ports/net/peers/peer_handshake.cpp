@@ -197,7 +197,7 @@ peer_handshake::outcome peer_handshake::on_hello(
     const bool is_dialer = side_ == peer_side::dialer;
     const peer_hello own = registry.introduction_to(hello.server);
     peer_ = hello;
-    is_empty_ = !own.cluster;
+    own_hello_ = own;
     std::optional<peer_refusal> why =
         objection_to_hello(own, hello, is_dialer ? dialed_ : hello.server);
     if (!why) {
@@ -242,9 +242,38 @@ peer_handshake::on_open(const peer_open& open, const peer_registry& registry) {
 peer_handshake::outcome
 peer_handshake::refuse(peer_refusal why, std::vector<peer_message>& replies) {
     refusal_ = why;
-    why.is_sender_empty = is_empty_;
+    why.is_sender_empty = own_hello_ && !own_hello_->cluster;
+    if (own_hello_ && why.code == refusal_code::other_cluster) {
+        why.standing = own_hello_->standing;
+    }
     replies.assign(1, std::move(why));
     return outcome::refused_here;
+}
+
+replica::link_refusal peer_handshake::describe_refusal() const {
+    replica::link_refusal told;
+    told.is_member = side_ == peer_side::dialer;
+    told.is_other_ensemble = refusal_.code == refusal_code::other_cluster;
+    told.sentence = refusal_.sentence;
+    if (!peer_) {
+        told.may_have_data = !refusal_.is_sender_empty;
+        told.has_data = refusal_.standing.has_value();
+        told.standing = refusal_.standing;
+        return told;
+    }
+    // An unrelated cluster may dial an address that was given to another machine since. But a named
+    // member that has lost its disk knows neither its number nor its mark.
+    const cluster_mark& own_mark = own_hello_->mark;
+    const bool is_meant = told.is_member || (peer_->addressee == own_ && peer_->mark == own_mark);
+    const bool are_named = own_mark.number != 0 && peer_->mark.number != 0;
+    told.may_have_data = peer_->cluster.has_value();
+    told.has_data = told.may_have_data && (is_meant || are_named);
+    told.is_other_ensemble = told.is_other_ensemble && is_meant;
+    told.standing = peer_->standing;
+    if (!told.standing && peer_->began != replica::beginning{}) { // all that release 0.4.0 tells
+        told.standing = replica::cluster_standing{peer_->began};
+    }
+    return told;
 }
 
 } // namespace conclave::net

@@ -79,10 +79,8 @@ public:
     /// Precondition: the outcome was `refused_here` or `refused_there`.
     [[nodiscard]] const peer_refusal& refusal() const { return refusal_; }
 
-    /// True if the other side has said that it has no data.
-    [[nodiscard]] bool is_peer_empty() const {
-        return peer_ ? !peer_->cluster : refusal_.is_sender_empty;
-    }
+    /// What the replica learns from `refusal`, with the same precondition.
+    [[nodiscard]] replica::link_refusal describe_refusal() const;
 
     /// 0 until the outcome is `open`.
     [[nodiscard]] std::uint64_t link_number() const { return link_number_; }
@@ -104,7 +102,7 @@ private:
     waiting_for next_ = waiting_for::hello;
     std::optional<peer_hello> peer_;
     peer_refusal refusal_;
-    bool is_empty_ = false; ///< this server has no data
+    std::optional<peer_hello> own_hello_; ///< set together with `peer_`
     std::uint64_t link_number_ = 0;
 };
 

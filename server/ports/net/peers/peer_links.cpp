@@ -38,7 +38,10 @@ peer_hello peer_links::introduction_to(server_id addressee) const {
     own.storage = storage_;
     own.boot = boot_;
     own.mark = roster_.mark;
-    own.began = began_;
+    if (standing_) {
+        own.standing = standing_(addressee);
+        own.began = own.standing->began;
+    }
     const auto lost = lost_.find(addressee);
     own.lost_link = lost == lost_.end() ? 0 : lost->second;
     return own;

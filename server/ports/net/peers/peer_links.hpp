@@ -4,6 +4,7 @@
 #include "server/ports/net/peers/peer_connection.hpp"
 
 #include <chrono>
+#include <functional>
 #include <map>
 #include <random>
 #include <string>
@@ -34,7 +35,10 @@ public:
         origin_ = origin;
     }
 
-    void set_beginning(const replica::beginning& began) { began_ = began; }
+    using standing_source = std::function<replica::cluster_standing(server_id peer)>;
+
+    /// `source` is asked at each handshake.
+    void set_standing(standing_source source) { standing_ = std::move(source); }
 
     /// Refuses a server whose data does not belong to this cluster.
     [[nodiscard]] std::optional<peer_refusal> objection_to_data(const peer_hello& from) const;
@@ -87,7 +91,7 @@ private:
     std::size_t stranger_count_max_;
     std::optional<unique_id> cluster_;
     std::optional<epoch> origin_;
-    replica::beginning began_;
+    standing_source standing_;
     peer_roster roster_;
     std::uint16_t version_min_ = peer_version_min;
     std::map<server_id, std::vector<std::string>> known_; ///< and their hosts

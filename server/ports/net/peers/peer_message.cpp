@@ -49,6 +49,12 @@ std::string printable(bytes_view text) {
     return clean;
 }
 
+std::optional<replica::cluster_standing> decode_standing(jute::reader in) {
+    replica::cluster_standing standing;
+    in(standing);
+    return in.ok() ? std::optional{standing} : std::nullopt;
+}
+
 std::optional<peer_message> decode_hello(jute::reader in) {
     if (in.rest().substr(0, hello_magic.size()) != hello_magic) {
         return std::nullopt;
@@ -77,6 +83,7 @@ std::optional<peer_message> decode_hello(jute::reader in) {
     }
     constexpr std::size_t beginning_size = 13;
     if (has_mark && in.rest().size() >= beginning_size) {
+        hello.standing = decode_standing(in);
         in(hello.began);
     }
     // Octets that follow are for newer versions.
@@ -99,7 +106,11 @@ std::optional<peer_message> decode_refusal(jute::reader in) {
     if (!in.ok()) {
         return std::nullopt;
     }
-    return peer_refusal{refusal_code{code}, printable(sentence), in.rest().starts_with('\1')};
+    peer_refusal refusal{refusal_code{code}, printable(sentence), in.rest().starts_with('\1')};
+    if (in.rest().starts_with('\0')) {
+        refusal.standing = decode_standing(jute::reader{in.rest().substr(1)});
+    }
+    return refusal;
 }
 
 std::optional<peer_message> decode_roster(jute::reader in) {
@@ -118,7 +129,9 @@ public:
         archive_(hello.version_min, hello.version_max);
         const unique_id cluster = hello.cluster.value_or(unique_id{});
         transfer_body(archive_, hello, cluster);
-        if (hello.began != replica::beginning{}) {
+        if (hello.standing) {
+            archive_(hello.mark, *hello.standing);
+        } else if (hello.began != replica::beginning{}) {
             archive_(hello.mark, hello.began);
         } else if (hello.mark != cluster_mark{}) {
             archive_(hello.mark);
@@ -151,6 +164,8 @@ public:
         );
         if (refusal.is_sender_empty) {
             archive_(true);
+        } else if (refusal.standing) {
+            archive_(false, *refusal.standing);
         }
     }
 

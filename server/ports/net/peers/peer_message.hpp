@@ -1,7 +1,7 @@
 /// The messages with which two servers begin a connection (docs/formats/peer-transport.md).
 #pragma once
 
-#include "server/core/replica/beginning.hpp"
+#include "server/core/replica/second_ensemble.hpp"
 #include "server/ports/net/peers/peer_settings.hpp"
 
 #include <optional>
@@ -29,6 +29,7 @@ struct peer_hello {
     std::uint64_t lost_link{}; ///< number of the last link with the addressee that ended here, or 0
     cluster_mark mark{};
     replica::beginning began{};
+    std::optional<replica::cluster_standing> standing{}; ///< extends `began`, since release 0.5.0
 
     friend bool operator==(const peer_hello&, const peer_hello&) = default;
 };
@@ -64,6 +65,7 @@ struct peer_refusal {
     refusal_code code{};
     std::string sentence;         ///< for the operator
     bool is_sender_empty = false; ///< it belongs to no cluster; earlier releases do not say so
+    std::optional<replica::cluster_standing> standing{}; ///< only with `other_cluster`
 
     friend bool operator==(const peer_refusal&, const peer_refusal&) = default;
 };

@@ -69,7 +69,9 @@ public:
     /// @param origin  see `peer_links::set_cluster`
     void set_cluster(const unique_id& cluster, std::optional<epoch> origin = std::nullopt);
 
-    void set_beginning(const replica::beginning& began) { links_.set_beginning(began); }
+    void set_standing(peer_links::standing_source source) {
+        links_.set_standing(std::move(source));
+    }
 
     /// Queues a frame, whose pieces may be shared with other links; it leaves together with what
     /// else is sent before the executor comes round. False, and nothing is sent, if the link is
@@ -82,6 +84,11 @@ public:
 
     /// Of the protocol, as both sides of the link speak it. Precondition: there is a link.
     [[nodiscard]] std::uint16_t version_with(server_id peer) const;
+
+    /// True if that server named a cluster in the handshake. Precondition: there is a link.
+    [[nodiscard]] bool has_data(server_id peer) const {
+        return links_.find(peer)->peer.cluster.has_value();
+    }
 
     /// True once a dialed member has said that it continues the cluster without this server.
     [[nodiscard]] bool is_dropped() const { return is_dropped_; }

@@ -117,13 +117,7 @@ void peer_network::on_handshake_failed(const peer_connection& which, const peer_
     const bool is_dialed = which.side() == peer_side::dialer;
     const server_id other = is_dialed ? which.dialed() : peer;
     if (is_refusal(why) && !is_harmless(why) && links_.find(other) == nullptr) {
-        events_.on_link_refused(
-            other,
-            {is_dialed,
-             !which.handshake().is_peer_empty(),
-             why.code == refusal_code::other_cluster,
-             why.sentence}
-        );
+        events_.on_link_refused(other, which.handshake().describe_refusal());
     }
 }
 
