@@ -80,20 +80,24 @@ MODULES = {
     "server/tools/zookeeper_scripts": ("zookeeper-scripts", "common maintenance zookeeper-import", "fmt json zlib os"),
     "server/tools/commands": (
         "commands",
-        "common version configuration log sockets tls admin daemon takeover-guard maintenance zookeeper-import "
-        "takeover from-etcd remote",
+        "common version configuration log sockets tls admin replica daemon etcd-directory takeover-guard maintenance "
+        "zookeeper-import takeover from-etcd remote",
         "fmt boost json cli11 os threads"),
     "server/daemon/takeover_guard": ("takeover-guard", "common sockets", "fmt os threads"),
     "server/daemon/command_line": ("command-line", "common version configuration", "fmt os"),
+    "server/daemon/startup": ("startup", "common replica", "fmt"),
     "server/daemon": (
         "daemon",
-        f"{CORE} files version configuration log store archive ownership tls net etcd admin sasl takeover-guard",
+        f"{CORE} files version configuration log store archive ownership tls net etcd admin sasl startup takeover-guard",
         "fmt boost os threads"),
+    "server/etcd_program/directory": (
+        "etcd-directory", "common etcd-service files configuration startup daemon", "fmt xxhash os"),
     "server/etcd_program": (
         "etcd-program",
-        "common replica kv etcd-service files sockets version configuration tls net daemon takeover-guard from-etcd",
-        "fmt json openssl xxhash yaml os threads"),
-    "server": ("version", "common configuration sasl daemon command-line takeover-guard", "fmt os"),
+        "common replica kv etcd-service sockets version configuration tls net startup daemon etcd-directory takeover-guard "
+        "from-etcd",
+        "fmt json openssl yaml os threads"),
+    "server": ("version", "common configuration sasl startup daemon command-line takeover-guard", "fmt os"),
     "client": ("client", "common certificates kerberos", "fmt boost openssl os threads"),
     "client/recipes": ("recipes", "common client", "fmt boost json"),
     "client/examples": ("examples", "common client recipes testing", "boost os"),
@@ -117,7 +121,7 @@ ROOMS = {folder: Room(frozenset(FOLDERS[name] for name in uses.split()) - {folde
          for folder, (_, uses, libraries) in MODULES.items()}
 
 # Rooms that must not ask for the time, sleep, or draw a random number that no seed explains.
-PURE_ROOMS = {FOLDERS[name] for name in CORE.split()}
+PURE_ROOMS = {FOLDERS[name] for name in (*CORE.split(), "startup")}
 IMPURE_CALL = re.compile(
     r"\bnow\s*\(\s*\)"
     r"|\b(clock_gettime|gettimeofday|timespec_get|nanosleep|usleep|sleep_for|sleep_until|random_device)\b"

@@ -13,6 +13,7 @@ endif()
 
 add_subdirectory(ports/http)
 add_subdirectory(ports/admin)
+add_subdirectory(daemon/startup)
 add_subdirectory(daemon)
 add_subdirectory(ports/net)
 add_subdirectory(ports/etcd)
@@ -48,6 +49,7 @@ endfunction()
 
 add_subdirectory(daemon/command_line)
 add_subdirectory(tools/commands)
+add_subdirectory(etcd_program/directory)
 add_subdirectory(etcd_program)
 
 conclave_program(conclaved main.cpp)

@@ -3,13 +3,11 @@
 #include "server/daemon/command_line/tools.hpp"
 #include "server/daemon/daemon.hpp"
 #include "server/daemon/file_check.hpp"
-#include "server/daemon/import_check.hpp"
 #include "server/daemon/log_output.hpp"
-#include "server/daemon/old_data.hpp"
 #include "server/daemon/port_list.hpp"
 #include "server/daemon/service_manager.hpp"
 #include "server/daemon/standard_streams.hpp"
-#include "server/daemon/takeover_guard.hpp"
+#include "server/daemon/start_facts.hpp"
 #include "server/daemon/takeover_guard/old_server_guard.hpp"
 #include "server/ports/sasl/mechanism.hpp"
 #include "server/version.hpp"
@@ -23,6 +21,7 @@
 #include <cstdlib>
 #include <exception>
 #include <iterator>
+#include <stdexcept>
 #include <string_view>
 #include <vector>
 
@@ -62,6 +61,23 @@ void print_warning(log_level, std::string_view line) {
     fmt::print(stderr, "warning: {}\n", text::without_controls(line));
 }
 
+/// `--check` fails for these refusals. The others may be resolved between the check and the start.
+bool is_about_unconverted_data(const startup::plan& chosen) {
+    return chosen.why == startup::reason::bad_import || chosen.why == startup::reason::foreign_data;
+}
+
+void check_plan(const configuration::settings& configured, std::vector<std::string>& problems) {
+    const startup::facts found = read_start_facts(configured);
+    const startup::plan chosen = startup::plan_start(found);
+    std::vector<std::string> remarks = warnings(chosen, found);
+    if (chosen.what == startup::action::refuse) {
+        (is_about_unconverted_data(chosen) ? problems : remarks).push_back(explain(chosen, found));
+    }
+    for (const std::string& each : remarks) {
+        fmt::print(stderr, "{}: warning: {}\n", configured.configuration_file, each);
+    }
+}
+
 int check(const configuration::loaded& read, bool checks_machine) {
     for (const configuration::diagnostic& each : read.diagnostics) {
         fmt::print(stderr, "{}\n", to_string(each));
@@ -71,21 +87,11 @@ int check(const configuration::loaded& read, bool checks_machine) {
         set_log_sink(&print_warning, log_level::warning);
         if (checks_machine) {
             problems = problems_in_files(read);
+            check_plan(read.values, problems);
         }
         std::ranges::move(port_conflicts(read.values), std::back_inserter(problems));
     }
     const std::string& file = read.values.configuration_file;
-    for (const auto& old :
-         {find_bad_import(read.values), find_old_data_before_first_start(read.values)}) {
-        if (!old || !read.usable() || !checks_machine) {
-            continue;
-        }
-        if (old->prevents_start) {
-            problems.push_back(old->text);
-        } else {
-            fmt::print(stderr, "{}: warning: {}\n", file, old->text);
-        }
-    }
     for (const std::string& each : problems) {
         fmt::print(stderr, "{}{}error: {}\n", file, file.empty() ? "" : ": ", each);
     }
@@ -118,31 +124,24 @@ int serve(const configuration::loaded& read, const arguments& given) {
     for (const std::string& line : configuration::describe(read.values)) {
         log(log_level::debug, "configuration {}", line);
     }
-    const fence::takeover_folder takeover{read.values.data_directory};
-    if (takeover.must_follow(read.values.takeover.has_source()) ||
-        takeover.needs_review(takeover_source_text(read.values.takeover))) {
-        if (takeover.must_follow(read.values.takeover.has_source())) {
+    const startup::facts found = read_start_facts(read.values);
+    const startup::plan chosen = startup::plan_start(found);
+    if (chosen.what == startup::action::follow) {
+        announce_plan(found);
+        if (chosen.why == startup::reason::takeover_wanted) {
             notify_systemd("STATUS=following ZooKeeper\nREADY=1"); // it serves after the switch
         }
         return follow_zookeeper(read.values.configuration_file, given.properties);
     }
-    if (const std::string refusal =
-            takeover.objection_to_members(read.values.members, read.values.server);
-        !refusal.empty()) {
-        log(log_level::error, "not started: {}", refusal);
+    if (chosen.what == startup::action::refuse) {
+        if (!is_about_unconverted_data(chosen) && chosen.why != startup::reason::minority_copy) {
+            throw std::runtime_error{explain(chosen, found)};
+        }
+        log(log_level::error, "not started: {}", explain(chosen, found));
         return exit_bad_configuration;
     }
-    const auto bad_import = find_bad_import(read.values);
-    const auto old = bad_import ? bad_import : find_old_data_before_first_start(read.values);
-    if (old && old->prevents_start) {
-        log(log_level::error, "not started: {}", old->text);
-        return exit_bad_configuration;
-    }
-    if (bad_import) {
-        log_line(log_level::warning, bad_import->text);
-    }
-    conclave::daemon server{read};
-    const std::jthread guard = fence::guard_old_servers(takeover);
+    conclave::daemon server{read, found};
+    const std::jthread guard = fence::guard_old_servers({read.values.data_directory});
     server.run();
     log(log_level::info, "stopped");
     return EXIT_SUCCESS;

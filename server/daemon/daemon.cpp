@@ -1,20 +1,16 @@
 #include "server/daemon/daemon.hpp"
 
-#include "server/core/replica/membership_text.hpp"
 #include "server/core/rows/corrupt_state.hpp"
 #include "server/core/server.hpp"
 #include "server/daemon/admin_facts.hpp"
 #include "server/daemon/audit_log.hpp"
 #include "server/daemon/backup_service.hpp"
-#include "server/daemon/console_calls.hpp"
 #include "server/daemon/damage_mark.hpp"
 #include "server/daemon/damaged_state.hpp"
 #include "server/daemon/descriptor_plan.hpp"
 #include "server/daemon/endpoint_settings.hpp"
 #include "server/daemon/ensemble_services.hpp"
-#include "server/daemon/etcd_calls.hpp"
-#include "server/daemon/etcd_metrics.hpp"
-#include "server/daemon/etcd_settings.hpp"
+#include "server/daemon/etcd_port.hpp"
 #include "server/daemon/event_history.hpp"
 #include "server/daemon/network_settings.hpp"
 #include "server/daemon/new_member_mark.hpp"
@@ -22,19 +18,17 @@
 #include "server/daemon/operator_token.hpp"
 #include "server/daemon/port_list.hpp"
 #include "server/daemon/process_memory.hpp"
+#include "server/daemon/progress_reporter.hpp"
+#include "server/daemon/replica_settings.hpp"
 #include "server/daemon/restore_advice.hpp"
 #include "server/daemon/scrubber.hpp"
-#include "server/daemon/service_manager.hpp"
-#include "server/daemon/start_settings.hpp"
+#include "server/daemon/start_facts.hpp"
 #include "server/daemon/storage.hpp"
 #include "server/daemon/storage_upkeep.hpp"
 #include "server/daemon/takeover_guard/takeover_record.hpp"
-#include "server/daemon/wall_clock.hpp"
 #include "server/daemon/word_queue.hpp"
-#include "server/ports/admin/api/leadership_log.hpp"
 #include "server/ports/admin/commands/four_letter_words.hpp"
 #include "server/ports/admin/endpoint.hpp"
-#include "server/ports/etcd/password_workers.hpp"
 #include "server/ports/net/core_loop.hpp"
 #include "server/ports/sasl/login_service.hpp"
 #include "server/version.hpp"
@@ -73,15 +67,19 @@ public:
     parts(
         const configuration::loaded& read,
         const configuration::settings& configured,
-        bool is_first_start,
+        startup::facts found,
         const std::string& damage,
         const damage_log& findings
     )
         : configured_(configured)
         , mechanism_(sasl::load_mechanism(configured))
         , storage_(configured, !damage.empty())
-        , settings_(make_start_settings(
-              configured, storage_, mechanism_.has_value(), is_first_start, damage
+        , settings_(make_replica_settings(
+              configured,
+              startup::plan_start(found).rules,
+              storage_.identity().storage,
+              mechanism_.has_value(),
+              damage
           ))
         , replica_(settings_, storage_.tables())
         , view_(replica_, make_view_settings(configured))
@@ -95,9 +93,14 @@ public:
         , disk_stopper_(storage_)
         , declared_check_(read, replica_, loop_.context(), [this] { return listed(); })
         , signals_(loop_.context(), SIGTERM, SIGINT)
-        , storage_timer_(loop_.context()) {
+        , tick_timer_(loop_.context()) {
         storage_.recover_into(replica_, upkeep_.reports());
-        report_old_data(configured);
+        found.store.exists = true;
+        found.store.has_history = replica_.has_history();
+        announce_plan(found);
+        if (!replica_.has_history()) {
+            last_backup_.forget();
+        }
         if (replica_.is_witness()) {
             begin_as_witness();
         }
@@ -131,7 +134,10 @@ public:
             loop_.set_audit(append);
             view_.calls().set_audit(append);
         }
-        open_etcd_port(configured);
+        reporter_.emplace(
+            loop_.context(), view_, settings_, ensemble_ ? &ensemble_->network() : nullptr
+        );
+        missing_ports_.etcd = etcd_.open(configured);
         open_endpoint(read);
         if (replica_.etcd().keys().is_active()) {
             retire_etcd_data(configured);
@@ -143,9 +149,7 @@ public:
             if (endpoint_) {
                 endpoint_->start();
             }
-            if (etcd_) {
-                accept_etcd_clients(std::chrono::steady_clock::now());
-            }
+            etcd_.start(settings_.bootstraps_at_once && configured_.named.is_set());
         });
     }
 
@@ -154,9 +158,6 @@ public:
     parts& operator=(const parts&) = delete;
 
     void run(const member_observer& observer) {
-        if (observer) {
-            show_members_after({}, observer);
-        }
         signals_.async_wait([this](const boost::system::error_code& error, int number) {
             if (!error) {
                 log(log_level::info, "stopping signal={}", number);
@@ -164,7 +165,8 @@ public:
                 stop();
             }
         });
-        look_after_storage();
+        tick_later();
+        reporter_->start(observer, [this] { stop(); });
         upkeep_.post_space_review();
         loop_.run();
         endpoint_.reset();
@@ -176,16 +178,11 @@ public:
         if (std::exchange(is_stopping_, true)) {
             return;
         }
-        storage_timer_.cancel();
+        tick_timer_.cancel();
+        reporter_->stop();
         storage_.expect_exit();
         const net::stop_limits limits;
-        if (etcd_) {
-            has_etcd_clients_ = true;
-            etcd_->stop(limits.clients, [this] {
-                has_etcd_clients_ = false;
-                static_cast<void>(loop_.begin_input()); // the end of the batch continues the stop
-            });
-        }
+        etcd_.stop(limits);
         loop_.stop(limits);
     }
 
@@ -228,47 +225,6 @@ private:
             settings_.damage);
     }
 
-    void show_members_after(std::chrono::milliseconds pause, const member_observer& observer) {
-        observer_timer_.expires_after(pause);
-        observer_timer_.async_wait([this, &observer](const boost::system::error_code& error) {
-            if (error || is_stopping_) {
-                return;
-            }
-            member_view now{
-                replica_.members_in_force(),
-                replica_.etcd().is_published(),
-                replica_.is_serving(),
-                ensemble_->network().is_dropped(),
-                awaits_vote(),
-                replica_.current_ensemble_status().role == zab::role::following_syncing};
-            for (const net::peer_status& each : ensemble_->network().status()) {
-                if (each.link) {
-                    now.linked.push_back(each.id);
-                }
-            }
-            now.bootstrap_obstacles = admin::obstacles_to_bootstrap(replica_.election());
-            const std::optional<std::chrono::milliseconds> next = observer(now);
-            next ? show_members_after(*next, observer) : stop();
-        });
-    }
-
-    /// Scripts stop the next server as soon as this one is ready, so its vote must count by then.
-    [[nodiscard]] bool awaits_vote() const {
-        const zab::member* const own = replica_.members_in_force().find(settings_.self);
-        return ensemble_ != nullptr && own != nullptr &&
-               (own->is_voter ? own->storage != settings_.storage : replica::awaits_vote(*own));
-    }
-
-    void report_old_data(const configuration::settings& configured) const {
-        const auto found = replica_.has_history() ? std::nullopt : find_old_data(configured);
-        if (found && found->prevents_start) {
-            throw std::runtime_error{found->text};
-        }
-        if (found) {
-            log_line(log_level::warning, found->text);
-        }
-    }
-
     /// A port that is taken does not keep clients from being served, as with ZooKeeper.
     void open_endpoint(const configuration::loaded& read) {
         admin::endpoint_settings made = make_endpoint_settings(read);
@@ -292,7 +248,7 @@ private:
             [this](zookeeper::connection_id gone) {
                 loop_.close_local(gone);
             }};
-        made.calls = etcd_ ? &console_calls_ : nullptr;
+        made.calls = etcd_.console();
         made.backups = make_backup_port(storage_, replica_, last_backup_);
         made.past = make_past_events_port(storage_);
         if (audit_) {
@@ -318,76 +274,6 @@ private:
             log(log_level::error, "running without the admin endpoint: {}", problem.what());
             missing_ports_.admin = problem.what();
         }
-    }
-
-    void open_etcd_port(const configuration::settings& configured) {
-        const configuration::etcd_options& options = configured.etcd;
-        if (options.listeners.empty() && options.secure_listeners.empty()) {
-            return;
-        }
-        try {
-            auto made = make_etcd_settings(configured);
-            made.sessions.web.is_witness = replica_.is_witness();
-            etcd_ = std::make_unique<etcd::endpoint>(
-                std::move(made),
-                loop_.network().shards(),
-                loop_.context(),
-                [this]() -> boost::asio::io_context& { return loop_.tls_context(); },
-                etcd_calls_
-            );
-        } catch (const std::runtime_error& problem) {
-            if (!options.port_is_optional) {
-                throw std::runtime_error{fmt::format(
-                    "the port for etcd clients ({}): {}", etcd_port_keys(configured), problem.what()
-                )};
-            }
-            missing_ports_.etcd = problem.what();
-            log(log_level::warning, "running without the port for etcd clients: {}", problem.what()
-            );
-            return;
-        }
-        passwords_.emplace(loop_.context(), options.bcrypt_cost, [this](const auto& done) {
-            replica_.etcd().on_password_result(done, loop_.begin_input());
-        });
-        loop_.set_other_clients([this] { return has_etcd_clients_; });
-        loop_.set_call_receiver([this](std::vector<kv::call_output> answers) {
-            etcd_snapshots_.after_batch(answers);
-            passwords_->run(replica_.etcd().take_password_tasks());
-            deliver_to_etcd_clients(std::move(answers));
-        });
-    }
-
-    /// After a takeover, connections wait for the first leader: a watch that is refused for lack of
-    /// one makes Kubernetes list all its objects again.
-    void accept_etcd_clients(std::chrono::steady_clock::time_point began) {
-        using namespace std::chrono_literals;
-        if (!settings_.bootstraps_at_once || !configured_.named.is_set() || replica_.is_serving() ||
-            std::chrono::steady_clock::now() - began > 5s) {
-            return etcd_->start();
-        }
-        accept_timer_.expires_after(2ms);
-        accept_timer_.async_wait([this, began](const boost::system::error_code& error) {
-            if (!error && !is_stopping_) {
-                accept_etcd_clients(began);
-            }
-        });
-    }
-
-    void deliver_to_etcd_clients(std::vector<kv::call_output> answers) {
-        if (!answers.empty()) { // their batch is over, so its time is not the present
-            view_.calls().on_outputs(
-                answers, {std::chrono::steady_clock::now().time_since_epoch(), wall_clock_ms()}
-            );
-        }
-        console_calls_.deliver(answers);
-        etcd_->deliver(std::move(answers));
-    }
-
-    std::shared_ptr<const bytes> make_etcd_metrics() {
-        const replica::instant now = loop_.begin_input();
-        return std::make_shared<const bytes>(
-            etcd_metrics_text(view_.measured_now(now), replica_, *etcd_, now)
-        );
     }
 
     net::word_port make_word_port() {
@@ -438,7 +324,7 @@ private:
                        : admin_address_text(configured, endpoint_->ports().front());
         };
         made.etcd_addresses = [this, &configured] {
-            return etcd_ ? etcd_addresses_text(configured.etcd) : std::string{};
+            return etcd_.is_open() ? etcd_addresses_text(configured.etcd) : std::string{};
         };
         made.key_quota = settings_.keys.quota;
         made.etcd_needs_certificates =
@@ -451,29 +337,32 @@ private:
         return made;
     }
 
-    void look_after_storage() {
+    /// Gives each module its periodic work.
+    void tick_later() {
         constexpr std::chrono::milliseconds interval{500};
-        storage_timer_.expires_after(interval);
-        storage_timer_.async_wait([this](const boost::system::error_code& error) {
-            if (!error) {
-                if (!std::exchange(has_started_, true)) {
-                    log_ports(configured_, missing_ports_); // after the other lines of the start
-                    reuse_large_blocks();
-                    release_code_pages();
-                }
-                upkeep_.review();
-                view_.look_around(loop_.begin_input());
-                if (!configured_.named.is_set()) { // its observer reports in etcd's words
-                    report_state();
-                }
-                if (replica_.last_applied() > zxid{}) {
-                    storage_.end_initialization();
-                }
-                new_mark_.keep_if(replica_.is_new());
-                look_after_storage();
-                follow_declared_members();
+        tick_timer_.expires_after(interval);
+        tick_timer_.async_wait([this](const boost::system::error_code& error) {
+            if (error) {
+                return;
             }
+            if (!std::exchange(has_started_, true)) {
+                finish_start();
+            }
+            upkeep_.review();
+            view_.look_around(loop_.begin_input());
+            if (replica_.last_applied() > zxid{}) {
+                storage_.end_initialization();
+            }
+            new_mark_.keep_if(replica_.is_new());
+            tick_later();
+            follow_declared_members();
         });
+    }
+
+    void finish_start() const {
+        log_ports(configured_, missing_ports_); // after the other lines of the start
+        reuse_large_blocks();
+        release_code_pages();
     }
 
     void follow_declared_members() {
@@ -484,21 +373,6 @@ private:
         }
     }
 
-    void report_state() {
-        using enum start_report::state;
-        const auto time = std::chrono::steady_clock::now();
-        start_report::state state = awaits_vote() ? waiting : serving;
-        if (!replica_.is_serving()) {
-            const admin::leadership_facts facts =
-                admin::leadership_of(view_, {time.time_since_epoch(), wall_clock_ms()});
-            leadership_log_.look(facts);
-            // A witness never catches up, so its start must end like one without a leader.
-            state =
-                facts.ensemble.leader == server_id{} || facts.is_witness ? waiting : catching_up;
-        }
-        notify_systemd(start_report_.update(state, time));
-    }
-
     const configuration::settings& configured_;
     missing_ports missing_ports_;
     std::optional<sasl::mechanism> mechanism_;
@@ -507,8 +381,6 @@ private:
     core::settings settings_;
     core::server replica_;
     admin::server_view view_;
-    admin::leadership_log leadership_log_;
-    start_report start_report_;
     admin::four_letter_words words_;
     net::core_loop loop_;
     storage_upkeep upkeep_{storage_, replica_, view_, loop_, restore_advice(configured_)};
@@ -517,37 +389,26 @@ private:
     declared_check declared_check_;
     word_queue listed_words_{words_, view_, loop_, declared_check_};
     std::unique_ptr<ensemble_services> ensemble_; ///< null for a standalone server
+    std::optional<progress_reporter> reporter_;
     std::optional<sasl::login_service> logins_;
     new_member_mark new_mark_{configured_.data_directory};
     boost::asio::signal_set signals_;
-    boost::asio::steady_timer storage_timer_;
-    boost::asio::steady_timer observer_timer_{loop_.context()};
-    boost::asio::steady_timer accept_timer_{loop_.context()};
+    boost::asio::steady_timer tick_timer_;
     bool has_started_ = false;
     bool is_stopping_ = false;
     bool has_new_founders_ = false;
-    bool has_etcd_clients_ = false; ///< during a stop: not all of their connections are closed
     std::unique_ptr<audit_log> audit_;
     etcd_snapshots etcd_snapshots_{storage_, replica_, last_backup_, loop_.context(), [this] {
                                        return loop_.begin_input();
                                    }};
-    etcd_calls etcd_calls_{
-        replica_,
-        view_.calls(),
-        etcd_snapshots_,
-        [this] { return loop_.begin_input(); },
-        [this] {
-            return make_etcd_metrics();
-        }};
-    console_calls console_calls_{etcd_calls_};
-    std::optional<etcd::password_workers> passwords_;
-    std::unique_ptr<etcd::endpoint> etcd_;      ///< null without a port for etcd clients
+    etcd_port etcd_{replica_, view_, etcd_snapshots_, loop_};
     std::unique_ptr<admin::endpoint> endpoint_; ///< first to go, but after the loop has ended
 };
 
-daemon::daemon(configuration::loaded read)
+daemon::daemon(configuration::loaded read, startup::facts found)
     : read_(std::move(read))
     , configured_(read_.values)
+    , found_(std::move(found))
     , has_other_voters_(names_other_voters(configured_)) {
     raise_descriptor_limit(configured_);
     open();
@@ -558,16 +419,24 @@ daemon::~daemon() = default;
 /// What is damaged is set aside, so the next attempt begins with nothing. The number of attempts is
 /// bounded by what may be set aside.
 void daemon::open() {
-    while (parts_ == nullptr) {
+    while (true) {
         try {
-            const bool is_first_start = std::exchange(is_first_start_, false);
-            parts_ =
-                std::make_unique<parts>(read_, configured_, is_first_start, damage_, findings_);
+            parts_ = std::make_unique<parts>(read_, configured_, found_, damage_, findings_);
+            return;
         } catch (const damaged_state& problem) {
             set_aside(problem.what());
         } catch (const rows::corrupt_state& problem) {
             on_damaged_checkpoint(problem.what());
         }
+        update_facts();
+    }
+}
+
+void daemon::update_facts() {
+    read_store_facts(configured_, found_);
+    if (found_.member) { // forcing again would drop the members that have joined since
+        found_.member->forces = false;
+        found_.member->state = startup::membership::settled;
     }
 }
 
@@ -616,6 +485,7 @@ void daemon::run(const member_observer& observer) {
                     return;
                 }
                 close();
+                update_facts();
                 open();
                 continue;
             }
@@ -647,6 +517,7 @@ void daemon::run(const member_observer& observer) {
             const fence::takeover_folder takeover{configured_.data_directory};
             std::filesystem::remove(takeover.minority_file(), ignored);
         }
+        update_facts();
         open();
     }
 }

@@ -4,6 +4,7 @@
 #include "server/configuration/load.hpp"
 #include "server/core/zab/membership.hpp"
 #include "server/daemon/damaged_state.hpp"
+#include "server/daemon/startup/facts.hpp"
 
 #include <chrono>
 #include <functional>
@@ -33,8 +34,9 @@ using member_observer = std::function<std::optional<std::chrono::milliseconds>(c
 class daemon {
 public:
     /// Opens the disk, recovers the state, opens the listening sockets.
+    /// @param found  the facts after any import or takeover that their plan asked for
     /// @throws std::exception with a sentence for the operator
-    explicit daemon(configuration::loaded read);
+    daemon(configuration::loaded read, startup::facts found);
     ~daemon();
     daemon(const daemon&) = delete;
     daemon& operator=(const daemon&) = delete;
@@ -49,13 +51,14 @@ private:
     class parts;
 
     void open();
+    void update_facts();
     void close();
     void on_damaged_checkpoint(const std::string& problem);
     void set_aside(const std::string& last_reason);
 
     configuration::loaded read_; ///< its server lines change only while there are no parts
     const configuration::settings& configured_; ///< of `read_`
-    bool is_first_start_ = true;
+    startup::facts found_;
     bool has_other_voters_; ///< as last known
     std::string damage_;    ///< of the checkpoint, while this server is a witness
     damage_log findings_;

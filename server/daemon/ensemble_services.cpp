@@ -1,6 +1,7 @@
 #include "server/daemon/ensemble_services.hpp"
 
 #include "server/daemon/network_settings.hpp"
+#include "server/daemon/new_member_mark.hpp"
 #include "server/daemon/takeover_guard.hpp"
 #include "server/daemon/tls_settings.hpp"
 
@@ -55,6 +56,8 @@ ensemble_services::ensemble_services(
     , snapshots_(disk.checkpoint(), disk.incoming_path(), make_snapshot_reports(upkeep, scrub))
     , listed_(read.values.members)
     , declared_file_(read) {
+    links_.on_data_met([mark = new_member_mark{read.values.data_directory}] { mark.set_data_met(); }
+    );
     loop.join_ensemble(links_, history_, snapshots_, [this](const bytes& text) {
         // A quorum has elected the newest copy.
         std::error_code ignored; // the file has no effect once there is an ensemble

@@ -122,6 +122,12 @@ bool is_intact(const fs::path& member, const fs::path& log) {
            !has_log(usual_log) && (log == usual_log ? fs::exists(log / "README") : !has_log(log));
 }
 
+bool has_files_in_guard(const fs::path& member) {
+    return std::ranges::any_of(files_in(database_in(member)), [](const fs::path& each) {
+        return each.stem() != "README";
+    });
+}
+
 void move(const fs::path& from, const fs::path& to) {
     fs::rename(from, to);
     sync_parent_of(to);

@@ -33,6 +33,9 @@ void install(const std::filesystem::path& member, const std::filesystem::path& l
 /// False if a script has deleted or added files where etcd keeps its database and its log.
 [[nodiscard]] bool is_intact(const std::filesystem::path& member, const std::filesystem::path& log);
 
+/// True if a script has copied a file to `snap/db`, and so into that folder.
+[[nodiscard]] bool has_files_in_guard(const std::filesystem::path& member);
+
 /// Renames a file or a folder durably.
 void move(const std::filesystem::path& from, const std::filesystem::path& to);
 

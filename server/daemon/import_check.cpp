@@ -26,7 +26,9 @@ bool has_log_after(const std::filesystem::path& folder, std::uint64_t newest) {
     return false;
 }
 
-std::optional<old_data_warning> find_outdated_import(const configuration::settings& configured) {
+void find_outdated_import(
+    const configuration::settings& configured, startup::migration_facts& into
+) {
     const std::filesystem::path note = import_source_file(configured.data_directory);
     std::ifstream file{note};
     std::string line;
@@ -49,12 +51,12 @@ std::optional<old_data_warning> find_outdated_import(const configuration::settin
             note.string()
         );
         const bool is_own = is_here(configured.data_directory) || is_here(configured.log_directory);
-        return old_data_warning{std::move(text), is_own};
+        (is_own ? into.bad_import : into.outdated_rehearsal) = std::move(text);
+        return;
     }
-    return std::nullopt;
 }
 
-std::optional<old_data_warning> find_outdated_snapshot(const configuration::settings& configured) {
+std::string find_outdated_snapshot(const configuration::settings& configured) {
     const std::filesystem::path note = etcd_beside_file(configured.data_directory);
     std::ifstream file{note};
     std::string time;
@@ -62,9 +64,9 @@ std::optional<old_data_warning> find_outdated_snapshot(const configuration::sett
     std::getline(std::getline(file, time), database);
     if (std::error_code ignored; !std::filesystem::is_regular_file(database, ignored) ||
                                  etcd_beside_text(database, true).starts_with(time + '\n')) {
-        return std::nullopt;
+        return {};
     }
-    std::string text = fmt::format(
+    return fmt::format(
         "the imported snapshot is older than etcd's data in {}, or etcd has run since. To keep its "
         "later writes, stop etcd, remove {} on all servers, and import etcd's directory. To "
         "discard them, remove {}",
@@ -72,7 +74,6 @@ std::optional<old_data_warning> find_outdated_snapshot(const configuration::sett
         note.parent_path().string(),
         note.string()
     );
-    return old_data_warning{std::move(text), true};
 }
 
 } // namespace
@@ -103,19 +104,21 @@ std::string import_source_text(zxid newest, const std::vector<std::string>& fold
     return text;
 }
 
-std::optional<old_data_warning> find_bad_import(const configuration::settings& configured) {
+void read_import_facts(const configuration::settings& configured, startup::migration_facts& into) {
     const auto folder = import_source_file(configured.data_directory).parent_path();
-    if (!store::has_unfinished_import(folder)) {
-        const auto of_etcd = find_outdated_snapshot(configured);
-        return of_etcd ? of_etcd : find_outdated_import(configured);
+    if (store::has_unfinished_import(folder)) {
+        into.bad_import = fmt::format(
+            "an import, restore or mirror into {} is still running or was killed. Let it finish; "
+            "or remove {} and repeat it",
+            configured.data_directory,
+            folder.string()
+        );
+        return;
     }
-    std::string text = fmt::format(
-        "an import, restore or mirror into {} is still running or was killed. Let it finish; or "
-        "remove {} and repeat it",
-        configured.data_directory,
-        folder.string()
-    );
-    return old_data_warning{std::move(text), true};
+    into.bad_import = find_outdated_snapshot(configured);
+    if (into.bad_import.empty()) {
+        find_outdated_import(configured, into);
+    }
 }
 
 } // namespace conclave

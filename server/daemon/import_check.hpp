@@ -1,12 +1,12 @@
 /// Keeps a server from starting on an import that is unfinished, or older than its source.
 #pragma once
 
-#include "server/daemon/old_data.hpp"
+#include "server/configuration/configuration.hpp"
+#include "server/daemon/startup/facts.hpp"
 
 #include <conclave/types.hpp>
 
 #include <filesystem>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -18,10 +18,9 @@ namespace conclave {
 /// Returns the content of that file. No log in `folders` began after `newest` during the import.
 [[nodiscard]] std::string import_source_text(zxid newest, const std::vector<std::string>& folders);
 
-/// An outdated import prevents the start only in ZooKeeper's own directory. Elsewhere it may be
-/// meant for a rehearsal.
-[[nodiscard]] std::optional<old_data_warning>
-find_bad_import(const configuration::settings& configured);
+/// An outdated import is a bad one only in ZooKeeper's own directory. Elsewhere it may be meant for
+/// a rehearsal.
+void read_import_facts(const configuration::settings& configured, startup::migration_facts& into);
 
 /// Names etcd's database in the directory into which a snapshot was imported.
 [[nodiscard]] std::filesystem::path etcd_beside_file(const std::string& data_directory);

@@ -36,6 +36,12 @@ void last_backup::record() {
     }
 }
 
+void last_backup::forget() {
+    time_s_ = 0;
+    std::error_code ignored; // the next backup replaces the file
+    std::filesystem::remove(file_, ignored);
+}
+
 std::optional<std::int64_t> last_backup::time_s() const {
     const std::int64_t known_s = time_s_;
     return known_s > 0 ? std::optional{known_s} : std::nullopt;

@@ -20,6 +20,9 @@ public:
     /// failure to write is only logged, because a server with a full disk must still give backups.
     void record();
 
+    /// For a server that starts without data: the backups belong to a store that it has lost.
+    void forget();
+
     /// In seconds since 1970.
     [[nodiscard]] std::optional<std::int64_t> time_s() const;
 

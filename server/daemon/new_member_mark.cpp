@@ -9,28 +9,37 @@
 
 namespace conclave {
 
-new_member_mark::new_member_mark(const std::filesystem::path& data_directory)
-    : file_(data_directory / "conclave" / "incomplete"), is_set_(std::filesystem::exists(file_)) {}
+void new_member_mark::set() const {
+    create(incomplete_name, "Take no backup from this server until it is ready");
+}
 
-void new_member_mark::set() {
-    const auto create = [](const std::string& path) {
+void new_member_mark::set_data_met() const {
+    create(met_data_name, "Do not restart this server until it is ready");
+}
+
+void new_member_mark::create(const char* name, const char* advice) const {
+    const auto open_new = [](const std::string& path) {
         return ownership::open_or_create(path, O_WRONLY | O_EXCL, 0600);
     };
-    files::replacement made{file_, ".next", create};
-    is_set_ = true;
+    files::replacement made{folder_ / name, ".next", open_new};
     if (!made.commit()) {
         log(log_level::warning,
-            "cannot write {}: {}. Take no backup from this server until it is ready",
-            file_.string(),
-            made.failure().message());
+            "cannot write {}: {}. {}",
+            (folder_ / name).string(),
+            made.failure().message(),
+            advice);
     }
 }
 
 void new_member_mark::keep_if(bool is_new) {
-    if (is_set_ && !is_new) {
+    if (is_new || is_removed_) {
+        return;
+    }
+    is_removed_ = true;
+    for (const char* const name : {met_data_name, incomplete_name}) {
         std::error_code failed;
-        std::filesystem::remove(file_, failed);
-        is_set_ = static_cast<bool>(failed);
+        std::filesystem::remove(folder_ / name, failed);
+        is_removed_ = is_removed_ && !failed;
     }
 }
 

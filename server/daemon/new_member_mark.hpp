@@ -1,26 +1,35 @@
-/// Remembers across restarts that a member has only a part of its first data.
+/// Remembers across restarts what a member knows before it has all of its first data.
 #pragma once
 
 #include <filesystem>
 
 namespace conclave {
 
-/// The empty file `conclave/incomplete`. Core thread only.
+/// Two empty files in the folder `conclave`, which need no free block on a full disk. The startup
+/// plan reads them. Core thread only.
 class new_member_mark {
 public:
-    explicit new_member_mark(const std::filesystem::path& data_directory);
+    static constexpr const char* incomplete_name = "incomplete";
+    static constexpr const char* met_data_name = "met-data";
 
-    [[nodiscard]] bool is_set() const { return is_set_; }
+    explicit new_member_mark(const std::filesystem::path& data_directory)
+        : folder_(data_directory / "conclave") {}
 
-    /// Logs a warning if the file cannot be made durable.
-    void set();
+    /// The member has no data yet. Logs a warning if the file cannot be made durable.
+    void set() const;
 
-    /// Removes the mark otherwise. After a failure, it stays set.
+    /// The member has met a server with data. This waits for the disk, which delays no client,
+    /// because an empty server serves none.
+    void set_data_met() const;
+
+    /// Removes both files otherwise. After a failure, the next call tries again.
     void keep_if(bool is_new);
 
 private:
-    std::filesystem::path file_;
-    bool is_set_ = false;
+    void create(const char* name, const char* advice) const;
+
+    std::filesystem::path folder_;
+    bool is_removed_ = false;
 };
 
 } // namespace conclave

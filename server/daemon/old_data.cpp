@@ -1,7 +1,6 @@
 #include "server/daemon/old_data.hpp"
 
 #include "server/daemon/etcd_guard.hpp"
-#include "server/daemon/takeover_guard/takeover_record.hpp"
 
 #include <conclave/log_line.hpp>
 #include <conclave/shell_word.hpp>
@@ -112,11 +111,10 @@ std::optional<std::filesystem::path> find_etcd_member(const std::filesystem::pat
     return std::nullopt;
 }
 
-std::optional<old_data_warning> find_old_data(const configuration::settings& configured) {
+std::string describe_old_data(const configuration::settings& configured) {
     const std::optional<found_data> found = find_in_directories(configured);
-    // The program `etcd` has decided about the folder `member` before the server starts.
-    if (!found || configured.initialize_file_present || configured.named.is_set()) {
-        return std::nullopt;
+    if (!found) {
+        return {};
     }
     const bool is_alone = configured.members.servers.size() <= 1;
     const std::string& file = configured.configuration_file;
@@ -142,14 +140,7 @@ std::optional<old_data_warning> find_old_data(const configuration::settings& con
             configured.log_directory
         );
     }
-    return old_data_warning{std::move(text), is_alone};
-}
-
-std::optional<old_data_warning>
-find_old_data_before_first_start(const configuration::settings& configured) {
-    const fence::takeover_folder folder{configured.data_directory};
-    const bool is_first_start = !folder.has_server_data() && !configured.takeover.has_source();
-    return is_first_start ? find_old_data(configured) : std::nullopt;
+    return text;
 }
 
 void retire_etcd_data(const configuration::settings& configured) {

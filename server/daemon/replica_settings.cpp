@@ -1,6 +1,8 @@
 #include "server/daemon/replica_settings.hpp"
 
 #include "server/configuration/resolve_sasl.hpp"
+#include "server/daemon/wall_clock.hpp"
+#include "server/disk/store/memory_limit.hpp"
 #include "server/ports/admin/members/member_report.hpp"
 
 #include <algorithm>
@@ -61,23 +63,43 @@ std::vector<bytes> enforced_schemes(const configuration::settings& configured) {
     return configured.enforce_auth_enabled ? configured.enforce_auth_schemes : std::vector<bytes>{};
 }
 
-core::settings
-make_replica_settings(const configuration::settings& configured, std::int64_t wall_ms) {
+bool names_other_voters(const configuration::settings& configured) {
+    const auto is_other_voter = [&](const zab::member& each) {
+        return each.is_voter && each.id != configured.server;
+    };
+    return configuration::is_ensemble(configured) &&
+           std::ranges::any_of(replica::membership_of(configured.members).members, is_other_voter);
+}
+
+core::settings make_replica_settings(
+    const configuration::settings& configured,
+    const startup::election_rules& rules,
+    const txnlog::unique_id& storage,
+    bool has_sasl,
+    const std::string& damage
+) {
+    const std::int64_t wall_ms = wall_clock_ms();
     core::settings made = configured.core;
+    rules.apply_to(made);
+    made.damage = damage;
+    made.flow.fit_into(store::memory_limit());
+    made.turns.read_size_max = made.flow.dirty_backlog_max;
+    const bytes_view octets{reinterpret_cast<const char*>(storage.data()), storage.size()};
+    jute::reader{octets}(made.storage);
     made.self = configured.server;
     made.boot = random_number();
     if (configuration::is_ensemble(configured)) {
         made.ensemble = replica::membership_of(configured.members);
-        made.empty_start_wait = made.needs_all_members ? time_to_be_dialed : made.empty_start_wait;
     }
     made.fresh_password_key = random_secret();
     made.fresh_hash_seed = random_number();
     made.first_session = first_session(configured.server, wall_ms);
     made.started_wall_ms = wall_ms;
-    made.may_found = configured.database_autocreate || configured.initialize_file_present;
     made.reconfiguration.extended_types_enabled = made.preparation.extended_types;
     made.preparation.access.x509_enabled = configuration::shows_certificates(configured);
-    made.preparation.access.sasl_enabled = configuration::has_sasl_provider(configured.sasl);
+    made.preparation.access.sasl_enabled =
+        has_sasl || configuration::has_sasl_provider(configured.sasl);
+    made.authentication.has_sasl = has_sasl;
     if (!configured.super_digest.empty()) {
         made.authentication.super_digest = configured.super_digest;
     }

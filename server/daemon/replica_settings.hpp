@@ -4,17 +4,23 @@
 
 #include "server/configuration/configuration.hpp"
 #include "server/core/settings.hpp"
+#include "server/daemon/startup/plan.hpp"
+#include "server/disk/log/data_directory.hpp"
 
 namespace conclave {
-
-/// Running members dial a server within this time of its start, also those that it does not list.
-inline constexpr std::chrono::milliseconds time_to_be_dialed{1500};
 
 /// A ZooKeeper client needs an identity of one of these schemes; empty if it needs none.
 [[nodiscard]] std::vector<bytes> enforced_schemes(const configuration::settings& configured);
 
-/// `wall_ms` is the time of this start; the session ids of this incarnation count on from it.
-[[nodiscard]] core::settings
-make_replica_settings(const configuration::settings& configured, std::int64_t wall_ms);
+/// `damage` describes a damaged checkpoint, and is empty for a sound one.
+[[nodiscard]] core::settings make_replica_settings(
+    const configuration::settings& configured,
+    const startup::election_rules& rules,
+    const txnlog::unique_id& storage,
+    bool has_sasl,
+    const std::string& damage
+);
+
+[[nodiscard]] bool names_other_voters(const configuration::settings& configured);
 
 } // namespace conclave

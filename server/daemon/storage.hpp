@@ -75,9 +75,6 @@ public:
     /// The store of the checkpoint, for sending snapshots to other servers.
     [[nodiscard]] store::checkpoint_store& checkpoint() { return *store_; }
 
-    /// See `txnlog::data_directory`.
-    [[nodiscard]] bool has_lost_history() const { return directory_->has_lost_history(); }
-
     /// The directory of a received snapshot, until the next start installs it.
     [[nodiscard]] std::filesystem::path incoming_path() const;
 

@@ -1,7 +1,7 @@
 conclave_library(conclave-etcd-program
     FOLDERS takeover
-    USES conclave-daemon
-    PRIVATE_USES conclave-files conclave-from-etcd conclave-tls nlohmann_json::nlohmann_json OpenSSL::Crypto XXHASH YAML)
+    USES conclave-daemon conclave-etcd-directory
+    PRIVATE_USES conclave-from-etcd conclave-tls nlohmann_json::nlohmann_json OpenSSL::Crypto YAML)
 conclave_optimize_for_size(conclave-etcd-program)
 
 conclave_program(etcd program/main.cpp)

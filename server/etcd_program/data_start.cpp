@@ -1,13 +1,12 @@
 #include "server/etcd_program/data_start.hpp"
 
 #include "server/daemon/etcd_guard.hpp"
-#include "server/daemon/import_check.hpp"
-#include "server/daemon/replica_settings.hpp"
+#include "server/daemon/start_facts.hpp"
+#include "server/etcd_program/directory/member_survey.hpp"
+#include "server/etcd_program/directory/private_files.hpp"
 #include "server/etcd_program/etcd_folder.hpp"
 #include "server/etcd_program/first_members.hpp"
 #include "server/etcd_program/joining.hpp"
-#include "server/etcd_program/member_folder.hpp"
-#include "server/etcd_program/private_files.hpp"
 #include "server/etcd_program/start_failure.hpp"
 #include "server/etcd_program/tls_flags.hpp"
 #include "server/tools/from_etcd/first_epoch.hpp"
@@ -29,55 +28,54 @@ public:
     data_start(const given_flags& flags, configuration::settings& configured)
         : flags_(flags), configured_(configured) {}
 
-    member_record run() {
-        inspect_directory();
-        refuse_forgotten_force();
-        if (is_removed()) {
-            return *record_;
+    prepared_member run(bool follows, function_ref<void()> follow_etcd) {
+        lock_directories();
+        read_directory(follows);
+        if (plan().what == action::follow) {
+            announce_plan(found_);
+            follow_etcd();
+            folder_ = {directory_, configured_.log_directory};
+            read_directory(false);
+            found_.migration.takeover = startup::takeover_state::switched;
         }
-        if (is_settled() && !is_forced()) {
-            check_owner(flags_, *record_, folder_.path());
+        if (plan().why != reason::removed) {
+            check_flags();
+            folder_.undo_move();
+            ask_whether_removed();
         }
-        if (!is_settled() && !etcd_guard::has_database(folder_.path())) {
-            static_cast<void>(initial_members(flags_)); // it refuses before any file is written
+        if (plan().why != reason::removed) {
+            prepare_member();
         }
-        prepare_certificates(flags_, configured_);
-        if (is_settled() && record_->state == member_state::member && !is_forced() &&
-            was_removed(*record_, configured_)) {
-            record_->state = member_state::removed;
-            keep_record();
-            return *record_;
-        }
-        if (!is_settled()) {
-            begin_membership();
-        }
-        if (is_forced() && has_data_) {
-            drop_other_members();
-        }
-        check_schemes(flags_, *record_);
-        keep_record();
-        remember_force();
-        folder_.guard();
-        complete_settings();
-        return *record_;
+        return {*record_, found_};
     }
 
 private:
-    [[nodiscard]] bool is_forced() const { return flags_.is_on("force-new-cluster"); }
+    using action = startup::action;
+    using membership = startup::membership;
+    using reason = startup::reason;
 
-    [[nodiscard]] bool is_removed() const {
-        return record_ && record_->state == member_state::removed;
+    /// Returns the plan for the present facts, or ends the start with its refusal. As in etcd, a
+    /// removed member ends without an error.
+    [[nodiscard]] startup::plan plan() const {
+        const startup::plan chosen = startup::plan_start(found_);
+        if (chosen.what == action::refuse && chosen.why != reason::removed) {
+            refuse_start("{}", explain(chosen, found_));
+        }
+        return chosen;
     }
 
-    /// Otherwise the flags decide who this member is.
-    [[nodiscard]] bool is_settled() const {
-        return record_ && (record_->version != zxid{} || record_->imported != imported_files{} ||
-                           record_->state != member_state::member);
+    [[nodiscard]] bool needs_place() const {
+        return found_.member->state == membership::unknown || plan().why == reason::reset;
+    }
+
+    void set_record(member_record next) {
+        note_record(next, membership::founder, found_);
+        record_ = std::move(next);
     }
 
     /// The descriptors stay open. The server's own lock comes too late to protect the record.
     void lock_directories() {
-        for (const std::string& each : {directory_, configured_.log_directory}) {
+        for (const std::string& each : {directory_, folder_.log_directory().string()}) {
             const int opened = locked_.contains(each)
                                    ? -1
                                    : ::open(each.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -86,8 +84,8 @@ private:
             }
             if (::flock(opened, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
                 refuse_start(
-                    "the data directory {} is in use by another member; stop that one, or correct "
-                    "{}",
+                    "the data directory {} is in use by another member, or another copy follows "
+                    "the etcd there; stop that one, or correct {}",
                     each,
                     flags_.origin(each == directory_ ? "data-dir" : "wal-dir")
                 );
@@ -96,63 +94,105 @@ private:
         }
     }
 
-    void inspect_directory() {
-        configured_.log_directory = folder_.log_directory();
-        lock_directories();
-        if (std::error_code ignored; std::filesystem::exists(directory_ + "/myid", ignored)) {
-            refuse_start(
-                "{} has a file myid, so it belongs to a server with a configuration file; start "
-                "that one with conclaved, or correct {}",
-                directory_,
-                flags_.origin("data-dir")
-            );
+    void read_directory(bool follows) {
+        if (folder_.is_beside() && folder_.has_own_data()) {
+            etcd_guard::require_unused(
+                folder_.home() / "conclave"
+            ); // conclaved takes only this lock
         }
-        written_ = folder_.open(joins_);
-        configured_.data_directory = folder_.home();
-        configured_.log_directory = folder_.log_directory();
-        force_mark_ = folder_.home() / "conclave-forced";
+        member_survey survey = survey_member(folder_, configured_);
+        found_ = std::move(survey.found);
+        written_ = std::move(survey.record);
         record_ = written_;
-        has_data_ = folder_.has_own_data();
-        if (const auto bad = find_bad_import(configured_); bad && bad->prevents_start) {
-            refuse_start("{}", bad->text);
+        found_.asked.follows = follows;
+        found_.member->joins = joins_existing_cluster(flags_);
+        found_.member->forces = is_forced_;
+        found_.member->is_advertised = flags_.has("initial-advertise-peer-urls");
+        found_.member->clock_epoch = migration::epoch_by_clock();
+    }
+
+    /// Wrong flags end the start before any file is written.
+    void check_flags() {
+        if (plan().what != action::import && needs_place()) {
+            static_cast<void>(initial_members(flags_));
+        } else if (record_ && !is_forced_) {
+            check_owner(flags_, *record_, folder_.home());
+        }
+        prepare_certificates(flags_, configured_);
+    }
+
+    void ask_whether_removed() {
+        if (found_.member->state == membership::settled && !is_forced_ &&
+            was_removed(*record_, configured_)) {
+            record_->state = member_state::removed;
+            set_record(*record_);
+            keep_record();
         }
     }
 
-    void begin_membership() {
-        if (etcd_guard::has_database(folder_.path())) {
-            folder_.replace_data([this] { record_ = import_etcd_data(flags_, configured_); });
-            written_ = record_;
-            check_owner(flags_, *record_, folder_.path());
-            warn_of_running_cluster(*record_, configured_);
-        } else {
-            record_ = find_place(flags_, configured_);
-            if (joins_ || record_->version != zxid{}) {
-                folder_.replace_data([] {}); // the other members supply the data
-            } else {
-                folder_.check_empty_start();
-            }
+    /// The layout changes last, so release 0.3.0 still starts after a refusal.
+    void prepare_member() {
+        const startup::plan chosen = plan();
+        if (!folder_.is_beside() && (!found_.store.exists || chosen.what == action::import)) {
+            // A restore may have replaced the guard.
+            std::filesystem::remove(etcd_guard::mark_in(folder_.path()));
+        }
+        if (chosen.what == action::import) {
+            import_files();
+        } else if (needs_place()) {
+            take_place(chosen.why == reason::reset);
+        }
+        if (chosen.what == action::force && is_forced_) {
+            drop_other_members();
+        }
+        check_schemes(flags_, *record_);
+        keep_record();
+        remember_force();
+        remember_file_times();
+        folder_.complete_layout();
+        complete_settings();
+    }
+
+    void import_files() {
+        announce_plan(found_);
+        if (found_.member->state == membership::importing) {
+            folder_.discard_import();
+            found_.migration.bad_import.clear();
+        }
+        folder_.replace_data([this] { set_record(import_etcd_data(flags_, folder_)); });
+        written_ = record_;
+        check_owner(flags_, *record_, folder_.path());
+        warn_of_running_cluster(*record_, configured_);
+    }
+
+    void take_place(bool is_reset) {
+        set_record(find_place(flags_, configured_));
+        if (is_reset) {
+            etcd_guard::set_aside(folder_.home() / "conclave");
+        }
+        if (plan().what != action::bootstrap) {
+            folder_.replace_data([] {}); // the other members supply any missing data
         }
     }
 
-    /// A flag that was left in a unit would drop the members that have joined since, with the
-    /// writes that only they have.
-    void refuse_forgotten_force() const {
-        if (is_forced() && record_ && record_->members.servers.size() > 1 &&
-            std::filesystem::exists(force_mark_)) {
-            refuse_start(
-                "{} is still set from the last start, and would drop the members that have joined "
-                "since; remove it. To force a new cluster again, delete {}",
-                flags_.origin("force-new-cluster"),
-                force_mark_
-            );
+    /// After a copy of the directory, only the new times can show a restore of the same snapshot.
+    void remember_file_times() {
+        if (!folder_.is_beside() || !found_.member->has_etcd_database) {
+            return;
+        }
+        try {
+            record_->imported = describe_etcd_files(folder_);
+            keep_record();
+        } catch (const std::runtime_error& problem) { // a full disk must not prevent the start
+            log(log_level::warning, "{}. The next start tries again", problem.what());
         }
     }
 
     void remember_force() const {
-        if (is_forced()) {
-            write_private_file(force_mark_, "The last start had --force-new-cluster.\n");
+        if (is_forced_) {
+            write_private_file(folder_.force_mark(), "The last start had --force-new-cluster.\n");
         } else {
-            std::filesystem::remove(force_mark_);
+            std::filesystem::remove(folder_.force_mark());
         }
     }
 
@@ -165,14 +205,16 @@ private:
         std::random_device source;
         record_->lineage += std::uint64_t{source()} + 1;
         record_->state = member_state::forcing;
+        set_record(*record_);
     }
 
     void keep_record() {
         make_private_directory(directory_);
-        make_private_directory(configured_.log_directory);
+        make_private_directory(folder_.log_directory());
         lock_directories();
         if (record_ != written_) {
             write_record(folder_.home(), *record_);
+            written_ = record_;
         }
     }
 
@@ -180,37 +222,32 @@ private:
         configured_.server = record_->server;
         configured_.members = record_->members;
         configured_.named.mark = {record_->identity().cluster, record_->lineage};
-        configured_.database_autocreate = record_->version == zxid{};
-        configured_.core.forces_members = record_->state == member_state::forcing;
-        if (is_forced() || configured_.core.forces_members) { // the others may have had later terms
-            configured_.core.epoch_floor = migration::epoch_by_clock();
-        }
-        configured_.core.may_begin_empty = !joins_;
-        // The first member of a cluster that has grown lists only itself. If it has lost its disk,
-        // the others dial it within a second, and it must follow them instead of beginning an empty
-        // cluster.
-        if (record_->members.servers.size() == 1 && flags_.has("initial-advertise-peer-urls")) {
-            configured_.core.empty_start_wait = time_to_be_dialed;
-        }
+        configured_.data_directory = folder_.home();
+        configured_.log_directory = folder_.log_directory();
+        read_store_facts(configured_, found_);
     }
 
     const given_flags& flags_;
     configuration::settings& configured_;
     const std::string directory_ = configured_.data_directory;
     member_folder folder_{directory_, configured_.log_directory};
-    std::string force_mark_;
-    const bool joins_ = joins_existing_cluster(flags_);
+    const bool is_forced_ = flags_.is_on("force-new-cluster");
     std::set<std::string> locked_;
-    bool has_data_ = false; ///< of Conclave, from before this start
+    startup::facts found_;
     std::optional<member_record> written_;
     std::optional<member_record> record_;
 };
 
 } // namespace
 
-member_record prepare_start(const given_flags& flags, configuration::settings& configured) {
+prepared_member prepare_start(
+    const given_flags& flags,
+    configuration::settings& configured,
+    bool follows,
+    function_ref<void()> follow_etcd
+) {
     try {
-        return data_start{flags, configured}.run();
+        return data_start{flags, configured}.run(follows, follow_etcd);
     } catch (const std::filesystem::filesystem_error& problem) {
         if (problem.code() == std::errc::cross_device_link) {
             refuse_start(
@@ -223,9 +260,11 @@ member_record prepare_start(const given_flags& flags, configuration::settings& c
             throw;
         }
         refuse_start(
-            "cannot use {}: Permission denied; give the directory to the user of this program with "
-            "chown -R, as is needed after a restore by root",
-            problem.path1().string()
+            "cannot use {}: Permission denied; {}",
+            problem.path1().string(),
+            follows ? "run the copy as the user of etcd"
+                    : "give the directory to the user of this program with chown -R, as is needed "
+                      "after a restore by root"
         );
     }
 }

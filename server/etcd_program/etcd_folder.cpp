@@ -1,7 +1,7 @@
 #include "server/etcd_program/etcd_folder.hpp"
 
-#include "server/configuration/data_directory.hpp"
 #include "server/daemon/etcd_guard.hpp"
+#include "server/etcd_program/directory/member_survey.hpp"
 #include "server/etcd_program/first_members.hpp"
 #include "server/etcd_program/flag_settings.hpp"
 #include "server/etcd_program/joining.hpp"
@@ -14,38 +14,11 @@
 #include <conclave/log_line.hpp>
 #include <conclave/text.hpp>
 
-#include <xxhash.h>
-
 #include <algorithm>
-#include <sys/stat.h>
 
 namespace conclave::as_etcd {
 
 namespace {
-
-/// 0 if there is no such file.
-std::int64_t time_of_change(const std::string& path) {
-    struct ::stat found {};
-
-    constexpr std::int64_t ns_per_s = 1'000'000'000;
-    return ::stat(path.c_str(), &found) == 0
-               ? found.st_mtim.tv_sec * ns_per_s + found.st_mtim.tv_nsec
-               : 0;
-}
-
-/// Each commit of etcd, and so each start, changes one of the first two pages of its database.
-imported_files describe_files(const std::string& member, const std::string& home) {
-    constexpr std::size_t two_pages_size_max = std::size_t{128} << 10U;
-    const std::string database = etcd_guard::database_in(member);
-    const auto beginning = configuration::read_file(database, two_pages_size_max);
-    if (!beginning) {
-        refuse_start("{} {}", database, beginning.error());
-    }
-    return {
-        XXH3_64bits(beginning->data(), beginning->size()),
-        time_of_change(database),
-        time_of_change(home + "/conclave/identity")};
-}
 
 bool is_fresh_from_restore(const migration::etcd_files& files) {
     try {
@@ -181,19 +154,18 @@ member_record members_of_etcd(
 
 } // namespace
 
-member_record
-import_etcd_data(const given_flags& flags, const configuration::settings& configured) {
-    const std::string& directory = configured.data_directory;
-    const migration::etcd_files files = choose_files(flags, directory);
-    member_record record = members_of_etcd(flags, files, directory);
+member_record import_etcd_data(const given_flags& flags, const member_folder& folder) {
+    const std::string directory = folder.home();
+    const migration::etcd_files files = choose_files(flags, folder.path());
+    member_record record = members_of_etcd(flags, files, folder.path());
     check_schemes(flags, record);
     // From here on, the next start knows that the folder `conclave` holds nothing but this import.
     record.state = member_state::importing;
     write_record(directory, record);
-    log(log_level::info, "importing the data of etcd in {}", directory);
+    log(log_level::info, "importing the data of etcd in {}", folder.path().string());
     try {
         const std::string report =
-            migration::import_etcd(files, {directory, configured.log_directory});
+            migration::import_etcd(files, {directory, folder.log_directory()});
         for (const std::string_view line : text::split(report, '\n')) {
             if (!line.empty()) {
                 log_line(log_level::info, line);
@@ -204,31 +176,9 @@ import_etcd_data(const given_flags& flags, const configuration::settings& config
         throw;
     }
     record.state = member_state::member;
-    record.imported = describe_files(directory, directory);
+    record.imported = describe_etcd_files(folder);
     write_record(directory, record);
     return record;
-}
-
-/// A second restore of one snapshot has the same content, and only the time tells. A copy changes
-/// the times in both folders.
-void check_imported(
-    const std::string& member, const std::string& home, const std::optional<member_record>& record
-) {
-    if (!etcd_guard::has_database(member)) {
-        return;
-    }
-    const imported_files now = describe_files(member, home);
-    const imported_files then = record ? record->imported : imported_files{};
-    if (!record || now.hash != then.hash ||
-        (now.database_time != then.database_time && now.identity_time == then.identity_time)) {
-        refuse_start(
-            "{1} has two sets of data: {0}/snap/db was written by etcd or by a restore, and is not "
-            "the source of {1}/conclave. To keep the writes that Conclave has taken, move "
-            "{0}/snap away. To begin again from etcd's files, move {1}/conclave away",
-            member,
-            home
-        );
-    }
 }
 
 } // namespace conclave::as_etcd

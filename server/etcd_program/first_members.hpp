@@ -1,8 +1,8 @@
 /// The members of a new cluster, with the ids that etcd would give them.
 #pragma once
 
+#include "server/etcd_program/directory/member_record.hpp"
 #include "server/etcd_program/given_flags.hpp"
-#include "server/etcd_program/member_record.hpp"
 
 #include <vector>
 

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "server/configuration/configuration.hpp"
+#include "server/etcd_program/directory/member_record.hpp"
 #include "server/etcd_program/given_flags.hpp"
-#include "server/etcd_program/member_record.hpp"
 
 namespace conclave::as_etcd {
 

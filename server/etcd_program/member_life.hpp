@@ -3,7 +3,7 @@
 #pragma once
 
 #include "server/daemon/daemon.hpp"
-#include "server/etcd_program/member_record.hpp"
+#include "server/etcd_program/directory/member_record.hpp"
 
 #include <future>
 #include <set>

@@ -1,8 +1,8 @@
 #include "server/etcd_program/tls_flags.hpp"
 
 #include "server/daemon/tls_settings.hpp"
+#include "server/etcd_program/directory/private_files.hpp"
 #include "server/etcd_program/flag_settings.hpp"
-#include "server/etcd_program/private_files.hpp"
 #include "server/etcd_program/start_failure.hpp"
 #include "server/system/tls/context.hpp"
 #include "server/system/tls/self_signed.hpp"

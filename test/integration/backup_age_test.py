@@ -48,6 +48,14 @@ class BackupAge(MemberCase):
         server.kill()
         self.assertEqual(recorded(server.start().url)["timestamp_seconds"], time_s)
 
+    def test_a_new_store_does_not_report_the_backup_of_a_lost_one(self):
+        node = self.server()
+        self.back_up(node)
+        self.assert_recent_and_durable(node)
+        node.kill()
+        shutil.rmtree(node.own_directory)
+        self.assertEqual(recorded(node.start().url), {})
+
     def test_full_and_empty_incremental_backups_count(self):
         node = self.server()
         self.assertEqual(recorded(node.url), {})

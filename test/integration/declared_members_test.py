@@ -258,6 +258,42 @@ class DeclaredMembersTest(harness.TestCase):
         shutil.rmtree(self.at[3].own_directory)
         self.scale(1, 2, 3)
 
+    def test_servers_that_have_met_data_bootstrap_no_empty_store_under_any_list(self):
+        self.scale(1, 2, 3)
+        self.ensemble.kill()
+        shutil.rmtree(self.at[1].own_directory)
+        self.at[1].launch()
+        self.at[3].launch()
+        mark = Path(self.at[1].own_directory, "met-data")
+        await_that(mark.exists, "server 1 has met the survivor")
+        self.at[3].kill()
+        self.declare(1)
+        self.at[1].await_log("does not bootstrap an empty store because it has met a server with data")
+        self.at[1].kill()
+        self.declare(1, 4, 5)
+        for number in (1, 4, 5):
+            self.at[number].launch()
+        self.at[5].await_log("because server 1 has met a server with data")
+        self.assertEqual([get(self.at[number], "/readyz")[0] for number in (1, 4, 5)], [503] * 3)
+        self.at[1].kill()
+        mark.unlink()
+        self.scale(1, 4, 5)
+
+    def test_replacements_that_have_bootstrapped_yield_to_the_original_servers(self):
+        self.scale(1, 2)
+        self.session(self.at[1]).must("create", path="/kept")
+        self.declare(3, 4, 5, on=(3, 4, 5))
+        for number in (3, 4, 5):
+            self.at[number].launch()
+        for number in (3, 4, 5):
+            self.at[number].await_serving()
+        self.session(self.at[3]).must("create", path="/by-accident")
+        self.declare(3, 4, 5)
+        for number in (3, 4, 5):
+            await_that(lambda: "two_ensembles" in get(self.at[number], "/readyz")[1], f"server {number} finds the original")
+            self.assertEqual(get(self.at[number], "/readyz")[0], 503)
+        self.assertEqual([get(self.at[number], "/readyz")[0] for number in (1, 2)], [200, 200])
+
     def test_a_standalone_server_grows_with_its_data(self):
         self.at[1].settings["declaredMembers"] = None
         self.declare()

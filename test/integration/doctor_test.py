@@ -90,6 +90,18 @@ class DoctorTest(harness.TestCase):
         self.assert_says(text, r"25 nodes", r"(?m)^whole$")
         self.assertEqual(doctor(node.own_directory)[0], WHOLE)
 
+    def test_it_prints_the_plan_that_the_start_follows(self):
+        node = self.node({"db.autocreate": "false"})
+        file = node.write_configuration()
+        self.assert_says(doctor(file)[1], "startup plan: refuse: .*db.autocreate=false")
+        node.settings["db.autocreate"] = None
+        node.write_configuration()
+        for action in ("bootstrap", "resume"):
+            plan, = (line for line in doctor(file)[1].splitlines() if line.startswith(f"startup plan: {action}: "))
+            self.assertIn(plan, node.start().log())
+            node.stop()
+        self.assertEqual(self.look(node, WHOLE)["startup_plan"]["action"], "resume")
+
     def test_a_torn_end_is_no_damage(self):
         node = self.stopped_server("kill")
         last = log_files.segments(node)[-1]

@@ -12,6 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from backup_test import conclaved
+from faults_test import FaultyDisk
 from harness import await_that, main
 from key_clients import Refused, keys_of, open_port
 from make_earlier_data import archive_of
@@ -185,16 +186,6 @@ class StaleFiles(DirectoryCase):
         self.assert_refused(self.one, 1, "start that one with conclaved")
         self.assertIn("etcd's files lack writes", conclaved("import", self.data, Path(self.scratch, "again"))[1])
 
-    def test_a_directory_of_release_0_3_0_moves_into_the_folder_unless_that_was_deleted(self):
-        with tarfile.open(archive_of("0.3.0")) as archive:
-            archive.extractall(Path(self.scratch, "released"))
-        Path(self.scratch, "released/kept/named").rename(self.data)
-        away = self.folder.rename(Path(self.scratch, "away"))
-        self.assert_refused(self.one, 1, "member was removed", "mkdir")
-        away.rename(self.folder)
-        self.assertGreater(int(self.one.start().header()["revision"]), 1)
-        self.assertEqual(list(self.data.iterdir()), [self.folder])
-
 
 class FirstLayout(DirectoryCase):
     """Release 0.3.0 kept its data beside the folder member."""
@@ -202,6 +193,7 @@ class FirstLayout(DirectoryCase):
     def import_beside(self):
         """Leaves the directory as after an import by 0.3.0, with a later write."""
         self.fill_with_etcd()
+        self.assertIn("startup plan: import: ", conclaved("doctor", self.data)[1])
         self.one.start().put(b"state", b"later")
         self.one.stop()
         subprocess.run("mv member/conclave* member/before-conclave . && rm -r member && mv before-conclave member",
@@ -216,6 +208,83 @@ class FirstLayout(DirectoryCase):
         self.one.kill()
         self.assert_serves(b"last")
         self.assertEqual(list(self.data.iterdir()), [self.folder])
+
+    def unpack_released(self):
+        with tarfile.open(archive_of("0.3.0")) as archive:
+            archive.extractall(Path(self.scratch, "released"))
+        Path(self.scratch, "released/kept/named").rename(self.data)
+
+    def assert_has_released_data(self, home, **options):
+        self.assertGreater(int(self.one.start(**options).header()["revision"]), 1)
+        self.one.kill()
+        self.assertTrue((home / "conclave/identity").exists() and (home / "conclave-member").exists())
+        self.assertEqual((self.folder / "snap").is_file(), home == self.data, "0.3.0 starts only beside its own guard")
+
+    def test_other_data_move_into_the_folder(self):
+        self.unpack_released()
+        self.assert_has_released_data(self.folder)
+        self.assertEqual(list(self.data.iterdir()), [self.folder])
+
+    def test_a_deleted_folder_keeps_the_data_as_it_did_in_that_release(self):
+        self.unpack_released()
+        shutil.rmtree(self.folder)
+        self.assert_has_released_data(self.folder)
+
+    def test_a_move_without_free_space_is_left_to_a_later_start(self):
+        self.unpack_released()
+        disk = FaultyDisk(self.scratch)
+        for failing in ("member/snap/db/README", "member/wal/README", "member/README"):
+            disk.begin("disk_is_full", failing)
+            self.assert_has_released_data(self.data, variables=disk.environment)
+        self.assert_has_released_data(self.folder)
+
+    def test_a_member_that_release_0_4_0_has_moved_needs_no_free_space_for_its_guard(self):
+        self.import_beside()
+        subprocess.run("mv conclave* member", shell=True, check=True, cwd=self.data)
+        disk = FaultyDisk(self.scratch)
+        disk.begin("disk_is_full", "README")
+        self.assertEqual(self.one.start(variables=disk.environment).get(b"state"), b"later")
+        self.one.kill()
+        self.assert_serves(b"later")
+        self.assert_etcd_does_not_start()
+
+    def test_an_interrupted_move_beside_imported_files_is_undone(self):
+        self.import_beside()
+        (self.data / "conclave-member").rename(self.folder / "conclave-member")
+        self.assert_serves(b"later")
+        shutil.rmtree(self.folder)
+        self.assert_serves(b"later")
+
+    def test_a_refused_start_moves_nothing(self):
+        self.unpack_released()
+        self.one.flags["initial-cluster-state"] = "mistyped"
+        self.assert_refused(self.one, 2, "new or existing")
+        self.assertTrue((self.data / "conclave").exists())
+
+    def test_the_folder_can_be_the_wal_dir(self):
+        self.unpack_released()
+        for spelling in (self.folder, f"{self.folder}/", f"{self.one.name}/member"):
+            self.one.flags["wal-dir"] = spelling
+            self.assert_has_released_data(self.data)
+        self.assertTrue((self.folder / "conclave/log").is_dir())
+
+    def test_the_log_does_not_advise_deleting_a_folder_with_the_wal_dir(self):
+        self.import_beside()
+        self.one.flags["wal-dir"] = self.folder / "wal"
+        self.assertIn("Do not delete that folder", self.one.start().log())
+
+    def test_a_linked_store_stays_where_its_link_leads(self):
+        self.unpack_released()
+        (self.data / "conclave").rename(Path(self.scratch, "volume"))
+        (self.data / "conclave").symlink_to("../volume")
+        self.assert_has_released_data(self.data)
+
+    def test_etcd_that_has_run_again_on_the_imported_files_ends_the_start(self):
+        self.import_beside()
+        self.assert_serves(b"later")
+        self.fill_with_etcd()
+        self.assert_refused(self.one, 1, "has two sets of data")
+        self.assertRegex(conclaved("doctor", self.data)[1], "startup plan: refuse: .* has two sets of data")
 
 
 class Terms(DirectoryCase):

@@ -27,6 +27,10 @@ class WithFiles(TestCase):
     def reasons(node):
         return {each["reason"]: each["detail"] for each in ask(node.admin_port, "/readyz")[1]["reasons"]}
 
+    def assert_ready_and_warns(self, node):
+        await_that(lambda: "two ensembles" in str(ask(node.admin_port, "/readyz")[1]["warnings"]), "it warns")
+        self.assertEqual(self.reasons(node), {})
+
     def test_strict_servers_wait_for_a_silent_member_and_take_its_data(self):
         first, *others = self.servers({"bootstrapNeedsAllMembers": "true"})
         self.fill_standalone(first)
@@ -40,7 +44,7 @@ class WithFiles(TestCase):
             each.await_serving()
             self.assertIn("written", names(self.session(each), "/"))
 
-    def test_two_ensembles_are_not_ready_until_one_side_stops(self):
+    def test_a_later_empty_ensemble_is_not_ready_until_the_original_stops(self):
         first, *others = self.servers({})
         self.fill_standalone(first)
         for each in others:
@@ -49,12 +53,30 @@ class WithFiles(TestCase):
             each.await_serving()
         first.stop()
         first.start()
-        for each in (first, *others):
+        for each in others:
             detail = await_that(lambda: self.reasons(each).get("two_ensembles"), "it finds the other ensemble")
             self.assertRegex(detail, r"server 1 began first \(20.*Z, as a new store\), server [23] later .*#two-ensembles$")
-        for each in others:
-            each.stop()
-        await_that(lambda: not self.reasons(first), "the remaining side is ready")
+        self.assert_ready_and_warns(first)
+        first.stop()
+        await_that(lambda: not self.reasons(others[0]), "the remaining side is ready")
+
+    def test_a_stray_member_leaves_the_majority_ready(self):
+        nodes = self.servers({})
+        for each in nodes:
+            each.launch()
+        for each in nodes:
+            each.await_serving()
+        stray, *majority = nodes
+        stray.stop()
+        shutil.rmtree(stray.own_directory)
+        self.fill_standalone(stray)
+        stray.stop()
+        for each in majority:
+            each.await_serving()
+        stray.start()
+        await_that(lambda: "two_ensembles" in self.reasons(stray), "the stray server is not ready")
+        for each in majority:
+            self.assert_ready_and_warns(each)
 
 
 class WithFlags(MemberCase):
@@ -83,6 +105,9 @@ class WithFlags(MemberCase):
         del emptied.flags["initial-cluster"]
         self.assertNotIn(READY, emptied.launch().await_log("no leader: this member").log())
         self.assertEqual(status_of(others[0].url + "/readyz"), 200)
+        for each in (emptied, *others):
+            each.kill()
+        emptied.launch().await_log("startup plan: wait: this server has no data, but it has met a server with data")
 
     def test_strict_members_with_new_disks_wait_for_the_one_with_the_data(self):
         members = self.start_all(self.founders(flags={"bootstrap-needs-all-members": "true"}))

@@ -3,7 +3,6 @@
 #include "server/daemon/takeover_guard/old_logs.hpp"
 
 #include <conclave/endpoint_text.hpp>
-#include <conclave/shell_word.hpp>
 #include <conclave/text.hpp>
 
 #include <fmt/format.h>
@@ -92,7 +91,7 @@ std::optional<takeover_record> takeover_folder::read_record() const {
     return record;
 }
 
-bool takeover_folder::must_follow(bool is_configured) const {
+bool takeover_folder::is_switched() const {
     const std::optional<takeover_record> record = read_record();
     if (record && record->is_switched_back) {
         throw std::runtime_error{fmt::format(
@@ -103,17 +102,7 @@ bool takeover_folder::must_follow(bool is_configured) const {
             path().string()
         )};
     }
-    if (!is_configured && is_unfinished()) {
-        throw std::runtime_error{fmt::format(
-            "{0} holds an unfinished copy of a ZooKeeper ensemble. Complete the move with "
-            "\"conclaved switch {2}\", or after a crash of ZooKeeper with \"conclaved follow "
-            "--finish {2} --old-data ...\". Or remove {1} to start without data",
-            data_directory.string(),
-            path().string(),
-            shell_word(data_directory.string())
-        )};
-    }
-    return is_configured && !record;
+    return record.has_value();
 }
 
 std::string takeover_folder::objection_to_members(const server_list& members, server_id own) const {

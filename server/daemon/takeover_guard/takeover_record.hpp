@@ -65,10 +65,9 @@ struct takeover_folder {
     /// @throws std::runtime_error if the file cannot be read
     [[nodiscard]] std::optional<takeover_record> read_record() const;
 
-    /// Decides whether a server has to follow ZooKeeper before it serves.
-    /// @param is_configured  the configuration asks for a takeover
-    /// @throws std::runtime_error if it may do neither
-    [[nodiscard]] bool must_follow(bool is_configured) const;
+    /// True once the clients have moved to this server.
+    /// @throws std::runtime_error if they have moved back, or the record cannot be read
+    [[nodiscard]] bool is_switched() const;
 
     /// A copy that was finished with the logs of a minority needs an election to become whole.
     /// @return why the server `own` must not start with these members; empty if it may

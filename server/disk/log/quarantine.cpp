@@ -12,7 +12,7 @@ namespace conclave::txnlog {
 
 namespace {
 
-const std::string note_name = "rebuild";
+const std::string note_name = quarantine_note_name;
 const std::string aside_mark = ".damaged-";
 
 std::string aside(const std::string& name, std::uint32_t number) {

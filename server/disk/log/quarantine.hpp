@@ -8,6 +8,9 @@
 
 namespace conclave::txnlog {
 
+/// The file in the folder `conclave` that exists until the state is rebuilt.
+inline constexpr const char* quarantine_note_name = "rebuild";
+
 /// So many states may be set aside in one data directory; then somebody must look at it.
 constexpr std::uint32_t quarantine_count_max = 3;
 

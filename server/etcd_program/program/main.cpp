@@ -7,7 +7,6 @@
 #include "server/etcd_program/member_life.hpp"
 #include "server/etcd_program/start_failure.hpp"
 #include "server/etcd_program/takeover/commands.hpp"
-#include "server/etcd_program/takeover/takeover_files.hpp"
 #include "server/version.hpp"
 
 #include <conclave/log_line.hpp>
@@ -83,12 +82,14 @@ int run_switch(std::span<const std::string_view> words) {
 
 /// After a switch, a supervisor may start etcd again and again. It holds the ports for a moment,
 /// until it finds its files gone.
-void run_server(const configuration::loaded& read, const member_record& record, bool has_switched) {
+void run_server(const configuration::loaded& read, const prepared_member& prepared) {
+    const auto& [record, found] = prepared;
+    const bool has_switched = found.migration.takeover == startup::takeover_state::switched;
     constexpr int attempt_count_max = 100;
     for (int attempt = 1;; ++attempt) {
         try {
             member_life life{read.values.data_directory, record};
-            return conclave::daemon{read}.run(std::bind_front(&member_life::observe, &life));
+            return conclave::daemon{read, found}.run(std::bind_front(&member_life::observe, &life));
         } catch (const std::runtime_error& problem) {
             const bool is_port_taken =
                 std::strstr(problem.what(), std::strerror(EADDRINUSE)) != nullptr;
@@ -113,16 +114,13 @@ void serve(const given_flags& flags, bool follows) {
             each.text
         );
     }
-    // A supervisor may start this program in the middle of a switch, in the place of etcd.
-    const takeover_files copy{read.values.data_directory + "/member"};
-    const bool has_switched = (follows || copy.sealed_index()) && follow_etcd(flags, read.values);
-    read.values.core.bootstraps_at_once = has_switched;
-    const member_record record = prepare_start(flags, read.values);
-    if (record.state == member_state::removed) {
+    const prepared_member prepared =
+        prepare_start(flags, read.values, follows, [&] { follow_etcd(flags, read.values); });
+    if (prepared.record.state == member_state::removed) {
         return log_line(log_level::warning, removed_sentence);
     }
-    log_members(record);
-    run_server(read, record, has_switched);
+    log_members(prepared.record);
+    run_server(read, prepared);
     log(log_level::info, "stopped");
 }
 

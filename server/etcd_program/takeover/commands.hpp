@@ -8,9 +8,9 @@ namespace conclave::as_etcd {
 
 /// Follows the etcd that runs with these flags, and returns when its data directory has become
 /// Conclave's. After a crash it continues where it was.
-/// @return false if that had happened before this call
+/// The caller must hold the lock of the data directory.
 /// @throws std::runtime_error with a sentence for the operator
-[[nodiscard]] bool follow_etcd(const given_flags& flags, const configuration::settings& configured);
+void follow_etcd(const given_flags& flags, const configuration::settings& configured);
 
 /// Has the copies prepare, fences etcd, and prints the outcome. It keeps no state, so it may be
 /// interrupted and run again.

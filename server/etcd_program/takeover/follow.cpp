@@ -11,8 +11,6 @@
 
 #include <conclave/log_line.hpp>
 
-#include <fcntl.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <thread>
 #include <unistd.h>
@@ -135,25 +133,16 @@ void check_flags_and_files(const takeover_context& in) {
             in.flags.origin("enable-v2")
         );
     }
-    static_cast<void>(joins_existing_cluster(in.flags)); // a bad value must not wait for the switch
     configuration::settings tried = in.configured;
     prepare_certificates(in.flags, tried);
 }
 
 } // namespace
 
-bool follow_etcd(const given_flags& flags, const configuration::settings& configured) {
+void follow_etcd(const given_flags& flags, const configuration::settings& configured) {
     takeover_context in{
         flags, configured, migration::etcd_source{settings_for_own_member(flags, configured)}};
-    const std::string& directory = configured.data_directory;
-    if (std::error_code ignored; std::filesystem::exists(in.old.folder() / "conclave", ignored)) {
-        return false;
-    }
     check_flags_and_files(in);
-    const fence::descriptor lock{::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
-    if (::flock(lock.get(), LOCK_EX | LOCK_NB) != 0) {
-        refuse_start("another copy follows the etcd on {}; stop that one first", directory);
-    }
     notify_systemd("STATUS=following etcd\nREADY=1"); // it serves after the switch
     if (!in.files.sealed_index()) {
         copy_until_sealed(in);
@@ -162,7 +151,6 @@ bool follow_etcd(const given_flags& flags, const configuration::settings& config
         log(log_level::warning, "nothing was switched, and etcd takes writes again");
         copy_until_sealed(in);
     }
-    return true;
 }
 
 } // namespace conclave::as_etcd

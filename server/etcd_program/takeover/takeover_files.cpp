@@ -1,7 +1,7 @@
 #include "server/etcd_program/takeover/takeover_files.hpp"
 
 #include "server/daemon/etcd_guard.hpp"
-#include "server/etcd_program/private_files.hpp"
+#include "server/etcd_program/directory/private_files.hpp"
 
 #include <fmt/format.h>
 

@@ -2,7 +2,7 @@
 /// (docs/formats/named-members.md).
 #pragma once
 
-#include "server/etcd_program/member_record.hpp"
+#include "server/etcd_program/directory/member_record.hpp"
 
 #include <filesystem>
 #include <optional>

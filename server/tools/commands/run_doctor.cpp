@@ -2,6 +2,7 @@
 #include "server/tools/commands/all_commands.hpp"
 #include "server/tools/commands/command_parser.hpp"
 #include "server/tools/commands/data_arguments.hpp"
+#include "server/tools/commands/planned_start.hpp"
 #include "server/tools/commands/progress_display.hpp"
 #include "server/tools/maintenance/examination.hpp"
 
@@ -17,7 +18,7 @@ int run_doctor(int count, char** values) {
     bool as_json = false;
     CLI::App command{
         "Check the data directory of a stopped server: list its contents, verify all checksums, "
-        "and print what to do about each problem. Nothing is changed.",
+        "and print the startup plan and what to do about each problem. Nothing is changed.",
         "conclaved doctor"};
     command.add_option("directory", given, "dataDir of the server, or its configuration file")
         ->required()
@@ -41,10 +42,14 @@ int run_doctor(int count, char** values) {
         return exit_bad_usage;
     }
     txnlog::posix_file_system files;
-    const auto report = [&] {
+    auto report = [&] {
         const progress_display display;
         return maintenance::examine(files, *where);
     }();
+    const auto start = find_planned_start(given, *where, report);
+    if (start && !(as_json && report)) { // scripts compare the lines of standard output
+        fmt::print(stderr, "startup plan: {}: {}\n", start->action, start->reason);
+    }
     if (!report) {
         return usage_error(fmt::format(
             "there is no readable folder \"conclave\" in {}: name the dataDir of a server, or its "
@@ -52,6 +57,7 @@ int run_doctor(int count, char** values) {
             where->data_directory
         ));
     }
+    report->start = start;
     fmt::print("{}", as_json ? to_json(*report) : to_text(*report));
     return report->is_usable() ? EXIT_SUCCESS : exit_failed;
 }

@@ -27,6 +27,12 @@ struct finding {
     std::string advice; ///< may be empty
 };
 
+/// What a server would do with the directory.
+struct planned_start {
+    std::string action;
+    std::string reason;
+};
+
 struct directory_report {
     std::string path; ///< of the folder "conclave" in the data directory
     std::string log_path;
@@ -42,6 +48,7 @@ struct directory_report {
     std::optional<std::string> rebuild_note;
     bool has_zookeeper_data = false;
     std::vector<finding> findings;
+    std::optional<planned_start> start; ///< added by the caller, which knows the configuration
 
     void add(severity level, std::string what, std::string advice = {});
 

@@ -183,6 +183,9 @@ std::string to_json(const directory_report& report) {
         {"rebuilding", report.rebuild_note ? json(*report.rebuild_note) : json{}},
         {"zookeeper_data", report.has_zookeeper_data},
         {"findings", json::array()}};
+    told["startup_plan"] =
+        report.start ? json{{"action", report.start->action}, {"reason", report.start->reason}}
+                     : json{};
     for (const finding& each : report.findings) {
         told["findings"].push_back(
             {{"severity", bytes{name(each.level)}}, {"what", each.what}, {"advice", each.advice}}

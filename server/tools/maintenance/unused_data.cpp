@@ -35,6 +35,7 @@ bool has_only_files_of_a_first_start(const fs::path& folder) {
         "log",
         "log-begun",
         "log-place",
+        "met-data",
         txnlog::reserve_name};
     for (const fs::directory_entry& each : fs::directory_iterator{folder}) {
         if (!usual.contains(each.path().filename())) {

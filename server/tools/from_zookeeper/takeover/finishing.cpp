@@ -128,7 +128,7 @@ void make_folder(const fs::path& path) {
 
 void require_unused(const follower_settings& settings) {
     const fence::takeover_folder& folder = settings.folder;
-    const bool is_switched = !folder.must_follow(true);
+    const bool is_switched = folder.is_switched();
     if (!is_switched && maintenance::has_only_unused_data(place_of(settings))) {
         return;
     }
@@ -151,7 +151,7 @@ void require_unused(const follower_settings& settings) {
 
 txnlog::directory_lock claim(const follower_settings& settings) {
     const fence::takeover_folder& folder = settings.folder;
-    if (folder.must_follow(true)) {
+    if (!folder.is_switched()) {
         maintenance::remove_unused_data(place_of(settings));
     }
     require_unused(settings);

@@ -1,11 +1,13 @@
-#include "server/etcd_program/private_files.hpp"
+#include "server/etcd_program/directory/private_files.hpp"
 
 #include "common/files/replacement.hpp"
-#include "server/etcd_program/start_failure.hpp"
+
+#include <fmt/format.h>
 
 #include <cerrno>
 #include <cstring>
 #include <fcntl.h>
+#include <stdexcept>
 #include <sys/stat.h>
 
 namespace conclave::as_etcd {
@@ -16,11 +18,11 @@ void make_private_directory(const std::filesystem::path& path) {
     }
     make_private_directory(path.parent_path());
     if (::mkdir(path.c_str(), S_IRWXU) != 0 && errno != EEXIST) {
-        refuse_start(
+        throw std::runtime_error{fmt::format(
             "cannot create the directory {}: {}; check --data-dir and --wal-dir",
             path.string(),
             std::strerror(errno)
-        );
+        )};
     }
 }
 
@@ -33,9 +35,9 @@ void write_private_file(const std::filesystem::path& path, std::string_view cont
             );
         }};
     if (!next.write(content) || !next.commit()) {
-        refuse_start(
+        throw std::runtime_error{fmt::format(
             "cannot write {}: {}; check --data-dir", path.string(), next.failure().message()
-        );
+        )};
     }
 }
 

@@ -44,10 +44,10 @@ struct member_record {
 [[nodiscard]] std::filesystem::path record_file(const std::string& data_directory);
 
 /// Returns nothing if there is no such file.
-/// @throws start_failure if it is damaged, or of a later version
+/// @throws std::runtime_error if it is damaged, or of a later version
 [[nodiscard]] std::optional<member_record> read_record(const std::string& data_directory);
 
-/// @throws start_failure
+/// @throws std::runtime_error
 void write_record(const std::string& data_directory, const member_record& record);
 
 /// Reads the lines `server.N=...` of a text, and passes over all others.

@@ -7,11 +7,11 @@
 namespace conclave::as_etcd {
 
 /// A directory that exists keeps its mode.
-/// @throws start_failure
+/// @throws std::runtime_error
 void make_private_directory(const std::filesystem::path& path);
 
 /// Replaces the file durably, and creates its directory.
-/// @throws start_failure
+/// @throws std::runtime_error
 void write_private_file(const std::filesystem::path& path, std::string_view content);
 
 } // namespace conclave::as_etcd

@@ -1,14 +1,16 @@
-#include "server/etcd_program/member_record.hpp"
+#include "server/etcd_program/directory/member_record.hpp"
 
 #include "server/configuration/data_directory.hpp"
-#include "server/etcd_program/private_files.hpp"
-#include "server/etcd_program/start_failure.hpp"
+#include "server/etcd_program/directory/private_files.hpp"
 
 #include <conclave/text.hpp>
+
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>
 #include <map>
+#include <stdexcept>
 
 namespace conclave::as_etcd {
 
@@ -65,16 +67,16 @@ std::optional<member_record> read_record(const std::string& data_directory) {
     }
     const auto content = configuration::read_file(path, size_max);
     if (!content) {
-        refuse_start("{} {}", path, content.error());
+        throw std::runtime_error{fmt::format("{} {}", path, content.error())};
     }
     std::optional<member_record> found = parse_record(*content);
     if (!found) {
-        refuse_start(
+        throw std::runtime_error{fmt::format(
             "{} is damaged, or a later release has written it; remove only this file, "
             "and start with --initial-cluster-state=existing while other members run, or "
             "else with --force-new-cluster",
             path
-        );
+        )};
     }
     return found;
 }

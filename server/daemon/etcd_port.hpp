@@ -1,0 +1,60 @@
+/// The port for etcd clients, with the workers that its calls need.
+#pragma once
+
+#include "server/daemon/console_calls.hpp"
+#include "server/daemon/etcd_calls.hpp"
+#include "server/ports/admin/view/server_view.hpp"
+#include "server/ports/etcd/endpoint.hpp"
+#include "server/ports/etcd/password_workers.hpp"
+#include "server/ports/net/core_loop.hpp"
+
+#include <boost/asio/steady_timer.hpp>
+
+namespace conclave {
+
+/// Owner: the daemon; core thread only. All arguments must outlive it.
+class etcd_port {
+public:
+    etcd_port(
+        core::server& replica,
+        admin::server_view& view,
+        etcd_snapshots& snapshots,
+        net::core_loop& loop
+    );
+
+    /// Listens, if the configuration names a port.
+    /// @return why an optional port stays closed; otherwise empty
+    /// @throws std::runtime_error if a required port cannot be opened
+    [[nodiscard]] std::string open(const configuration::settings& configured);
+
+    /// Accepts clients. With `awaits_leader`, connections first wait a few seconds for a leader: a
+    /// watch that is refused for lack of one makes Kubernetes list all its objects again.
+    void start(bool awaits_leader);
+
+    /// Closes the connections after their accepted writes. The loop's stop waits for that.
+    void stop(const net::stop_limits& limits);
+
+    [[nodiscard]] bool is_open() const { return endpoint_ != nullptr; }
+
+    /// The console's access to the keys; null unless the port is open.
+    [[nodiscard]] console_calls* console() { return is_open() ? &console_calls_ : nullptr; }
+
+private:
+    void accept_with_leader(std::chrono::steady_clock::time_point deadline);
+    void deliver(std::vector<kv::call_output> answers);
+    [[nodiscard]] std::shared_ptr<const bytes> make_metrics();
+
+    core::server& replica_;
+    admin::server_view& view_;
+    etcd_snapshots& snapshots_;
+    net::core_loop& loop_;
+    boost::asio::steady_timer accept_timer_{loop_.context()};
+    bool is_stopping_ = false;
+    bool has_clients_ = false; ///< during a stop: not all of their connections are closed
+    etcd_calls calls_;
+    console_calls console_calls_{calls_};
+    std::optional<etcd::password_workers> passwords_;
+    std::unique_ptr<etcd::endpoint> endpoint_;
+};
+
+} // namespace conclave
