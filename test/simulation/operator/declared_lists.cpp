@@ -40,11 +40,7 @@ private:
         return made;
     }
 
-    /// No rule protects data from a list of empty servers only, so one has data.
     void draw_list() {
-        const auto has_data = [this](const zab::member& each) {
-            return acknowledged_.empty() || holders_.contains(each.id.value);
-        };
         do {
             list_.members.clear();
             for (std::uint32_t id = 1; id <= real_count; ++id) {
@@ -52,7 +48,7 @@ private:
                     list_.members.push_back(ensemble::member_of(id, random_.chance(0.8)));
                 }
             }
-        } while (list_.voter_count() == 0 || std::ranges::none_of(list_.members, has_data));
+        } while (list_.voter_count() == 0);
     }
 
     void disturb(std::uint64_t step_count) {
@@ -84,7 +80,10 @@ private:
                 machines_.start(id);
             }
         }
-        await("O5: the members do not become the declared ones", [this] { return is_settled(); });
+        await("O5: the members do not become the declared ones", [this] {
+            retire_second_cluster();
+            return is_settled();
+        });
         holders_.clear();
         for (auto& [id, each] : machines_.all()) {
             if (list_.find(server_id{id}) != nullptr) {
@@ -102,13 +101,41 @@ private:
         }
     }
 
+    [[nodiscard]] bool is_foreign(const machine& at) const {
+        return original_ && at.running->server().cluster().value_or(*original_) != *original_;
+    }
+
+    /// Empty servers that list only each other may bootstrap before they meet the data. The
+    /// operator empties a server only once it is not ready, so O5 fails if a second cluster stays
+    /// ready.
+    void retire_second_cluster() {
+        const auto is_unready = [&](const auto& each) {
+            const core::server& server = each.second.running->server();
+            return !is_foreign(each.second) || list_.find(server.self()) == nullptr ||
+                   !server.is_serving() || server.current_ensemble_status().yields;
+        };
+        const auto is_of_second = [&](const auto& each) {
+            return is_foreign(each.second);
+        };
+        if (std::ranges::none_of(machines_.all(), is_of_second) ||
+            !std::ranges::all_of(machines_.all(), is_unready)) {
+            return;
+        }
+        for (auto& [id, each] : machines_.all()) {
+            if (is_foreign(each)) {
+                machines_.replace_disk(id);
+                machines_.start(id);
+            }
+        }
+    }
+
     /// A leader of an earlier epoch may still hold a proposal, so all machines must agree.
     [[nodiscard]] bool is_settled() {
         return std::ranges::all_of(machines_.all(), [this](const auto& each) {
             const core::server& server = each.second.running->server();
             const replica::declared_status told = server.current_ensemble_status().declared;
-            return server.is_serving() && told.awaits == replica::awaited::nothing &&
-                   !server.members().is_joint &&
+            return !is_foreign(each.second) && server.is_serving() &&
+                   told.awaits == replica::awaited::nothing && !server.members().is_joint &&
                    server.members().stable == server.members_in_force() &&
                    replica::lists_same_servers(server.members_in_force(), list_) &&
                    told.own_obstacle.empty() == (list_.find(server.self()) != nullptr);
@@ -144,8 +171,16 @@ private:
     void step() {
         machines_.step();
         for (auto& [id, each] : machines_.all()) {
-            if (each.running) {
-                check_change(each.running->server().members());
+            if (!each.running) {
+                continue;
+            }
+            const core::server& server = each.running->server();
+            check_change(server.members());
+            original_ = original_ ? original_ : server.cluster();
+            if (original_ && server.cluster() == original_) {
+                if (server.current_ensemble_status().yields) {
+                    throw std::runtime_error{"O10: the original cluster yields to an empty one"};
+                }
                 write(each, puts_[id]);
             }
         }
@@ -196,7 +231,8 @@ private:
     ensemble::random_source random_;
     machines machines_{real_count, declared_settings(), random_.split()};
     zab::membership list_;
-    std::set<std::uint32_t> holders_; ///< the members after the last convergence
+    std::optional<cluster_id> original_; ///< the first one, to which clients write
+    std::set<std::uint32_t> holders_;    ///< the members after the last convergence
     std::map<std::uint32_t, std::optional<open_put>> puts_;
     std::uint64_t put_count_ = 0;
     std::set<bytes> acknowledged_;

@@ -1,9 +1,11 @@
 #include "test/simulation/operator/machines.hpp"
 
+#include "server/daemon/startup/plan.hpp"
 #include "test/simulation/seed_runner.hpp"
 #include "test/support/replica_ensemble.hpp"
 
 #include <algorithm>
+#include <stdexcept>
 
 namespace conclave::operating {
 
@@ -39,7 +41,19 @@ void machines::start(std::uint32_t id) {
         line.address = test::replica_ensemble::address_of(each);
     }
     own.ensemble = at.declared.value_or(own.ensemble);
-    at.running = std::make_unique<test::replica_driver>(at.disk, own);
+
+    startup::facts found;
+    found.asked.is_ensemble = at.listed_count != 0;
+    found.asked.has_peers = own.ensemble.members.size() > 1;
+    found.asked.needs_all_members = own.needs_all_members;
+    found.store.has_history = at.has_entries();
+    found.store.has_met_data = at.has_met_data_file;
+    found.store.exists = !at.disk.log.empty() || at.has_met_data_file;
+    const startup::plan chosen = startup::plan_start(found);
+    if (chosen.what != startup::action::refuse) {
+        chosen.rules.apply_to(own);
+        at.running = std::make_unique<test::replica_driver>(at.disk, own, start_time_);
+    }
 }
 
 void machines::kill(std::uint32_t id) {
@@ -64,10 +78,14 @@ void machines::declare(std::uint32_t id, const zab::membership& listed) {
 void machines::replace_disk(std::uint32_t id) {
     kill(id);
     all_.at(id).disk = {};
+    all_.at(id).has_met_data_file = false;
+    all_.at(id).vote_at_meeting.reset();
     all_.at(id).storage = {random_.next(), random_.next()};
 }
 
 void machines::step() {
+    constexpr std::chrono::milliseconds step_time{20};
+    start_time_.wall_ms += step_time.count();
     for (auto& [id, each] : all_) {
         for (const auto& [other, unused] : all_) {
             review_link(id, other);
@@ -79,7 +97,8 @@ void machines::step() {
             continue;
         }
         each.running->hold_log = random_.chance(each.running->hold_log ? 0.85 : 0.1);
-        each.running->advance(std::chrono::milliseconds{20});
+        each.running->advance(step_time);
+        check_vote(each);
         send_frames(id);
         if (each.running->server().needs_restart()) {
             each.running->server().quarantine().empty() ? kill(id) : replace_disk(id);
@@ -107,11 +126,53 @@ void machines::review_link(std::uint32_t from, std::uint32_t to) {
     const std::optional<cluster_id> own = dialer->server().cluster();
     if (own && other->server().cluster().value_or(*own) != *own) {
         unlink(from, to);
+        if (dials(from, to) && random_.chance(0.1)) {
+            refuse(from, to, true);
+            refuse(to, from, false);
+        }
     } else if (!links_.contains({from, to}) && dials(from, to) && random_.chance(0.1)) {
         links_[{from, to}];
         links_[{to, from}];
-        dialer->server().on_link_up(server_id{to}, dialer->now());
-        other->server().on_link_up(server_id{from}, other->now());
+        introduce(to, from);
+        introduce(from, to);
+    }
+}
+
+void machines::introduce(std::uint32_t id, std::uint32_t to) {
+    machine& at = all_.at(to);
+    core::server& server = at.running->server();
+    if (all_.at(id).running->server().cluster()) {
+        at.has_met_data_file |= server.meet_data();
+        if (!at.vote_at_meeting && !at.has_entries()) {
+            at.vote_at_meeting = server.election().own_vote.to;
+        }
+    }
+    server.on_link_up(server_id{id}, at.running->now());
+}
+
+void machines::refuse(std::uint32_t id, std::uint32_t peer, bool has_dialed) {
+    replica::link_refusal why;
+    why.is_member = has_dialed;
+    why.is_other_ensemble = true;
+    why.sentence = "there are two ensembles";
+    why.standing = all_.at(peer).running->server().standing_towards(server_id{id});
+    test::replica_driver& at = *all_.at(id).running;
+    at.server().on_link_refused(server_id{peer}, std::move(why), at.now());
+}
+
+/// O9: an empty server that has ever met data votes for no empty candidate.
+void machines::check_vote(const machine& of) {
+    if (!of.vote_at_meeting || of.has_entries()) {
+        return;
+    }
+    const zab::promise vote = of.running->server().election().own_vote;
+    if (vote.to <= *of.vote_at_meeting) {
+        return;
+    }
+    const machine& candidate = all_.at(vote.candidate.value);
+    if (candidate.running && !candidate.has_entries() &&
+        candidate.running->server().election().own_vote == vote) {
+        throw std::runtime_error{"O9: a server that has met data votes for an empty store"};
     }
 }
 

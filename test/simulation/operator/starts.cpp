@@ -17,7 +17,6 @@ core::settings strict_settings() {
     core::settings made;
     made.needs_all_members = true;
     made.bootstrap_wait = std::chrono::milliseconds{500}; // so that the operator's pauses exceed it
-    made.empty_start_wait = std::chrono::milliseconds{1500};
     return made;
 }
 

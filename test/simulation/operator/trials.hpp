@@ -13,7 +13,7 @@ void try_starts(std::uint64_t seed);
 void try_alarms(std::uint64_t seed);
 
 /// Declares other members while servers write, crash and lose their links. The files change in any
-/// order (O5 to O8).
+/// order (O5 to O10).
 void try_declared_lists(std::uint64_t seed);
 
 inline void run_trials(std::uint64_t seed) {
