@@ -11,10 +11,13 @@
 #include <mutex>
 #include <optional>
 #include <stdexcept>
+#include <utility>
 
 namespace conclave::tls {
 
 namespace {
+
+using store_pointer = std::unique_ptr<X509_STORE, freed_by<X509_STORE_free>>;
 
 struct client_material {
     trust authorities;
@@ -69,13 +72,28 @@ bool copy_additions(X509_STORE* from, const trust& loaded, X509_STORE* to) {
     return is_copied;
 }
 
+int find_issuer(X509** issuer, X509_STORE_CTX* check, X509* certificate);
+
 bool replace_trust(SSL* connection, const trust& first, const trust& renewed) {
-    const std::unique_ptr<X509_STORE, freed_by<X509_STORE_free>> store{X509_STORE_new()};
+    const store_pointer store{X509_STORE_new()};
+    if (store == nullptr) {
+        return false;
+    }
+    X509_STORE_set_get_issuer(store.get(), &find_issuer);
     X509_STORE* const of_context = SSL_CTX_get_cert_store(SSL_get_SSL_CTX(connection));
-    return store != nullptr && try_add_trust(store.get(), renewed) &&
-           copy_additions(of_context, first, store.get()) &&
+    return try_add_trust(store.get(), renewed) && copy_additions(of_context, first, store.get()) &&
            SSL_set1_verify_cert_store(connection, store.get()) == 1 &&
            SSL_set1_chain_cert_store(connection, store.get()) == 1;
+}
+
+/// OpenSSL cannot check the revocation of a trust anchor that is not a root.
+void require_root_for_revocation(SSL* connection) {
+    X509_STORE* const store = SSL_CTX_get_cert_store(SSL_get_SSL_CTX(connection));
+    const unsigned long flags = X509_VERIFY_PARAM_get_flags(SSL_get0_param(connection)) |
+                                X509_VERIFY_PARAM_get_flags(X509_STORE_get0_param(store));
+    if ((flags & X509_V_FLAG_CRL_CHECK_ALL) != 0) {
+        X509_VERIFY_PARAM_clear_flags(SSL_get0_param(connection), X509_V_FLAG_PARTIAL_CHAIN);
+    }
 }
 
 bool replace_identity(SSL* connection, const own_identity& own) {
@@ -96,6 +114,8 @@ public:
         , key_store_{files.certificate, files.password, {}, {}, files.private_key}
         , trust_reloader_(files_of(trust_store_), "client")
         , key_reloader_(files_of(key_store_), "client") {
+        must(X509_STORE_up_ref(SSL_CTX_get_cert_store(context)) == 1, "set up TLS");
+        first_store_.reset(SSL_CTX_get_cert_store(context));
         if (files.trusted.empty()) {
             must(
                 SSL_CTX_set_default_verify_paths(context) == 1, "use the certificates of the system"
@@ -112,6 +132,7 @@ public:
     }
 
     bool renew(SSL* connection) {
+        require_root_for_revocation(connection);
         const std::lock_guard lock{mutex_};
         trust_reloader_.reload_if_changed([this] { renewed_trust_ = load_trust(trust_store_); });
         const bool has_loaded_identity =
@@ -122,13 +143,38 @@ public:
                 reload_identity(SSL_get_security_level(connection));
             });
         }
-        return (!renewed_trust_ || replace_trust(connection, first_.authorities, *renewed_trust_)
-               ) &&
+        return (!renewed_trust_ || !uses_first_store(connection) ||
+                replace_trust(connection, first_.authorities, *renewed_trust_)) &&
                (!renewed_own_ || !has_loaded_identity || replace_identity(connection, *renewed_own_)
                );
     }
 
+    /// Searches the directories that the application has added, which no other store can copy.
+    bool find_added_issuer(X509** issuer, X509* certificate) const {
+        const std::unique_ptr<X509_STORE_CTX, freed_by<X509_STORE_CTX_free>> search{
+            X509_STORE_CTX_new()};
+        if (search == nullptr ||
+            X509_STORE_CTX_init(search.get(), first_store_.get(), certificate, nullptr) != 1 ||
+            X509_STORE_CTX_get1_issuer(issuer, search.get(), certificate) != 1) {
+            return false;
+        }
+        if (contains(first_.authorities, *issuer)) { // the renewal has withdrawn it
+            X509_free(std::exchange(*issuer, nullptr));
+        }
+        return *issuer != nullptr;
+    }
+
 private:
+    /// False if the application has put a store of its own in the place of the CA file.
+    bool uses_first_store(SSL* connection) const {
+        X509_STORE* own = nullptr;
+#ifdef SSL_get0_verify_cert_store // since OpenSSL 3.0.4
+        SSL_get0_verify_cert_store(connection, &own);
+#endif
+        return own == nullptr &&
+               SSL_CTX_get_cert_store(SSL_get_SSL_CTX(connection)) == first_store_.get();
+    }
+
     /// An application may name only one half of its identity, and set the other in the context.
     own_identity load_first_identity() {
         if (key_store_.key_file.empty()) {
@@ -155,6 +201,7 @@ private:
     store_settings trust_store_;
     store_settings key_store_;
     client_material first_;
+    store_pointer first_store_;
 
     /// Guards the members below. Sessions on different threads may share a context, and the library
     /// has no thread of its own that could do the reloading for them.
@@ -173,6 +220,23 @@ int slot_of_files() {
     return slot;
 }
 
+renewable_files* files_of_connection(const SSL* connection) {
+    return static_cast<renewable_files*>(
+        SSL_CTX_get_ex_data(SSL_get_SSL_CTX(connection), slot_of_files())
+    );
+}
+
+int find_issuer(X509** issuer, X509_STORE_CTX* check, X509* certificate) {
+    const int found = X509_STORE_CTX_get1_issuer(issuer, check, certificate);
+    const auto* const connection = static_cast<const SSL*>(
+        X509_STORE_CTX_get_ex_data(check, SSL_get_ex_data_X509_STORE_CTX_idx())
+    );
+    if (found != 0 || connection == nullptr) {
+        return found;
+    }
+    return files_of_connection(connection)->find_added_issuer(issuer, certificate) ? 1 : 0;
+}
+
 } // namespace
 
 void set_up_client(SSL_CTX* context, const client_files& files) {
@@ -189,8 +253,8 @@ void set_up_client(SSL_CTX* context, const client_files& files) {
 }
 
 bool use_renewed_files(SSL* connection) {
-    void* const files = SSL_CTX_get_ex_data(SSL_get_SSL_CTX(connection), slot_of_files());
-    return files == nullptr || static_cast<renewable_files*>(files)->renew(connection);
+    renewable_files* const files = files_of_connection(connection);
+    return files == nullptr || files->renew(connection);
 }
 
 } // namespace conclave::tls

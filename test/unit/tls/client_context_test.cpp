@@ -4,6 +4,7 @@
 #include "test/support/log_capture.hpp"
 
 #include <catch2/catch.hpp>
+#include <fmt/format.h>
 
 using namespace conclave;
 using namespace conclave::test;
@@ -29,9 +30,11 @@ struct renewing_client {
         const tls::ssl_pointer made = connection();
         X509_STORE* store = nullptr;
         SSL_get0_verify_cert_store(made.get(), &store);
+        store = store != nullptr ? store : SSL_CTX_get_cert_store(context.get());
         const std::unique_ptr<X509_STORE_CTX, tls::freed_by<X509_STORE_CTX_free>> check{
             X509_STORE_CTX_new()};
         X509_STORE_CTX_init(check.get(), store, server.certificate(), nullptr);
+        X509_STORE_CTX_set_ex_data(check.get(), SSL_get_ex_data_X509_STORE_CTX_idx(), made.get());
         return X509_verify_cert(check.get()) == 1;
     }
 
@@ -52,6 +55,26 @@ TEST_CASE("tls client: a renewal keeps what the application has put into the con
     CHECK(client.trusts(keys.stranger));
     CHECK_FALSE(client.trusts(keys.server));
     CHECK(client.presents(keys.alice));
+}
+
+TEST_CASE("tls client: a renewal keeps a directory or a store of the application", "[tls]") {
+    const public_key_infrastructure keys;
+    const public_key_infrastructure next;
+    const public_key_infrastructure added;
+    const renewing_client client{{keys.trust_store, "", ""}};
+    const bool has_own_store = GENERATE(false, true);
+    if (has_own_store) {
+        SSL_CTX_set_cert_store(client.context.get(), X509_STORE_new());
+    }
+    added.directory.write(
+        fmt::format("{:08x}.0", X509_subject_name_hash(added.authority.certificate())),
+        added.authority.certificate_pem()
+    );
+    SSL_CTX_load_verify_dir(client.context.get(), added.directory.file("").c_str());
+    keys.directory.write("trust.pem", next.authority.certificate_pem());
+    CHECK(client.trusts(added.server));
+    CHECK(client.trusts(next.server) != has_own_store);
+    CHECK_FALSE(client.trusts(keys.server));
 }
 
 TEST_CASE("tls client: the old pair stays until both files are renewed", "[tls]") {
