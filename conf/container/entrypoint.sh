@@ -40,6 +40,12 @@ warn_of() {
     [ -z "$names" ] || warn "${names}will have no effect: $1"
 }
 
+# Dropping such a setting would open a protected server, or serve other data.
+has_vital_settings() {
+    local extra=${ZOO_CFG_EXTRA:-}
+    [[ ${extra,,} =~ auth|sasl|ssl|secure|address|data(log)?dir ]]
+}
+
 # The record has digests, because a value may contain a password.
 fingerprint() {
     echo "$1 $(printf %s "${!1}" | sha256sum)"
@@ -50,7 +56,8 @@ fingerprint() {
 unset_leftover_variables() {
     local name names leftovers='' record=$data/ignored-variables checkpoint=$data/conclave/checkpoint
     names=$(given ZOO_MY_ID "${settings[@]}")
-    [[ -n $names && -d $data ]] || return 0
+    [[ -n $names && -d $data && ${ZOO_CFG_EXTRA:-} != *dataDir=* ]] || return 0
+    ! has_vital_settings || names=${names/ZOO_CFG_EXTRA /}
     if [ -r "$record" ]; then
         leftovers=$(<"$record")
     else
@@ -83,15 +90,19 @@ check_server_lines() {
 }
 
 lines_of_variables() {
-    local name line
+    local name line object=$object
     for name in $(given "${!key_of[@]}"); do
         echo "${key_of[$name]}=${!name}"
     done
     case ${ZOO_ADMINSERVER_ENABLED:-true} in
     [Tt]rue | TRUE) ;;
     [Ff]alse | FALSE) echo admin.serverAddress=127.0.0.1 ;; # the health check still needs the endpoint
-    *) $object "ZOO_ADMINSERVER_ENABLED is '$ZOO_ADMINSERVER_ENABLED'; use true or false" ;;
+    *)
+        $object "ZOO_ADMINSERVER_ENABLED is '$ZOO_ADMINSERVER_ENABLED'; use true or false"
+        [[ ! ${ZOO_ADMINSERVER_ENABLED,,} =~ false|no|off ]] || echo admin.serverAddress=127.0.0.1
+        ;;
     esac
+    ! has_vital_settings || object=refuse
     for line in ${ZOO_SERVERS:-}; do
         printf '%s\n' "$line"
     done

@@ -65,6 +65,14 @@ class EntrypointTest(harness.TestCase):
         (self.volume / "ignored-variables").unlink()
         self.assertIn("clientPort=2999", self.enter(**left).stdout)
 
+    def test_a_protection_is_never_dropped(self):
+        self.run_server()
+        (self.volume / "conclave/checkpoint/data.sums").unlink()
+        login = "sessionRequireClientSASLAuth=true"
+        self.assertIn(login, self.enter(ZOO_CFG_EXTRA=login).stdout)
+        self.assertEqual(self.enter(ZOO_CFG_EXTRA=f'"{login}"').returncode, 2)
+        self.assertIn("admin.serverAddress=127.0.0.1", self.enter(ZOO_ADMINSERVER_ENABLED='"false"').stdout)
+
     def test_a_member_never_starts_without_its_lines_or_under_another_id(self):
         self.run_server()
         (self.volume / "myid").write_text("1\n")
