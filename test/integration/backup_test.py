@@ -698,6 +698,25 @@ class OfAnEnsemble(BackupTest):
         for options in ([], ["--full"]):
             self.assertIn("has no leader", self.take(survivor, *options))
 
+    def test_one_restored_server_does_not_erase_the_writes_of_a_stopped_majority(self):
+        ensemble = Ensemble(self, self.settings())
+        for node in ensemble.nodes:
+            node.settings["admin.serverPort"] = free_port()
+        ensemble.start()
+        self.take(ensemble.leader())
+        self.session(ensemble.leader()).must("create", path="/later")
+        ensemble.kill()
+        restored, intact, late = ensemble.nodes
+        shutil.rmtree(restored.own_directory)
+        self.assertEqual(conclaved("restore", self.backup, restored.data_directory)[0], 0)
+        intact.launch()
+        restored.launch()
+        restored.await_log("still has the data from before this server's restore")
+        late.launch()
+        for node in ensemble.nodes:
+            node.await_serving()
+            self.assertIn("later", names(self.session(node), "/"))
+
     def test_a_server_that_was_not_restored_follows_what_was(self):
         first = Ensemble(self, self.settings(**{"admin.serverPort": 0}))
         for node in first.nodes:

@@ -319,7 +319,12 @@ void core::count_votes() {
 
 /// A candidate reports that this log is newer, so this server campaigns. It does so even if it is
 /// impaired, because no other server may have these entries; it hands leadership over then.
-void core::on(server_id, const hint_message&) {
+void core::on(server_id from, const hint_message&) {
+    if (const auto heard = last_statuses_.find(from);
+        members().version() == zxid{} && heard != last_statuses_.end() &&
+        heard->second.what.members_version > members_elsewhere) {
+        return; // restored data need a quorum of their own, see `quorum_is_looking`
+    }
     if (role_ == role::looking && looking_.asked_leader == server_id{} &&
         may_lead(settings_.self)) {
         ++counters_.hints_followed;

@@ -208,6 +208,11 @@ bool core::quorum_is_looking() const {
             if (other == nullptr || !counts(each, other->storage, in)) {
                 return false;
             }
+            // Restored data rank above any log. With the votes of members that were not restored,
+            // they would erase the writes of a majority.
+            if (all.version() == zxid{} && other->members_version > members_elsewhere) {
+                return false;
+            }
             const bool is_named = each.storage == other->storage;
             if (other->in == role::stopped) {
                 return is_named; // it stands aside from a bootstrap only

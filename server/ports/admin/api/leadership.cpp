@@ -97,6 +97,15 @@ bytes objection_of(const replica::member_status& voter, const leadership_facts& 
             who
         );
     }
+    if (peer->status->is_bootstrapped && facts.ensemble.membership_version == zxid{} &&
+        peer->status->last < facts.ensemble.last_logged) {
+        return fmt::format(
+            "{} still has the data from before this server's restore. Restore it too, or empty "
+            "this "
+            "server to keep the later writes (docs/backup.md#restore-everything)",
+            who
+        );
+    }
     if (peer->is_disk_new) {
         return fmt::format("{}{}", who, without_vote);
     }
