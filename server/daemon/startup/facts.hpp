@@ -12,7 +12,7 @@
 
 namespace conclave::startup {
 
-/// What the configuration file or the flags ask for.
+/// The request of the configuration file or the flags.
 struct request {
     bool is_ensemble = false;       ///< the server has a port for other servers
     bool has_peers = false;         ///< it lists other servers

@@ -49,7 +49,7 @@ enum class reason : std::uint8_t {
     reset,
 };
 
-/// What the replica may do in its first election; `replica::settings` describes each field.
+/// The rules for the first election of the replica; `replica::settings` describes each field.
 struct election_rules {
     bool may_found = true;
     bool may_begin_empty = true;

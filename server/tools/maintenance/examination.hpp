@@ -27,7 +27,7 @@ struct finding {
     std::string advice; ///< may be empty
 };
 
-/// What a server would do with the directory.
+/// The startup plan that a server would follow in the directory.
 struct planned_start {
     std::string action;
     std::string reason;

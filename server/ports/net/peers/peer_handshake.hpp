@@ -79,7 +79,7 @@ public:
     /// Precondition: the outcome was `refused_here` or `refused_there`.
     [[nodiscard]] const peer_refusal& refusal() const { return refusal_; }
 
-    /// What the replica learns from `refusal`, with the same precondition.
+    /// Describes `refusal` for the replica, with the same precondition.
     [[nodiscard]] replica::link_refusal describe_refusal() const;
 
     /// 0 until the outcome is `open`.
