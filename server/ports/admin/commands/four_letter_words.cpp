@@ -61,14 +61,19 @@ template <>
 bytes answer_to<"admn">(const word_request& asked) {
     const auto& address = asked.view.settings().admin_address;
     const auto& etcd = asked.view.settings().etcd_addresses;
-    const ensemble_view seen = asked.view.ensemble_now(asked.now);
-    const bytes& members = seen.known.declared.sentence;
+    const replica::ensemble_status known = asked.view.server().current_ensemble_status();
+    const bytes& members = known.declared.sentence;
+    bytes voters;
+    if (!known.is_alone && !known.members.empty()) { // a replica has none before its start
+        const ensemble_view seen = asked.view.ensemble_now(asked.now);
+        voters = "Voters: " + voters_report(seen.known, seen.members) + "\n";
+    }
     return fmt::format(
         "Server: {}\nAdmin: {}\n{}{}{}",
         asked.view.settings().configured.server_id,
         address ? address() : "none",
         etcd && !etcd().empty() ? "Etcd: " + etcd() + "\n" : "",
-        seen.known.is_alone ? "" : "Voters: " + voters_report(seen.known, seen.members) + "\n",
+        voters,
         members.empty() ? "" : "Members: " + members + "\n"
     );
 }
