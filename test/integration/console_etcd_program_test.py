@@ -80,6 +80,14 @@ class Views(WithPage):
         self.page.await_text("sign in", "#alert")
         self.assertNotIn("db-1", self.page.run("return document.body.textContent"))
 
+    def test_a_request_from_before_the_sign_in_is_repeated_with_the_token(self):
+        status = self.page.run("""const token = credentials().Authorization;
+            setAuthorization(null);
+            const answer = get('/v1/keys');
+            setAuthorization(token);
+            return answer.then(() => 200, problem => problem.status)""")
+        self.assertEqual(status, 200)
+
     def test_a_search_leads_to_a_key(self):
         self.put_all([b"/many/%03d" % number for number in range(250)] + [f"/z/{MARKUP}".encode()], value=b"found")
         self.show("keys//app/config", "db-1")

@@ -74,6 +74,9 @@ function credentials() {
   return authorization ? {Authorization: authorization} : {};
 }
 
+/** False if the user has signed in or out since a request was sent with `claim`. */
+const isCurrent = claim => claim.Authorization === credentials().Authorization;
+
 // What is replaced between press and release is never clicked: answers, and with them what is drawn anew, wait so long.
 let released = Promise.resolve();
 let release = () => {};
@@ -89,7 +92,7 @@ async function ask(path, options = {}) {
     .catch(() => { throw new Problem(0, 'The server does not answer.'); });
   if (reply.status === 401 && claim.Authorization) {
     // Several requests may find out at the same time.
-    if (sessionStorage.getItem('authorization') === claim.Authorization) {
+    if (isCurrent(claim)) {
       setAuthorization(null);
       learnAccess();
       notify('The server does not accept your credentials any more. You are signed out.', true);
@@ -98,6 +101,8 @@ async function ask(path, options = {}) {
   }
   const body = reply.status === 204 ? {} : await reply.json().catch(() => ({}));
   await released;
+  // A late refusal of an anonymous request must not prompt a user who has signed in meanwhile.
+  if (reply.status === 401 && !isCurrent(claim)) return ask(path, options);
   const isProblem = !reply.ok && (reply.status !== 503 || body.detail);
   if (isProblem) throw new Problem(reply.status, body.detail || reply.statusText);
   return body;

@@ -91,8 +91,10 @@ function changeList(heads, cellsOf, option) {
     [subject, lastId] = [words, ''];
     state.textContent = 'connecting ...';
     while (!signal.aborted) {
+      const claim = credentials();
       const problem = await read(target, signal).catch(thrown => thrown);
       if (signal.aborted) return;
+      if (!isCurrent(claim)) continue;
       if (problem?.status === 401) askForCredentials();
       state.textContent = problem?.status === 401 ? 'sign in to continue' : problem instanceof Problem ? problem.message : 'connection lost, reconnecting ...';
       await new Promise(resolve => setTimeout(resolve, 2000));
