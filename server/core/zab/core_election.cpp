@@ -98,9 +98,15 @@ void core::announce_candidacy() {
     what.members_version = members().version();
     what.is_transfer = candidate_.is_transfer;
     const auto may_ask = [&](server_id id) {
+        if (what.members_version != zxid{} || (what.last.at == zxid{} && settings_.has_all_data)) {
+            return true;
+        }
+        // A member that was not restored loses its disk to a restored leader. Its vote would put
+        // that disk into the first membership, which could then never reach a quorum.
         const auto heard = last_statuses_.find(id);
-        return settings_.has_all_data || what.members_version != zxid{} ||
-               (heard != last_statuses_.end() && heard->second.what.last.at > zxid{});
+        return heard != last_statuses_.end() &&
+               heard->second.what.members_version <= members_elsewhere &&
+               (settings_.has_all_data || heard->second.what.last.at > zxid{});
     };
     for (const server_id id : members().servers()) {
         if (id != settings_.self && members().is_voter(id) && may_ask(id)) {

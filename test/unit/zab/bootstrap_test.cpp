@@ -71,6 +71,23 @@ TEST_CASE(
     CHECK(servers.leader() == 1);
 }
 
+TEST_CASE("bootstrap: only restored servers elect a restored leader", "[zab][bootstrap]") {
+    ensemble servers{voters(3)};
+    servers.begin();
+    servers.write("after the backup");
+    for (const std::uint32_t each : {1, 2}) {
+        servers.wipe(each);
+        servers.import(each, zxid{epoch{1000}, 0});
+    }
+    servers.start(1);
+    servers.start(2);
+    servers.hold_disk(2); // the vote of server 3 would arrive first
+    servers.run_for(milliseconds{500});
+    CHECK(servers[3].promised().to < epoch{1000});
+    servers.release_disk(2);
+    CHECK(servers.elect().empty());
+}
+
 TEST_CASE("bootstrap: incomplete data needs the votes of servers with data", "[zab][bootstrap]") {
     test::ensemble_options options;
     options.incomplete = {1, 2};
