@@ -43,7 +43,10 @@ void replica::on_link_refused(server_id peer, link_refusal why, instant now) {
     } else if (why.may_have_data) {
         core_->postpone_empty_start(now.monotonic);
     }
-    if (why.is_other_ensemble && why.may_have_data) {
+    // Declared lists grow at their end, so the cluster of the first server is the original one.
+    const bool is_newcomer = settings_.has_declared_members && members().find(peer) == nullptr &&
+                             members().find(settings_.ensemble.members.front().id) != nullptr;
+    if (why.is_other_ensemble && why.may_have_data && (why.standing || !is_newcomer)) {
         // The finding outlasts an election, and without a leader the server is not ready anyway.
         cluster_standing own = standing_towards(peer);
         own.voter_count = static_cast<std::uint32_t>(members_in_force().voter_count());

@@ -22,7 +22,7 @@ cluster_standing replica::standing_towards(server_id peer) const {
                             (served_epoch_ != epoch{} &&
                              now_.monotonic - *leaderless_since_ < 10 * settings_.election_timeout);
     const zab::member* const seat = members().find(peer);
-    const zxid version = members().version();
+    const zxid version = members().stable.configured; // admitting a disk does not change it
     const bool has_first_members = !history_.began().had_data && version.counter() == 0 &&
                                    version.in_epoch() == history_.began().first_epoch;
     const bool was_passed_over = has_first_members && seat != nullptr && seat->is_voter &&
