@@ -1,9 +1,11 @@
 #!/usr/bin/env bash
 # Builds the release and etcd 3.7, measures them beside ZooKeeper 3.9, and writes the tables and charts of
-# docs/performance.md and of README.md. It needs Go, micromamba, and root for the sections profile, distance and beyond_memory.
+# docs/performance.md and of README.md. It needs Go, micromamba, and root for the sections profile, gray_failures, distance
+# and beyond_memory.
 #
 #   scripts/measure.sh                       everything
 #   scripts/measure.sh --only sizes --print  one section, without writing files; test/bench/measure.py --help has all options
+#   scripts/measure.sh --only gray_failures --rows hung_disk --systems znodes,keys    some cells of the longest section
 set -euo pipefail
 
 cd "$(dirname "${BASH_SOURCE[0]}")/.." # presets are looked up in the working directory

@@ -15,20 +15,24 @@ from pathlib import Path
 
 from comparison import figures, machine, pages, processes
 from comparison.arguments import names
-from comparison.lab import Lab
+from comparison.lab import SYSTEMS, Lab
 
 sys.path.append(str(pages.ROOT / "test/interop/etcd"))
 
 from etcd_programs import FOLDER as ETCD_FOLDER  # noqa: E402
+from sections import gray_failures  # noqa: E402
 
-SECTIONS = ("requests", "profile", "sizes", "failures", "distance", "lists", "beyond_memory", "greedy", "footprint", "moves",
-            "logins", "clients", "admin")
+SECTIONS = ("requests", "profile", "sizes", "failures", "gray_failures", "distance", "lists", "beyond_memory", "greedy",
+            "footprint", "moves", "logins", "clients", "admin")
+COLUMNS = dict(zip(("zookeeper", "znodes", "etcd", "keys"), SYSTEMS))
 DESCRIPTORS = 20_000
 
 
 def arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.ArgumentDefaultsHelpFormatter)
     parser.add_argument("--only", type=names(SECTIONS), default=",".join(SECTIONS), help="the other tables stay as they are")
+    for option, allowed in ("--rows", gray_failures.ROWS), ("--systems", COLUMNS):
+        parser.add_argument(option, type=names(allowed), help=f"with --only gray_failures, some of {', '.join(allowed)}")
     parser.add_argument("--programs", type=Path, default=pages.ROOT / "build/release/bin", help="folder of Conclave's programs")
     parser.add_argument("--etcd", type=Path, default=ETCD_FOLDER / "etcd", help="the program, with etcdctl beside it")
     parser.add_argument("--directory", default="/var/tmp", help="for the servers' data; must be on a real disk")
@@ -36,7 +40,10 @@ def arguments() -> argparse.Namespace:
     parser.add_argument("--repeat", type=int, default=3, help="runs of the same kind; the median counts")
     parser.add_argument("--scale", type=float, default=1, help="factor for the amounts of data; any other than 1 writes no file")
     parser.add_argument("--print", action="store_true", help="write no file")
-    return parser.parse_args()
+    given = parser.parse_args()
+    if (given.rows or given.systems) and given.only != ["gray_failures"]:
+        parser.error("--rows and --systems select cells of one table; add --only gray_failures")
+    return given
 
 
 def conditions(lab: Lab) -> str:
@@ -74,13 +81,16 @@ def main() -> None:
     given = arguments()
     signal.signal(signal.SIGTERM, signal.default_int_handler)  # so that the servers are stopped then, too
     processes.raise_descriptor_limit(DESCRIPTORS)
-    lab = Lab(given.programs.resolve(), given.etcd, Path(given.directory).resolve(), given.seconds, given.repeat, given.scale)
+    lab = Lab(given.programs.resolve(), given.etcd, Path(given.directory).resolve(), given.seconds, given.repeat, given.scale,
+              given.rows or (), [COLUMNS[each] for each in given.systems or COLUMNS])
     setup, failed = conditions(lab), []
     print(setup)
     for name in given.only:
         if not (measured := run_section(name, lab)):
             failed.append(name)
         elif given.scale == 1 and not given.print:
+            if given.rows or given.systems:
+                measured = figures.merged(figures.read(pages.FIGURES)[name], measured)
             publish({name: measured}, setup)
     if failed:
         sys.exit(f"some sections have failed, and keep their old tables; repeat them with --only {','.join(failed)}")

@@ -1,6 +1,7 @@
 """The measured figures, and the file that keeps them."""
 
 import csv
+import math
 from collections.abc import Iterable
 from pathlib import Path
 from typing import NamedTuple
@@ -39,6 +40,11 @@ def write(path: Path, tables: Tables) -> None:
             rows.writerows((table, *each[:3], f"{each.value:.6g}", each.unit) for each in figures)
 
 
+def merged(old: Iterable[Figure], new: Iterable[Figure]) -> list[Figure]:
+    """Replaces the cells that were measured again, and keeps the order."""
+    return list({each[:3]: each for each in (*old, *new)}.values())
+
+
 def row_of(figures: Iterable[Figure], subject: str, quantity: str) -> dict[str, Figure]:
     """Returns the cells by their columns."""
     row = {each.column: each for each in figures if each[:2] == (subject, quantity)}
@@ -53,4 +59,6 @@ def rounded(figure: Figure) -> float:
 
 def text_of(figure: Figure) -> str:
     """Has three significant digits, and never an exponent."""
+    if not math.isfinite(figure.value):
+        return "not reached" if math.isinf(figure.value) else "not measured"
     return f"{rounded(figure):,.12g} {figure.unit}".strip()

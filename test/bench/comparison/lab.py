@@ -7,7 +7,7 @@ import os
 import shutil
 import statistics
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 
 from comparison.bench import Bench
@@ -28,6 +28,9 @@ class Lab:
     seconds: float
     repeat: int
     scale: float
+    # Only the section gray_failures can be measured in parts. Without rows, it measures all of them.
+    rows: Sequence[str] = ()
+    systems: Sequence[str] = SYSTEMS
 
     def scaled(self, count: int) -> int:
         return max(1, round(count * self.scale))

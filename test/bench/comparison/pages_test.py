@@ -1,11 +1,12 @@
 """The tables of the documents follow from the measured figures."""
 
 import importlib
+import math
 import re
 import unittest
 
 import measure
-from comparison import figures, pages
+from comparison import figures, pages, probes
 from comparison.figures import KEYS, ZNODES, Figure
 
 
@@ -29,6 +30,29 @@ class TableTest(unittest.TestCase):
     def test_the_quantities_of_a_subject_stay_together(self):
         table = pages.table([Figure("a", "CPU", "x", 1, ""), Figure("b", "CPU", "x", 2, ""), Figure("a", "p99", "y", 3, "")])
         self.assertEqual(table.splitlines()[2:], ["| a: CPU | 1 |  |", "| — p99 |  | 3 |", "| b: CPU | 2 |  |"])
+
+    def test_a_peer_that_recovers_beats_a_server_that_does_not(self):
+        self.assertEqual(cells("s", {"etcd": 5, KEYS: math.inf}), "| load | **5 s** | not reached |")
+
+    def test_a_partial_run_replaces_only_its_cells(self):
+        old = [Figure("a", "", column, 1, "") for column in "xyz"]
+        self.assertEqual([each.value for each in figures.merged(old, [Figure("a", "", "y", 2, "")])], [1, 2, 1])
+
+
+class FullServiceTest(unittest.TestCase):
+    @staticmethod
+    def seconds(*lost_events):
+        calls = [probes.Call("write", began, 0.5, True) for began in range(100, 130)]
+        return probes.seconds_to_full_service(calls + [probes.Call("event", began, 1, False) for began in lost_events], 100, 130)
+
+    def test_without_failures_there_is_no_outage(self):
+        self.assertEqual(self.seconds(), 0)
+
+    def test_successes_between_failures_do_not_end_the_outage(self):
+        self.assertEqual(self.seconds(101, 110), 11.5)
+
+    def test_a_failure_near_the_end_means_that_service_was_not_restored(self):
+        self.assertEqual(self.seconds(127), math.inf)
 
 
 class PageTest(unittest.TestCase):

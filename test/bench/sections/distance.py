@@ -8,7 +8,7 @@ import signal
 import statistics
 import time
 import types
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
 from comparison.ensembles import Ensemble, Member, Site, path_of_last_node
 from comparison.figures import Figure
@@ -18,6 +18,8 @@ from machines import make_machines
 
 CLONE_NEWNET = 0x40000000
 CALL_COUNT = 40
+
+Measurement = Callable[[Lab, str, Ensemble, Distance], Iterator[Figure]]
 
 
 async def median_ms(servers: Ensemble, member: Member, client_count: int, writes: bool) -> float:
@@ -53,19 +55,23 @@ def measure_system(lab: Lab, system: str, servers: Ensemble, links: Distance) ->
     yield Figure(f"a follower lacks {count / 500:g} MB, at 8 Mbit/s", "first answer", system, seconds, "s")
 
 
-def measure_in_own_network(lab: Lab, system: str) -> list[Figure]:
+def measure_in_own_network(lab: Lab, system: str, measurement: Measurement) -> list[Figure]:
     if ctypes.CDLL(None).unshare(CLONE_NEWNET) != 0:
-        raise SystemExit("the section distance cannot make a network namespace; run it as root")
+        raise SystemExit("cannot make a network namespace for the slow links; run this section as root")
     with contextlib.ExitStack() as stack:
         owner = types.SimpleNamespace(addCleanup=stack.callback, scratch=lab.directory)
         machines = make_machines(owner)
         links = Distance(owner, machines)
         sites = [Site(each.address, far, each.command()) for each, far in zip(machines, links.addresses)]
         with lab.running(system, 3, sites=sites) as servers:
-            return list(measure_system(lab, system, servers, links))
+            return list(measurement(lab, system, servers, links))
+
+
+def at_a_distance(lab: Lab, system: str, measurement: Measurement) -> list[Figure]:
+    with concurrent.futures.ProcessPoolExecutor(1) as other_process:
+        return other_process.submit(measure_in_own_network, lab, system, measurement).result()
 
 
 def measure(lab: Lab) -> Iterator[Figure]:
     for system in SYSTEMS:
-        with concurrent.futures.ProcessPoolExecutor(1) as other_process:
-            yield from other_process.submit(measure_in_own_network, lab, system).result()
+        yield from at_a_distance(lab, system, measure_system)
