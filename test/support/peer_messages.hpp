@@ -22,7 +22,8 @@ using peer_message = std::variant<
     replica::configured_members_message,
     etcd::lease_questions_message,
     etcd::lease_answers_message,
-    replica::report_message>;
+    replica::report_message,
+    replica::large_write_message>;
 
 [[nodiscard]] inline bytes encode_peer_message(const peer_message& from) {
     return std::visit([](const auto& each) { return replica::encode_message(each); }, from);

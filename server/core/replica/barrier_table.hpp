@@ -15,7 +15,7 @@ class service;
 
 /// A barrier asks a quorum whether the leader still leads.
 struct barrier_request {
-    service* owner = nullptr;
+    service* owner = nullptr;  ///< null: see `replica::begin_barrier`
     std::uint64_t subject = 0; ///< for the owner
     /// True: the owner gets the first result, also a negative one. False: the barrier is repeated
     /// until a leader confirms it, and is reached when this server has applied everything that was

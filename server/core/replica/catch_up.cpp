@@ -76,7 +76,7 @@ void catch_up::end_abandoned(outputs& into) {
 bool catch_up::receives_snapshot(server_id peer, zab::attachment number) const {
     const auto at = core_->followers().find(peer);
     return at != core_->followers().end() && at->second.number == number &&
-           at->second.mode == zab::feeding::snapshot;
+           at->second.snapshot.has_value();
 }
 
 void catch_up::on_snapshot_opened(

@@ -59,6 +59,11 @@ public:
 
     [[nodiscard]] bool is_running() const { return is_running_; }
 
+    /// Zero if none is being written.
+    [[nodiscard]] time_point running_time(time_point now) const {
+        return is_running_ ? now - (due_ - settings_.interval) : time_point{};
+    }
+
     /// True if the last one was abandoned. The next one then begins by `next_deadline`.
     [[nodiscard]] bool has_failed() const { return retry_delay_.count() != 0; }
 

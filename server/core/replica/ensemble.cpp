@@ -13,6 +13,9 @@ namespace conclave::replica {
 void replica::on_link_up(server_id peer, instant now, std::uint16_t version) {
     now_ = now;
     link_versions_[peer] = version;
+    if (forwarded_to_ == peer) {
+        forwarded_to_ = {};
+    }
     second_ensemble_.forget(peer);
     history_.versions().note_link(peer, version);
     follow_versions();
@@ -103,6 +106,10 @@ void replica::on_message(server_id from, peer_message message) {
         if (reports_.on_report(from, report->content) && settings_.reports_full_disk != nullptr) {
             note_disk_of(from, settings_.reports_full_disk(report->content));
         }
+    } else if (const auto* large = std::get_if<large_write_message>(&message)) {
+        if (members().find(from) != nullptr) {
+            expect_write(large->size);
+        }
     } else if (auto* configured = std::get_if<configured_members_message>(&message)) {
         member_changes_.on_server_lines(from, std::move(configured->listed));
     }
@@ -149,6 +156,27 @@ bool replica::is_new() const {
 
 bool replica::needs_restart() const {
     return core_->needs_restart() || !quarantine().empty();
+}
+
+void replica::review_availability() {
+    const time_point now = now_.monotonic;
+    availability_facts facts;
+    facts.is_alone = is_alone();
+    facts.is_witness = is_witness();
+    facts.is_serving = is_serving();
+    facts.is_stopped = core_->current_role() == zab::role::stopped;
+    // A leader with stalled input keeps its clients until another server has taken over.
+    facts.is_disk_stalled = core_->own_pace() == zab::pace::stalled ||
+                            (is_following() && input_stall_.is_fault_of_own_disk(now) &&
+                             !input_stall_.describe(now).empty());
+    facts.do_others_serve = !facts.is_serving && core_->do_others_serve();
+    facts.is_isolated = core_->is_isolated();
+    facts.applied = last_applied();
+    // A long entry takes its time on every server.
+    facts.leader_commit = is_within_entry_ && has_to_apply() ? zxid{} : core_->leader_commit();
+    facts.link_delay = core_->link_delay();
+    facts.grace = core_->grace();
+    availability_.note(facts, now);
 }
 
 /// Looks at what has become of the core; every input ends here.
@@ -241,7 +269,15 @@ void replica::resend(new_contact why) {
     for (service* each : services_) {
         each->before_resending(why);
     }
-    writes_.send_again();
+    // An unbroken link still delivers them, and copies would add to the delay that looked like
+    // the leader's death.
+    if (std::exchange(forwarded_to_, core_->leader()) != core_->leader() ||
+        why == new_contact::epoch) {
+        writes_.send_again();
+    }
+    if (next_announcement_ != time_point::max()) {
+        is_announcing_ |= announce_write(writes_.largest_size());
+    }
     send_unsent();
     if (why != new_contact::link) { // the core repeats those that it has sent
         for (const std::uint64_t token : barriers_.unconfirmed()) {

@@ -20,6 +20,24 @@ void expiry_delay::on_input(bool is_blocked, time_point now) {
     }
 }
 
+void expiry_delay::on_progress(zxid applied, time_point now) {
+    constexpr std::chrono::seconds interval{1};
+    constexpr time_point credit_max = std::chrono::seconds{3};
+    if (marks_.empty()) {
+        marks_.push_back({now, {}});
+    }
+    const progress_mark last = marks_.back();
+    if (now - last.at < interval || (blocked_since_ && applied == applied_)) {
+        return;
+    }
+    applied_ = applied;
+    marks_.push_back({now, last.worked + std::min(now - last.at, credit_max)});
+    while (marks_.back().worked - marks_.front().worked > timeout_max_) {
+        overdue_until_ = marks_.front().at;
+        marks_.pop_front();
+    }
+}
+
 /// The server could not read for that long: what clients sent in the meantime is still to be read.
 void expiry_delay::postpone(time_point unread, time_point now) {
     constexpr std::chrono::milliseconds tolerated{500};

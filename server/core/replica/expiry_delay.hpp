@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <deque>
 #include <optional>
 #include <vector>
 
@@ -15,7 +16,8 @@ namespace conclave::replica {
 /// them while the server did not run, or did not read from its clients.
 ///
 /// Invariant: after a time in which the server could not read, no session expires before the server
-/// has read for as long, or for the longest session timeout if that is shorter.
+/// has read for as long, or for the longest session timeout if that is shorter. A server that is
+/// always overloaded or starved, but makes progress, postpones an expiry by that timeout at most.
 /// Owner: the replica; core thread only. Ends no session: that takes a transaction.
 class expiry_delay {
 public:
@@ -28,19 +30,25 @@ public:
     /// `is_blocked`: the server reads no requests at the moment, because too much is in flight.
     void on_input(bool is_blocked, time_point now);
 
+    /// To be called after each batch.
+    void on_progress(zxid applied, time_point now);
+
     /// Sessions that have expired, in order of deadline, then id; a bounded number at a time. The
     /// same holds for leases, which their clients keep alive in the same way.
     template <class Id>
     [[nodiscard]] std::vector<Id> expired(const expiry_table<Id>& in, time_point now) const {
         constexpr std::size_t count_max = 1000;
         const bool is_postponed = blocked_since_ || now < none_before_;
-        return is_postponed ? std::vector<Id>{} : in.due(now, count_max);
+        return in.due(is_postponed ? overdue_until_ : now, count_max);
     }
 
-    /// When `expired` will find the next one; nothing while input is blocked.
+    /// When `expired` will find the next one; nothing if that depends on blocked input.
     template <class Id>
     [[nodiscard]] std::optional<time_point> next_deadline(const expiry_table<Id>& in) const {
         const std::optional<time_point> next = in.next_deadline();
+        if (next && *next <= overdue_until_) {
+            return next;
+        }
         return next && !blocked_since_ ? std::optional{std::max(*next, none_before_)}
                                        : std::nullopt;
     }
@@ -54,6 +62,15 @@ private:
     time_point ticked_at_{};   ///< 0: not yet
     time_point none_before_{}; ///< no session expires until then
     std::optional<time_point> blocked_since_;
+
+    struct progress_mark {
+        time_point at;
+        time_point worked; ///< the time since the start, without long pauses
+    };
+
+    zxid applied_;
+    std::deque<progress_mark> marks_; ///< one for each second of the longest timeout
+    time_point overdue_until_{};      ///< deadlines up to then are not postponed any more
 };
 
 } // namespace conclave::replica

@@ -3,6 +3,7 @@
 
 #include "server/core/replica/applied_history.hpp"
 #include "server/core/replica/audit_event.hpp"
+#include "server/core/replica/availability.hpp"
 #include "server/core/replica/barrier_table.hpp"
 #include "server/core/replica/expiry_delay.hpp"
 #include "server/core/replica/load_profile.hpp"
@@ -26,14 +27,14 @@ struct ensemble_place {
     bool is_stopped = false;  ///< it takes part in nothing until it restarts
     bool is_leading = false;
     bool is_following = false;
-    bool is_alone = false;  ///< standalone
-    bool is_new = false;    ///< see `catch_up::is_new`
-    bool has_rival = false; ///< see `second_ensemble`
+    bool is_alone = false; ///< standalone
+    bool is_new = false;   ///< see `catch_up::is_new`
     server_id leader;
     epoch current;
     epoch promised; ///< the newest vote on disk; it does not fall at a restart
     zxid newest;    ///< the last entry of its log
     std::optional<time_point> leaderless_since;
+    availability available{};
 
     [[nodiscard]] bool is_serving() const { return is_leading || is_following; }
 };
@@ -104,9 +105,6 @@ public:
     // ---- room in memory and on the disk ----
 
     [[nodiscard]] virtual const write_limits& room() const = 0;
-
-    /// This follower cannot log further entries, and would serve old data without end.
-    [[nodiscard]] virtual bool is_stuck_on_full_log() const = 0;
 
     [[nodiscard]] virtual bool is_checkpoint_running() const = 0;
     virtual void request_checkpoint() = 0;

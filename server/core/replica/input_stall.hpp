@@ -37,6 +37,7 @@ public:
     /// then it is on all servers, so that cause counts late.
     [[nodiscard]] bool is_fault_of_own_disk(time_point now) const {
         return cause_ == stall_cause::rows_on_disk ||
+               (cause_ == stall_cause::log_room && now - since_ >= tolerated) ||
                (cause_ == stall_cause::unsaved_changes && now - since_ >= 3 * tolerated);
     }
 

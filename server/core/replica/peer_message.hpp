@@ -142,13 +142,26 @@ struct report_message {
     friend bool operator==(const report_message&, const report_message&) = default;
 };
 
+/// To every server with a link of version 7: a write of that many bytes is in flight.
+struct large_write_message {
+    static constexpr std::uint8_t type_number = 76;
+
+    std::uint64_t size{};
+
+    static void fields(auto& archive, auto& record) { archive(record.size); }
+
+    friend bool operator==(const large_write_message&, const large_write_message&) = default;
+};
+
 /// Of the protocol between servers, which a handshake agrees on for each link. Version 2 has added
 /// `configured_members_message`; version 3 the writes of etcd clients, the messages about leases
 /// and `report_message`; version 4 the orders of `kv::rules_of_access`, and the caller of an order;
-/// version 5 large orders; version 6 commits that count the disk of their receiver.
+/// version 5 large orders; version 6 commits that count the disk of their receiver; version 7
+/// `zab::repair_message` and `large_write_message`.
 inline constexpr std::uint16_t peer_version_min = 1;
-inline constexpr std::uint16_t peer_version_max = 6;
+inline constexpr std::uint16_t peer_version_max = 7;
 inline constexpr std::uint16_t peer_version_of_shortcuts = 6;
+inline constexpr std::uint16_t peer_version_of_repair = 7;
 
 using peer_message = std::variant<
     zab::message,
@@ -157,7 +170,8 @@ using peer_message = std::variant<
     divergence_message,
     disk_message,
     configured_members_message,
-    report_message>;
+    report_message,
+    large_write_message>;
 
 /// A frame begins with the type of its message. Those below this one belong to the replication
 /// core.

@@ -12,9 +12,11 @@ namespace conclave::replica {
 
 /// Proposes the write at once if it overtakes nothing, or keeps it for the leader.
 std::uint64_t replica::submit(own_write&& write, bytes_view body) {
+    is_announcing_ |= announce_write(body.size());
     // The writes that waited for this epoch must be on their way first.
     const bool goes_at_once = is_leading() && served_epoch_ == core_->current_epoch() &&
-                              !writes_.has_unsent() && can_take(*write.owner, write.request);
+                              !is_announcing_ && !writes_.has_unsent() &&
+                              can_take(*write.owner, write.request);
     own_write& added = writes_.add(std::move(write));
     added.submitted = now_.monotonic;
     // A standalone server will never have to send the request to another leader.
@@ -51,6 +53,9 @@ void replica::send_waiting_writes() {
 /// Hands what waits to the leader, in order: itself, or in messages.
 void replica::send_unsent() {
     writes_.erase_abandoned();
+    if (is_announcing_) {
+        return;
+    }
     if (is_leading()) {
         while (writes_.has_unsent()) {
             own_write& next = writes_.next_unsent();

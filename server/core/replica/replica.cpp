@@ -133,10 +133,12 @@ void replica::start(instant now) {
         history_.versions().note_link(self(), peer_version_max); // for receivers of a snapshot
     }
     core_->start(now.monotonic, now.wall_ms, encode(own));
+    review_availability();
 }
 
 void replica::on_persisted(zab::operation_id operation, instant now) {
     now_ = now;
+    core_->note_time(now.monotonic);
     core_->persisted(operation);
     writes_.note_durable(core_->durable(), now.monotonic);
     pump();
@@ -154,6 +156,8 @@ void replica::pump() {
     for (service* each : services_) {
         each->before_sending();
     }
+    has_announced_ = false;
+    review_availability();
     follow_role();
     for (service* each : services_) {
         each->after_sending();
@@ -161,6 +165,15 @@ void replica::pump() {
 }
 
 // ---- barriers ----
+
+std::uint64_t replica::begin_barrier(instant now) {
+    now_ = now;
+    const std::uint64_t token = writes_.draw_sequence();
+    barriers_.add(token, {});
+    core_->barrier(token);
+    pump();
+    return token;
+}
 
 /// A barrier that failed is repeated under the next leader. Its client has got no answer yet.
 void replica::on_barrier(const zab::barrier_result& result) {
@@ -174,14 +187,16 @@ void replica::on_barrier(const zab::barrier_result& result) {
     } else if (is_confirmed) {
         barriers_.confirm(result.token, result.at);
         const barrier_request asked = barriers_.at(result.token);
-        asked.owner->on_barrier_confirmed(result.token, asked.subject);
+        if (asked.owner != nullptr) {
+            asked.owner->on_barrier_confirmed(result.token, asked.subject);
+        }
     } else if (is_serving()) {
         core_->barrier(result.token);
     }
 }
 
 void replica::complete_barrier(std::uint64_t token, bool is_confirmed) {
-    if (const std::optional<barrier_request> asked = barriers_.take(token)) {
+    if (const auto asked = barriers_.take(token); asked && asked->owner != nullptr) {
         asked->owner->on_barrier(token, asked->subject, is_confirmed);
     }
 }
@@ -194,6 +209,7 @@ void replica::on_tick(instant now) {
     expiry_.on_tick(due, now.monotonic);
     core_->advance(now.monotonic, now.wall_ms);
     follow_disks();
+    repeat_announcement();
     pump();
     expiry_.on_input(limits_.is_overloaded(), now.monotonic);
     member_changes_.on_tick();
@@ -209,7 +225,7 @@ void replica::on_tick(instant now) {
 }
 
 time_point replica::next_deadline() const {
-    time_point next = core_->next_deadline();
+    time_point next = std::min(core_->next_deadline(), availability_.next_deadline());
     next = std::min(next, checkpoints_.next_deadline().value_or(next));
     next = std::min(next, turns_.next_deadline(now_.monotonic).value_or(next));
     for (const service* each : services_) {
@@ -222,7 +238,8 @@ time_point replica::next_deadline() const {
 bool replica::has_work() const {
     return core_ != nullptr &&
            (has_to_apply() || core_->has_events() || (preparing_ && core_->can_propose()) ||
-            turns_.has_work() || std::ranges::any_of(services_, &service::has_work));
+            has_announced_ || turns_.has_work() ||
+            std::ranges::any_of(services_, &service::has_work));
 }
 
 void replica::on_idle(instant now) {
@@ -254,6 +271,7 @@ void replica::start_checkpoint_if_due() {
 }
 
 std::shared_ptr<const rows::change_set> replica::freeze_state() {
+    CONCLAVE_ASSERT(core_ == nullptr || last_applied() <= core_->durable()); // I13
     for (service* each : services_) {
         each->save();
     }
@@ -298,6 +316,7 @@ void replica::on_checkpoint(bool succeeded, instant now) {
 void replica::end_batch(outputs& into, instant now) {
     now_ = now;
     expiry_.on_input(limits_.is_overloaded(), now.monotonic);
+    expiry_.on_progress(last_applied(), now.monotonic);
     for (service* each : services_) {
         each->end_batch();
     }
@@ -325,7 +344,9 @@ void replica::end_batch(outputs& into, instant now) {
     );
     prefers_own_writes_ = !prefers_own_writes_;
     rows_.require_readable();
+    has_announced_ |= std::exchange(is_announcing_, false);
     zab::core_outputs wanted;
+    core_->note_time(now.monotonic);
     core_->take_outputs(wanted);
     if (!wanted.disk.records.empty()) {
         into.operation = wanted.disk.operation;
@@ -334,7 +355,10 @@ void replica::end_batch(outputs& into, instant now) {
         );
     }
     for (const zab::outgoing& each : wanted.messages) {
-        into.peers.push_back({each.to, encode_message(each.what)});
+        if (!std::holds_alternative<zab::repair_message>(each.what) ||
+            port_.has_version(each.to, peer_version_of_repair)) {
+            into.peers.push_back({each.to, encode_message(each.what)});
+        }
     }
     std::move(pending_.peers.begin(), pending_.peers.end(), std::back_inserter(into.peers));
     pending_.peers.clear();

@@ -115,6 +115,14 @@ public:
     /// The same, even if nothing has changed: the store has work of its own.
     void request_upkeep(instant now);
 
+    /// Begins a barrier for a caller outside the services, which polls `is_barrier_reached`.
+    [[nodiscard]] std::uint64_t begin_barrier(instant now);
+
+    /// Everything that was committed before that barrier began is applied here.
+    [[nodiscard]] bool is_barrier_reached(std::uint64_t token) const {
+        return !barriers_.contains(token);
+    }
+
     /// If it leads, hands over to the follower with the newest history; it does not campaign again.
     void resign(instant now);
 
@@ -144,6 +152,8 @@ public:
 
     /// It leads or follows, and has everything that this takes: clients are answered.
     [[nodiscard]] bool is_serving() const;
+
+    [[nodiscard]] availability current_availability() const { return availability_.state(); }
 
     [[nodiscard]] server_id self() const { return settings_.self; }
 
@@ -206,6 +216,9 @@ public:
     /// durable, or, if there is a `quarantine`, without its present state.
     [[nodiscard]] bool needs_restart() const;
 
+    /// With `needs_restart`: the received snapshot replaces the checkpoint, and the log stays.
+    [[nodiscard]] bool is_repaired() const { return core_->is_repaired(); }
+
     /// Why the state here must not be used any more; empty if it may.
     [[nodiscard]] const std::string& quarantine() const { return core_->quarantine(); }
 
@@ -258,6 +271,11 @@ private:
     zxid propose(const zab::origin& from, own_write* own, bytes entry);
     void note_proposal(std::size_t size);
 
+    // large_writes.cpp
+    void expect_write(std::uint64_t size);
+    bool announce_write(std::uint64_t size);
+    void repeat_announcement();
+
     // apply.cpp
     [[nodiscard]] unfinished_entries unfinished() const;
     [[nodiscard]] bool has_to_apply() const;
@@ -272,6 +290,7 @@ private:
     void on_message(server_id from, peer_message message);
     void follow_versions();
     void follow_role();
+    void review_availability();
     void note_election();
     void begin_serving();
     void resend(new_contact why);
@@ -309,6 +328,9 @@ private:
     forwarded_writes forwarded_;
     std::optional<unfinished_write> preparing_;
     bool prefers_own_writes_ = false; ///< to forwarded ones, in this batch
+    bool is_announcing_ = false;      ///< own writes wait for the end of this batch
+    bool has_announced_ = false;      ///< they may continue
+    time_point next_announcement_ = time_point::max();
     barrier_table barriers_;
     disk_room disk_;
     write_limits limits_{settings_.flow, writes_, forwarded_, rows_, disk_};
@@ -318,6 +340,8 @@ private:
     // The role in the ensemble, as last seen.
     zab::role seen_role_ = zab::role::looking;
     epoch served_epoch_;
+    server_id forwarded_to_; ///< none if a broken link may have lost forwarded writes
+    availability_tracker availability_;
     std::optional<time_point> leaderless_since_ = time_point{};
     bool was_leading_ = false;
     bool has_resigned_ = false;

@@ -47,6 +47,7 @@ void replica::follow_disks() {
             "Delete data, or free space on those servers");
     }
     limits_.refuse_growth(disk_.is_full() || is_quorum_full);
+    limits_.set_room_elsewhere(core_ != nullptr && disk_.is_full() && !is_quorum_full);
     // Another leader helps only if the members with room are a quorum.
     const bool has_trouble = disk_.is_full() || input_stall_.is_fault_of_own_disk(now_.monotonic);
     const bool should_yield =
@@ -70,16 +71,23 @@ std::optional<stall_cause> replica::cause_of_stall() const {
     if (work.is_stalled_by_disk) {
         return stall_cause::rows_on_disk;
     }
-    // A deletion that waits for a slow checkpoint is normal while other requests are taken.
-    const bool is_stuck = work.oldest && (disk_.has_checkpoint_failed() || work.is_full);
-    if (!limits_.has_room_for_long_work() && is_stuck) {
+    // A deletion that waits for a slow checkpoint is normal while other requests are taken,
+    // but the writes after it would wait forever for one that hangs.
+    const bool may_hang = checkpoints_.running_time(now_.monotonic) >= 2 * input_stall::tolerated;
+    const bool is_stuck =
+        work.oldest && (disk_.has_checkpoint_failed() || work.is_full || may_hang);
+    const bool is_full = is_within_entry_ || limits_.is_overloaded();
+    if (!limits_.has_room_for_long_work() && (is_stuck || (may_hang && is_full))) {
         return stall_cause::unsaved_changes;
     }
     if (!limits_.is_overloaded()) {
         const bool awaits_log = core_->durable() < core_->last().at;
         return awaits_log ? std::optional{stall_cause::log_write} : std::nullopt;
     }
-    if (writes_.size() > settings_.flow.uncommitted_size_max) {
+    // Forwarded writes take room in the log as well, but it is the leader that they wait for.
+    const bool awaits_leader = is_following() && !writes_.empty() && !disk_.is_full() &&
+                               core_->durable() == core_->last().at && limits_.lacks_log_room();
+    if (writes_.size() > settings_.flow.uncommitted_size_max || awaits_leader) {
         return is_serving() ? std::optional{stall_cause::writes_in_flight} : std::nullopt;
     }
     if (limits_.lacks_log_room()) {

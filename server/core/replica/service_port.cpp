@@ -36,8 +36,8 @@ ensemble_place service_port::place() const {
     const zab::core* const core = replica_.core_.get();
     ensemble_place told;
     told.is_alone = replica_.is_alone();
+    told.available = replica_.current_availability();
     told.is_new = replica_.is_new();
-    told.has_rival = replica_.second_ensemble_.worst(replica_.now_.monotonic).yields;
     told.leaderless_since = replica_.leaderless_since_;
     if (core != nullptr) {
         told.has_started = true;
@@ -112,11 +112,6 @@ void service_port::on_entry_finished(const service& by) {
 
 const write_limits& service_port::room() const {
     return replica_.limits_;
-}
-
-bool service_port::is_stuck_on_full_log() const {
-    return replica_.is_following() && replica_.disk_.is_full() &&
-           !replica_.input_stall_.describe(replica_.now_.monotonic).empty();
 }
 
 bool service_port::is_checkpoint_running() const {

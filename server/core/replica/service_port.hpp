@@ -33,7 +33,6 @@ public:
     std::uint64_t request_barrier(barrier_request what) override;
     void on_entry_finished(const service& by) override;
     [[nodiscard]] const write_limits& room() const override;
-    [[nodiscard]] bool is_stuck_on_full_log() const override;
     [[nodiscard]] bool is_checkpoint_running() const override;
     void request_checkpoint() override;
     void request_shrinking() override;

@@ -28,6 +28,7 @@ bytes_view name(zab::role role) {
 ensemble_status replica::current_ensemble_status() const {
     ensemble_status told;
     told.self = settings_.self;
+    told.available = current_availability();
     if (core_ == nullptr) {
         return told;
     }
@@ -63,6 +64,7 @@ ensemble_status replica::current_ensemble_status() const {
     told.other_lines = member_changes_.other_lines();
     told.declared = member_changes_.declared();
     told.voters_await = member_changes_.voters_await();
+    told.disk_pace = core_->own_pace();
     told.counted = core_->statistics();
     told.heartbeat_times = core_->heartbeat_times();
     for (const server_id id : core_->members().servers()) {
@@ -72,11 +74,16 @@ ensemble_status replica::current_ensemble_status() const {
         const auto follower = core_->followers().find(id);
         if (is_leading() && follower != core_->followers().end()) {
             const zab::progress& its = follower->second;
+            const time_point waited = its.in_flight.empty()
+                                          ? time_point{}
+                                          : now_.monotonic - its.in_flight.front().place.sent_at;
             added.follower = {
                 its.matched,
                 its.applied,
                 its.mode,
-                (now_.monotonic - its.moved) / std::chrono::milliseconds{1}};
+                (now_.monotonic - its.moved) / std::chrono::milliseconds{1},
+                std::max(its.acknowledge_time, waited) / std::chrono::milliseconds{1},
+                its.round_trip / std::chrono::milliseconds{1}};
         }
     }
     return told;

@@ -1,6 +1,7 @@
 /// The read-only view of the replica: what four-letter words and the admin endpoint report.
 #pragma once
 
+#include "server/core/replica/availability.hpp"
 #include "server/core/replica/beginning.hpp"
 #include "server/core/replica/declared_status.hpp"
 #include "server/core/replica/digest_point.hpp"
@@ -8,6 +9,7 @@
 #include "server/core/replica/latency_histogram.hpp"
 #include "server/core/replica/peer_message.hpp"
 #include "server/core/zab/core_counters.hpp"
+#include "server/core/zab/disk_pace.hpp"
 #include "server/core/zab/election_view.hpp"
 #include "server/core/zab/message.hpp"
 #include "server/core/zab/progress.hpp"
@@ -79,6 +81,9 @@ struct follower_status {
     zxid applied;
     zab::feeding fed_by{};
     std::int64_t silent_ms = 0; ///< since it last got on
+    /// How long its last batch took, or its oldest unacknowledged batch has waited.
+    std::int64_t acknowledge_ms = 0;
+    std::int64_t round_trip_ms = 0; ///< of its last heartbeat, which needs no disk
 };
 
 struct member_status {
@@ -126,6 +131,8 @@ struct ensemble_status {
     bytes voters_await;
     zab::core_counters counted;
     std::map<server_id, zab::round_trips> heartbeat_times; ///< from the times in which it has led
+    availability available{};
+    zab::pace disk_pace{};
 };
 
 } // namespace conclave::replica

@@ -29,6 +29,11 @@ public:
     /// Only writes that add no data may be submitted.
     [[nodiscard]] bool refuses_growth() const { return refuses_growth_; }
 
+    void set_room_elsewhere(bool has_room) { has_room_elsewhere_ = has_room; }
+
+    /// This disk is full, but as far as this server knows, a quorum of the others has room.
+    [[nodiscard]] bool has_room_elsewhere() const { return has_room_elsewhere_; }
+
     [[nodiscard]] disk_load unsaved_rows() const;
 
     /// Further writes must wait: those in flight may need all room of the log or the checkpoint.
@@ -77,6 +82,7 @@ private:
     const rows::write_buffer& rows_;
     const disk_room& disk_;
     bool refuses_growth_ = false;
+    bool has_room_elsewhere_ = false;
 };
 
 } // namespace conclave::replica

@@ -42,6 +42,10 @@ std::size_t write_pipeline::sent_size() const {
     return size;
 }
 
+std::size_t write_pipeline::largest_size() const {
+    return writes_.empty() ? 0 : std::ranges::max_element(writes_, {}, &own_write::size)->size;
+}
+
 void write_pipeline::send_again() {
     for (own_write& each : writes_) {
         each.at = {};
@@ -77,8 +81,11 @@ void write_pipeline::erase_abandoned() {
 
 void write_pipeline::forget_if(function_ref<bool(const own_write&)> is_unawaited) {
     erase_abandoned();
+    const std::uint64_t first_unsent =
+        has_unsent() ? next_unsent().request.sequence : next_sequence_;
     std::erase_if(writes_, [&](const own_write& each) {
         const bool goes = is_unawaited(each);
+        unsent_count_ -= goes && each.request.sequence >= first_unsent ? 1 : 0;
         size_ -= goes ? each.size : 0;
         return goes;
     });

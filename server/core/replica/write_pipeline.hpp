@@ -76,6 +76,8 @@ public:
     /// Bytes of writes that a leader has and that are not applied yet.
     [[nodiscard]] std::size_t sent_size() const;
 
+    [[nodiscard]] std::size_t largest_size() const;
+
     /// A leader may have lost them, or there is a new one: all writes are unsent again.
     void send_again();
 

@@ -41,8 +41,9 @@ void core::advance(time_point now, std::int64_t wall_ms) {
     wall_ms_ = wall_ms;
     switch (role_) {
     case role::looking:
-    case role::candidate:
         return advance_election();
+    case role::candidate:
+        return advance_candidacy();
     case role::following_syncing:
     case role::following:
         return advance_following();
@@ -113,6 +114,7 @@ void core::persisted(operation_id operation) {
     const epoch promised_before = durability_.promised();
     const zxid covered_before = durability_.covered();
     durability_.complete(operation);
+    pace_.on_durable(operation, now_, stall_limit());
     if (role_ == role::stopped) {
         if (installed_ && !needs_restart_ && durability_.covered() == installed_->at.at) {
             ++counters_.snapshots_installed;
@@ -242,6 +244,17 @@ follower_state core::own_state() const {
     return state;
 }
 
+/// These checks cost a few comparisons, so every build runs them before any output leaves.
+void core::check_invariants() {
+    CONCLAVE_ASSERT(checked_.promised <= durable_promise());                           // I2
+    CONCLAVE_ASSERT(durable_promise() <= promised_.to);                                // I2
+    CONCLAVE_ASSERT(history_.last().at.in_epoch() <= promised_.to);                    // I4
+    CONCLAVE_ASSERT(installed_ || durable().in_epoch() <= durable_promise());          // I4
+    CONCLAVE_ASSERT(applied_ <= std::min(committed_, durable()));                      // I13
+    CONCLAVE_ASSERT(checked_.committed <= committed_ && checked_.applied <= applied_); // I13
+    checked_ = {durable_promise(), committed_, applied_};
+}
+
 std::deque<shared_entry> core::take_committed() {
     return std::exchange(committed_entries_, {});
 }
@@ -262,7 +275,12 @@ void core::take_outputs(core_outputs& into) {
     into.disk.records = std::exchange(records_, {});
     if (!into.disk.records.empty()) {
         into.disk.operation = durability_.submit();
+        pace_.on_submitted(into.disk.operation, history_.last().at, now_);
     }
+    if (const zxid known = std::max(committed_, following_.leader_commit); known > durable()) {
+        pace_.on_overtaken(known, now_);
+    }
+    check_invariants();
     const auto move_all = [](auto& from, auto& to) {
         to.insert(
             to.end(), std::make_move_iterator(from.begin()), std::make_move_iterator(from.end())
@@ -289,10 +307,10 @@ time_point core::next_deadline() const {
         return next;
     }
     case role::candidate:
-        return candidate_.deadline;
+        return std::min(candidate_.deadline, candidate_.next_status);
     case role::following_syncing:
     case role::following:
-        return following_.leader_contact + settings_.times.lease;
+        return following_.leader_contact + silence_limit();
     case role::leading_syncing:
     case role::leading:
         // The only server of an ensemble sends no heartbeats.

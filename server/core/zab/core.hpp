@@ -40,6 +40,7 @@
 #pragma once
 
 #include "server/core/zab/core_counters.hpp"
+#include "server/core/zab/disk_pace.hpp"
 #include "server/core/zab/durability.hpp"
 #include "server/core/zab/election_view.hpp"
 #include "server/core/zab/history.hpp"
@@ -48,6 +49,7 @@
 #include "server/core/zab/role_state.hpp"
 #include "server/core/zab/round_trips.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <deque>
@@ -117,7 +119,7 @@ struct core_settings {
     bool has_all_data = true;
     epoch epoch_floor; ///< its campaigns use higher epochs
     /// Why the state of this server is lost; empty if it is not. It is a witness then: it stays
-    /// impaired, and goes into `quarantine` once the others can decide without it.
+    /// impaired until a snapshot has repaired it.
     std::string damage;
     timing times;
     core_limits limits;
@@ -201,6 +203,13 @@ public:
     // ---- inputs ----
 
     void advance(time_point now, std::int64_t wall_ms);
+
+    /// Sets the clock for measurements, without acting on any deadline.
+    void note_time(time_point now) { now_ = std::max(now_, now); }
+
+    /// A large write is in flight, so for a while servers may be silent for that much longer.
+    void extend_timeout(std::chrono::nanoseconds by);
+
     void link_up(server_id peer);
     void link_down(server_id peer, link_loss why);
     void receive(server_id from, message what);
@@ -332,6 +341,27 @@ public:
                (role_ == role::following && !following_.has_caught_up);
     }
 
+    [[nodiscard]] pace own_pace() const { return pace_.verdict(now_, stall_limit()); }
+
+    /// The time after which a step that needs the own disk is overdue.
+    [[nodiscard]] std::chrono::nanoseconds grace() const {
+        return stall_limit() + 4 * pace_.write_time();
+    }
+
+    /// True if other servers are known to have a leader that has begun its epoch.
+    [[nodiscard]] bool do_others_serve() const;
+
+    /// It has no leader, and the members that it does not hear could be a quorum.
+    [[nodiscard]] bool is_isolated() const;
+
+    /// The round trip to the leader, without the time that single long messages took.
+    [[nodiscard]] std::chrono::nanoseconds link_delay() const {
+        return std::max(following_.probe.waited, following_.probe.last_delay);
+    }
+
+    /// The newest commit that the present leader has reported to this follower.
+    [[nodiscard]] zxid leader_commit() const { return following_.leader_commit; }
+
     /// Bytes of entries and snapshots from the leader that it follows.
     [[nodiscard]] std::uint64_t received_size() const { return following_.received_size; }
 
@@ -368,6 +398,9 @@ public:
     /// A snapshot is installed and its base record durable: the server must restart from it.
     [[nodiscard]] bool needs_restart() const { return needs_restart_; }
 
+    /// With `needs_restart`: the snapshot replaces only the checkpoint, and has no base record.
+    [[nodiscard]] bool is_repaired() const { return is_repaired_; }
+
     /// Why the state of this server cannot be trusted; empty if it can.
     [[nodiscard]] const std::string& quarantine() const { return quarantine_; }
 
@@ -398,6 +431,16 @@ private:
     [[nodiscard]] bool
     counts(const member& as, const storage_id& storage, const membership& in) const;
     [[nodiscard]] follower_state own_state() const;
+    void check_invariants();
+
+    // core_timeouts.cpp
+    [[nodiscard]] std::chrono::nanoseconds silence_limit() const;
+    [[nodiscard]] std::chrono::nanoseconds stall_limit() const;
+    [[nodiscard]] std::chrono::nanoseconds disk_wait() const;
+    void back_off();
+    void probe_link();
+    [[nodiscard]] bool ranks_last() const;
+    [[nodiscard]] const status_message* live_status(server_id of) const;
 
     // core_looking.cpp
     void look(std::string_view reason);
@@ -412,6 +455,8 @@ private:
     [[nodiscard]] bool may_bootstrap();
     [[nodiscard]] bool leaves_it_to_others() const;
     [[nodiscard]] bool is_own_turn() const;
+    [[nodiscard]] bool could_win(zxid last) const;
+    [[nodiscard]] bool waits_for_candidate();
     [[nodiscard]] std::vector<server_id> other_voters() const;
     [[nodiscard]] const status_message* recent_status(server_id of) const;
     [[nodiscard]] bool all_voters_answered() const;
@@ -430,6 +475,8 @@ private:
     void campaign(std::string_view reason, bool is_transfer);
     void note_seen(epoch promised);
     void announce_candidacy();
+    void ask_for_votes();
+    void advance_candidacy();
     void lose_election(std::string_view reason);
     void count_votes();
     [[nodiscard]] bool may_lead(server_id candidate) const;
@@ -454,6 +501,7 @@ private:
     [[nodiscard]] zxid acknowledgeable() const;
     void acknowledge(bool may_repeat = false);
     void advance_following();
+    void leave_stalled_leader();
 
     // core_leader.cpp
     void lead();
@@ -475,7 +523,7 @@ private:
     [[nodiscard]] bool feed_from_log(progress& peer);
     [[nodiscard]] std::size_t batch_size_for(const progress& peer) const;
     [[nodiscard]] zxid offer_commit(const progress& to);
-    void time_answer_of(const progress& peer);
+    void time_answer_of(progress& peer);
     void send_batch(progress& peer, std::vector<shared_entry> entries);
     void send_beat(progress& peer);
     void drop_stalled();
@@ -504,10 +552,11 @@ private:
 
     // core_witness.cpp
     [[nodiscard]] role reported_role() const;
-    void ask_for_relief();
-    void withdraw_if_relieved();
+    void advance_repair();
+    void on(server_id from, const repair_message& what);
 
     // core_snapshot.cpp
+    void begin_snapshot(progress& peer, zxid beyond);
     void feed_snapshot(progress& peer);
     void on(server_id from, const snapshot_answer& what);
 
@@ -529,6 +578,18 @@ private:
         std::uint64_t number;
         zxid at;
         round needs; ///< a quorum must have answered it
+    };
+
+    struct longer_wait {
+        std::chrono::nanoseconds by{};
+        time_point until{};
+    };
+
+    /// The values that never decrease, as of the last batch.
+    struct checked_marks {
+        epoch promised;
+        zxid committed;
+        zxid applied;
     };
 
     core_settings settings_;
@@ -561,7 +622,10 @@ private:
     zxid hinted_; ///< newest commit that the log records
     std::int64_t last_time_ms_ = 0;
     std::optional<base_state> installed_; ///< base of a snapshot that replaces all of this
+    zxid repair_floor_ = committed_;      ///< the log certainly has all entries after it
     bool needs_restart_ = false;
+    bool is_repaired_ = false;
+    checked_marks checked_;
     std::string quarantine_;
 
     // State that outlasts a role: numbers that are used only once, and waits between attempts.
@@ -576,6 +640,12 @@ private:
     time_point next_hand_over_{};                ///< of an impaired leader
     std::deque<waiting_barrier> barriers_;       ///< of a leader: those of all servers
     std::deque<std::uint64_t> own_barriers_;     ///< of a follower: tokens that wait
+
+    // Measured progress (2.12).
+    disk_pace pace_;
+    longer_wait extension_;        ///< of the election timeout
+    longer_wait backoff_;          ///< of `disk_wait`
+    time_point probation_until_{}; ///< after it has lost its quorum as the leader
 
     // Outputs, until they are taken.
     std::vector<log_record> records_;

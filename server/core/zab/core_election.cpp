@@ -74,7 +74,8 @@ void core::campaign(std::string_view reason, bool is_transfer) {
     promised_ = {epoch{highest.value + 1}, settings_.self, settings_.boot};
     candidate_ = {};
     candidate_.is_transfer = is_transfer;
-    candidate_.deadline = now_ + settings_.times.lease + random_wait(settings_.times.lease / 2);
+    candidate_.next_status = now_ + settings_.times.gather / 2;
+    candidate_.deadline = time_point::max(); // the own disk may take any time
     durability_.promise(promised_.to);
     write(to_log_record(promised_));
     log(log_level::debug,
@@ -92,6 +93,14 @@ void core::announce_candidacy() {
     candidate_.is_announced = true;
     candidate_.announced_at = now_;
     log(log_level::debug, "own vote durable, asked for votes epoch={}", promised_.to.value);
+    ask_for_votes();
+    count_votes();
+}
+
+/// Asks the voters that have not voted yet. One that has refused may have lost its leader since.
+void core::ask_for_votes() {
+    candidate_.deadline = now_ + settings_.times.lease + random_wait(settings_.times.lease / 2);
+    candidate_.refusals.clear();
     campaign_message what;
     what.asked = promised_;
     what.last = history_.last();
@@ -109,13 +118,38 @@ void core::announce_candidacy() {
                (settings_.has_all_data || heard->second.what.last.at > zxid{});
     };
     for (const server_id id : members().servers()) {
-        if (id != settings_.self && members().is_voter(id) && may_ask(id)) {
+        if (id != settings_.self && members().is_voter(id) && !candidate_.votes.contains(id) &&
+            may_ask(id)) {
             const member* next = members().is_joint ? members().pending.find(id) : nullptr;
             what.voter_storage = (next != nullptr ? next : members().find(id))->storage;
             send(id, what);
         }
     }
-    count_votes();
+}
+
+/// A campaign outlasts its deadline while the missing voters answer, and are still writing their
+/// votes (2.12).
+void core::advance_candidacy() {
+    if (now_ >= candidate_.next_status) {
+        candidate_.next_status = now_ + settings_.times.heartbeat;
+        broadcast_status();
+    }
+    if (now_ < candidate_.deadline) {
+        return;
+    }
+    const bool are_votes_pending = members().is_quorum([this](const member& each) {
+        const status_message* const other = live_status(each.id);
+        return each.id == settings_.self || candidate_.votes.contains(each.id) ||
+               (other != nullptr && other->in == role::looking && other->promised < promised_.to &&
+                !candidate_.refusals.contains(each.id));
+    });
+    if (are_votes_pending && now_ < candidate_.announced_at + 2 * disk_wait()) {
+        return ask_for_votes();
+    }
+    if (are_votes_pending) {
+        back_off();
+    }
+    lose_election("timeout");
 }
 
 /// A server with an empty log may have lost its data. It may vote in a new ensemble, and in an
@@ -141,9 +175,9 @@ denial core::consider(server_id from, const campaign_message& what) const {
         leading_.transfer && leading_.transfer->to == from && leading_.transfer->is_told;
     const bool leader_lives =
         is_leading(role_)
-            ? holds_quorum(now_ - settings_.times.lease) && !(what.is_transfer && is_own_transfer)
+            ? holds_quorum(now_ - silence_limit()) && !(what.is_transfer && is_own_transfer)
             : is_following(role_) && !following_.leader_is_lost && !what.is_transfer &&
-                  now_ - following_.leader_contact < settings_.times.lease;
+                  now_ - following_.leader_contact < silence_limit();
     if (leader_lives) {
         return denial::leader_alive;
     }
@@ -243,6 +277,11 @@ void core::send_vote() {
         "vote durable and sent candidate={} epoch={}",
         promised_.candidate.value,
         promised_.to.value);
+    if (role_ == role::looking && unsent_vote_->number == attachment_) {
+        // The candidate can answer only now, however long the disk has taken.
+        looking_.asked_leader = promised_.candidate;
+        looking_.asked_until = std::max(looking_.asked_until, now_ + settings_.times.lease);
+    }
     unsent_vote_->state = own_state();
     send(promised_.candidate, *std::exchange(unsent_vote_, std::nullopt));
 }
@@ -267,14 +306,11 @@ void core::on(server_id from, const promise_message& what) {
             from.value,
             what.asked.to.value,
             name_of(what.reason));
-        candidate_.refusals.insert(from);
+        candidate_.refusals[from] = what.reason;
         const auto may_still_vote = [&](const member& each) {
             return each.id == settings_.self ||
                    (is_linked(each.id) && !candidate_.refusals.contains(each.id));
         };
-        if (what.reason == denial::fresher) {
-            send(from, hint_message{});
-        }
         return members().is_quorum(may_still_vote) ? void() : lose_election("refused");
     }
     if (what.state.last.at > history_.last().at) {
@@ -303,6 +339,11 @@ void core::lose_election(std::string_view reason) {
         candidate_.votes.size(),
         candidate_.refusals.size(),
         reason);
+    for (const auto& [voter, why] : candidate_.refusals) {
+        if (why == denial::fresher) {
+            send(voter, hint_message{}); // not earlier: it may be the leader that has just failed
+        }
+    }
     look(reason);
     next_campaign_ = now_ + random_wait(settings_.times.heartbeat);
 }
@@ -332,7 +373,7 @@ void core::on(server_id from, const hint_message&) {
         return; // restored data need a quorum of their own, see `quorum_is_looking`
     }
     if (role_ == role::looking && looking_.asked_leader == server_id{} &&
-        may_lead(settings_.self)) {
+        durable_promise() == promised_.to && may_lead(settings_.self)) {
         ++counters_.hints_followed;
         campaign("log_is_newer", false);
     }

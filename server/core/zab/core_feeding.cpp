@@ -82,7 +82,9 @@ void core::welcome(server_id peer, attachment number, const follower_state& stat
         common->value,
         is_divergent);
     if (!is_divergent) {
-        leading_.followers[peer] = std::move(fresh);
+        progress& known = leading_.followers[peer];
+        fresh.missed_transfer_count = known.missed_transfer_count;
+        known = std::move(fresh);
     }
 }
 
@@ -117,6 +119,7 @@ void core::replicate() {
         role_ == role::leading && !barriers_.empty() && barriers_.back().needs > round_;
     for (auto& [id, peer] : leading_.followers) {
         feed(peer);
+        feed_snapshot(peer);
         is_round_wanted = is_round_wanted || peer.link.wants_round();
     }
     if (is_round_wanted) {
@@ -136,22 +139,7 @@ std::size_t core::batch_size_for(const progress& peer) const {
 }
 
 void core::feed(progress& peer) {
-    if (peer.mode == feeding::snapshot) {
-        if (!peer.is_reading && peer.snapshot_of.at.at == zxid{}) {
-            ++counters_.attached_snapshot;
-            peer.is_reading = true;
-            // A snapshot must hold everything that the follower knows to be committed (2.6.4).
-            const zxid at_least =
-                std::max({peer.sent.at, peer.state.committed, peer.state.applied});
-            log(log_level::debug,
-                "snapshot needed server={} at_least=0x{:x}",
-                peer.id.value,
-                at_least.value);
-            snapshot_requests_.push_back({peer.id, peer.number, at_least});
-        }
-        return feed_snapshot(peer);
-    }
-    if (feed_from_log(peer)) {
+    if (peer.mode == feeding::snapshot || feed_from_log(peer)) {
         return;
     }
     peer.mode = feeding::streaming;
@@ -249,20 +237,29 @@ void core::history_read(server_id peer, attachment number, std::vector<shared_en
 }
 
 void core::history_gone(server_id peer, attachment number) {
-    if (progress* to = is_leading(role_) ? find(peer, number) : nullptr; to != nullptr) {
-        to->mode = feeding::snapshot;
-        to->is_reading = false;
+    progress* to = is_leading(role_) ? find(peer, number) : nullptr;
+    if (to == nullptr || to->mode == feeding::snapshot) {
+        return;
     }
+    to->mode = feeding::snapshot;
+    to->is_reading = false;
+    if (to->had_snapshot) {
+        return snapshot_failed(peer, number); // a witness has fallen behind during its repair
+    }
+    ++counters_.attached_snapshot;
+    // A snapshot must hold everything that the follower knows to be committed (2.6.4).
+    begin_snapshot(*to, std::max({to->sent.at, to->state.committed, to->state.applied}));
 }
 
 /// A follower that is late answers only the newest round, so the time counts from the oldest round
 /// that it has not answered. Its first answer does not count: rounds began before it attached.
-void core::time_answer_of(const progress& peer) {
+void core::time_answer_of(progress& peer) {
     const auto oldest = std::ranges::partition_point(leading_.rounds, [&](const auto& each) {
         return each.first <= peer.beat;
     });
     if (peer.beat != round{} && oldest != leading_.rounds.end()) {
-        heartbeat_times_[peer.id].add(now_ - oldest->second);
+        peer.round_trip = now_ - oldest->second;
+        heartbeat_times_[peer.id].add(peer.round_trip);
     }
 }
 
@@ -279,6 +276,7 @@ void core::on(server_id from, const acknowledge_message& what) {
     }
     peer->applied = std::max(peer->applied, what.applied);
     while (!peer->in_flight.empty() && peer->in_flight.front().last <= peer->matched) {
+        peer->acknowledge_time = now_ - peer->in_flight.front().place.sent_at;
         peer->link.on_durable(peer->in_flight.front().place, now_);
         peer->in_flight_size -= peer->in_flight.front().size;
         peer->in_flight.pop_front();
@@ -295,12 +293,20 @@ void core::on(server_id from, const acknowledge_message& what) {
 }
 
 /// Gives up followers that have made no progress for a while; they ask to follow again. One that
-/// makes progress may take any time (2.6.3).
+/// makes progress, or whose disk the next commit waits for, may take any time (2.6.3).
 void core::drop_stalled() {
     std::erase_if(leading_.followers, [&](const auto& each) {
         const progress& peer = each.second;
-        const bool waits = peer.mode == feeding::snapshot || !peer.in_flight.empty();
-        const bool is_stalled = waits && now_ - peer.moved >= settings_.times.stall;
+        const bool waits = peer.mode == feeding::snapshot ||
+                           (!peer.in_flight.empty() && peer.matched < committed_);
+        // Without heartbeats, a follower that cannot be heard learns that it does not serve.
+        const auto contact = leading_.contacts.find(peer.id);
+        const bool is_unheard = peer.mode == feeding::streaming &&
+                                contact != leading_.contacts.end() &&
+                                now_ - std::max(peer.moved, contact->second) >= stall_limit();
+        const bool is_stalled =
+            is_unheard ||
+            (waits && now_ - peer.moved >= std::max(settings_.times.stall, stall_limit()));
         if (is_stalled) {
             log(log_level::debug,
                 "gave up follower server={} matched=0x{:x} reason=no_progress",

@@ -82,6 +82,7 @@ void core::on(server_id from, const welcome_message& what) {
     following_ = {};
     following_.leader_contact = now_;
     following_.attached_at = now_;
+    following_.commit_moved = now_;
 }
 
 bool core::is_from_leader(server_id from, epoch in, attachment number) {
@@ -107,6 +108,11 @@ void core::on(server_id from, const append_message& what) {
         return;
     }
     following_.heard_beat = std::max(following_.heard_beat, what.beat);
+    probe_link();
+    following_.is_established |= what.committed >= zxid{epoch_, 0};
+    if (what.committed > following_.leader_commit || durable() <= what.committed) {
+        following_.commit_moved = now_;
+    }
     if (!what.is_bare && !take_entries(what)) {
         return;
     }
@@ -277,10 +283,29 @@ void core::acknowledge(bool may_repeat) {
     send(leader_, acknowledge_message{epoch_, attachment_, durable, applied_, beat});
 }
 
-void core::advance_following() {
-    ask_for_relief();
-    if (now_ - following_.leader_contact < settings_.times.lease) {
+/// Heartbeats prove only that the leader lives. If it commits nothing because it depends on a hung
+/// disk, this server may be part of a healthy majority with voters that cannot reach it (2.12).
+void core::leave_stalled_leader() {
+    if (now_ - following_.commit_moved < stall_limit() + disk_wait()) {
         return;
+    }
+    const bool has_alternative = std::ranges::any_of(other_voters(), [this](server_id id) {
+        const status_message* const other = live_status(id);
+        return other != nullptr && other->in == role::looking;
+    });
+    if (has_alternative) {
+        const server_id stalled = leader_;
+        back_off();
+        look("leader_stalled");
+        looking_.shunned_leader = stalled;
+        looking_.shunned_until = now_ + stall_limit() + disk_wait();
+    }
+}
+
+void core::advance_following() {
+    if (now_ - following_.leader_contact < silence_limit()) {
+        leave_stalled_leader();
+        return advance_repair();
     }
     if (is_catching_up() && applied_ < delivered_ && !following_.leader_is_lost) {
         // Old entries can take that long to apply, with the leader's messages unread meanwhile.

@@ -21,6 +21,8 @@ void core::lead() {
     role_ = role::leading_syncing;
     leader_ = settings_.self;
     epoch_ = promised_.to;
+    probation_until_ = {};
+    pace_.forget_slowness();
     begin_round();
     append_new(
         entry_kind::epoch_start,
@@ -29,7 +31,7 @@ void core::lead() {
     );
     const candidate_state won = std::exchange(candidate_, {});
     for (const auto& [peer, vote] : won.votes) {
-        leading_.contacts[peer] = won.announced_at; // it answered what was sent then
+        leading_.contacts[peer] = now_; // the votes may have taken longer than a lease
         welcome(peer, vote.number, vote.state);
     }
     for (const server_id peer : links_) {
@@ -103,7 +105,9 @@ bool core::holds_quorum(time_point since) const {
 void core::advance_leading() {
     // A leader without a quorum of recent answers steps down. An answer is as old as the round of
     // heartbeats that it answers (2.4.3).
-    if (!holds_quorum(now_ - settings_.times.lease)) {
+    if (!holds_quorum(now_ - silence_limit())) {
+        constexpr std::chrono::minutes probation{1};
+        probation_until_ = now_ + probation;
         return look("no_quorum_contact");
     }
     if (now_ >= leading_.next_beat) {

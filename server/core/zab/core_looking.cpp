@@ -67,7 +67,7 @@ void core::send_status(server_id to, bool wants_answer) {
     what.members_version =
         refuses_vote && settings_.has_met_data ? members_elsewhere : members().version();
     what.priority = settings_.priority;
-    what.is_impaired = is_impaired_;
+    what.is_impaired = ranks_last();
     what.wants_answer = wants_answer;
     if (is_leading(role_)) {
         what.leader = settings_.self;
@@ -91,6 +91,9 @@ void core::on(server_id from, const status_message& what) {
     if (has_leader && what.leader == from && what.epoch_led > epoch_ && may_lead(from)) {
         look("newer_leader"); // this server had no part in the election (2.4.7)
     }
+    if (from == leader_ && following_.probe.is_pending) {
+        following_.probe = {false, now_, {}, following_.probe.waited};
+    }
     if (is_linked(from)) {
         linked_storages_[from] = what.storage;
     }
@@ -104,16 +107,13 @@ void core::on(server_id from, const status_message& what) {
         last_statuses_[from] = {what, now_};
     }
     if (role_ != role::looking) {
-        return withdraw_if_relieved();
+        return;
     }
     looking_.statuses[from] = {what, now_};
     advance_election();
 }
 
 void core::advance_election() {
-    if (role_ == role::candidate) {
-        return now_ >= candidate_.deadline ? lose_election("timeout") : void();
-    }
     if (now_ >= looking_.next_status) {
         broadcast_status();
         looking_.next_status = now_ + looking_.status_interval;
@@ -148,8 +148,10 @@ const status_message* core::status_with_leader() const {
         const auto doubt = distrusted_.find(what.leader);
         const bool is_doubtful =
             doubt != distrusted_.end() && now_ < doubt->second && from != what.leader;
+        const bool is_shunned =
+            what.leader == looking_.shunned_leader && now_ < looking_.shunned_until;
         if (what.leader == server_id{} || what.leader == settings_.self || is_doubtful ||
-            silence >= settings_.times.lease || !is_linked(what.leader)) {
+            is_shunned || silence >= settings_.times.lease || !is_linked(what.leader)) {
             continue;
         }
         if (best == nullptr || what.epoch_led > best->epoch_led) {
@@ -163,6 +165,9 @@ const status_message* core::status_with_leader() const {
 bool core::should_campaign() {
     if (now_ < next_campaign_ || stands_aside() || !may_lead(settings_.self)) {
         return false;
+    }
+    if (durable_promise() < promised_.to) {
+        return false; // another vote would only queue up behind the one that is being written
     }
     if (history_.last().at == zxid{} && !may_begin_without_data()) {
         return false;
@@ -182,7 +187,7 @@ bool core::should_campaign() {
             history_.last().at.value,
             is_impaired_);
     }
-    return !leaves_it_to_others() && is_own_turn();
+    return !leaves_it_to_others() && is_own_turn() && !waits_for_candidate();
 }
 
 /// Whether a quorum is looking for a leader and could vote for this server.
@@ -247,21 +252,51 @@ bool core::leaves_it_to_others() const {
 
 /// Whether this server is the best candidate, or the better ones had time to campaign and did not.
 bool core::is_own_turn() const {
+    const auto rank = [this](bool is_last, zxid last, std::uint8_t priority, server_id id) {
+        return std::tuple{!is_last && could_win(last), last, priority, id};
+    };
     // The others report what is durable, so the own log is ranked by that too.
-    const auto own = std::tuple{durability_.covered(), settings_.priority, settings_.self};
+    const auto own = rank(ranks_last(), durable(), settings_.priority, settings_.self);
     std::int64_t better = 0;
     for (const server_id id : other_voters()) {
         const status_message* other = recent_status(id);
-        // An impaired server is waited for only if it would refuse its vote.
-        const bool is_candidate = other != nullptr && members().is_electable(id) &&
-                                  (!other->is_impaired || other->last.at > durability_.covered());
-        better += is_candidate && std::tuple{other->last.at, other->priority, id} > own ? 1 : 0;
+        const bool is_better = other != nullptr && members().is_electable(id) &&
+                               rank(other->is_impaired, other->last.at, other->priority, id) > own;
+        better += is_better ? 1 : 0;
     }
-    const time_point since = *looking_.quorum_seen;
+    // The bad link that has deposed this server may also hide better candidates from it.
+    const time_point since =
+        *looking_.quorum_seen + (ranks_last() ? settings_.times.lease / 4 : time_point{});
     if (better == 0) {
         return all_voters_answered() || now_ >= since + settings_.times.gather;
     }
     return now_ >= since + better * 2 * settings_.times.gather + looking_.campaign_wait;
+}
+
+/// Whether a quorum has reported logs that end at `last` or earlier.
+bool core::could_win(zxid last) const {
+    return members().is_quorum([&](const member& each) {
+        const status_message* other = recent_status(each.id);
+        return each.id == settings_.self ? durable() <= last
+                                         : other != nullptr && other->last.at <= last;
+    });
+}
+
+/// On slow disks a rival would split the votes of a campaign that only needs more time. But the
+/// disk of that candidate may also hang, so the wait is bounded if this server could win.
+bool core::waits_for_candidate() {
+    const bool has_candidate = std::ranges::any_of(other_voters(), [this](server_id id) {
+        const status_message* other = recent_status(id);
+        return other != nullptr && other->in == role::candidate && could_win(other->last.at);
+    });
+    if (!has_candidate) {
+        return false;
+    }
+    if (!could_win(durable()) || now_ < *looking_.quorum_seen + disk_wait()) {
+        return true;
+    }
+    back_off();
+    return false;
 }
 
 std::vector<server_id> core::other_voters() const {

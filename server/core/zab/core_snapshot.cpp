@@ -9,71 +9,83 @@
 
 namespace conclave::zab {
 
+void core::begin_snapshot(progress& peer, zxid beyond) {
+    log(log_level::debug, "snapshot needed server={} at_least=0x{:x}", peer.id.value, beyond.value);
+    peer.had_snapshot = true;
+    peer.snapshot.emplace().moved = now_;
+    snapshot_requests_.push_back({peer.id, peer.number, beyond});
+}
+
 void core::snapshot_opened(server_id peer, attachment number, base_state of) {
     progress* to = is_leading(role_) ? find(peer, number) : nullptr;
-    if (to == nullptr || to->mode != feeding::snapshot) {
+    if (to == nullptr || !to->snapshot) {
         return;
     }
-    to->snapshot_of = std::move(of);
-    to->is_reading = false;
-    feed_snapshot(*to);
+    to->snapshot->of = std::move(of);
+    to->snapshot->is_reading = false;
 }
 
 void core::snapshot_read(
     server_id peer, attachment number, std::uint64_t offset, bytes content, bool is_last
 ) {
     progress* to = is_leading(role_) ? find(peer, number) : nullptr;
-    if (to == nullptr || to->mode != feeding::snapshot || offset != to->snapshot_sent) {
+    if (to == nullptr || !to->snapshot || offset != to->snapshot->sent) {
         return;
     }
-    to->is_reading = false;
-    to->snapshot_part = std::move(content);
-    to->snapshot_part_sent = 0;
-    to->snapshot_is_read = is_last;
-    feed_snapshot(*to);
+    to->snapshot->is_reading = false;
+    to->snapshot->part = std::move(content);
+    to->snapshot->part_sent = 0;
+    to->snapshot->is_read = is_last;
 }
 
-/// Gives the attempt up. The follower asks to follow again, and the snapshot may succeed then.
+/// Gives the attempt up. The follower asks to follow again, and the snapshot may succeed then. A
+/// witness receives entries meanwhile, because the quorum may need it.
 void core::snapshot_failed(server_id peer, attachment number) {
-    if (find(peer, number) != nullptr) {
+    progress* to = find(peer, number);
+    if (to != nullptr && to->mode == feeding::snapshot) {
         leading_.followers.erase(peer);
+    } else if (to != nullptr) {
+        to->snapshot.reset();
     }
 }
 
 /// Cuts what it has read into pieces that suit the link.
 void core::feed_snapshot(progress& peer) {
-    while (peer.snapshot_part && peer.link.has_room()) {
-        bytes content =
-            peer.snapshot_part->substr(peer.snapshot_part_sent, peer.link.message_size());
-        const std::uint64_t offset =
-            std::exchange(peer.snapshot_sent, peer.snapshot_sent + content.size());
+    if (!peer.snapshot) {
+        return;
+    }
+    outgoing_snapshot& snapshot = *peer.snapshot;
+    if (peer.mode != feeding::snapshot && now_ - snapshot.moved >= settings_.times.stall) {
+        return peer.snapshot.reset(); // an open snapshot keeps old pages of the checkpoint
+    }
+    while (snapshot.part && peer.link.has_room()) {
+        bytes content = snapshot.part->substr(snapshot.part_sent, peer.link.message_size());
+        const std::uint64_t offset = std::exchange(snapshot.sent, snapshot.sent + content.size());
         peer.link.note_sent(content.size(), now_);
-        if ((peer.snapshot_part_sent += content.size()) == peer.snapshot_part->size()) {
-            peer.snapshot_part.reset();
+        if ((snapshot.part_sent += content.size()) == snapshot.part->size()) {
+            snapshot.part.reset();
         }
-        const bool is_last = peer.snapshot_is_read && !peer.snapshot_part;
-        const base_state of = offset == 0 ? peer.snapshot_of : base_state{};
+        const bool is_last = snapshot.is_read && !snapshot.part;
+        const base_state of = offset == 0 ? snapshot.of : base_state{};
         send(
             peer.id, snapshot_message{epoch_, peer.number, of, offset, std::move(content), is_last}
         );
     }
-    const bool is_full =
-        peer.snapshot_sent - peer.snapshot_stored >= settings_.limits.snapshot_window;
-    if (peer.is_reading || peer.snapshot_part || peer.snapshot_is_read || is_full) {
+    const bool is_full = snapshot.sent - snapshot.stored >= settings_.limits.snapshot_window;
+    if (snapshot.is_reading || snapshot.part || snapshot.is_read || is_full) {
         return;
     }
-    peer.is_reading = true;
-    snapshot_reads_.push_back({peer.id, peer.number, peer.snapshot_sent});
+    snapshot.is_reading = true;
+    snapshot_reads_.push_back({peer.id, peer.number, snapshot.sent});
 }
 
 void core::on(server_id from, const snapshot_answer& what) {
     progress* to = is_leading(role_) && what.in == epoch_ ? find(from, what.number) : nullptr;
-    if (to == nullptr || to->mode != feeding::snapshot) {
+    if (to == nullptr || !to->snapshot) {
         return;
     }
-    to->snapshot_stored = std::max(to->snapshot_stored, what.offset);
-    to->moved = now_;
-    feed_snapshot(*to);
+    to->snapshot->stored = std::max(to->snapshot->stored, what.offset);
+    to->snapshot->moved = to->moved = now_;
 }
 
 void core::on(server_id from, const snapshot_message& what) {
@@ -83,7 +95,10 @@ void core::on(server_id from, const snapshot_message& what) {
     if (what.offset == 0 && snapshot_attachment_ != what.number) {
         // A snapshot must not lose a committed entry, nor undo an applied one (2.6.4).
         const bool is_ahead = what.of.at.at > std::max(committed_, applied_);
-        if (!is_ahead || history_.place(what.of.at.at) == what.of.at) {
+        const bool is_useful = following_.repair_moved
+                                   ? what.of.at.at >= repair_floor_
+                                   : is_ahead && history_.place(what.of.at.at) != what.of.at;
+        if (!is_useful) {
             return attach_anew();
         }
         log(log_level::debug,
@@ -122,6 +137,11 @@ void core::snapshot_stored(attachment number, std::uint64_t offset) {
     incoming_snapshot& snapshot = *following_.snapshot;
     snapshot.stored = std::max(snapshot.stored, offset);
     send(leader_, snapshot_answer{epoch_, attachment_, offset});
+    snapshot.is_verified = snapshot.is_whole && snapshot.stored == snapshot.size;
+    if (following_.repair_moved) {
+        following_.repair_moved = now_;
+        return advance_repair();
+    }
     if (!snapshot.is_whole || offset != snapshot.size) {
         return;
     }

@@ -1,23 +1,13 @@
-/// A leader hands leadership over before it stops (zab 2.10).
+/// A leader hands leadership over before it stops, or when its disk trails (zab 2.10).
 #include "server/core/zab/core.hpp"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "conclave/log_line.hpp"
 
 namespace conclave::zab {
-
-namespace {
-
-/// A follower that is impaired ignores a transfer, and the leader learns only that it has failed.
-bool is_better_target(const progress& one, const progress& other) {
-    return one.missed_transfer_count != other.missed_transfer_count
-               ? one.missed_transfer_count < other.missed_transfer_count
-               : one.matched > other.matched;
-}
-
-} // namespace
 
 void core::set_impaired(bool impaired) {
     impaired = impaired || is_witness();
@@ -34,13 +24,27 @@ void core::set_impaired(bool impaired) {
 }
 
 bool core::transfer_leadership(server_id to) {
-    if (role_ != role::leading || leading_.transfer) {
+    // A leader whose disk hangs may never apply its own EpochStart.
+    if (!is_leading(role_) || committed_ < zxid{epoch_, 0} || leading_.transfer) {
         return false;
     }
+    const auto is_sick = [this](server_id id) {
+        const auto heard = last_statuses_.find(id);
+        return heard != last_statuses_.end() && heard->second.what.is_impaired;
+    };
+    // A follower that is impaired ignores a transfer, and the leader may learn only that it failed.
+    const auto rank = [&](const progress& peer) {
+        return std::tuple{
+            peer.missed_transfer_count,
+            peer.matched < committed_,
+            is_sick(peer.id),
+            -peer.matched.value,
+            peer.acknowledge_time};
+    };
     const progress* best = nullptr;
     for (const auto& [id, peer] : leading_.followers) {
         const bool is_asked_for = to == server_id{} || to == id;
-        const bool is_better = best == nullptr || is_better_target(peer, *best);
+        const bool is_better = best == nullptr || rank(peer) < rank(*best);
         if (is_asked_for && is_better && members().is_electable(id) && peer.matched > zxid{}) {
             best = &peer;
         }
@@ -49,7 +53,9 @@ bool core::transfer_leadership(server_id to) {
         return false;
     }
     ++counters_.transfers_begun;
-    leading_.transfer = leadership_transfer{best->id, false, now_ + settings_.times.lease};
+    // The target writes the rest of the log and then its vote.
+    const time_point disk_time = std::min(4 * best->acknowledge_time, settings_.times.stall);
+    leading_.transfer = leadership_transfer{best->id, false, now_ + silence_limit() + disk_time};
     log(log_level::debug, "transferring leadership server={} epoch={}", best->id.value, epoch_.value
     );
     advance_transfer();
@@ -60,9 +66,17 @@ bool core::transfer_leadership(server_id to) {
 /// earlier. A transfer delays the writes, so it tries again every four leases only, and every
 /// twelve once all followers have missed two.
 void core::hand_over_if_impaired() {
-    if (is_impaired_ && now_ >= next_hand_over_ && transfer_leadership({})) {
+    if (ranks_last() && now_ >= next_hand_over_ && transfer_leadership({})) {
+        if (!is_impaired_) {
+            log(log_level::warning,
+                "handing leadership to server {}, because the disk of this server's transaction "
+                "log {} while the other servers keep up. Check that disk",
+                leading_.transfer->to.value,
+                own_pace() == pace::slow ? "is slow" : "does not respond");
+        }
         const int missed_count = leading_.followers.at(leading_.transfer->to).missed_transfer_count;
-        next_hand_over_ = now_ + 4 * (1 + std::min(missed_count, 2)) * settings_.times.lease;
+        next_hand_over_ = leading_.transfer->deadline +
+                          (3 + 4 * std::min(missed_count, 2)) * settings_.times.lease;
     }
 }
 
@@ -77,7 +91,7 @@ void core::abandon_transfer(std::string_view reason) {
 }
 
 void core::advance_transfer() {
-    if (!leading_.transfer || role_ != role::leading) {
+    if (!leading_.transfer || !is_leading(role_)) {
         return;
     }
     leadership_transfer& transfer = *leading_.transfer;
@@ -86,7 +100,7 @@ void core::advance_transfer() {
         return abandon_transfer("target_lost");
     }
     if (now_ >= transfer.deadline) {
-        target->second.missed_transfer_count += is_impaired_ ? 1 : 0;
+        target->second.missed_transfer_count += ranks_last() ? 1 : 0;
         abandon_transfer("timeout");
         // It would ask the same follower again, and propose nothing meanwhile.
         return may_lead(settings_.self) ? void() : look("not_electable");

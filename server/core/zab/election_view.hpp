@@ -15,7 +15,7 @@ struct told_status {
     server_id leader; ///< none if it knows none
     epoch promised;
     zxid last;
-    bool is_impaired{}; ///< it must not lead: its disk fails, or it is about to stop
+    bool is_impaired{}; ///< ranks last: its disk fails, it was deposed, or it is about to stop
     std::chrono::nanoseconds age{};
     bool is_bootstrapped{}; ///< a leader has written its membership
 };

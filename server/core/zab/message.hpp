@@ -76,7 +76,7 @@ struct status_message {
     std::uint32_t leader_silence_ms{}; ///< since it was last heard; 0 from the leader itself
     zxid members_version;
     std::uint8_t priority{};
-    bool is_impaired{}; ///< must not lead now: its disk fails, or it is about to stop
+    bool is_impaired{}; ///< ranks last: its disk fails, it was deposed, or it is about to stop
     bool wants_answer{};
 
     static void fields(auto& archive, auto& record) {
@@ -278,6 +278,19 @@ struct snapshot_answer {
     friend bool operator==(const snapshot_answer&, const snapshot_answer&) = default;
 };
 
+/// A witness asks for a snapshot at `at_least` or later, in addition to the entries (zab 6.9).
+struct repair_message {
+    epoch in;
+    attachment number;
+    zxid at_least;
+
+    static void fields(auto& archive, auto& record) {
+        archive(record.in, record.number, record.at_least);
+    }
+
+    friend bool operator==(const repair_message&, const repair_message&) = default;
+};
+
 /// The order is the type's number on the wire: new ones go to the end.
 using message = std::variant<
     status_message,
@@ -293,7 +306,8 @@ using message = std::variant<
     barrier_message,
     barrier_answer,
     snapshot_message,
-    snapshot_answer>;
+    snapshot_answer,
+    repair_message>;
 
 void encode(const message& from, bytes& to);
 

@@ -18,6 +18,18 @@ enum class feeding : std::uint8_t {
     snapshot,  ///< the log does not reach back far enough
 };
 
+/// A snapshot on its way to a follower.
+struct outgoing_snapshot {
+    base_state of;
+    time_point moved{};     ///< when the follower last stored a piece
+    bool is_reading = true; ///< it is being opened, or its next part is being read
+    bool is_read = false;
+    std::uint64_t sent = 0;
+    std::uint64_t stored = 0;
+    std::optional<bytes> part; ///< that is read, and not sent to its end
+    std::size_t part_sent = 0;
+};
+
 struct progress {
     server_id id;
     attachment number;
@@ -31,7 +43,9 @@ struct progress {
     round beat;         ///< newest round that it answered
     time_point moved{}; ///< when it last got on
 
-    int missed_transfer_count = 0; ///< since the leader became impaired
+    std::chrono::nanoseconds acknowledge_time{}; ///< of its last batch, which includes its disk
+    std::chrono::nanoseconds round_trip{};       ///< of its last heartbeat
+    int missed_transfer_count = 0;               ///< since the leader became impaired
 
     struct batch {
         zxid last;
@@ -43,14 +57,10 @@ struct progress {
     std::size_t in_flight_size = 0;
     link_window link;
     std::deque<shared_entry> read_entries; ///< from the log, and not sent yet
-    bool is_reading = false;               ///< a read of the log or of the snapshot is under way
+    bool is_reading = false;               ///< a read of the log is under way
 
-    base_state snapshot_of;
-    std::uint64_t snapshot_sent = 0;
-    std::uint64_t snapshot_stored = 0;
-    std::optional<bytes> snapshot_part; ///< that is read, and not sent to its end
-    std::size_t snapshot_part_sent = 0;
-    bool snapshot_is_read = false;
+    std::optional<outgoing_snapshot> snapshot; ///< in any mode if the follower is a witness
+    bool had_snapshot = false;
 };
 
 } // namespace conclave::zab

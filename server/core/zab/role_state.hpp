@@ -10,7 +10,6 @@
 #include <deque>
 #include <map>
 #include <optional>
-#include <set>
 #include <utility>
 
 namespace conclave::zab {
@@ -31,16 +30,19 @@ struct looking_state {
     server_id asked_leader;                ///< a request to follow, or a vote, was sent there
     epoch asked_epoch;                     ///< that it was said to lead; none after a vote
     time_point asked_until{};
+    server_id shunned_leader; ///< it is alive, but has committed nothing for long
+    time_point shunned_until{};
 };
 
 /// Asking for votes (zab 2.4, step 4).
 /// Invariant: votes and refusals answer the request for the epoch of the server's own vote.
 struct candidate_state {
     std::map<server_id, promise_message> votes;
-    std::set<server_id> refusals;
+    std::map<server_id, denial> refusals;
     bool is_transfer = false;  ///< the last leader agreed, and need not be dead
     bool is_announced = false; ///< the own vote is durable, and the others were asked
     time_point announced_at{};
+    time_point next_status{};
     time_point deadline{};
 };
 
@@ -51,6 +53,16 @@ struct incoming_snapshot {
     std::uint64_t size = 0; ///< bytes received
     std::uint64_t stored = 0;
     bool is_whole = false; ///< the last piece was received
+    bool is_verified = false;
+};
+
+/// A status that the leader is asked to answer. Its round trip shows the queue on the link, which
+/// delays the news of commits as well, and so hides the lag (zab 4.6).
+struct link_probe {
+    bool is_pending = false;
+    time_point counted_until{};
+    std::chrono::nanoseconds waited{};
+    std::chrono::nanoseconds last_delay{};
 };
 
 /// Following a leader (zab 2.6, 2.7).
@@ -74,7 +86,10 @@ struct following_state {
     std::optional<incoming_snapshot> snapshot;
     std::deque<std::uint64_t> forwarded_barriers; ///< numbers of the unanswered messages
     std::uint64_t received_size = 0;
-    time_point next_inquiry{}; ///< of a witness, for the statuses of the others
+    link_probe probe;
+    bool is_established = false;            ///< the leader has committed its EpochStart
+    time_point commit_moved{};              ///< or when no durable entry last awaited its commit
+    std::optional<time_point> repair_moved; ///< nothing until a witness has asked for a snapshot
 };
 
 /// Leadership goes to another server (zab 2.10).

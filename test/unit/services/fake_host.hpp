@@ -167,8 +167,6 @@ private:
 
     [[nodiscard]] const replica::write_limits& room() const override { return limits; }
 
-    [[nodiscard]] bool is_stuck_on_full_log() const override { return false; }
-
     [[nodiscard]] bool is_checkpoint_running() const override { return false; }
 
     void request_checkpoint() override {}

@@ -52,6 +52,18 @@ TEST_CASE(
     CHECK(one.is_expired(52s));
 }
 
+TEST_CASE(
+    "session expiry: endless overload postpones it by the longest timeout", "[session][expiry]"
+) {
+    watched_session one;
+    const bool applies = GENERATE(true, false);
+    one.expiry.on_input(true, 12s);
+    for (std::chrono::seconds now = 12s; now < 100s; ++now) {
+        one.expiry.on_progress(zxid{applies ? now.count() : 0}, now);
+        CHECK(one.is_expired(now) == (applies && now > 75s));
+    }
+}
+
 TEST_CASE("session expiry: a late tick postpones it by the delay", "[session][expiry]") {
     watched_session one;
     one.expiry.on_tick(0s, 11s);

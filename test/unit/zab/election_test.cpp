@@ -163,11 +163,11 @@ TEST_CASE("B1: a better candidate that turns up in the middle delays little", "[
         servers.connect(4, other);
     }
     list expected;
-    SECTION("its denial comes first: it is asked to campaign itself") {
+    SECTION("the grants do not come: it is asked to campaign itself") {
         servers.hold(2, 5);
         servers.hold(3, 5);
         servers.release_disk(5);
-        servers.stabilize();
+        servers.run_for(milliseconds{2000});
         servers.release(2, 5);
         servers.release(3, 5);
         expected = {"in doubt"};

@@ -136,8 +136,9 @@ TEST_CASE("B11: links that were stalled for a minute stall nothing afterwards", 
         }
     }
     CHECK(servers.elect() == "");
+    servers.write("two");
     CHECK(servers.agree() == "");
-    CHECK(servers.applied(3) == list{"one"});
+    CHECK(servers.applied(3) == list{"two"}); // only the deposed leader had the first write
 }
 
 TEST_CASE("2.10: leadership is handed over at once", "[zab][election]") {

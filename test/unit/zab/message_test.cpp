@@ -63,6 +63,7 @@ std::vector<message> one_of_each() {
         barrier_answer{epoch{5}, 12, at(5, 3)},
         piece,
         snapshot_answer{epoch{5}, attachment{8}, 24},
+        repair_message{epoch{5}, attachment{8}, zxid{24}},
     };
 }
 

@@ -81,8 +81,10 @@ TEST_CASE("B16: a leader that lost and comes back has no memory beside its log",
         servers.run_for(milliseconds{1500});
         CHECK(servers.leader() == 0);
         servers.heal();
+        servers.isolate(2); // else the other two would pass over a deposed leader
         REQUIRE(servers.elect() == "");
         CHECK(servers.leader() == 1);
+        servers.heal();
         expected.push_back("in doubt");
     }
     SECTION("another leader comes between: it is dropped") {
