@@ -50,7 +50,8 @@ checked_file::checked_file(
     , sums_name_(sums_file(directory))
     , mode_(mode)
     , data_(name_, O_RDONLY)
-    , sums_(plain_file{sums_name_, mode == access::read ? O_RDONLY : O_RDWR})
+    , sums_(plain_file{
+          sums_name_, mode == access::write || mode == access::build ? O_RDWR : O_RDONLY})
     , map_size_(map_size) {}
 
 result<std::unique_ptr<checked_file>, store_error>
@@ -69,7 +70,8 @@ checked_file::open(const std::filesystem::path& directory, std::size_t map_size,
         return reason == ENOENT ? damaged(opened->name_, "it is missing")
                                 : refuse(opened->name_, reason);
     }
-    if (const int reason = opened->sums_.file().open_error(); reason != 0 && reason != ENOENT) {
+    if (const int reason = opened->sums_.file().open_error();
+        reason != 0 && reason != ENOENT && mode != access::read_without_sums) {
         return refuse(opened->sums_name_, reason);
     }
     if (auto read = catching_damage(opened->name_, [&] { opened->read_newest(); }); !read) {
@@ -90,7 +92,8 @@ void checked_file::read_newest() {
     const header_pair found = read_headers(data_, name_);
     page_size_ = found[0].page_size();
     map_size_ = std::max(map_size_, found.at(newer_of(found)).page_count() * page_size_);
-    const std::optional<header_pair> recorded = sums_.read_head();
+    const std::optional<header_pair> recorded =
+        mode_ == access::read_without_sums ? std::nullopt : sums_.read_head();
     const sum_coverage coverage =
         recorded ? compare_headers(found, *recorded, name_) : sum_coverage::none;
     if (!found[0].has_known_version() || !found[1].has_known_version()) {

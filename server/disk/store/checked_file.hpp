@@ -31,6 +31,7 @@ class checked_file {
 public:
     enum class access : std::uint8_t {
         read,
+        read_without_sums,
         write, ///< the checksums of a commit are durable when it returns
         build, ///< nothing is durable before `sync`
     };

@@ -15,12 +15,18 @@ constexpr std::size_t last_page_at = 136;
 constexpr std::size_t commit_number_at = 144;
 
 constexpr std::size_t table_record_size = 48;
+constexpr unsigned integer_keys_flag = 0x08;
 
-/// `page`: the one that has the record.
-tree_facts read_table_record(const checked_pages& pages, std::uint64_t page, bytes_view record) {
+/// `page`: the one that has the record. `flags` decide how LMDB orders and writes the rows, which
+/// no digest would show.
+tree_facts read_table_record(
+    const checked_pages& pages, std::uint64_t page, bytes_view record, unsigned flags = 0
+) {
     const auto word = [&](std::size_t index) {
         return number_in<std::uint64_t>(record, index * sizeof(std::uint64_t));
     };
+    constexpr std::size_t flags_at = 4;
+    constexpr unsigned table_flags_mask = 0x7f;
     constexpr std::size_t depth_at = 6;
     constexpr std::uint64_t no_root = ~std::uint64_t{0};
     tree_facts read;
@@ -29,6 +35,7 @@ tree_facts read_table_record(const checked_pages& pages, std::uint64_t page, byt
     read.branch_page_count = word(1);
     read.page_count = word(1) + word(2) + word(3);
     if (record.size() != table_record_size || read.depth > tree_depth_max ||
+        (number_in<std::uint16_t>(record, flags_at) & table_flags_mask) != flags ||
         (read.depth == 0) != (read.root == no_root)) {
         pages.report(page, "the description of a table is damaged");
     }
@@ -119,8 +126,9 @@ std::shared_ptr<commit_layout> read_layout(const checked_pages& pages, const hea
     auto read = std::make_shared<commit_layout>();
     read->headers = headers;
     read->page_count = header.page_count();
-    read->free_list =
-        read_table_record(pages, newer, header.view().substr(free_list_at, table_record_size));
+    read->free_list = read_table_record(
+        pages, newer, header.view().substr(free_list_at, table_record_size), integer_keys_flag
+    );
     read->catalog =
         read_table_record(pages, newer, header.view().substr(catalog_at, table_record_size));
     read->used = page_set{{header_page_count, read->page_count}};

@@ -41,6 +41,52 @@ unsigned int readahead_flag(std::uintmax_t file_size) {
     return file_size > memory_size / 2 ? MDB_NORDAHEAD : 0U;
 }
 
+/// The checksums and all reads depend on the page layout of LMDB 0.9. The previews of 1.0, which
+/// have another one, call themselves 0.9.90.
+constexpr bool is_known_lmdb(int major, int minor, int patch) {
+    constexpr int first_preview = 90;
+    return major == 0 && minor == 9 && patch < first_preview;
+}
+
+static_assert(
+    is_known_lmdb(MDB_VERSION_MAJOR, MDB_VERSION_MINOR, MDB_VERSION_PATCH),
+    "Conclave needs LMDB 0.9, because later versions have another file format"
+);
+
+/// The shared library may be another one than that of the build.
+bool has_known_lmdb() {
+    int major = 0;
+    int minor = 0;
+    int patch = 0;
+    mdb_version(&major, &minor, &patch);
+    return is_known_lmdb(major, minor, patch);
+}
+
+unexpected<store_error> refuse_lmdb(const fs::path& directory) {
+    return unexpected{store_error{
+        store_errc::newer_format,
+        fmt::format(
+            "cannot open checkpoint {}: the loaded library ({}) has another file format than LMDB "
+            "0.9. The data are unchanged; install a release of LMDB 0.9",
+            directory.string(),
+            mdb_version(nullptr, nullptr, nullptr)
+        )}};
+}
+
+/// A copy from another server would fare no better, so this must not count as damage.
+unexpected<store_error> refuse_new_file(store_error problem) {
+    if (problem.code == store_errc::damaged) {
+        problem = {
+            store_errc::io,
+            fmt::format(
+                "a new checkpoint cannot be read back ({}). Check the disk, and that the loaded "
+                "library is a release of LMDB 0.9",
+                problem.text
+            )};
+    }
+    return unexpected{std::move(problem)};
+}
+
 bytes database_name(rows::table each) {
     return bytes{rows::name(each)};
 }
@@ -70,10 +116,15 @@ void environment::close() {
     }
 }
 
-result<std::unique_ptr<environment>, store_error>
-environment::open_existing(const fs::path& directory, std::size_t map_size, unsigned int flags) {
+result<std::unique_ptr<environment>, store_error> environment::open_existing(
+    const fs::path& directory, std::size_t map_size, checked_file::access mode
+) {
+    if (!has_known_lmdb()) {
+        return refuse_lmdb(directory);
+    }
     using enum checked_file::access;
-    const auto mode = (flags & MDB_RDONLY) != 0 ? read : (flags & MDB_NOSYNC) != 0 ? build : write;
+    const bool writes = mode == write || mode == build;
+    const unsigned int flags = !writes ? MDB_RDONLY | MDB_NOLOCK : mode == build ? MDB_NOSYNC : 0;
     auto file = checked_file::open(directory, map_size, mode);
     if (!file) {
         return unexpected{file.error()};
@@ -82,11 +133,13 @@ environment::open_existing(const fs::path& directory, std::size_t map_size, unsi
     opened->file_ = std::move(*file);
     opened->flags_ |= readahead_flag(opened->used_size());
     if (const int code = opened->open_handle(); code != MDB_SUCCESS) {
-        return unexpected{opened->explain("open", code)};
+        // The headers are verified, so a library that rejects them expects another format.
+        return code == MDB_INVALID ? refuse_lmdb(directory)
+                                   : unexpected{opened->explain("open", code)};
     }
     auto ready = opened->attach();
     ready = ready ? opened->check_format() : ready;
-    if (ready && mode != read) {
+    if (ready && writes) {
         ready = catching_damage(opened->file_->name(), [&] { opened->file_->begin_writing(); });
         ready = ready ? opened->add_missing_databases() : ready;
     }
@@ -98,16 +151,20 @@ environment::open_existing(const fs::path& directory, std::size_t map_size, unsi
 
 result<std::unique_ptr<environment>, store_error>
 environment::open(const fs::path& directory, std::size_t map_size) {
-    return open_existing(directory, map_size, 0);
+    return open_existing(directory, map_size, checked_file::access::write);
 }
 
 result<std::unique_ptr<environment>, store_error>
-environment::open_read_only(const fs::path& directory, std::size_t map_size) {
-    return open_existing(directory, map_size, MDB_RDONLY | MDB_NOLOCK);
+environment::open_read_only(const fs::path& directory, std::size_t map_size, bool uses_sums) {
+    using enum checked_file::access;
+    return open_existing(directory, map_size, uses_sums ? read : read_without_sums);
 }
 
 result<std::unique_ptr<environment>, store_error>
 environment::create(const fs::path& directory, std::size_t map_size, syncing mode) {
+    if (!has_known_lmdb()) {
+        return refuse_lmdb(directory);
+    }
     const unsigned int flags = mode == syncing::at_the_end ? MDB_NOSYNC : 0U;
     // LMDB would give them to root. It takes an empty file for a new one.
     for (const fs::path& file : {data_file(directory), directory / "lock.mdb"}) {
@@ -118,12 +175,13 @@ environment::create(const fs::path& directory, std::size_t map_size, syncing mod
         int code = empty.create_handle();
         code = code == MDB_SUCCESS ? empty.create_databases() : code;
         if (code != MDB_SUCCESS) {
-            return unexpected{empty.explain("create", code)};
+            return refuse_new_file(empty.explain("create", code));
         }
     }
-    auto created = open_existing(directory, map_size, flags);
+    using enum checked_file::access;
+    auto created = open_existing(directory, map_size, mode == syncing::at_the_end ? build : write);
     if (!created) {
-        return created;
+        return refuse_new_file(created.error());
     }
     checked_file& file = (*created)->file();
     int reason = 0;
@@ -133,7 +191,7 @@ environment::create(const fs::path& directory, std::size_t map_size, syncing mod
         reason = reason == 0 ? file.trust_sums() : reason;
     });
     if (!summed || reason != 0) {
-        return unexpected{summed ? (*created)->explain("create", reason) : summed.error()};
+        return refuse_new_file(summed ? (*created)->explain("create", reason) : summed.error());
     }
     return created;
 }

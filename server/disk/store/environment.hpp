@@ -94,8 +94,9 @@ public:
 
     /// Opens what stands in `directory` to look at it and nothing else: no file is made, changed or
     /// locked. No server may write to it meanwhile.
-    [[nodiscard]] static result<std::unique_ptr<environment>, store_error>
-    open_read_only(const std::filesystem::path& directory, std::size_t map_size);
+    [[nodiscard]] static result<std::unique_ptr<environment>, store_error> open_read_only(
+        const std::filesystem::path& directory, std::size_t map_size, bool uses_sums = true
+    );
 
     /// Makes a new environment in the empty `directory`, with all tables and the format row.
     [[nodiscard]] static result<std::unique_ptr<environment>, store_error>
@@ -203,8 +204,9 @@ public:
 private:
     environment(std::filesystem::path directory, std::size_t map_size, unsigned int flags);
 
-    [[nodiscard]] static result<std::unique_ptr<environment>, store_error>
-    open_existing(const std::filesystem::path& directory, std::size_t map_size, unsigned int flags);
+    [[nodiscard]] static result<std::unique_ptr<environment>, store_error> open_existing(
+        const std::filesystem::path& directory, std::size_t map_size, checked_file::access mode
+    );
     [[nodiscard]] int open_handle();
     [[nodiscard]] int create_handle();
     [[nodiscard]] int create_databases();

@@ -69,7 +69,11 @@ sum_coverage compare_headers(
     };
     if (found.at(newer) != recorded.at(newer)) {
         if (found.at(older) == recorded.at(older)) {
-            throw refuse(newer);
+            // A copy of a running server may have taken the checksums one commit after the file.
+            const bool is_previous = found.at(newer).has_known_version() &&
+                                     found.at(newer).number() + 1 == found.at(older).number() &&
+                                     !found.at(newer).differs_only_in_number(recorded.at(newer));
+            return is_previous ? sum_coverage::ahead : throw refuse(newer);
         }
         const bool has_gone_back = found[0].file_id() == recorded[0].file_id() &&
                                    found.at(newer_of(found)).number() < recorded.at(newer).number();

@@ -1,4 +1,4 @@
-/// Whether a file system has room for more. Private to server/disk/store.
+/// Whether a file system has room for more.
 #pragma once
 
 #include <cstdint>

@@ -9,11 +9,14 @@ idle_checkpoint::idle_checkpoint() = default;
 
 idle_checkpoint::~idle_checkpoint() = default;
 
-result<std::unique_ptr<idle_checkpoint>, store_error>
-idle_checkpoint::open(const std::filesystem::path& directory, std::function<void()> on_progress) {
+result<std::unique_ptr<idle_checkpoint>, store_error> idle_checkpoint::open(
+    const std::filesystem::path& directory, std::function<void()> on_progress, checksums sums
+) {
     const checkpoint_settings settings;
     std::unique_ptr<idle_checkpoint> made{new idle_checkpoint};
-    auto opened = environment::open_read_only(directory, settings.map_size);
+    made->on_progress_ = on_progress;
+    auto opened =
+        environment::open_read_only(directory, settings.map_size, sums == checksums::used);
     if (!opened) {
         return unexpected{opened.error()};
     }
@@ -42,7 +45,14 @@ std::size_t idle_checkpoint::used_size() const {
 }
 
 void idle_checkpoint::verify_pages() const {
-    environment_->file().scrub({0, environment_->file().newest()->page_count});
+    const checked_file& file = environment_->file();
+    const std::uint64_t step = (std::uint64_t{1} << 20U) / file.page_size();
+    for (std::uint64_t page = 0; page < file.newest()->page_count; page += step) {
+        file.scrub({page, page + step});
+        if (on_progress_) {
+            on_progress_();
+        }
+    }
     reader_->verify_order();
 }
 

@@ -19,9 +19,14 @@ class environment;
 /// writes meanwhile.
 class idle_checkpoint {
 public:
-    /// `on_progress` is called for each row of a scan.
-    [[nodiscard]] static result<std::unique_ptr<idle_checkpoint>, store_error>
-    open(const std::filesystem::path& directory, std::function<void()> on_progress = nullptr);
+    enum class checksums : bool { ignored, used };
+
+    /// `on_progress` is called for each row of a scan, and for each MiB of `verify_pages`.
+    [[nodiscard]] static result<std::unique_ptr<idle_checkpoint>, store_error> open(
+        const std::filesystem::path& directory,
+        std::function<void()> on_progress = nullptr,
+        checksums sums = checksums::used
+    );
 
     idle_checkpoint(const idle_checkpoint&) = delete;
     idle_checkpoint& operator=(const idle_checkpoint&) = delete;
@@ -40,6 +45,7 @@ public:
 private:
     idle_checkpoint();
 
+    std::function<void()> on_progress_;
     std::shared_ptr<environment> environment_;
     std::unique_ptr<checkpoint_reader> reader_;
 };

@@ -198,7 +198,7 @@ TEST_CASE("damage: a page that cannot be read is damage and no signal", "[store]
     CHECK(is_damage(store->scrub(unpaced)));
 }
 
-TEST_CASE("damage: a lost write of the newest header is no older checkpoint", "[store][damage]") {
+TEST_CASE("checksums: a file that is one commit older must be proven", "[store][damage]") {
     const temporary_directory here;
     const checkpoint_settings settings = settings_in(here.path() / "checkpoint");
     const fs::path file = settings.directory / "data.mdb";
@@ -208,7 +208,10 @@ TEST_CASE("damage: a lost write of the newest header is no older checkpoint", "[
 
     write_file(file, file_octets(file).replace(0, 8192, before, 0, 8192));
 
-    CHECK(is_damage(checkpoint_store::open(settings)));
+    const auto store = must_open(settings);
+    CHECK(store->needs_proof());
+    CHECK_FALSE(store->has_checksums());
+    CHECK(store->reader().get(table::node, "a") == "1");
 }
 
 TEST_CASE(
