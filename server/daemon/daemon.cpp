@@ -6,6 +6,7 @@
 #include "server/daemon/audit_log.hpp"
 #include "server/daemon/backup_service.hpp"
 #include "server/daemon/damage_mark.hpp"
+#include "server/daemon/damage_review.hpp"
 #include "server/daemon/damaged_state.hpp"
 #include "server/daemon/descriptor_plan.hpp"
 #include "server/daemon/endpoint_settings.hpp"
@@ -23,6 +24,7 @@
 #include "server/daemon/restore_advice.hpp"
 #include "server/daemon/scrubber.hpp"
 #include "server/daemon/start_facts.hpp"
+#include "server/daemon/stop_deadline.hpp"
 #include "server/daemon/storage.hpp"
 #include "server/daemon/storage_upkeep.hpp"
 #include "server/daemon/takeover_guard/takeover_record.hpp"
@@ -37,6 +39,7 @@
 #include <boost/asio/signal_set.hpp>
 #include <boost/asio/steady_timer.hpp>
 
+#include <algorithm>
 #include <chrono>
 #include <csignal>
 #include <stdexcept>
@@ -68,18 +71,18 @@ public:
         const configuration::loaded& read,
         const configuration::settings& configured,
         startup::facts found,
-        const std::string& damage,
+        const checkpoint_condition& checkpoint,
         const damage_log& findings
     )
         : configured_(configured)
         , mechanism_(sasl::load_mechanism(configured))
-        , storage_(configured, !damage.empty())
+        , storage_(configured, checkpoint)
         , settings_(make_replica_settings(
               configured,
               startup::plan_start(found).rules,
               storage_.identity().storage,
               mechanism_.has_value(),
-              damage
+              checkpoint.damage
           ))
         , replica_(settings_, storage_.tables())
         , view_(replica_, make_view_settings(configured))
@@ -104,11 +107,9 @@ public:
         if (replica_.is_witness()) {
             begin_as_witness();
         }
-        // A witness has no checkpoint that could be scrubbed, or could replace a part of its log.
-        const configuration::scrub_options no_scrub{.interval = {}};
         scrubber_.emplace(
             storage_,
-            replica_.is_witness() ? no_scrub : configured.scrub,
+            scrub_schedule{configured.scrub, scrub_phase(), checkpoint.reuse_count},
             findings,
             upkeep_.reports_of_scrub()
         );
@@ -138,6 +139,7 @@ public:
             loop_.context(), view_, settings_, ensemble_ ? &ensemble_->network() : nullptr
         );
         missing_ports_.etcd = etcd_.open(configured);
+        upkeep_.set_drain(std::bind_front(&etcd_port::drain, &etcd_));
         open_endpoint(read);
         if (replica_.etcd().keys().is_active()) {
             retire_etcd_data(configured);
@@ -149,7 +151,7 @@ public:
             if (endpoint_) {
                 endpoint_->start();
             }
-            etcd_.start(settings_.bootstraps_at_once && configured_.named.is_set());
+            etcd_.start();
         });
     }
 
@@ -161,6 +163,7 @@ public:
         signals_.async_wait([this](const boost::system::error_code& error, int number) {
             if (!error) {
                 log(log_level::info, "stopping signal={}", number);
+                stop_deadline_.emplace(stop_time_max());
                 has_new_founders_ = false;
                 stop();
             }
@@ -204,6 +207,8 @@ public:
 
     [[nodiscard]] bool needs_restart() const { return replica_.needs_restart(); }
 
+    [[nodiscard]] bool is_repaired() const { return replica_.is_repaired(); }
+
     /// Why the state must not be used any more; empty if it may.
     [[nodiscard]] const std::string& quarantine() const { return replica_.quarantine(); }
 
@@ -214,15 +219,27 @@ public:
     }
 
 private:
+    [[nodiscard]] double scrub_phase() const {
+        const auto& members = settings_.ensemble.members;
+        const auto later_count = std::ranges::count_if(members, [this](const zab::member& each) {
+            return each.id > settings_.self;
+        });
+        return 1 - static_cast<double>(later_count) / static_cast<double>(members.size() + 1);
+    }
+
+    /// The longer time covers `net::stop_limits`, and ends before Kubernetes would kill the pod.
+    [[nodiscard]] std::chrono::seconds stop_time_max() const {
+        using namespace std::chrono_literals;
+        return replica_.current_availability() == replica::availability::disk_stalled ? 6s : 43s;
+    }
+
     void begin_as_witness() const {
         if (!replica_.has_other_voters()) {
             throw std::runtime_error{settings_.damage + ". " + restore_advice(configured_)};
         }
         log(log_level::error,
-            "{}. This server stops serving, and votes with its log until the other servers have a "
-            "majority without it. Then it repairs itself. If all voters are damaged, restore a "
-            "backup",
-            settings_.damage);
+            "the checkpoint is damaged, so this server stops serving and votes with its log until "
+            "the leader has sent it a snapshot. If all voters stay damaged, restore a backup");
     }
 
     /// A port that is taken does not keep clients from being served, as with ZooKeeper.
@@ -353,7 +370,9 @@ private:
             if (replica_.last_applied() > zxid{}) {
                 storage_.end_initialization();
             }
-            new_mark_.keep_if(replica_.is_new());
+            if (!replica_.is_new() && std::exchange(may_have_new_mark_, false)) {
+                storage_.in_background([mark = new_mark_]() mutable { mark.keep_if(false); });
+            }
             tick_later();
             follow_declared_members();
         });
@@ -374,6 +393,7 @@ private:
     }
 
     const configuration::settings& configured_;
+    std::optional<stop_deadline> stop_deadline_; ///< outlives all threads that use the disk
     missing_ports missing_ports_;
     std::optional<sasl::mechanism> mechanism_;
     storage storage_;
@@ -394,6 +414,7 @@ private:
     new_member_mark new_mark_{configured_.data_directory};
     boost::asio::signal_set signals_;
     boost::asio::steady_timer tick_timer_;
+    bool may_have_new_mark_ = true;
     bool has_started_ = false;
     bool is_stopping_ = false;
     bool has_new_founders_ = false;
@@ -421,11 +442,14 @@ daemon::~daemon() = default;
 void daemon::open() {
     while (true) {
         try {
-            parts_ = std::make_unique<parts>(read_, configured_, found_, damage_, findings_);
+            const checkpoint_condition found = checkpoint_;
+            checkpoint_.has_repair = false;
+            parts_ = std::make_unique<parts>(read_, configured_, found_, found, findings_);
             return;
         } catch (const damaged_state& problem) {
             set_aside(problem.what());
         } catch (const rows::corrupt_state& problem) {
+            report_damage(problem.what());
             on_damaged_checkpoint(problem.what());
         }
         update_facts();
@@ -447,22 +471,31 @@ void daemon::close() {
     read_.values.members = std::move(listed);
 }
 
-/// The next start is that of a witness, unless that one has just failed too.
-void daemon::on_damaged_checkpoint(const std::string& problem) {
+/// This precedes the teardown, which may hang on the same disk.
+void daemon::report_damage(const std::string& problem) {
+    log_line(log_level::error, problem);
     damage_mark{configured_.data_directory}.set();
-    if (!has_other_voters_) {
-        throw std::runtime_error{problem + ". " + restore_advice(configured_)};
+}
+
+/// The next start is that of a witness, unless that one has just failed too. The only voter has no
+/// other copy to wait for, so it examines its own one at once.
+void daemon::on_damaged_checkpoint(const std::string& problem) {
+    if (has_other_voters_ && !checkpoint_.damage.empty()) {
+        return set_aside(problem);
     }
-    if (damage_.empty()) {
-        damage_ = problem;
-        findings_.note(problem);
-    } else {
-        set_aside(problem);
+    findings_.note(problem);
+    const auto directory =
+        std::filesystem::path{configured_.data_directory} / "conclave/checkpoint";
+    if (has_other_voters_) {
+        checkpoint_.damage = problem;
+    } else if (checkpoint_.reuse_count++ != 0 || !review_damage(directory, nullptr)) {
+        throw std::runtime_error{problem + ". " + restore_advice(configured_)};
     }
 }
 
 void daemon::set_aside(const std::string& last_reason) {
-    const std::string reason = damage_.empty() ? last_reason : std::exchange(damage_, {});
+    const std::string damage = std::exchange(checkpoint_.damage, {});
+    const std::string reason = damage.empty() ? last_reason : damage + "; and " + last_reason;
     if (!has_other_voters_) {
         throw std::runtime_error{reason};
     }
@@ -474,45 +507,63 @@ void daemon::set_aside(const std::string& last_reason) {
     set_state_aside(configured_, reason);
 }
 
+/// Why the parts have stopped running.
+struct daemon::ending {
+    enum class cause { stop, restart, snapshot, damaged_checkpoint, quarantine };
+
+    cause why;
+    std::string problem{};
+};
+
+daemon::ending daemon::run_parts(const member_observer& observer) {
+    using enum ending::cause;
+    try {
+        parts_->run(observer);
+    } catch (const damaged_state& problem) {
+        log_line(log_level::error, problem.what());
+        return {quarantine, problem.what()};
+    } catch (const rows::corrupt_state& problem) {
+        report_damage(problem.what());
+        return {damaged_checkpoint, problem.what()};
+    } catch (const damage_has_passed&) {
+        checkpoint_ = {{}, false, checkpoint_.reuse_count + 1};
+        return {restart};
+    }
+    if (!parts_->needs_restart()) {
+        return {parts_->has_new_founders() ? restart : stop};
+    }
+    parts_->keep_proved_copy();
+    if (!parts_->quarantine().empty()) {
+        return {quarantine, parts_->quarantine()};
+    }
+    if (!checkpoint_.damage.empty()) { // operators search their logs for the first word
+        log(log_level::error,
+            "quarantine: {}. The leader's snapshot replaces this checkpoint, and the server keeps "
+            "its log and its vote. Check the disk",
+            checkpoint_.damage);
+    }
+    checkpoint_ = {{}, parts_->is_repaired(), 0};
+    return {snapshot};
+}
+
 void daemon::run(const member_observer& observer) {
-    while (true) {
-        std::string reason;
-        bool is_log_intact = false;
-        try {
-            parts_->run(observer);
-            if (!parts_->needs_restart()) {
-                if (!parts_->has_new_founders()) {
-                    return;
-                }
-                close();
-                update_facts();
-                open();
-                continue;
-            }
-            parts_->keep_proved_copy();
-            reason = parts_->quarantine();
-            damage_.clear(); // a snapshot has replaced the checkpoint, or a quarantine follows
-        } catch (const damaged_state& problem) {
-            reason = problem.what();
-        } catch (const rows::corrupt_state& problem) {
-            reason = problem.what();
-            is_log_intact = true;
+    using enum ending::cause;
+    for (ending ended = run_parts(observer); ended.why != stop; ended = run_parts(observer)) {
+        if (ended.why != restart) {
+            has_other_voters_ =
+                configuration::is_ensemble(configured_) && parts_->has_other_voters();
         }
-        has_other_voters_ = configuration::is_ensemble(configured_) && parts_->has_other_voters();
         const bool is_stopping = parts_->is_stopping();
-        close(); // first of all: the parts own the data directory and the ports
-        if (is_log_intact) {
-            on_damaged_checkpoint(reason);
-        } else if (!reason.empty()) {
-            set_aside(reason);
+        close(); // the parts own the data directory and the ports
+        if (ended.why == damaged_checkpoint) {
+            on_damaged_checkpoint(ended.problem);
+        } else if (ended.why == quarantine) {
+            set_aside(ended.problem);
         }
         if (is_stopping) {
-            if (!damage_.empty()) {
-                log(log_level::error, "{}. The next start will find it again", damage_);
-            }
             return;
         }
-        if (std::error_code ignored; damage_.empty()) {
+        if (std::error_code ignored; ended.why == snapshot || ended.why == quarantine) {
             // The data of the others replace the copy that the file is about.
             const fence::takeover_folder takeover{configured_.data_directory};
             std::filesystem::remove(takeover.minority_file(), ignored);

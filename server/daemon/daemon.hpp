@@ -26,6 +26,9 @@ struct member_view {
     bool is_catching_up = false; ///< with a leader, so that it does not serve yet
     std::vector<server_id> linked{};
     std::vector<bytes> bootstrap_obstacles{}; ///< sentences for the operator
+    std::vector<bytes> member_problems{};     ///< the same about disks and links
+    bool reaches_voting_quorum = false;       ///< of servers that have kept their data
+    std::string status{};                     ///< for `status_line`
 };
 
 /// Runs on the core thread. Returns the time until its next call, or nothing to stop the server.
@@ -50,6 +53,10 @@ public:
 private:
     class parts;
 
+    struct ending;
+
+    [[nodiscard]] ending run_parts(const member_observer& observer);
+    void report_damage(const std::string& problem);
     void open();
     void update_facts();
     void close();
@@ -60,7 +67,7 @@ private:
     const configuration::settings& configured_; ///< of `read_`
     startup::facts found_;
     bool has_other_voters_; ///< as last known
-    std::string damage_;    ///< of the checkpoint, while this server is a witness
+    checkpoint_condition checkpoint_;
     damage_log findings_;
     std::unique_ptr<parts> parts_;
 };

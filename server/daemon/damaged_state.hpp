@@ -15,6 +15,16 @@ public:
     using std::runtime_error::runtime_error;
 };
 
+/// Leaves the loop of a witness whose checkpoint has turned out to be usable.
+class damage_has_passed : public std::exception {};
+
+/// The knowledge about the checkpoint that passes from one start within the process to the next.
+struct checkpoint_condition {
+    std::string damage;       ///< makes the server a witness
+    bool has_repair = false;  ///< the log continues the received snapshot without a base record
+    unsigned reuse_count = 0; ///< how often it was used again after a finding
+};
+
 /// The damage that this process has found. It outlasts a repair, so that an alert can show it.
 struct damage_log {
     std::uint64_t count = 0;

@@ -53,15 +53,17 @@ ensemble_services::ensemble_services(
           [&disk] { return disk.durable_sequence(); },
           std::bind_front(&net::core_loop::on_history, &loop)
       )
-    , snapshots_(disk.checkpoint(), disk.incoming_path(), make_snapshot_reports(upkeep, scrub))
+    , snapshots_(disk, make_snapshot_reports(upkeep, scrub))
     , listed_(read.values.members)
     , declared_file_(read) {
     links_.on_data_met([mark = new_member_mark{read.values.data_directory}] { mark.set_data_met(); }
     );
-    loop.join_ensemble(links_, history_, snapshots_, [this](const bytes& text) {
+    loop.join_ensemble(links_, history_, snapshots_, [this, &disk](const bytes& text) {
         // A quorum has elected the newest copy.
-        std::error_code ignored; // the file has no effect once there is an ensemble
-        std::filesystem::remove(takeover_.minority_file(), ignored);
+        disk.in_background([file = takeover_.minority_file()] {
+            std::error_code ignored; // the file has no effect once there is an ensemble
+            std::filesystem::remove(file, ignored);
+        });
         membership_file_.keep(text);
     });
 }

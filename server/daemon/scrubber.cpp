@@ -1,5 +1,6 @@
 #include "server/daemon/scrubber.hpp"
 
+#include "server/daemon/damage_review.hpp"
 #include "server/daemon/wall_clock.hpp"
 #include "server/disk/log/recovery.hpp"
 #include "server/disk/store/thread_priority.hpp"
@@ -27,25 +28,32 @@ constexpr std::uint64_t proof_rate_max = 8 * scrubber::rate_max;
 /// The delay after a failure, and between two looks at whether the checksums are complete.
 constexpr milliseconds proof_delay = std::chrono::seconds{30};
 
-/// Leaves the reading of the log.
+/// Leaves the reading of the log or of a damaged checkpoint.
 struct scrub_stopped {};
+
+/// An interval of zero turns the passes off.
+steady_clock::time_point time_of_pass(milliseconds interval, double phase) {
+    return interval == milliseconds{}
+               ? no_scrub
+               : steady_clock::now() + std::chrono::ceil<milliseconds>(interval * phase);
+}
 
 } // namespace
 
 scrubber::scrubber(
-    storage& disk, const configuration::scrub_options& options, const damage_log& earlier, scrub_reports reports
+    storage& disk, const scrub_schedule& schedule, const damage_log& earlier, scrub_reports reports
 )
     : disk_(disk)
-    , interval_(options.interval)
+    , interval_(disk.is_witness() ? milliseconds{} : schedule.options.interval)
+    , phase_(schedule.phase)
     , reports_(std::move(reports))
     , next_pass_(
-          options.begins_at_start       ? clock::now()
-          : interval_ == milliseconds{} ? no_scrub
-                                        : clock::now() + std::min(interval_, first_pass_delay_max)
-      )
-    , next_proof_(disk.checkpoint().has_checksums() ? no_scrub : clock::now())
+schedule.options.begins_at_start ? clock::now() : time_of_pass(std::min(interval_, first_pass_delay_max), phase_))
+    , next_proof_(disk.is_witness() || disk.checkpoint().has_checksums() ? no_scrub : clock::now())
     , facts_{.interval = interval_, .started_ms = wall_clock_ms(), .damage_count = earlier.count, .last_damage = earlier.last}
-    , thread_([this] { run(); }) {}
+    , thread_([this, reuse_count = schedule.reuse_count] {
+ store::lower_thread_priority();
+ disk_.is_witness() ? review_as_witness(reuse_count) : run(); }) {}
 
 scrubber::~scrubber() {
     {
@@ -70,15 +78,37 @@ void scrubber::request_proof() {
 }
 
 admin::scrub_facts scrubber::facts() const {
-    const bool has_checksums = disk_.checkpoint().has_checksums();
+    const bool has_checksums = disk_.is_witness() || disk_.checkpoint().has_checksums();
     const std::lock_guard lock{mutex_};
     admin::scrub_facts copy = facts_;
     copy.has_checksums = has_checksums;
     return copy;
 }
 
+/// A snapshot is the better repair, so it gets a head start. It may also need the space of the
+/// file, which an open reader would hold.
+void scrubber::review_as_witness(unsigned reuse_count) {
+    constexpr std::chrono::seconds first_delay{3};
+    constexpr unsigned doublings_max = 8;
+    const auto give_way = [this] {
+        if (is_stopping_ || disk_.receives_snapshot()) {
+            throw scrub_stopped{};
+        }
+    };
+    for (unsigned count = reuse_count;
+         wait_until(clock::now() + first_delay * (1U << std::min(count, doublings_max)));
+         ++count) {
+        try {
+            if (review_damage(disk_.checkpoint_path(), give_way)) {
+                return reports_.usable_again();
+            }
+        } catch (const scrub_stopped&) {
+            continue;
+        }
+    }
+}
+
 void scrubber::run() {
-    store::lower_thread_priority();
     std::unique_lock lock{mutex_};
     while (!is_stopping_) {
         const clock::time_point now = clock::now();
@@ -91,7 +121,7 @@ void scrubber::run() {
             prove_rows();
             lock.lock();
         } else if (now >= next_pass_) {
-            next_pass_ = interval_ == milliseconds{} ? no_scrub : now + interval_;
+            next_pass_ = time_of_pass(interval_, std::exchange(phase_, 1));
             facts_.is_running = true;
             lock.unlock();
             run_pass();
@@ -225,7 +255,7 @@ bool scrubber::pace(std::uint64_t size, std::uint64_t rate) {
 
 bool scrubber::wait_until(clock::time_point end) {
     std::unique_lock lock{mutex_};
-    return !wakes_.wait_until(lock, end, [this] { return is_stopping_; });
+    return !wakes_.wait_until(lock, end, [this] { return is_stopping_.load(); });
 }
 
 } // namespace conclave

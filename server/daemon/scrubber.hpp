@@ -5,6 +5,7 @@
 #include "server/daemon/storage.hpp"
 #include "server/ports/admin/facts/scrub_facts.hpp"
 
+#include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <functional>
@@ -21,10 +22,21 @@ struct scrub_reports {
     std::function<void(const std::string& problem)> damaged_rows;
     /// A checkpoint would make a damaged part of the log needless.
     std::function<void()> wants_checkpoint;
+    /// The checkpoint of this witness can be used again.
+    std::function<void()> usable_again;
+};
+
+struct scrub_schedule {
+    configuration::scrub_options options;
+    /// Shortens the waits before the first two passes, to at most 1. It differs between the
+    /// members, so that servers that start together do not scrub together.
+    double phase = 1;
+    unsigned reuse_count = 0; ///< see `checkpoint_condition`
 };
 
 /// A pass compares the pages of the checkpoint on the disk with their checksums, and reads the log
-/// that a start would replay. It also gives checksums to a checkpoint that lacks them.
+/// that a start would replay. It also gives checksums to a checkpoint that lacks them. At a
+/// witness, it only examines the damaged checkpoint again, at growing intervals.
 ///
 /// It has one thread, of low priority. Its functions are for any other thread.
 class scrubber {
@@ -35,7 +47,7 @@ public:
     /// `disk` must have recovered, and must outlive this.
     scrubber(
         storage& disk,
-        const configuration::scrub_options& options,
+        const scrub_schedule& schedule,
         const damage_log& earlier,
         scrub_reports reports
     );
@@ -62,6 +74,7 @@ private:
     };
 
     void run();
+    void review_as_witness(unsigned reuse_count);
     void prove_rows();
     void run_pass();
     void scrub_log();
@@ -74,6 +87,7 @@ private:
 
     storage& disk_;
     const std::chrono::milliseconds interval_;
+    double phase_; ///< of the scrubber's thread
     const scrub_reports reports_;
     clock::time_point next_read_; ///< of the scrubber's thread
 
@@ -82,7 +96,7 @@ private:
     clock::time_point next_pass_;
     clock::time_point next_proof_;
     admin::scrub_facts facts_;
-    bool is_stopping_ = false;
+    std::atomic<bool> is_stopping_ = false;
 
     std::thread thread_; ///< last: it uses everything above
 };

@@ -1,6 +1,8 @@
 #include "server/daemon/snapshot_installation.hpp"
 
 #include "server/core/replica/history_row.hpp"
+#include "server/daemon/damage_mark.hpp"
+#include "server/daemon/damaged_copies.hpp"
 #include "server/disk/log/recovery.hpp"
 #include "server/disk/store/checkpoint_store.hpp"
 #include "server/disk/store/durable_directory.hpp"
@@ -34,7 +36,11 @@ std::optional<zab::position> place_of(const fs::path& directory) {
         log(log_level::warning, "{}", opened.error().text);
         return std::nullopt;
     }
-    const auto row = (*opened)->reader().get(rows::table::meta, replica::history_key);
+    std::optional<bytes_view> row;
+    // Damage here says nothing about the checkpoint of this server.
+    static_cast<void>(store::catching_damage(directory, [&] {
+        row = (*opened)->reader().get(rows::table::meta, replica::history_key);
+    }));
     const auto read = row ? replica::decode_history_row(*row) : std::nullopt;
     return read ? std::optional{read->applied.at} : std::nullopt;
 }
@@ -60,14 +66,17 @@ std::optional<bool> goes_on_behind(
 
 } // namespace
 
-void settle_incoming_snapshot(txnlog::file_system& files, const installation_paths& paths) {
+void settle_incoming_snapshot(
+    txnlog::file_system& files, const installation_paths& paths, bool is_repair
+) {
     store::remove_staging(paths.incoming);
     std::error_code failed;
     if (!fs::exists(paths.incoming, failed)) {
         return;
     }
     const std::optional<zab::position> of = place_of(paths.incoming);
-    const std::optional<bool> is_next = of ? goes_on_behind(files, paths.log, *of) : false;
+    const std::optional<bool> is_next =
+        of && !is_repair ? goes_on_behind(files, paths.log, *of) : of.has_value();
     if (!is_next) {
         return; // the log is judged when it is recovered
     }
@@ -77,6 +86,10 @@ void settle_incoming_snapshot(txnlog::file_system& files, const installation_pat
             paths.incoming.string());
         fs::remove_all(paths.incoming, failed);
         return;
+    }
+    if (const fs::path folder = paths.checkpoint.parent_path();
+        is_repair || damage_mark{folder.parent_path()}.is_set()) {
+        damaged_copies{folder, paths.log}.retire_checkpoint();
     }
     auto installed =
         store::install_directory(paths.incoming, paths.checkpoint, store::replacing::allowed);

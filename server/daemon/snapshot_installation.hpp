@@ -18,7 +18,10 @@ struct installation_paths {
 /// record names the place in the history that the snapshot is of. Otherwise the server is what it
 /// was before, and what came in is removed; it stays if the log cannot be read. Durable when it
 /// returns; may be interrupted anywhere and done again.
+/// With `is_repair`, the replica has found that place in its log, and no base record is needed.
 /// @throws std::runtime_error with a sentence for the operator
-void settle_incoming_snapshot(txnlog::file_system& files, const installation_paths& paths);
+void settle_incoming_snapshot(
+    txnlog::file_system& files, const installation_paths& paths, bool is_repair
+);
 
 } // namespace conclave

@@ -2,10 +2,13 @@
 
 #include "server/core/replica/history_row.hpp"
 #include "server/core/state_check.hpp"
+#include "server/daemon/history_copy.hpp"
 #include "server/disk/store/idle_checkpoint.hpp"
 #include "server/disk/store/thread_priority.hpp"
 
+#include <algorithm>
 #include <cerrno>
+#include <limits>
 #include <system_error>
 #include <utility>
 
@@ -17,6 +20,13 @@ namespace {
 
 /// Of one message. Small, so that a heartbeat or a batch of entries never waits long behind it.
 constexpr std::size_t piece_size = std::size_t{256} << 10;
+
+/// The size of a snapshot is not known in advance. So the disk needs room for the rows that the
+/// loader has not written yet, in pages that may be half full, and for the log to continue.
+std::uint64_t room_for(const zab::snapshot_piece& piece) {
+    constexpr std::uint64_t unwritten_size_max = std::uint64_t{24} << 20U;
+    return 4 * segment_size_min + 2 * std::min(piece.offset, unwritten_size_max);
+}
 
 store::store_error is_not(const char* what) {
     return {store::store_errc::damaged, fmt::format("the snapshot {}", what)};
@@ -31,11 +41,9 @@ std::optional<zab::base_state> base_of(const std::optional<bytes>& row) {
 
 } // namespace
 
-snapshot_service::snapshot_service(
-    store::checkpoint_store& newest, std::filesystem::path incoming, snapshot_reports reports
-)
-    : newest_(newest)
-    , incoming_path_(std::move(incoming))
+snapshot_service::snapshot_service(storage& disk, snapshot_reports reports)
+    : disk_(disk)
+    , incoming_path_(disk.incoming_path())
     , reports_(std::move(reports))
     , thread_([this] { run(); }) {}
 
@@ -50,7 +58,7 @@ snapshot_service::~snapshot_service() {
 
 /// On the core thread: the stream is as of now, and beginning it does not wait for the disk.
 void snapshot_service::open(const zab::snapshot_request& request) {
-    auto begun = newest_.open_snapshot({});
+    auto begun = disk_.checkpoint().open_snapshot({});
     if (!begun) {
         return fail(request.peer, request.number, begun.error());
     }
@@ -177,6 +185,9 @@ void snapshot_service::carry_out(const zab::snapshot_read_request& request) {
 result<void, store::store_error> snapshot_service::begin(const zab::snapshot_piece& first) {
     // This also removes what an earlier snapshot has built.
     incoming_.emplace(incoming_snapshot{first.number, nullptr});
+    std::error_code ignored; // the new snapshot replaces one that stays
+    std::filesystem::remove_all(incoming_path_, ignored);
+    disk_.make_room_for_snapshot(room_for(first));
     log(log_level::info, "snapshot arrives zxid=0x{:x}", first.of.at.at.value);
     store::snapshot_target target;
     target.directory = incoming_path_;
@@ -196,6 +207,7 @@ result<void, store::store_error> snapshot_service::take(const zab::snapshot_piec
             return begun;
         }
     }
+    disk_.make_room_for_snapshot(room_for(piece));
     if (auto appended = incoming_->loader->append(piece.content); !appended || !piece.is_last) {
         return appended;
     }
@@ -208,6 +220,8 @@ result<void, store::store_error> snapshot_service::take(const zab::snapshot_piec
     auto proved = prove(piece);
     if (std::error_code ignored; !proved) { // otherwise the next start removes it
         std::filesystem::remove_all(incoming_path_, ignored);
+    } else {
+        write_history_copy(incoming_path_, *incoming_->loader->remembered());
     }
     return proved;
 }
@@ -239,19 +253,43 @@ result<void, store::store_error> snapshot_service::prove(const zab::snapshot_pie
     });
 }
 
+std::uint64_t snapshot_service::free_size() const {
+    return disk_.files().free_size(incoming_path_.parent_path());
+}
+
+void snapshot_service::refuse(const zab::snapshot_piece& piece, const store::store_error& problem) {
+    const bool is_shortage_visible = free_size() < room_for(piece); // that of a quota is not
+    incoming_->loader.reset();
+    std::string advice;
+    if (problem.code == store::store_errc::disk_full) {
+        if (is_shortage_visible) {
+            shortage_ = {free_size(), std::chrono::steady_clock::now() + std::chrono::minutes{1}};
+        }
+        disk_.make_room_for_snapshot(std::numeric_limits<std::uint64_t>::max());
+        advice = fmt::format(
+            ". {}. Free some space or enlarge the disk", disk_.copies().describe_space()
+        );
+    }
+    log(log_level::error,
+        "the snapshot at zxid 0x{:x} was not installed: {}. The server requests it again{}",
+        piece.of.at.at.value,
+        problem.text,
+        advice);
+    reports_.refused(piece.number);
+}
+
 void snapshot_service::carry_out(const zab::snapshot_piece& piece) {
     const bool is_awaited =
         piece.offset == 0 || (incoming_ && incoming_->number == piece.number && incoming_->loader);
     if (!is_awaited) {
         return;
     }
-    if (const auto taken = take(piece); !taken) {
-        log(log_level::error,
-            "the snapshot at zxid 0x{:x} was not installed: {}. The server requests it again",
-            piece.of.at.at.value,
-            taken.error().text);
-        incoming_->loader.reset();
+    if (piece.offset == 0 && std::chrono::steady_clock::now() < shortage_.retry_at &&
+        free_size() < shortage_.free_size + segment_size_min) {
         return reports_.refused(piece.number);
+    }
+    if (const auto taken = take(piece); !taken) {
+        return refuse(piece, taken.error());
     }
     reports_.stored(piece.number, piece.offset + piece.content.size());
 }

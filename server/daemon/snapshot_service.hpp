@@ -3,7 +3,7 @@
 #pragma once
 
 #include "server/core/replica/ports.hpp"
-#include "server/disk/store/checkpoint_store.hpp"
+#include "server/daemon/storage.hpp"
 #include "server/disk/store/snapshot_loader.hpp"
 
 #include <atomic>
@@ -46,10 +46,8 @@ struct snapshot_reports {
 /// durable. Who opens it says that it counts (docs/formats/snapshot.md).
 class snapshot_service final : public replica::snapshot_port {
 public:
-    /// `newest` must outlive this.
-    snapshot_service(
-        store::checkpoint_store& newest, std::filesystem::path incoming, snapshot_reports reports
-    );
+    /// `disk` must outlive this.
+    snapshot_service(storage& disk, snapshot_reports reports);
     ~snapshot_service() override;
     snapshot_service(const snapshot_service&) = delete;
     snapshot_service& operator=(const snapshot_service&) = delete;
@@ -74,6 +72,12 @@ private:
         std::unique_ptr<store::snapshot_loader> loader; ///< none after it was refused
     };
 
+    /// Another transfer is futile until the disk has more room, or the leader has less data.
+    struct shortage {
+        std::uint64_t free_size = 0;
+        std::chrono::steady_clock::time_point retry_at;
+    };
+
     struct end_of_stream {
         server_id peer;
     };
@@ -84,6 +88,8 @@ private:
     void submit(job next);
     void fail(server_id peer, zab::attachment number, const store::store_error& problem) const;
     void run();
+    void refuse(const zab::snapshot_piece& piece, const store::store_error& problem);
+    [[nodiscard]] std::uint64_t free_size() const;
     void carry_out(outgoing& begun);
     void carry_out(const zab::snapshot_read_request& request);
     void carry_out(const end_of_stream& ended);
@@ -93,11 +99,12 @@ private:
     [[nodiscard]] result<void, store::store_error> take(const zab::snapshot_piece& piece);
     [[nodiscard]] result<void, store::store_error> prove(const zab::snapshot_piece& last);
 
-    store::checkpoint_store& newest_;
+    storage& disk_;
     std::filesystem::path incoming_path_;
     snapshot_reports reports_;
     std::map<server_id, outgoing> outgoing_;    ///< the service's thread
     std::optional<incoming_snapshot> incoming_; ///< the service's thread
+    shortage shortage_;                         ///< the service's thread
 
     /// When the transfer of a whole snapshot to each peer has ended; the service's thread.
     std::map<server_id, std::chrono::steady_clock::time_point> served_;

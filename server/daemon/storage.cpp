@@ -1,12 +1,16 @@
 #include "server/daemon/storage.hpp"
 
 #include "server/daemon/history_copy.hpp"
+#include "server/daemon/log_output.hpp"
 #include "server/daemon/remote_files.hpp"
+#include "server/daemon/stop_deadline.hpp"
 #include "server/daemon/storage_size.hpp"
 #include "server/disk/log/quarantine.hpp"
 #include "server/disk/log/read_only_files.hpp"
 #include "server/disk/log/segment_files.hpp"
 #include "server/system/ownership/inherited_owner.hpp"
+
+#include <conclave/assert.hpp>
 
 #include <fmt/format.h>
 
@@ -46,6 +50,7 @@ constexpr std::chrono::seconds final_merge_time_max{10};
 
 [[noreturn]] void stop_process(std::string_view what) {
     log(log_level::error, "stopping immediately: {}", what);
+    flush_log();
     std::_Exit(EXIT_FAILURE);
 }
 
@@ -119,13 +124,21 @@ std::uint64_t log_size_at_first_start(const configuration::settings& configured)
 
 void set_state_aside(const configuration::settings& configured, const std::string& reason) {
     txnlog::posix_file_system files;
+    // On a full disk, the new state begins in the space that the old one has reserved.
+    const auto log_root = std::filesystem::path{configured.log_directory} / "conclave";
+    static_cast<void>(txnlog::remove_prepared_segment(files, log_root / "log"));
+    txnlog::release_reserve(files, log_root);
+    const auto rows =
+        std::filesystem::path{configured.data_directory} / "conclave/checkpoint/data.mdb";
+    std::error_code failed;
+    if (const std::uintmax_t size = std::filesystem::file_size(rows, failed); !failed) {
+        std::filesystem::resize_file(rows, size, failed); // frees the blocks after its end
+    }
     txnlog::request_quarantine(files, directory_options(configured), reason);
 }
 
-storage::storage(const configuration::settings& configured, bool is_witness)
-    : configured_(configured)
-    , has_initialize_file_(configured.initialize_file_present)
-    , is_witness_(is_witness) {
+storage::storage(const configuration::settings& configured, const checkpoint_condition& condition)
+    : configured_(configured), has_initialize_file_(configured.initialize_file_present) {
     if (configured.data_directory_autocreate) {
         make_directory(configured.data_directory);
         make_directory(configured.log_directory);
@@ -142,7 +155,8 @@ storage::storage(const configuration::settings& configured, bool is_witness)
     // It is of no use any more, and its room may be the last on a full disk.
     static_cast<void>(txnlog::remove_prepared_segment(files_, directory_->log_path()));
     warn_of_remote_files(directory_->path());
-    is_witness ? open_for_witness() : open_checkpoint();
+    may_delete_copies_ = directory_->has_lost_history();
+    condition.damage.empty() ? open_checkpoint(condition.has_repair) : open_for_witness();
 }
 
 storage::~storage() {
@@ -153,8 +167,17 @@ std::filesystem::path storage::incoming_path() const {
     return std::filesystem::path{directory_->path()} / "incoming";
 }
 
+std::filesystem::path storage::checkpoint_path() const {
+    return std::filesystem::path{directory_->path()} / "checkpoint";
+}
+
+store::checkpoint_store& storage::checkpoint() {
+    CONCLAVE_ASSERT(!is_witness());
+    return *store_;
+}
+
 rows::table_reader& storage::tables() {
-    return store_->reader();
+    return is_witness() ? *witness_tables_ : store_->reader();
 }
 
 void storage::start_log(const txnlog::recovery_report& report, storage_reports reports) {
@@ -175,7 +198,10 @@ void storage::start_log(const txnlog::recovery_report& report, storage_reports r
     auto writer = txnlog::log_writer::open(files_, directory_->log_path(), options, report);
     if (!writer) {
         throw std::runtime_error{fmt::format(
-            "cannot write to the log in {}: {}", directory_->log_path(), writer.error().message()
+            "cannot write to the log in {}: {}{}",
+            directory_->log_path(),
+            writer.error().message(),
+            txnlog::is_out_of_room(writer.error()) ? ". " + copies().describe_space() : ""
         )};
     }
     directory_->note_log_begun(files_);
@@ -299,23 +325,28 @@ std::error_code storage::submit_oldest() {
 void storage::purge(zxid upto) {
     log_needed_from_ = upto;
     may_purge_ = true;
-    log_->purge(
-        upto, std::min(configured_.log_retention_kib * kibibyte, space_.log_retention_max())
-    );
+    const std::uint64_t retained_size =
+        std::min(configured_.log_retention_kib * kibibyte, space_.log_retention_max());
+    log_->purge(upto, snapshot_lacks_room_ && receives_snapshot() ? 0 : retained_size);
 }
 
 replica::disk_space storage::review_space() {
-    const replica::disk_space limits = space_.update(
-        {.checkpoint_room = reserve_->room(),
-         .checkpoint_reserve = reserve_->size(),
-         .checkpoint_size = reserve_->file_size(),
-         .checkpoint_found_no_room = checkpoint_found_no_room_,
-         .log_free_size = log_->free_size(),
-         .log_lacks_segment = log_->nearly_full(),
-         .log_has_old_segments = log_->has_old_segments(),
-         .log_purged_at = log_->purged_at()},
-        storage_space::clock::now()
-    );
+    space_measurement measured{
+        .checkpoint_room = replica::disk_space::unlimited,
+        .log_free_size = log_->free_size(),
+        .log_lacks_segment = log_->nearly_full(),
+        .log_purged_at = log_->purged_at()};
+    if (!is_witness()) {
+        measured.checkpoint_room = reserve_->room();
+        measured.checkpoint_reserve = reserve_->size();
+        measured.checkpoint_size = reserve_->file_size();
+        measured.checkpoint_found_no_room = checkpoint_found_no_room_;
+        measured.log_has_old_segments = log_->has_old_segments();
+    }
+    const replica::disk_space limits = space_.update(measured, storage_space::clock::now());
+    if (is_full() && may_delete_copies_ && is_initialized_ && !is_witness()) {
+        make_room_after_quarantine();
+    }
     if (may_purge_ && log_->size() > space_.log_retention_max()) {
         purge(log_needed_from_);
     }
@@ -323,13 +354,17 @@ replica::disk_space storage::review_space() {
 }
 
 void storage::write(std::shared_ptr<const rows::change_set> changes) {
+    if (is_witness()) {
+        witness_tables_->commit(std::move(changes));
+        return reports_.checkpoint_done(true);
+    }
     open_waiting_readers();
     const auto started = std::chrono::steady_clock::now();
     const auto row = changes->find(rows::table::meta, replica::history_key).value_or(std::nullopt);
     checkpoints_->submit(
         std::move(changes),
         [this, started, history = bytes{row.value_or("")}](const auto& outcome) {
-            if (outcome && !is_witness_) { // before the log is purged
+            if (outcome) { // before the log is purged
                 write_history_copy(store_->directory(), history);
             }
             note_checkpoint(outcome, std::chrono::steady_clock::now() - started);
@@ -384,7 +419,9 @@ void storage::grow_map() {
 }
 
 void storage::discard(std::shared_ptr<const rows::change_set> changes) {
-    checkpoints_->discard(std::move(changes));
+    if (!is_witness()) {
+        checkpoints_->discard(std::move(changes));
+    }
 }
 
 /// During a rolling upgrade, each server must be able to go back to the earlier release.
@@ -394,6 +431,9 @@ void storage::allow_runs_for(const core::server& server) {
 }
 
 bool storage::review_upkeep(const core::server& server) {
+    if (is_witness()) {
+        return false;
+    }
     const zxid applied = server.last_applied();
     const auto now = std::chrono::steady_clock::now();
     const std::chrono::duration<double> passed = now - std::exchange(reviewed_at_, now);
@@ -409,32 +449,65 @@ bool storage::review_upkeep(const core::server& server) {
     return !is_writing_checkpoint() && upkeep_->wants_commit();
 }
 
+void storage::in_background(std::function<void()> work) {
+    const auto earlier = std::make_shared<std::future<void>>(std::move(background_));
+    const auto run = [work = std::move(work), earlier] {
+        if (earlier->valid()) {
+            earlier->get();
+        }
+        try {
+            work();
+        } catch (const std::exception& problem) {
+            log_line(log_level::error, problem.what());
+        }
+    };
+    // With this policy, a process at its limit of threads does the work later.
+    background_ = std::async(std::launch::async | std::launch::deferred, run);
+}
+
 /// While the note of a quarantine exists, removing the damaged files would make the next start set
 /// the new ones aside.
 void storage::end_initialization() {
-    directory_->end_quarantine(files_);
-    if (!std::exchange(has_initialize_file_, false)) {
+    if (std::exchange(is_initialized_, true)) {
         return;
     }
-    const auto path = std::filesystem::path{configured_.log_directory} / "initialize";
-    std::error_code error;
-    std::filesystem::remove(path, error);
-    if (error) {
-        log(log_level::warning,
-            "cannot remove {}: {}. Delete it by hand: while it exists, this server may start with "
-            "an empty data directory",
-            path.string(),
-            error.message());
+    if (directory_->has_lost_history()) {
+        in_background([this] { directory_->end_quarantine(files_); });
     }
+    if (!has_initialize_file_) {
+        return;
+    }
+    in_background([path = std::filesystem::path{configured_.log_directory} / "initialize"] {
+        std::error_code error;
+        std::filesystem::remove(path, error);
+        if (error) {
+            log(log_level::warning,
+                "cannot remove {}: {}. Delete it by hand: while it exists, this server may start "
+                "with an empty data directory",
+                path.string(),
+                error.message());
+        }
+    });
 }
 
 void storage::stop() {
+    if (background_.valid()) {
+        background_.get();
+    }
     checkpoints_.reset();
-    store_->use(nullptr);
-    fetcher_.reset();
     if (log_ != nullptr) {
+        constexpr std::chrono::seconds last_sync_time_max{10};
+        std::optional<stop_deadline> deadline;
+        if (is_stop_orderly_) {
+            deadline.emplace(last_sync_time_max);
+        }
         log_->stop();
     }
+    if (is_witness()) {
+        return;
+    }
+    store_->use(nullptr);
+    fetcher_.reset();
     if (std::exchange(is_stop_orderly_, false) &&
         !store::merge_all_runs(*store_, final_merge_time_max)) {
         log(log_level::info,

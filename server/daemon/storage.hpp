@@ -5,7 +5,10 @@
 #include "server/configuration/configuration.hpp"
 #include "server/core/replica/ports.hpp"
 #include "server/core/server.hpp"
+#include "server/daemon/damaged_copies.hpp"
+#include "server/daemon/damaged_state.hpp"
 #include "server/daemon/storage_space.hpp"
+#include "server/daemon/witness_tables.hpp"
 #include "server/disk/log/data_directory.hpp"
 #include "server/disk/log/log_thread.hpp"
 #include "server/disk/log/posix_file_system.hpp"
@@ -17,6 +20,7 @@
 #include <chrono>
 #include <deque>
 #include <functional>
+#include <future>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -57,9 +61,9 @@ class storage final : public replica::log_port, public replica::checkpoint_port 
 public:
     /// Opens or creates the data directory and the checkpoint in it. `configured` must outlive
     /// this.
-    /// A witness gets a temporary checkpoint instead, which has only the row `history`.
+    /// A witness gets tables in memory instead, which have only the row `history`.
     /// @throws rows::corrupt_state if the checkpoint cannot be used
-    explicit storage(const configuration::settings& configured, bool is_witness = false);
+    storage(const configuration::settings& configured, const checkpoint_condition& condition);
     ~storage() override;
     storage(const storage&) = delete;
     storage& operator=(const storage&) = delete;
@@ -72,8 +76,25 @@ public:
 
     [[nodiscard]] const std::string& log_path() const { return directory_->log_path(); }
 
-    /// The store of the checkpoint, for sending snapshots to other servers.
-    [[nodiscard]] store::checkpoint_store& checkpoint() { return *store_; }
+    [[nodiscard]] bool is_witness() const { return witness_tables_ != nullptr; }
+
+    /// The store of the checkpoint, for sending snapshots. Precondition: this is no witness.
+    [[nodiscard]] store::checkpoint_store& checkpoint();
+
+    [[nodiscard]] std::filesystem::path checkpoint_path() const;
+
+    [[nodiscard]] damaged_copies copies() const { return {directory_->path(), log_path()}; }
+
+    /// Deletes what the server can do without, until `size` bytes are free for a snapshot that a
+    /// leader is sending. It waits for the disk, so it is for the thread that stores the snapshot.
+    void make_room_for_snapshot(std::uint64_t size);
+
+    /// True if that was called in the last seconds. Any thread.
+    [[nodiscard]] bool receives_snapshot() const;
+
+    /// Runs rare work on files in order on another thread, because the disk may hang. `stop` waits
+    /// for it, and an exception is logged.
+    void in_background(std::function<void()> work);
 
     /// The directory of a received snapshot, until the next start installs it.
     [[nodiscard]] std::filesystem::path incoming_path() const;
@@ -128,7 +149,7 @@ public:
     [[nodiscard]] bool review_upkeep(const core::server& server);
 
     /// See `store::checkpoint_upkeep`. Any thread, after `recover_into`.
-    [[nodiscard]] bool is_shrinking() const { return upkeep_->is_shrinking(); }
+    [[nodiscard]] bool is_shrinking() const { return !is_witness() && upkeep_->is_shrinking(); }
 
     /// Makes `stop` merge the runs of the checkpoint: the process will end after it.
     void expect_exit() { is_stop_orderly_ = true; }
@@ -141,7 +162,9 @@ public:
     void stop();
 
     /// True while LMDB is being written to.
-    [[nodiscard]] bool is_writing_checkpoint() const { return checkpoints_->is_busy(); }
+    [[nodiscard]] bool is_writing_checkpoint() const {
+        return !is_witness() && checkpoints_->is_busy();
+    }
 
     /// Calls `open` when no checkpoint is being written, perhaps at once. Polling would miss that
     /// moment: under load, the next checkpoint begins as soon as the replica learns of it.
@@ -158,7 +181,9 @@ public:
         return log_ == nullptr ? 0 : log_->queue_size();
     }
 
-    [[nodiscard]] std::uint64_t checkpoint_size() const { return store_->used_size(); }
+    [[nodiscard]] std::uint64_t checkpoint_size() const {
+        return is_witness() ? 0 : store_->used_size();
+    }
 
     [[nodiscard]] disk_statistics sync_statistics() const;
     [[nodiscard]] disk_statistics checkpoint_statistics() const;
@@ -171,7 +196,10 @@ private:
     };
 
     [[nodiscard]] std::error_code submit_oldest();
-    void open_checkpoint();
+    void open_checkpoint(bool has_repair);
+    [[nodiscard]] txnlog::recovery_report replay_log(core::server& server);
+    [[nodiscard]] bytes_view history_row();
+    void make_room_after_quarantine();
     void open_for_witness();
     void open_store(const std::filesystem::path& directory);
     void use_fetcher(std::function<void()> on_progress);
@@ -193,6 +221,7 @@ private:
     const configuration::settings& configured_;
     txnlog::posix_file_system files_;
     std::unique_ptr<txnlog::data_directory> directory_;
+    std::unique_ptr<witness_tables> witness_tables_; ///< replaces the next five members
     std::unique_ptr<store::checkpoint_store> store_;
     std::unique_ptr<store::checkpoint_reserve> reserve_;
     std::unique_ptr<store::checkpoint_upkeep> upkeep_;
@@ -201,7 +230,12 @@ private:
     std::unique_ptr<txnlog::log_thread> log_;
     storage_reports reports_;
     bool has_initialize_file_;
-    bool is_witness_;
+    bool is_initialized_ = false;
+    bool may_delete_copies_ = false; ///< this start rebuilds the state after a quarantine
+    bool has_gone_back_ = false;     ///< the checkpoint is older than the copy of its row `history`
+    std::future<void> background_;
+    std::atomic<std::chrono::steady_clock::time_point> receives_snapshot_until_{};
+    std::atomic<bool> snapshot_lacks_room_ = false;
     std::uint64_t replayed_count_ = 0; ///< entries behind the checkpoint, at the start
     bytes newest_promise_; ///< repeated in every segment head, so that old segments may go
     bytes scratch_;        ///< for encoding

@@ -46,14 +46,23 @@ void storage::open_store(const std::filesystem::path& directory) {
     store_ = *std::move(opened);
 }
 
-void storage::open_checkpoint() {
-    const auto directory = std::filesystem::path{directory_->path()} / "checkpoint";
-    settle_incoming_snapshot(files_, {directory, incoming_path(), directory_->log_path()});
+bytes_view storage::history_row() {
+    return tables().get(rows::table::meta, replica::history_key).value_or("");
+}
+
+void storage::open_checkpoint(bool has_repair) {
+    const std::filesystem::path directory = checkpoint_path();
+    settle_incoming_snapshot(
+        files_, {directory, incoming_path(), directory_->log_path()}, has_repair
+    );
     open_store(directory);
-    const std::optional<bytes_view> row = tables().get(rows::table::meta, replica::history_key);
-    if (row || store_->was_created()) {
-        write_history_copy(directory, row.value_or(""));
+    // A release before 0.4.0 leaves no copy or a stale one, and the next steps may find damage.
+    const zxid copied = zxid_of_history(read_history_copy(directory).value_or(""));
+    const zxid stored = zxid_of_history(history_row());
+    if (copied < stored) {
+        write_history_copy(directory, history_row());
     }
+    has_gone_back_ = stored < copied;
     const bool is_small = store_->used_size() <= small_checkpoint_size_max;
     // With checksums, a server that has no other copy may serve the sound rows beside known damage.
     const damage_mark mark{configured_.data_directory};
@@ -75,23 +84,15 @@ void storage::open_checkpoint() {
     }
 }
 
-/// The next ordinary start removes the staging directory.
+/// Without a copy of the row, the log must reach back to its first entry.
 void storage::open_for_witness() {
-    const auto damaged = std::filesystem::path{directory_->path()} / "checkpoint";
-    const std::optional<bytes> history = read_history_copy(damaged);
-    if (!history) {
-        throw rows::corrupt_state{rows::table::meta, replica::history_key, "it has no copy"};
+    const std::optional<bytes> history = read_history_copy(checkpoint_path());
+    if (history) { // release 0.4.0 has not synced it
+        write_history_copy(checkpoint_path(), *history);
     }
-    store::remove_staging(damaged);
-    open_store(store::staging_of(damaged));
-    if (!history->empty()) {
-        rows::write_buffer rows{tables()};
-        rows.put(rows::table::meta, replica::history_key, *history);
-        if (const auto written = store_->commit(*rows.freeze()); !written) {
-            refuse_checkpoint(written.error());
-        }
-        static_cast<void>(rows.release_frozen());
-    }
+    store::remove_staging(checkpoint_path());
+    witness_tables_ = std::make_unique<witness_tables>(history.value_or(""));
+    may_purge_ = true; // only the log before that row, and only if space is short
 }
 
 result<void, store::store_error> storage::prove_rows(store::checkpoint_store::pacer pace) {

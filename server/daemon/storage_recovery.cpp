@@ -2,6 +2,7 @@
 /// removes a torn end.
 #include "server/core/rows/corrupt_state.hpp"
 #include "server/daemon/damaged_state.hpp"
+#include "server/daemon/history_copy.hpp"
 #include "server/daemon/storage.hpp"
 #include "server/disk/log/log_relocation.hpp"
 #include "server/disk/log/recovery.hpp"
@@ -29,11 +30,36 @@ bool is_damage(const txnlog::recovery_report& report) {
 } // namespace
 
 void storage::recover_into(core::server& server, storage_reports reports) {
+    if (is_witness()) {
+        return start_log(replay_log(server), std::move(reports));
+    }
+    // The replay has pages fetched ahead too, but nothing waits aside for them.
+    use_fetcher([] {});
+    txnlog::recovery_report report;
+    try {
+        report = replay_log(server);
+    } catch (const damaged_state& problem) {
+        if (!has_gone_back_ || configured_.members.servers.size() < 2) {
+            throw;
+        }
+        // The log may be complete for the newer checkpoint, and then the server keeps its vote.
+        throw rows::corrupt_state{fmt::format(
+            "checkpoint {} has lost its newest commits: {}",
+            checkpoint_path().string(),
+            problem.what()
+        )};
+    }
+    write_history_copy(checkpoint_path(), history_row());
+    prepare_upkeep();
+    start_log(report, std::move(reports));
+    use_fetcher(reports_.fetched);
+    checkpoints_ = std::make_unique<store::checkpoint_thread>(*store_, upkeep_.get());
+}
+
+txnlog::recovery_report storage::replay_log(core::server& server) {
     const auto started = std::chrono::steady_clock::now();
     const zxid checkpoint = server.last_applied();
     log_needed_from_ = checkpoint;
-    // The replay has pages fetched ahead too, but nothing waits aside for them.
-    use_fetcher([] {});
     txnlog::recovery_report report = read_log(server);
     if (report.damage && report.damage->is_ambiguous) {
         throw std::runtime_error{fmt::format(
@@ -72,10 +98,7 @@ void storage::recover_into(core::server& server, storage_reports reports) {
         replayed_count_,
         report.segments.size() - report.first_read,
         (std::chrono::steady_clock::now() - started) / std::chrono::milliseconds{1});
-    prepare_upkeep();
-    start_log(report, std::move(reports));
-    use_fetcher(reports_.fetched);
-    checkpoints_ = std::make_unique<store::checkpoint_thread>(*store_, upkeep_.get());
+    return report;
 }
 
 void storage::prepare_upkeep() {
@@ -142,7 +165,7 @@ txnlog::recovery_report storage::read_log(core::server& server) {
     const zxid checkpoint = server.last_applied();
     std::string contradiction;
     zab::log_record next;
-    bool can_save = true; // after a failure, each further record would try again
+    bool can_save = !is_witness(); // after a failure, each further record would try again
     const auto hand_over = [&](const txnlog::record& record, const txnlog::record_position& at) {
         if (!contradiction.empty()) {
             return;
@@ -236,7 +259,8 @@ void storage::check_completeness(const txnlog::recovery_report& report, const co
             directory_->path()
         )};
     }
-    if (report.segments.empty() && store_->was_created() && !directory_->is_new()) {
+    if (report.segments.empty() && (is_witness() || store_->was_created()) &&
+        !directory_->is_new()) {
         throw damaged_state{fmt::format(
             "{} has an identity, but its checkpoint and its log are missing. Put them back; or, if "
             "a restore or the very first start was interrupted, move the directory away",

@@ -24,7 +24,7 @@ storage_reports storage_upkeep::reports() {
 
 void storage_upkeep::review() {
     // A backup that meets damage only fails.
-    if (const std::string problem = storage_.checkpoint().met_damage();
+    if (const std::string problem = storage_.is_witness() ? "" : storage_.checkpoint().met_damage();
         !problem.empty() && reported_damage_.empty()) {
         on_damaged_pages(problem);
     }
@@ -62,8 +62,9 @@ void storage_upkeep::on_damaged(const std::string& problem) {
 /// A server without another copy of the data is more useful with most of them than stopped.
 void storage_upkeep::on_damaged_pages(const std::string& problem) {
     if (replica_.has_other_voters()) {
-        throw rows::corrupt_state{problem};
+        return drain_clients_([problem] { throw rows::corrupt_state{problem}; });
     }
+    replica_.etcd().maintenance().note_damage();
     if (std::exchange(reported_damage_, problem) != problem) {
         log(log_level::error,
             "{}. The server stops when a request needs that part. {}",
@@ -82,6 +83,9 @@ scrub_reports storage_upkeep::reports_of_scrub() {
             boost::asio::post(loop_.context(), [this] {
                 replica_.request_checkpoint(loop_.begin_input());
             });
+        },
+        [this] {
+            boost::asio::post(loop_.context(), [] { throw damage_has_passed{}; });
         }};
 }
 
@@ -102,6 +106,9 @@ void storage_upkeep::review_space() {
         log(log_level::error,
             "the disk is full: writes are refused, reads go on. Deletions and compactions "
             "still work: delete data or free some space; the server then accepts writes again");
+        storage_.in_background([copies = storage_.copies()] {
+            log_line(log_level::info, copies.describe_space());
+        });
     } else {
         log(log_level::info, "there is room on the disk again: writes are accepted");
     }

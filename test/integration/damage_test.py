@@ -7,12 +7,12 @@ FUSE and loop devices, and are skipped without them.
 
 import contextlib
 import fcntl
-import glob
 import itertools
 import os
 import pathlib
 import random
 import shutil
+import signal
 import struct
 import subprocess
 import sys
@@ -22,7 +22,9 @@ import lmdb
 import harness
 import log_files
 from doctor_test import doctor
-from ensembles import Ensemble, enrol, names, pause, resume
+from ensembles import Ensemble, compiled, enrol, names, pause, preload, resume
+from faults_test import FaultyDisk
+from full_disk_test import SmallDisks
 from harness import Session, await_that
 from key_clients import Keys, Refused, keys_of, open_port
 from machines import in_own_namespaces
@@ -35,7 +37,7 @@ FLIPPED_KINDS = ("file header", "catalog", "free list", "upper page", "page head
 KINDS = (*FLIPPED_KINDS, "zeroed page", "stale page", "cut file")
 SETTINGS = {"checkpointIntervalMs": 100, "preAllocSize": 1, "logRetentionInKb": 0}
 WITNESS = "votes with its log"
-ADMITTED = "storage of a member admitted"
+REUSED = "match their digest, so the server uses them again"
 NO_NODE = -101
 FIBMAP = 1
 
@@ -48,6 +50,18 @@ def await_checkpoint_with(node, text):
     def is_stored():
         return text in pathlib.Path(checkpoint_of(node), "data.mdb").read_bytes() and has_all_checksums(checkpoint_of(node))
     await_that(is_stored, "the checkpoint has the row")
+
+
+def spoil_checksums(node, text):
+    """Clears the checksums of each page that has the text."""
+    content = pathlib.Path(checkpoint_of(node), "data.mdb").read_bytes()
+    for page in range(len(content) // PAGE_SIZE):
+        if text in content[page * PAGE_SIZE:(page + 1) * PAGE_SIZE]:
+            log_files.overwrite(os.path.join(checkpoint_of(node), "data.sums"), 4096 + 64 * page, bytes(64))
+
+
+def damaged_copies(node):
+    return sorted(name for name in os.listdir(node.own_directory) if ".damaged-" in name)
 
 
 class Data:
@@ -92,22 +106,14 @@ class DamageCase(harness.TestCase):
         return self.ensemble
 
     def await_repair(self, node, log_before=""):
-        """The server has set its data aside, has new ones, and votes again."""
+        """The server has a new checkpoint, and has not given up its log or its identity."""
         def is_repaired():
             self.assertTrue(node.is_running(), node.log_tail(3000))
-            _, found, after = node.log()[len(log_before):].partition("quarantine: ")
-            return found and " serving role=" in after and os.path.exists(checkpoint_of(node)) and self.votes(node)
+            return " serving role=" in node.log()[len(log_before):].partition(WITNESS)[2].partition("checkpoint opened")[2]
         await_that(is_repaired, "the damaged server is repaired")
-        self.ensemble.await_all_serve()
-        for each in glob.glob(os.path.join(node.own_directory, "*.damaged-*")):
-            shutil.rmtree(each) if os.path.isdir(each) else os.remove(each)
-
-    def votes(self, node):
-        is_admitted = all(each.log().count(ADMITTED) > count for each, count in self.admission_counts.items())
-        return is_admitted and not {"incomplete", "rebuild"} & set(os.listdir(node.own_directory))
-
-    def watch_admissions(self, besides):
-        self.admission_counts = {each: each.log().count(ADMITTED) for each in self.ensemble.nodes if each not in besides}
+        self.assertLessEqual(set(damaged_copies(node)), {f"checkpoint.damaged-{number}" for number in (1, 2, 3)})
+        self.assertFalse({"incomplete", "rebuild", "incoming"} & set(os.listdir(node.own_directory)))
+        self.assertNotIn("damaged", os.listdir(checkpoint_of(node)))
 
 
 class OneOfThree(DamageCase):
@@ -156,13 +162,13 @@ class OneOfThree(DamageCase):
             print(f"{kind}: leader={leads} stopped={is_stopped}", file=sys.stderr)
             victim = ensemble.leader() if leads else self.numbers.choice(ensemble.followers())
             earlier_file = self.change_some_pages(victim)
-            self.watch_admissions(besides=[victim])
             victim.stop() if is_stopped else self.pause_between_checkpoints(victim)
             log_before = "" if is_stopped else victim.log()
             self.damage(kind, victim, earlier_file)
             victim.launch() if is_stopped else resume(victim)
             self.data.verify_while_served(victim)
             self.await_repair(victim, log_before)
+            ensemble.await_all_serve()
             self.data.verify(victim)
 
     def test_a_sector_that_cannot_be_read_is_repaired(self):
@@ -179,7 +185,6 @@ class OneOfThree(DamageCase):
         data = Data(self, ensemble.start().leader(), self.numbers)
         for _ in range(2 * ROUND_COUNT):
             data.verify(victim)
-            self.watch_admissions(besides=[victim])
             victim.stop()
             pages = StoredPages(checkpoint_of(victim))
             with open(pages.path, "rb") as file:
@@ -200,6 +205,9 @@ class NeededVote(DamageCase):
         self.leader = self.start_three({"scrubIntervalMs": 300}).start().leader()
         self.first, self.second = self.ensemble.followers()
         self.session(self.leader).must("create", path="/primary", data=b"host")
+        self.disk = FaultyDisk(self.scratch)
+        preload(self.first, self.disk.environment)
+        self.disk.begin("fsync_hangs", "/incoming")     # it stays a witness while it cannot store a snapshot
 
     def damage(self, node):
         await_checkpoint_with(node, b"primary")
@@ -208,7 +216,7 @@ class NeededVote(DamageCase):
         node.launch()
         node.await_log(WITNESS)
 
-    def test_a_server_with_a_damaged_checkpoint_votes_until_the_others_have_a_majority(self):
+    def test_a_server_with_a_damaged_checkpoint_votes_until_it_is_repaired(self):
         self.second.kill()
         self.damage(self.first)
 
@@ -217,13 +225,14 @@ class NeededVote(DamageCase):
         self.leader.start()         # the witness elects it again
         self.session(self.leader).must("create", path="/after-an-election", data=b"")
         self.assertEqual(self.ensemble.mode(self.first), "")
-        with contextlib.closing(Keys(self.first)) as client, self.assertRaisesRegex(Refused, "no leader"):
+        with self.assertRaises((Refused, OSError)), contextlib.closing(Keys(self.first)) as client:
             client.read(serializable=True)
         self.assertNotIn("quarantine", self.first.log())
 
-        self.watch_admissions(besides=[self.first, self.second])
-        self.second.launch()
+        self.disk.end("fsync_hangs")
         self.await_repair(self.first)
+        self.assertIn(b"primarx", pathlib.Path(checkpoint_of(self.first) + ".damaged-1", "data.mdb").read_bytes())
+        self.session(self.first).must("create", path="/with-the-old-vote", data=b"")
         self.assertLessEqual({"primary", "while-damaged", "after-an-election"}, names(self.session(self.first), "/"))
 
     def test_a_restart_does_not_forget_the_damage(self):
@@ -238,6 +247,7 @@ class NeededVote(DamageCase):
         self.second.kill()
         self.first.stop()
         os.truncate(os.path.join(checkpoint_of(self.first), "data.mdb"), 0)
+        os.remove(os.path.join(checkpoint_of(self.first), "history"))       # as release 0.3.0 leaves it
         self.first.launch()
         self.first.await_log(WITNESS)
         self.session(self.ensemble.leader()).must("create", path="/while-damaged", data=b"")
@@ -250,7 +260,44 @@ class NeededVote(DamageCase):
         self.second.start()
         self.assertIn("while-damaged", names(self.session(self.second), "/"))
 
-    def test_two_damaged_servers_are_repaired_one_after_the_other(self):
+    def test_a_crash_during_the_installation_keeps_the_vote(self):
+        self.second.kill()
+        self.disk.end("fsync_hangs")
+        self.disk.begin("renames_are_plain", "")        # this makes the most steps
+        preload(self.first, {"LD_PRELOAD": compiled("signal_at_rename.c", self.scratch),
+                             "CONCLAVE_SIGNAL": str(int(signal.SIGKILL))})
+        self.first.stop()
+        os.truncate(os.path.join(checkpoint_of(self.first), "data.mdb"), PAGE_SIZE)
+        for step in "/incoming", ".damaged-1/data.mdb", "/checkpoint.replaced":
+            self.first.environment["CONCLAVE_SIGNAL_AT"] = step
+            self.first.launch()
+            self.assertEqual(self.first.await_exit(), -signal.SIGKILL, step)
+        self.first.environment["CONCLAVE_SIGNAL"] = "0"
+        self.first.launch()
+        self.await_repair(self.first)
+        self.session(self.first).must("setData", path="/primary", data=b"other", version=0)
+
+    def test_witnesses_without_a_sound_leader_use_rows_that_match_their_digest(self):
+        """The disk of one server returns the right bytes again, and the other has only a wrong checksum."""
+        for node in self.ensemble.nodes:
+            await_checkpoint_with(node, b"primary")
+        self.leader.kill()
+        self.second.stop()
+        self.damage(self.first)
+        self.assertTrue(flip_text(checkpoint_of(self.first), b"primarx"))
+        self.first.await_log(REUSED + ".")
+        self.first.kill()
+        spoil_checksums(self.second, b"primary")
+        self.second.launch()
+        self.second.await_log(REUSED + " with new checksums")
+        self.first.start()
+        for node in self.first, self.second:
+            await_that(lambda node=node: self.ensemble.mode(node), "it serves")
+            self.assertEqual(self.session(node).must("getData", path="/primary")["data"], b"host")
+            self.assertEqual(damaged_copies(node), [])
+
+    def test_two_damaged_servers_are_both_repaired(self):
+        self.disk.end("fsync_hangs")
         for node in self.first, self.second:
             await_checkpoint_with(node, b"primary")
         for node in self.first, self.second:
@@ -259,6 +306,55 @@ class NeededVote(DamageCase):
         self.ensemble.start()
         for node in self.first, self.second:
             self.assertEqual(self.session(node).must("getData", path="/primary")["data"], b"host")
+
+
+class LittleRoom(DamageCase, SmallDisks):
+
+    def start_with_small_disk(self, count):
+        """The disk of `self.small` is filled up beside a checkpoint of 30 MB."""
+        self.ensemble = Ensemble(self, SETTINGS, count=count)
+        self.small = enrol(self.mount(self.ensemble.nodes[0], 100), 1)
+        self.ensemble.start()
+        self.write(self.small, "create", b"first")
+        await_checkpoint_with(self.small, b"first-29")
+        self.small.stop()
+        self.take_free_space(self.small)
+
+    def write(self, node, operation, text, **more):
+        session = self.session(node)
+        for number in range(30):
+            session.must(operation, path=f"/{number}", data=(b"%s-%d" % (text, number)).ljust(1000000), **more)
+
+    def assert_has(self, text):
+        await_that(lambda: self.ensemble.mode(self.small), "it serves")
+        self.assertEqual(self.session(self.small).must("getData", path="/29")["data"].rstrip(), text)
+
+    def test_one_of_two_voters_is_repaired_on_a_full_disk(self):
+        self.start_with_small_disk(2)
+        log_files.overwrite(os.path.join(checkpoint_of(self.small), "data.mdb"), 0, bytes(PAGE_SIZE))
+        self.small.launch()
+        self.await_repair(self.small)
+        self.assertIn("damaged checkpoint deleted to make room", self.small.log())
+        self.assert_has(b"first-29")
+
+    def test_a_quarantine_deletes_the_old_copy_on_a_full_disk(self):
+        self.start_with_small_disk(3)
+        log_files.overwrite(log_files.segments(self.small)[-1], 0, bytes(4 * PAGE_SIZE))
+        self.small.start()
+        self.assert_says(self.small.log(), r"damaged copy deleted to make room directory=\S+/checkpoint.damaged-1")
+        self.small.kill()
+        self.small.start()
+        self.assert_has(b"first-29")
+
+    def test_a_sound_checkpoint_stays_and_the_log_says_what_takes_the_room(self):
+        self.start_with_small_disk(3)
+        self.write(self.ensemble.leader(), "setData", b"second", version=-1)
+        self.small.launch()
+        self.small.await_log("was not installed")
+        self.assert_says(self.small.log(), r"was not installed.*/checkpoint takes \d+ MiB.*Free some space")
+        os.remove(os.path.join(self.small.data_directory, "filler"))
+        self.assert_has(b"second-29")
+        self.assertNotIn(WITNESS, self.small.log())
 
 
 class Snapshots(DamageCase):
@@ -285,10 +381,10 @@ class Snapshots(DamageCase):
             node.launch()
         self.assertIs(ensemble.leader(), wrong)     # the highest id among equal logs
 
-        self.watch_admissions(besides=[new, wrong])
         new.launch()
         new.await_log("was not installed: ")
         self.await_repair(wrong)
+        ensemble.await_all_serve()
         self.assert_says(wrong.log(), r"quarantine: .*digest")
         for node in ensemble.nodes:
             self.assertEqual(self.session(node).must("getData", path="/config")["data"], b"replicas=3")
@@ -333,6 +429,32 @@ class LoneServer(DamageCase):
         self.assertNotIn("serving role=", node.refuses_to_start())
         sums.write_bytes(b"")       # as useless as after a start of an earlier release
         self.assertNotIn("serving role=", node.refuses_to_start())
+
+    def test_it_uses_sound_rows_whose_checksums_are_wrong(self):
+        node = self.node(SETTINGS).start()
+        self.session(node).must("create", path="/primary", data=b"host")
+        node.stop()
+        spoil_checksums(node, b"hash_seed")
+        self.assertEqual(self.session(node.start()).must("getData", path="/primary")["data"], b"host")
+        self.assertIn(REUSED, node.log())
+
+    def test_another_lmdb_is_no_damage(self):
+        node = self.node(SETTINGS).start()
+        node.stop()
+        preload(node, {"LD_PRELOAD": compiled("later_lmdb.c", self.scratch)})
+        self.assert_says(node.refuses_to_start(), r"LMDB 0\.9\.90", "install a release of LMDB 0.9")
+        self.assertNotIn("damaged", os.listdir(checkpoint_of(node)))
+
+    def test_sigterm_ends_it_while_its_log_hangs(self):
+        node, disk = self.node(SETTINGS), FaultyDisk(self.scratch)
+        preload(node, disk.environment)
+        with contextlib.closing(Session(node.start())) as session:
+            session.must("create", path="/primary", data=b"host")
+        disk.begin("fsync_hangs", "/log/")
+        self.assertEqual(node.terminate(), 0)
+        self.assertIn("stopping without the disk", node.log())
+        disk.end("fsync_hangs")
+        self.assertIn("primary", names(self.session(node.start()), "/"))
 
     def test_the_scrub_finds_a_removed_file(self):
         node = self.node({"scrubIntervalMs": 200}).start()

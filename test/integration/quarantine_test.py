@@ -104,16 +104,6 @@ class DamagedDisk(QuarantineTestCase):
         self.assert_rebuilt(damaged, r"quarantine: the transaction log in \S+ is missing")
         self.assert_all_hold(100)
 
-    def test_a_server_with_a_damaged_checkpoint_is_rebuilt(self):
-        damaged = self.ensemble.followers()[0]
-        damaged.stop()
-        path = os.path.join(damaged.own_directory, "checkpoint", "data.mdb")
-        with open(path, "r+b") as file:
-            file.truncate(3 * 4096)
-        damaged.launch()
-        self.assert_rebuilt(damaged, r"quarantine: .*checkpoint")
-        self.assert_all_hold(100)
-
     def test_a_server_that_was_rebuilt_counts_again(self):
         damaged, other = self.ensemble.followers()
         leader = self.ensemble.leader()

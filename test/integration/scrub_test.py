@@ -14,7 +14,8 @@ from pathlib import Path
 import harness
 import monitoring
 import shells
-from ensembles import Ensemble
+from ensembles import Ensemble, preload
+from faults_test import FaultyDisk
 from harness import LOOPBACK, await_that, four_letter_word, free_port, main
 
 SETTINGS = {"admin.enableServer": "true", "checkpointIntervalMs": 200, "4lw.commands.whitelist": "*",
@@ -85,14 +86,21 @@ class Alone(harness.TestCase):
         self.assertIn("has found damage", done.errors)
         self.assertIn("\nconclave_scrub_damage_total 1\n", ask(self.server, "/metrics")[1])
         self.assertIn("damage", [each["reason"] for each in get(self.server, "/readyz")["warnings"]])
+        await_that(lambda: "ALARM CORRUPT" in ask(self.server, "/health", "etcd.clientPort")[1], "etcd's probe fails")
+        self.assertIn("CORRUPT", ask(self.server, "/v3/maintenance/alarm", "etcd.clientPort", b"{}")[1])
+        self.assertIn("restore a backup", get(self.server, "/v1/ensemble")["health"]["answer"])
+        for path in ("/livez", "/readyz", "/health?serializable=true"):
+            self.assertEqual(ask(self.server, path, "etcd.clientPort")[0], 200, path)
 
 
 class Member(harness.TestCase):
 
     def test_a_finding_makes_a_witness_that_says_so(self):
         ensemble = Ensemble(self, SETTINGS)
+        disk = FaultyDisk(self.scratch)
+        disk.begin("fsync_hangs", "/incoming")      # it stays a witness while it cannot store a snapshot
         for node in ensemble.nodes:
-            open_ports(node)
+            preload(open_ports(node), disk.environment)
         leader = ensemble.start().leader()
         witness, stopped = ensemble.followers(leader)
         stopped.terminate()
@@ -106,6 +114,7 @@ class Member(harness.TestCase):
         self.assert_is_witness(witness)
         self.assertEqual(harness.metrics(leader)["zk_synced_followers"], "0")
 
+        disk.end("fsync_hangs")
         stopped.launch()
         witness.await_log("quarantine: ")
         await_that(lambda: witness.log().count(" serving role=") > 1, "the witness is repaired")
@@ -163,6 +172,10 @@ class Alerts(harness.TestCase):
         self.assert_firing([], scrub_damage_total=0, witness=0)
         self.assert_firing(["ConclaveDamageFound"], scrub_damage_total=1, witness=0)
         self.assert_firing(["ConclaveDamageFound"], scrub_damage_total=0, witness=1)
+
+    def test_an_alarm(self):
+        monitoring.assert_firing(self, [], {'conclave_health_finding{reason="slow_disk"}': "1+0x120"})
+        monitoring.assert_firing(self, ["ConclaveAlarmRaised"], {'conclave_health_finding{reason="alarm_corrupt"}': "1+0x120"})
 
     def test_an_overdue_scrub(self):
         self.assert_firing([], scrub_age_seconds=90000, scrub_interval_seconds=86400)

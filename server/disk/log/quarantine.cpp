@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <utility>
 
 namespace conclave::txnlog {
 
@@ -22,20 +23,6 @@ std::string aside(const std::string& name, std::uint32_t number) {
 bool has(file_system& files, const std::string& directory, const std::string& name) {
     const std::vector<std::string> names = must(files.list(directory), directory);
     return std::find(names.begin(), names.end(), name) != names.end();
-}
-
-/// The numbers of the states that were set aside, by their identities.
-std::uint32_t newest_number(file_system& files, const std::string& folder) {
-    const std::string prefix = aside("identity", 0).substr(0, aside("identity", 0).size() - 1);
-    std::uint32_t newest = 0;
-    for (const std::string& each : must(files.list(folder), folder)) {
-        std::uint32_t number = 0;
-        if (each.starts_with(prefix)) {
-            std::from_chars(each.data() + prefix.size(), each.data() + each.size(), number);
-            newest = std::max(newest, number);
-        }
-    }
-    return newest;
 }
 
 /// The number in the note; nothing if there is no note.
@@ -68,13 +55,33 @@ void set_aside(
 
 } // namespace
 
+std::uint32_t next_damaged_number(file_system& files, const std::string& folder) {
+    std::uint32_t newest = 0;
+    for (const std::string& each : must(files.list(folder), folder)) {
+        if (const std::size_t at = each.find(aside_mark); at != std::string::npos) {
+            std::uint32_t number = 0;
+            std::from_chars(
+                each.data() + at + aside_mark.size(), each.data() + each.size(), number
+            );
+            newest = std::max(newest, number);
+        }
+    }
+    return newest + 1;
+}
+
 void request_quarantine(
     file_system& files, const data_directory_options& options, const std::string& reason
 ) {
     const std::string folder = join_path(options.data_directory, data_folder);
     const directory_lock lock = directory_lock::take(files, folder, options.pid);
-    const std::uint32_t number = newest_number(files, folder) + 1;
-    if (number > quarantine_count_max) {
+    // A checkpoint that was repaired in place leaves no identity, and does not count.
+    const auto is_old_identity = [](const std::string& name) {
+        return name.starts_with(identity_name + aside_mark);
+    };
+    const std::vector<std::string> names = must(files.list(folder), folder);
+    if (std::cmp_greater_equal(
+            std::ranges::count_if(names, is_old_identity), quarantine_count_max
+        )) {
         throw data_directory_error{fmt::format(
             "{} holds {} damaged states that were set aside already: the disk should be looked at. "
             "Move the files and directories with \"{}\" in their names to another place, and keep "
@@ -86,6 +93,7 @@ void request_quarantine(
             reason
         )};
     }
+    const std::uint32_t number = next_damaged_number(files, folder);
     write_small_file(files, folder, note_name, fmt::format("{}\n{}\n", number, reason));
 }
 

@@ -14,6 +14,10 @@ inline constexpr const char* quarantine_note_name = "rebuild";
 /// So many states may be set aside in one data directory; then somebody must look at it.
 constexpr std::uint32_t quarantine_count_max = 3;
 
+/// Returns an N that is above that of each "*.damaged-N" in the folder `conclave`.
+/// @throws data_directory_error
+[[nodiscard]] std::uint32_t next_damaged_number(file_system& files, const std::string& folder);
+
 /// Decides, durably, that the state in the data directory is not to be used any more: the next
 /// `data_directory::open` sets log, checkpoint and identity aside, under their names with
 /// ".damaged-N" behind, and begins an empty state. Nothing is deleted.

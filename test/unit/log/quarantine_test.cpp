@@ -169,6 +169,17 @@ TEST_CASE("quarantine: somebody must look at a disk that needs many", "[log][qua
     CHECK_NOTHROW(data_directory::open(used.files, used.given));
 }
 
+TEST_CASE("quarantine: repaired checkpoints take numbers but do not count", "[log][quarantine]") {
+    used_directory used;
+    for (const char* name :
+         {"checkpoint.damaged-1", "checkpoint.damaged-2", "checkpoint.damaged-3"}) {
+        fs::create_directory(fs::path{used.folder} / name);
+    }
+    request_quarantine(used.files, used.given, "it is rotten");
+    CHECK(data_directory::open(used.files, used.given).has_lost_history());
+    CHECK(used.read("checkpoint.damaged-4") == "old state");
+}
+
 TEST_CASE("quarantine: not of a directory that is in use", "[log][quarantine]") {
     used_directory used;
     const data_directory held = data_directory::open(used.files, used.given);
