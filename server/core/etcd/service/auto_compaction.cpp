@@ -1,5 +1,8 @@
 #include "server/core/etcd/service/auto_compaction.hpp"
 
+#include <algorithm>
+#include <utility>
+
 namespace conclave::etcd {
 
 auto_compaction::auto_compaction(const key_settings& settings)
@@ -11,31 +14,28 @@ auto_compaction::auto_compaction(const key_settings& settings)
     }
 }
 
-void auto_compaction::restart(replica::time_point now) {
-    due_ = now + interval_;
-    samples_.clear();
-}
-
-std::optional<std::int64_t>
-auto_compaction::on_tick(std::int64_t revision, replica::time_point now) {
+void auto_compaction::sample(std::int64_t revision, replica::time_point now) {
     if (interval_ == replica::time_point{} || now < due_) {
-        return std::nullopt;
+        return;
     }
-    due_ = now + interval_;
-    std::int64_t wanted = revision - kept_count_;
-    if (kept_count_ == 0) {
-        samples_.push_back(revision);
-        if (samples_.size() <= samples_per_period) {
-            return std::nullopt;
-        }
-        wanted = samples_.front();
+    const bool is_first = std::exchange(due_, now + interval_) == replica::time_point{};
+    if (kept_count_ != 0) {
+        wanted_ = is_first ? 0 : revision - kept_count_;
+        return;
+    }
+    samples_.push_back(revision);
+    if (samples_.size() > samples_per_period) {
+        wanted_ = samples_.front();
         samples_.pop_front();
     }
-    if (wanted <= compacted_) {
+}
+
+std::optional<std::int64_t> auto_compaction::take_due(std::int64_t compacted) {
+    if (wanted_ <= std::max(compacted, proposed_)) {
         return std::nullopt;
     }
-    compacted_ = wanted;
-    return wanted;
+    proposed_ = wanted_;
+    return wanted_;
 }
 
 std::optional<replica::time_point> auto_compaction::next_deadline() const {

@@ -157,9 +157,11 @@ void lease_calls::send_answers(std::vector<lease_registry::addressed_answers> al
 }
 
 void lease_calls::propose_due(const replica::expiry_delay& by, time_point now) {
+    const rate_limited_log::time_point logged_at{now};
+    expiries_.summarize(logged_at);
     for (const kv::lease_id each : leases_.expired(by, now)) {
         leases_.mark_closing(each);
-        log(log_level::info, "lease expired id={:x}", each.value);
+        expiries_.line(logged_at, log_level::info, "lease expired id={:x}", each.value);
         kv::lease_request revoked;
         revoked.id = each.value;
         owner_.propose_order(method::lease_revoke, kv::encode(revoked));
@@ -167,7 +169,7 @@ void lease_calls::propose_due(const replica::expiry_delay& by, time_point now) {
     if (!keys_.is_active()) {
         return; // earlier versions, which may still be members, do not know a compaction
     }
-    if (const auto revision = compaction_.on_tick(keys_.revision(), now)) {
+    if (const auto revision = compaction_.take_due(keys_.compacted())) {
         kv::compaction_request wanted;
         wanted.revision = *revision;
         owner_.propose_order(method::compact, kv::encode(wanted));
@@ -216,7 +218,7 @@ void lease_calls::restart(epoch begun, time_point now) {
     leases_.restart(begun, now);
     questions_.send_again();
     late_answers_.clear();
-    compaction_.restart(now);
+    compaction_.forget_proposal();
 }
 
 bool lease_calls::try_request_barrier() {

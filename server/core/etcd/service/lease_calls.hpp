@@ -7,6 +7,8 @@
 #include "server/core/etcd/service/leases/lease_registry.hpp"
 #include "server/core/replica/host.hpp"
 
+#include <conclave/rate_limited_log.hpp>
+
 #include <deque>
 #include <set>
 
@@ -64,6 +66,8 @@ public:
     /// The link to the leader was broken: messages may be lost.
     void ask_again() { questions_.send_again(); }
 
+    void sample_revision(time_point now) { compaction_.sample(keys_.revision(), now); }
+
     void mark_closing(kv::lease_id which) { leases_.mark_closing(which); }
 
     [[nodiscard]] const lease_registry& leases() const { return leases_; }
@@ -88,6 +92,7 @@ private:
     key_reads& reads_;
     std::vector<kv::call_output>& output_;
     lease_registry leases_;
+    rate_limited_log expiries_ = rate_limited_log::for_routine("leases expired");
     lease_questions questions_{server_.boot};
     std::deque<lease_answers_message> late_answers_; ///< ahead of what is applied here
     std::uint64_t drawn_lease_count_ = 0;
