@@ -30,11 +30,18 @@ constexpr known_refusal known_refusals[] = {
     {"has been compacted", exit_code::failed, "use a later revision"},
     {"future revision", exit_code::failed, "use an earlier revision"},
     {"space exceeded", exit_code::failed, "delete keys, or raise etcd.quotaBackendBytes"},
+    {"no connection available",
+     exit_code::not_connected,
+     "this server lags, is cut off or has a full disk, so use another one"},
     {"too large", exit_code::failed, "see etcd.maxRequestBytes"},
 };
 
 bool mentions(std::string_view text, std::string_view part) {
     return text.find(part) != std::string_view::npos;
+}
+
+bool was_not_executed(std::string_view error) {
+    return mentions(error, "no leader") || mentions(error, "no connection available");
 }
 
 unexpected<failure> refusal_of(std::string message, std::int64_t grpc_code) {
@@ -127,7 +134,7 @@ gateway::persist(std::string_view path, const std::string& body, bool may_repeat
             token_.reset();
         } else if (why.code != exit_code::not_connected) {
             return opened;
-        } else if (admitted && was_sent_ && !may_repeat && !mentions(why.text, "no leader")) {
+        } else if (admitted && was_sent_ && !may_repeat && !was_not_executed(why.text)) {
             why.text += "; the change may or may not have been made";
             return unexpected{std::move(why)};
         }

@@ -38,6 +38,24 @@ struct one_server {
         return found;
     }
 
+    void open(kv::method stream, bool needs_leader = false) {
+        const kv::call begun{{1, ++call_count}, stream, {}, needs_leader};
+        served.on_calls({&begun, 1}, host.now);
+    }
+
+    std::vector<kv::error> ends_after(std::chrono::milliseconds pause) {
+        host.now.monotonic += pause;
+        driven.on_tick();
+        return ends();
+    }
+
+    void lose_leader(replica::availability state) {
+        host.role.is_leading = false;
+        host.role.has_served = true;
+        host.role.leaderless_since = host.now.monotonic;
+        host.role.available = state;
+    }
+
     test::fake_host host;
     service served;
     replica::service& driven = served;
@@ -115,6 +133,62 @@ TEST_CASE("etcd service: each verdict is read as it was written", "[etcd]") {
     const bytes entry = encode_decision(written);
     CHECK(is_decision(entry));
     CHECK(std::get<verdict>(decode_decision(entry).value()) == written);
+}
+
+TEST_CASE("etcd service: an unavailable member redirects what needs a quorum", "[etcd]") {
+    using replica::availability;
+    constexpr kv::error redirected = kv::error::try_another_member;
+    one_server one;
+    one.begin(kv::method::put, kv::put_request{"in flight"});
+    one.begin(kv::method::range, kv::range_request{"a"});
+    one.open(kv::method::watch);
+    one.open(kv::method::lease_keep_alive);
+    one.lose_leader(availability::electing);
+    CHECK(one.ends_after(5s).empty());
+    one.host.role.available =
+        GENERATE(availability::isolated, availability::catching_up, availability::disk_stalled);
+    CHECK(one.ends_after(1ms) == std::vector(3, redirected));
+
+    one.begin(kv::method::put, kv::put_request{"b"});
+    one.served.on_call_gone(one.begin(kv::method::put, kv::put_request{"c"}), one.host.now);
+    kv::range_request local{"a"};
+    local.serializable = true;
+    one.begin(kv::method::range, local);
+    one.begin(kv::method::status, kv::empty_request{});
+    CHECK(one.ends() == std::vector(2, kv::error::none));
+    CHECK(one.driven.next_deadline(time_point::max()) == one.host.now.monotonic + 50ms);
+    CHECK(one.ends_after(50ms) == std::vector{redirected});
+    CHECK(one.host.writes.size() == 1);
+}
+
+TEST_CASE("etcd service: a watch that requires a leader outlasts an election", "[etcd]") {
+    one_server one;
+    one.lose_leader(replica::availability::electing);
+    one.open(kv::method::watch, true);
+    CHECK(one.ends_after(2999ms).empty());
+    one.host.role.available = replica::availability::isolated;
+    SECTION("it ends for good when the quorum is lost") {
+        CHECK(one.ends_after(1ms) == std::vector{kv::error::no_leader});
+        one.open(kv::method::watch, true);
+        CHECK(one.ends() == std::vector{kv::error::no_leader});
+    }
+    SECTION("it can be resumed if the member has only just started") {
+        one.host.role.has_served = false;
+        CHECK(one.ends_after(1ms) == std::vector{kv::error::try_another_member});
+    }
+    SECTION("it can be resumed if the others have a leader") {
+        one.host.role.available = replica::availability::catching_up;
+        CHECK(one.ends_after(1ms) == std::vector{kv::error::try_another_member});
+    }
+}
+
+TEST_CASE("etcd service: a full disk is no final error while others have room", "[etcd]") {
+    one_server one;
+    one.host.limits.refuse_growth(true);
+    one.host.limits.set_room_elsewhere(true);
+    one.begin(kv::method::put, kv::put_request{"a"});
+    CHECK(one.ends_after(50ms) == std::vector{kv::error::try_another_member});
+    CHECK(one.host.writes.empty());
 }
 
 } // namespace conclave::etcd

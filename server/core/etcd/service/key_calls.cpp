@@ -36,12 +36,9 @@ key_calls::key_calls(
 // ---- inputs ----
 
 void key_calls::begin(const kv::call& what, time_point now) {
-    // A witness does not know the users either. With this error, clients try another member.
-    if ((what.needs_leader && !host_.place().is_serving()) ||
-        (host_.configured().is_witness() && what.user != kv::server_caller)) {
-        return end(what.id, kv::error::no_leader);
+    if (!try_refuse(what)) {
+        admit(what, false, now);
     }
-    admit(what, false, now);
     turns_.spend_on_call(what); // only now, or a read would lack the turn that let it in
 }
 
@@ -112,7 +109,7 @@ void key_calls::open_stream(const kv::call& what, time_point now) {
     if (what.needs_leader) {
         leader_bound_.insert(what.id);
     }
-    streams_.emplace(what.id, stream_call{what.what, bytes{what.user}});
+    streams_.emplace(what.id, stream_call{what.what, bytes{what.user}, now});
     if (what.what == method::watch) {
         watches_.open(what.id, now);
     } else if (what.what == method::observe) {
@@ -166,6 +163,7 @@ void key_calls::forget(kv::call_id gone) {
     maintenance_.forget_operation(gone);
     lease_calls_.forget_questions(gone);
     swept_answers_.erase(gone);
+    redirected_.erase(gone);
 }
 
 void key_calls::close_stream(kv::call_id which) {
@@ -371,26 +369,19 @@ void key_calls::on_swept() {
 
 // ---- time ----
 
-void key_calls::on_tick(std::optional<time_point> leaderless_since, time_point now) {
+void key_calls::on_tick(time_point now) {
     watches_.on_tick(now);
-    if (!leaderless_since || now - *leaderless_since < server_.election_timeout) {
-        return;
-    }
-    for (const kv::call_id each : std::exchange(leader_bound_, {})) {
-        end(each, kv::error::no_leader);
-        close_stream(each);
-    }
+    lease_calls_.sample_revision(now);
+    review_availability(now);
 }
 
-std::optional<time_point> key_calls::next_deadline(std::optional<time_point> leaderless_since
-) const {
+std::optional<time_point> key_calls::next_deadline() const {
     std::optional<time_point> next = watches_.next_deadline();
     if (const auto due = delayed_.next_deadline(host_.time_of_input().monotonic)) {
         next = std::min(next.value_or(*due), *due);
     }
-    if (leaderless_since && !leader_bound_.empty()) {
-        const time_point ends = *leaderless_since + server_.election_timeout;
-        next = std::min(next.value_or(ends), ends);
+    if (!redirected_.empty()) {
+        next = std::min(next.value_or(redirection_due_), redirection_due_);
     }
     return next;
 }

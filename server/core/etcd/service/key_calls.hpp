@@ -90,6 +90,9 @@ public:
     /// An order was refused by the leader.
     void end(kv::call_id which, kv::error why);
 
+    /// Ends a call that was not executed with `try_another_member`, after a short pause.
+    void redirect(kv::call_id which);
+
     // ---- what happens in the ensemble ----
 
     /// The server has not started yet, and reads its log.
@@ -147,11 +150,9 @@ public:
 
     // ---- time ----
 
-    /// `leaderless_since`: nothing while there is a leader.
-    void on_tick(std::optional<time_point> leaderless_since, time_point now);
+    void on_tick(time_point now);
 
-    [[nodiscard]] std::optional<time_point> next_deadline(std::optional<time_point> leaderless_since
-    ) const;
+    [[nodiscard]] std::optional<time_point> next_deadline() const;
 
     // ---- queries ----
 
@@ -179,7 +180,16 @@ private:
     struct stream_call {
         kv::method what{};
         bytes user;
+        time_point opened{};
     };
+
+    // redirection.cpp
+    [[nodiscard]] bool is_unavailable() const;
+    [[nodiscard]] bool reports_no_leader(kv::method to) const;
+    [[nodiscard]] bool needs_quorum(const kv::call& what) const;
+    [[nodiscard]] bool try_refuse(const kv::call& what);
+    void redirect_waiting_calls(time_point now);
+    void review_availability(time_point now);
 
     // admission.cpp
     void admit(const kv::call& what, bool is_current, time_point now);
@@ -247,6 +257,8 @@ private:
     std::map<kv::call_id, stream_call> streams_;
     std::set<kv::call_id> leader_bound_;   ///< streams that end while there is no leader
     std::deque<reached_barrier> barriers_; ///< orders before them are unfinished
+    std::set<kv::call_id> redirected_;     ///< they end at `redirection_due_`
+    time_point redirection_due_{};
     login_tokens tokens_;
     held_calls held_{[this](std::uint32_t connection, std::size_t size, bool is_added) {
         is_added ? turns_.hold(connection, size) : turns_.release(connection, size);

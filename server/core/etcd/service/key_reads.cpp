@@ -29,6 +29,17 @@ void key_reads::await_barrier(const kv::call& what) {
     unasked_.push_back(what.id);
 }
 
+std::vector<kv::call_id> key_reads::clients_awaiting_barrier() const {
+    std::vector<kv::call_id> found;
+    for (const auto& [id, each] : awaiting_barrier_) {
+        if (each.user != kv::server_caller) {
+            found.push_back(id);
+        }
+    }
+    std::ranges::sort(found);
+    return found;
+}
+
 void key_reads::assign_barrier(std::uint64_t token) {
     asked_.emplace(token, std::exchange(unasked_, {}));
 }

@@ -49,6 +49,9 @@ public:
     /// The read waits for the next barrier.
     void await_barrier(const kv::call& what);
 
+    /// The reads that wait for a barrier, in ascending order, without the server's health checks.
+    [[nodiscard]] std::vector<kv::call_id> clients_awaiting_barrier() const;
+
     /// There are reads for which no barrier was requested.
     [[nodiscard]] bool wants_barrier() const { return !unasked_.empty(); }
 

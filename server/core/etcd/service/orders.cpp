@@ -60,7 +60,8 @@ kv::call_id call_of(const replica::own_write& write) {
 std::uint64_t
 service::submit_order(kv::call_id from, method what, bytes_view user, bytes_view request) {
     if (refuses_order(what, request)) {
-        calls_.end(from, kv::error::no_space);
+        host_.room().has_room_elsewhere() ? calls_.redirect(from)
+                                          : calls_.end(from, kv::error::no_space);
         return 0;
     }
     if (host_.place().is_following &&

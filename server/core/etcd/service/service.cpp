@@ -233,7 +233,7 @@ void service::end_batch() {
 
 void service::on_tick() {
     complaints_.summarize(std::chrono::steady_clock::time_point{now_.monotonic});
-    calls_.on_tick(host_.place().leaderless_since, now_.monotonic);
+    calls_.on_tick(now_.monotonic);
 }
 
 void service::propose_due() {
@@ -243,7 +243,7 @@ void service::propose_due() {
 time_point service::next_deadline(time_point latest) const {
     const auto proposal =
         host_.may_propose() ? calls_.lease_part().next_proposal(host_.expiry()) : std::nullopt;
-    const auto other = calls_.next_deadline(host_.place().leaderless_since);
+    const auto other = calls_.next_deadline();
     latest = sweep_due_ > now_.monotonic ? std::min(latest, sweep_due_) : latest;
     return std::min({latest, proposal.value_or(latest), other.value_or(latest)});
 }

@@ -5,8 +5,12 @@
 
 namespace conclave::etcd {
 
+/// A write that will be redirected does not wait for room, which may never come.
 bool key_calls::wants(const kv::call& what) const {
-    return kv::is_stream(what.what) || may_begin(what);
+    return kv::is_stream(what.what) || may_begin(what) ||
+           (kv::is_write(what.what) && what.user != kv::server_caller && is_unavailable() &&
+            schedule_.allowance(turns_.account_of(what.id.connection).calls) != 0 &&
+            needs_quorum(what));
 }
 
 /// While all waiting calls take too much memory, a connection with a few small ones still has room.

@@ -24,6 +24,8 @@ http_response problem_of_call(kv::error end) {
         return with_advice(413, "use a smaller value");
     case kv::error::no_space:
         return with_advice(507, "see etcdctl alarm list");
+    case kv::error::try_another_member:
+        return problem(503, "this server cannot serve the request now; use another server");
     case kv::error::no_leader:
     case kv::error::too_many_requests:
         return with_advice(503, "try again later");

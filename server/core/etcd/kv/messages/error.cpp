@@ -125,6 +125,9 @@ status status_of(error which) {
         return {code::failed_precondition, "etcdserver: bad leader transferee"};
     case error::watches_evicted:
         return {code::unavailable, "etcdserver: too many watches, open the stream again"};
+    case error::try_another_member:
+        // Go's client recognizes this exact text as safe, and repeats even a write.
+        return {code::unavailable, "there is no connection available"};
     case error::unhealthy:
         return {code::unavailable, "etcdserver: unhealthy cluster"};
     case error::member_not_found:

@@ -111,6 +111,8 @@ enum class error : std::uint8_t {
 
     /// Clients open the stream again, and lose only the watches that do not fit.
     watches_evicted,
+    /// The call was not executed, and another member may be able to serve it.
+    try_another_member,
 };
 
 struct status {

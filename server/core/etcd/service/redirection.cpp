@@ -1,0 +1,139 @@
+/// Sends calls and streams to other members while this one cannot serve them.
+#include "server/core/etcd/kv/messages/caller.hpp"
+#include "server/core/etcd/kv/messages/examination.hpp"
+#include "server/core/etcd/service/key_calls.hpp"
+
+#include <utility>
+
+namespace conclave::etcd {
+
+using kv::method;
+
+namespace {
+
+/// Go's client tries a call 100 times. With this pause, one that has no other endpoint keeps trying
+/// for as long as the server lets a call wait. Clients without a backoff do not spin either.
+constexpr std::chrono::milliseconds redirection_pause{50};
+
+/// A member without a quorum still serves the history that a new watch asks for.
+constexpr std::chrono::seconds watch_time_min{2};
+
+/// As in etcd, a stream that requires a leader outlasts so many election timeouts without one.
+constexpr int tolerated_election_count = 3;
+
+} // namespace
+
+/// Every start passes through `catching_up`, usually within milliseconds, so calls wait for that.
+bool key_calls::is_unavailable() const {
+    const replica::ensemble_place place = host_.place();
+    if (!replica::sends_clients_away(place.available)) {
+        return place.available == replica::availability::isolated;
+    }
+    const time_point now = host_.time_of_input().monotonic;
+    return place.available != replica::availability::starting &&
+           (!place.leaderless_since || now - *place.leaderless_since >= server_.election_timeout);
+}
+
+/// Clients end a watch for good at "no leader". So a stream gets that error neither during a
+/// routine election, nor while other members have a leader, nor before this member has served for
+/// the first time, when etcd would not accept the connection.
+bool key_calls::reports_no_leader(method to) const {
+    const replica::ensemble_place place = host_.place();
+    if (place.is_serving() || !kv::is_stream(to)) {
+        return !place.is_serving();
+    }
+    return place.has_served && !replica::sends_clients_away(place.available) &&
+           place.leaderless_since &&
+           host_.time_of_input().monotonic - *place.leaderless_since >=
+               tolerated_election_count * server_.election_timeout;
+}
+
+/// False for the calls that this member answers from its own state, which diagnosis relies on.
+bool key_calls::needs_quorum(const kv::call& what) const {
+    if (awaits_first_data(what)) {
+        return true;
+    }
+    switch (what.what) {
+    case method::range:
+    case method::range_stream:
+        return !kv::examine(method::range, what.request).is_serializable;
+    case method::txn: {
+        const kv::examined_request found = kv::examine(
+            what.what, what.request, settings_.request_size_max, settings_.txn_operation_count_max
+        );
+        return !found.is_read || !found.is_serializable;
+    }
+    case method::lease_keep_alive:
+    case method::lease_time_to_live:
+    case method::lease_leases:
+        return true;
+    default:
+        return kv::is_write(what.what) || kv::reads_access(what.what) ||
+               kv::is_lock_call(what.what);
+    }
+}
+
+/// @return false if the call may begin here
+bool key_calls::try_refuse(const kv::call& what) {
+    const bool is_of_client = what.user != kv::server_caller;
+    const bool lacks_leader = what.needs_leader && (is_of_client ? reports_no_leader(what.what)
+                                                                 : !host_.place().is_serving());
+    // A witness has no state, so it does not even know the users.
+    if (lacks_leader || (is_of_client && server_.is_witness())) {
+        end(what.id, kv::error::no_leader);
+        return true;
+    }
+    const bool is_redirected = is_of_client && is_unavailable() && needs_quorum(what);
+    if (is_redirected) {
+        redirect(what.id);
+    }
+    return is_redirected;
+}
+
+void key_calls::redirect(kv::call_id which) {
+    if (redirected_.empty()) {
+        redirection_due_ = host_.time_of_input().monotonic + redirection_pause;
+    }
+    redirected_.insert(which);
+}
+
+/// Writes in flight stay: they may still commit, so their clients must not repeat them.
+void key_calls::redirect_waiting_calls(time_point now) {
+    const replica::ensemble_place place = host_.place();
+    const bool is_isolated = place.available == replica::availability::isolated;
+    std::vector<kv::call_id> waiting = reads_.clients_awaiting_barrier();
+    for (const auto& [id, each] : streams_) {
+        const bool will_get_no_leader =
+            is_isolated && place.has_served && leader_bound_.contains(id);
+        const bool is_due = each.what == method::lease_keep_alive ||
+                            (each.what == method::watch && now - each.opened >= watch_time_min);
+        if (is_due && !will_get_no_leader) {
+            waiting.push_back(id);
+        }
+    }
+    for (const kv::call_id each : waiting) {
+        if (!is_inner(each)) {
+            forget(each);
+            end(each, kv::error::try_another_member);
+        }
+    }
+}
+
+void key_calls::review_availability(time_point now) {
+    if (now >= redirection_due_) {
+        for (const kv::call_id each : std::exchange(redirected_, {})) {
+            end(each, kv::error::try_another_member);
+        }
+    }
+    if (reports_no_leader(method::watch)) {
+        for (const kv::call_id each : std::exchange(leader_bound_, {})) {
+            end(each, kv::error::no_leader);
+            close_stream(each);
+        }
+    }
+    if (is_unavailable()) {
+        redirect_waiting_calls(now);
+    }
+}
+
+} // namespace conclave::etcd
