@@ -33,7 +33,6 @@ std::string etcd_port::open(const configuration::settings& configured) {
     }
     try {
         auto made = make_etcd_settings(configured);
-        made.sessions.web.is_witness = replica_.is_witness();
         endpoint_ = std::make_unique<etcd::endpoint>(
             std::move(made),
             loop_.network().shards(),
@@ -50,6 +49,11 @@ std::string etcd_port::open(const configuration::settings& configured) {
         log(log_level::warning, "running without the port for etcd clients: {}", problem.what());
         return problem.what();
     }
+    replica_.etcd().maintenance().set_obstacle_source([this](replica::instant now) {
+        const admin::ensemble_health health = view_.health_now(now);
+        const admin::finding* const worst = health.first_with(admin::probe_effect::out_of_service);
+        return worst == nullptr ? bytes_view{} : worst->reason;
+    });
     passwords_.emplace(loop_.context(), options.bcrypt_cost, [this](const auto& done) {
         replica_.etcd().on_password_result(done, loop_.begin_input());
     });
@@ -58,28 +62,35 @@ std::string etcd_port::open(const configuration::settings& configured) {
     return {};
 }
 
-void etcd_port::start(bool awaits_leader) {
+void etcd_port::start() {
     if (is_open()) {
-        accept_with_leader(
-            std::chrono::steady_clock::now() + std::chrono::seconds{awaits_leader ? 5 : 0}
-        );
+        follow_availability();
+        endpoint_->start();
     }
 }
 
-void etcd_port::accept_with_leader(std::chrono::steady_clock::time_point deadline) {
-    if (replica_.is_serving() || std::chrono::steady_clock::now() >= deadline) {
-        return endpoint_->start();
+void etcd_port::follow_availability() {
+    endpoint_->set_available(
+        !is_draining_ && !replica::sends_clients_away(replica_.current_availability())
+    );
+}
+
+void etcd_port::drain(std::function<void()> then) {
+    if (is_draining_) {
+        return;
     }
-    accept_timer_.expires_after(std::chrono::milliseconds{2});
-    accept_timer_.async_wait([this, deadline](const boost::system::error_code& error) {
-        if (!error && !is_stopping_) {
-            accept_with_leader(deadline);
-        }
-    });
+    if (!is_open() || has_clients_ || endpoint_->connection_count() == 0) {
+        return then();
+    }
+    is_draining_ = true;
+    follow_availability();
+    constexpr std::chrono::milliseconds drain_time{500};
+    drain_timer_.expires_after(drain_time);
+    drain_timer_.async_wait([then = std::move(then)](const boost::system::error_code&) { then(); });
 }
 
 void etcd_port::stop(const net::stop_limits& limits) {
-    is_stopping_ = true;
+    drain_timer_.cancel();
     if (!is_open()) {
         return;
     }
@@ -91,6 +102,7 @@ void etcd_port::stop(const net::stop_limits& limits) {
 }
 
 void etcd_port::deliver(std::vector<kv::call_output> answers) {
+    follow_availability();
     snapshots_.after_batch(answers);
     passwords_->run(replica_.etcd().take_password_tasks());
     if (!answers.empty()) { // their batch is over, so its time is not the present

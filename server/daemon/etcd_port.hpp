@@ -27,9 +27,12 @@ public:
     /// @throws std::runtime_error if a required port cannot be opened
     [[nodiscard]] std::string open(const configuration::settings& configured);
 
-    /// Accepts clients. With `awaits_leader`, connections first wait a few seconds for a leader: a
-    /// watch that is refused for lack of one makes Kubernetes list all its objects again.
-    void start(bool awaits_leader);
+    /// Accepts clients. Those of gRPC get their handshake only while the replica can serve them.
+    void start();
+
+    /// Sends gRPC clients away before a restart, and calls `then` when their calls have had time to
+    /// finish, or at a stop. Further calls in the meantime have no effect.
+    void drain(std::function<void()> then);
 
     /// Closes the connections after their accepted writes. The loop's stop waits for that.
     void stop(const net::stop_limits& limits);
@@ -40,7 +43,7 @@ public:
     [[nodiscard]] console_calls* console() { return is_open() ? &console_calls_ : nullptr; }
 
 private:
-    void accept_with_leader(std::chrono::steady_clock::time_point deadline);
+    void follow_availability();
     void deliver(std::vector<kv::call_output> answers);
     [[nodiscard]] std::shared_ptr<const bytes> make_metrics();
 
@@ -48,8 +51,8 @@ private:
     admin::server_view& view_;
     etcd_snapshots& snapshots_;
     net::core_loop& loop_;
-    boost::asio::steady_timer accept_timer_{loop_.context()};
-    bool is_stopping_ = false;
+    boost::asio::steady_timer drain_timer_{loop_.context()};
+    bool is_draining_ = false;
     bool has_clients_ = false; ///< during a stop: not all of their connections are closed
     etcd_calls calls_;
     console_calls console_calls_{calls_};

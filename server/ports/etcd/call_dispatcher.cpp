@@ -10,10 +10,23 @@
 
 namespace conclave::etcd {
 
-void call_dispatcher::on_open(const connection_pointer& added) {
+void call_dispatcher::on_open(const connection_pointer& added, std::uint64_t seen_count) {
     connections_.emplace(added->number(), added);
     if (when_closed_) {
         added->stop();
+    } else if (seen_count != change_count_) {
+        added->set_available(is_available());
+    }
+}
+
+void call_dispatcher::set_available(bool available) {
+    if (available == is_available()) {
+        return;
+    }
+    ++change_count_;
+    // A connection may close at once, and be erased.
+    for (const auto& [number, each] : std::unordered_map{connections_}) {
+        each->set_available(available);
     }
 }
 

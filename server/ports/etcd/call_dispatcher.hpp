@@ -4,6 +4,7 @@
 #include "server/ports/etcd/call_port.hpp"
 #include "server/ports/etcd/session.hpp"
 
+#include <atomic>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -27,12 +28,13 @@ using connection_pointer = std::shared_ptr<connection>;
 /// bound what waits, and a call that is given up leaves at once. Each connection gets its answers
 /// of a batch at once.
 ///
-/// Core thread only. The replica must outlive it.
+/// Core thread, except where said. The replica must outlive it.
 class call_dispatcher {
 public:
     explicit call_dispatcher(call_port& replica) : replica_(replica) {}
 
-    void on_open(const connection_pointer& added);
+    /// `seen_count`: the `change_count` before the connection has read anything.
+    void on_open(const connection_pointer& added, std::uint64_t seen_count);
 
     /// Takes what is in `what`, and leaves it empty.
     void on_requests(const connection_pointer& from, session_requests& what);
@@ -46,6 +48,15 @@ public:
 
     /// To be called after each batch of the core, also without answers.
     void deliver(std::vector<kv::call_output> answers);
+
+    /// See `endpoint::set_available`.
+    void set_available(bool available);
+
+    /// Any thread.
+    [[nodiscard]] bool is_available() const { return change_count_ % 2 == 0; }
+
+    /// How often the availability has changed. Any thread.
+    [[nodiscard]] std::uint64_t change_count() const { return change_count_; }
 
     /// Asks all clients to leave; `when_closed` is called once there is no connection. Those that
     /// come later are closed at once.
@@ -86,6 +97,7 @@ private:
     [[nodiscard]] connection_pointer find(std::uint32_t number);
 
     call_port& replica_;
+    std::atomic<std::uint64_t> change_count_{0};
     std::unordered_map<std::uint32_t, connection_pointer> connections_;
     waiting_list waiting_; ///< in the order of their turns
     std::unordered_map<std::uint32_t, waiting_list::iterator> waiting_places_;

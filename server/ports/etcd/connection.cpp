@@ -25,6 +25,9 @@ constexpr std::chrono::seconds request_timeout{30};
 /// For a client to confirm a stop. The rest of the stop's time is for the answers to its calls.
 constexpr std::chrono::seconds confirmation_timeout{1};
 
+/// A client that tries its endpoints one after the other must not wait longer for a held handshake.
+constexpr std::chrono::seconds hold_timeout{5};
+
 /// HTTP/2 begins with "PRI * HTTP/2.0", and no method of HTTP/1.1 begins with these letters.
 constexpr bytes_view h2_mark = "PRI";
 
@@ -70,7 +73,9 @@ connection::connection(
 
 void connection::start() {
     socket_.lease().set_owner(this);
-    lane_.shard.run_on_core([self = shared_from_this()] { self->lane_.calls.on_open(self); });
+    lane_.shard.run_on_core([self = shared_from_this(), seen = lane_.calls.change_count()] {
+        self->lane_.calls.on_open(self, seen);
+    });
     if (phase_ == phase::open) {
         wait_readable();
         note_deadline();
@@ -137,7 +142,8 @@ void connection::deliver(std::vector<kv::call_output> answers) {
                 if (each.end && each.size() >= kv::large_answer_size) {
                     me.large_answers_.emplace_back(each.to.stream, each.size());
                 }
-                if (each.delay == kv::delay_news::ends) {
+                if (each.delay == kv::delay_news::ends ||
+                    each.end == kv::error::try_another_member) {
                     me.session_->note_time(std::chrono::steady_clock::now());
                 }
                 me.session_->deliver(std::move(each), me.lane_.requests);
@@ -162,17 +168,39 @@ void connection::deliver_metrics(std::uint32_t stream, std::shared_ptr<const byt
 
 void connection::stop() {
     run([](connection& me) {
-        if (me.phase_ == phase::open && me.session_ != nullptr) {
-            if (me.session_->announce_stop()) {
-                me.stop_due_ = std::chrono::steady_clock::now() + confirmation_timeout;
-            } else {
-                me.session_->stop();
-            }
-            me.flush();
-        } else if (me.phase_ == phase::open) {
-            me.shut_down();
+        if (me.phase_ != phase::open) {
+            return;
         }
+        if (me.session_ == nullptr || me.is_held()) {
+            return me.shut_down();
+        }
+        if (!me.try_announce_stop()) {
+            me.session_->stop();
+        }
+        me.flush();
     });
+}
+
+void connection::set_available(bool is_available) {
+    run([is_available](connection& me) {
+        if (me.phase_ != phase::open || me.session_ == nullptr) {
+            return;
+        }
+        if (is_available) {
+            me.held_until_ = time_point::max();
+        } else if (!me.is_held()) {
+            me.try_announce_stop(); // HTTP/1.1 has no such step, and stays open for probes
+        }
+        me.flush();
+    });
+}
+
+bool connection::try_announce_stop() {
+    const bool is_announced = session_->announce_stop();
+    if (is_announced) {
+        stop_due_ = std::chrono::steady_clock::now() + confirmation_timeout;
+    }
+    return is_announced;
 }
 
 void connection::cut_off() {
@@ -262,9 +290,15 @@ void connection::on_input(bytes_view data) {
         if (!try_session([&] { session_ = make_session(data); })) {
             return;
         }
+        if (!lane_.calls.is_available()) {
+            held_until_ = last_read_ + hold_timeout;
+        }
     }
     if (!try_session([&] { session_->receive(data, last_read_, lane_.requests); })) {
         return;
+    }
+    if (is_held() && !session_->awaits_handshake()) {
+        held_until_ = time_point::max();
     }
     hand_over();
     flush();
@@ -317,7 +351,7 @@ void connection::continue_session(time_point now) {
 // ---- output ----
 
 void connection::flush() {
-    while (phase_ == phase::open && !is_writing_ && write_next()) {
+    while (phase_ == phase::open && !is_writing_ && !is_held() && write_next()) {
     }
     if (phase_ != phase::open) {
         return;
@@ -451,7 +485,7 @@ void connection::check_silence_at(time_point when, bool has_pinged) {
 void connection::on_silence(bool is_ping_unanswered) {
     const net::http2_limits& limits = lane_.settings.limits;
     const time_point now = std::chrono::steady_clock::now();
-    if (!is_reading_ || session_ == nullptr) {
+    if (!is_reading_ || session_ == nullptr || is_held()) {
         check_silence_at(now + limits.silence_max, false);
     } else if (is_ping_unanswered) {
         drop("it did not answer a ping within --grpc-keepalive-timeout");
@@ -543,7 +577,7 @@ bool connection::awaits_rest() const {
 }
 
 bool connection::is_timed() const {
-    return std::min(deadline_, stop_due_) != time_point::max() || awaits_rest() ||
+    return std::min({deadline_, stop_due_, held_until_}) != time_point::max() || awaits_rest() ||
            !answer_memory_.is_empty() ||
            (!request_memory_.is_empty() && !request_memory_.is_stalled()) ||
            (session_ != nullptr && session_->has_deadline());
@@ -567,6 +601,8 @@ bool connection::on_sweep(time_point now) {
     }
     if (now >= deadline_) {
         phase_ == phase::open ? drop("it does not read its answers") : close();
+    } else if (now >= held_until_ && phase_ == phase::open) {
+        shut_down();
     } else if (!awaits_rest() || now < last_read_ + request_timeout) {
         continue_session(now);
     } else if (session_ == nullptr && first_.empty()) {

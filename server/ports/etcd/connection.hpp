@@ -47,6 +47,10 @@ struct io_lane {
 /// It stops reading while the replica has not taken much of what it handed over. Its requests and
 /// answers count against the `net::common_budgets`.
 ///
+/// While the server is unavailable, a new HTTP/2 connection gets no output before its first
+/// request. A gRPC client waits for the server's SETTINGS, and uses its other endpoints meanwhile.
+/// An HTTP client, such as a probe, sends its request at once.
+///
 /// Lives on the thread of its lane; kept alive by what it waits for, and by the dispatcher until it
 /// is closed.
 class connection final : public net::timed_connection,
@@ -88,6 +92,9 @@ public:
     /// Asks the client to leave.
     void stop();
 
+    /// Finishes a held handshake, or asks an HTTP/2 client to leave.
+    void set_available(bool is_available);
+
     /// Closes the connection at once.
     void cut_off();
 
@@ -106,6 +113,8 @@ private:
 
     template <class Step>
     [[nodiscard]] bool try_session(Step step);
+
+    [[nodiscard]] bool is_held() const { return held_until_ != time_point::max(); }
 
     // Input.
     void wait_readable();
@@ -133,6 +142,7 @@ private:
     void on_silence(bool is_ping_unanswered);
 
     // End.
+    bool try_announce_stop();
     void finish_if_over();
     void shut_down();
     void drop(bytes_view reason);
@@ -161,6 +171,7 @@ private:
     time_point last_read_ = std::chrono::steady_clock::now();
     time_point deadline_ = time_point::max(); ///< of output that makes no progress, or of draining
     time_point stop_due_ = time_point::max(); ///< if the client does not confirm the stop before
+    time_point held_until_ = time_point::max(); ///< the limit for a handshake that is held back
     /// Null without `silence_max`. The sweep would visit each idle connection four times a second.
     std::unique_ptr<net::timer> silence_timer_;
     phase phase_ = phase::open;

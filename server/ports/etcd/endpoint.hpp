@@ -50,6 +50,10 @@ public:
     /// To be called after each batch of the core, also without answers.
     void deliver(std::vector<kv::call_output> answers) { calls_.deliver(std::move(answers)); }
 
+    /// While the server is unavailable, gRPC clients are asked to leave, and new ones get no
+    /// handshake: a balancing client sends calls over every connection that has one.
+    void set_available(bool is_available) { calls_.set_available(is_available); }
+
     /// Closes the listeners, lets calls finish and asks clients to leave; cuts them off after
     /// `limit`.
     /// Calls `when_closed` once.

@@ -38,6 +38,9 @@ void h2_session::deliver(kv::call_output what, session_requests& into) {
     if (what.end || what.delay == kv::delay_news::begins) { // the replica limits delayed calls
         gate_.on_ended(what.to.stream);
     }
+    if (what.end == kv::error::try_another_member) {
+        suggest_reconnection();
+    }
     h2_stream* const of = find(exchange_of(what.to.stream));
     if (what.delay != kv::delay_news::none && of != nullptr && of->exchange != nullptr) {
         of->exchange->deadline().on_delay(what.delay, now_);

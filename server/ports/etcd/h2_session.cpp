@@ -71,6 +71,7 @@ h2_session::~h2_session() = default;
 
 void h2_session::receive(bytes_view data, time_point now, session_requests& into) {
     now_ = now;
+    opened_ = opened_ == time_point{} ? now : opened_;
     unpacked_size_ = 0;
     read_within_turn(std::exchange(held_input_, {}));
     filter_.read(data, [this](bytes_view part) { read_within_turn(part); });
@@ -220,6 +221,21 @@ void h2_session::stop() {
             send_web(each);
         }
     }
+}
+
+/// A client with one connection, such as one behind a load balancer, reaches another member only by
+/// reconnecting. This GOAWAY refuses no call and ends no stream. Young connections are spared,
+/// since their clients may have nowhere else to go.
+void h2_session::suggest_reconnection() {
+    constexpr std::chrono::seconds age_min{5};
+    if (!is_broken_ && stopping_ == stop_phase::running && now_ - opened_ >= age_min &&
+        !std::exchange(has_suggested_reconnection_, true)) {
+        nghttp2_submit_shutdown_notice(native_.get());
+    }
+}
+
+bool h2_session::awaits_handshake() const {
+    return !is_broken_ && nghttp2_session_get_last_proc_stream_id(native_.get()) == 0;
 }
 
 bool h2_session::has_deadline() const {

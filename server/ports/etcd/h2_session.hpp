@@ -56,6 +56,7 @@ public:
     [[nodiscard]] bool announce_stop() override;
     void stop() override;
 
+    [[nodiscard]] bool awaits_handshake() const override;
     [[nodiscard]] bool has_deadline() const override;
     [[nodiscard]] bool is_over() const override;
 
@@ -105,6 +106,7 @@ private:
     [[nodiscard]] h2_stream* stream_of(std::int32_t id);
     void fail(bytes_view why);
     void on_ping();
+    void suggest_reconnection();
     void hand_over(session_requests& into);
     void set_cost(h2_stream& of, const h2_stream::cost& now);
 
@@ -166,10 +168,12 @@ private:
     h2_stream::cost total_; ///< of all streams
     std::size_t deadline_count_ = 0;
     time_point now_{};
+    time_point opened_{};
     time_point backlog_moved_{}; ///< when the client last read while many answers were unsent
     time_point last_ping_{};
     int ping_strikes_ = 0;
     bool has_sent_since_ping_ = false;
+    bool has_suggested_reconnection_ = false;
     bytes* out_ = nullptr; ///< during `take_output`
     std::size_t out_size_max_ = 0;
     stop_phase stopping_ = stop_phase::running;

@@ -91,7 +91,8 @@ public:
     /// last one that the client wants: then the call is among `session_requests::gone`.
     virtual void deliver(kv::call_output what, session_requests& into) = 0;
 
-    /// Must precede the news that a delay has ended, because a time limit begins then.
+    /// Must precede the news that a delay has ended, because a time limit begins then, and the
+    /// error `try_another_member`.
     virtual void note_time(time_point now) = 0;
 
     /// The page that `session_requests::metrics` asked for.
@@ -114,6 +115,9 @@ public:
 
     /// The socket is closed: adds all calls that have not ended to `into.gone`. Nothing follows.
     virtual void on_closed(session_requests& into) = 0;
+
+    /// True if the client has sent no request, and may be waiting for the server's handshake.
+    [[nodiscard]] virtual bool awaits_handshake() const { return false; }
 
     /// Sends a ping that the client must answer. @return false if the protocol has none
     [[nodiscard]] virtual bool try_ping() { return false; }

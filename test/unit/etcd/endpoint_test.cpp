@@ -140,6 +140,7 @@ public:
             ::recv(socket.descriptor(), buffer.data(), buffer.size(), MSG_DONTWAIT);
         is_closed = is_closed || size == 0;
         if (size > 0) {
+            has_received = true;
             protocol.receive({buffer.data(), static_cast<std::size_t>(size)});
         }
     }
@@ -152,6 +153,7 @@ public:
     posix_client socket;
     h2_client protocol;
     bool is_closed = false;
+    bool has_received = false;
 };
 
 } // namespace
@@ -363,4 +365,50 @@ TEST_CASE("etcd port: an exception while an answer is made ends one connection",
     socket_client next{server.number()};
     const std::uint32_t stream = next.protocol.call(put, as_message("key"));
     CHECK(server.await([&] { return next.has_answer(stream); }));
+}
+
+TEST_CASE("etcd port: an unavailable server holds handshakes and answers probes", "[etcd]") {
+    port_fixture server{static_cast<std::size_t>(GENERATE(0, 1))};
+    server.port.set_available(false);
+    socket_client waiting{server.number()};
+    waiting.step();
+    REQUIRE(server.await([&] { return server.port.traffic().received_size != 0; }));
+    socket_client probe{server.number()};
+    const std::uint32_t page = probe.protocol.request(
+        {{":method", "GET"},
+         {":scheme", "http"},
+         {":authority", "localhost"},
+         {":path", "/metrics"}},
+        {}
+    );
+    REQUIRE(server.await([&] { return probe.has_answer(page); }));
+    CHECK(probe.protocol.answer_to(page).body == "page");
+    waiting.step();
+    CHECK_FALSE(waiting.has_received);
+
+    server.port.set_available(true);
+    CHECK(server.await([&] {
+        waiting.step();
+        return waiting.has_received;
+    }));
+}
+
+TEST_CASE(
+    "etcd port: a server that becomes unavailable ends streams and finishes calls", "[etcd]"
+) {
+    port_fixture server{static_cast<std::size_t>(GENERATE(0, 1))};
+    server.replica.is_answering = false;
+    socket_client client{server.number()};
+    const std::uint32_t stream = client.protocol.call(watch, {}, {}, false);
+    const std::uint32_t call = client.protocol.call(put, as_message("key"));
+    client.step();
+    REQUIRE(server.await([&] { return server.replica.begun.size() == 2; }));
+    server.port.set_available(false);
+    REQUIRE(server.await([&] { return client.has_answer(stream); }));
+    CHECK(client.protocol.is_told_to_leave());
+    CHECK(client.protocol.answer_to(stream).head.at("grpc-status") == "14");
+    server.replica.answers.push_back({server.replica.begun.back(), "done", nullptr, kv::error::none}
+    );
+    REQUIRE(server.await([&] { return client.has_answer(call); }));
+    CHECK(client.protocol.answer_to(call).body == as_message("done"));
 }

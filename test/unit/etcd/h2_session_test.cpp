@@ -550,3 +550,18 @@ TEST_CASE("h2: the replica gets requests and messages without groups", "[h2]") {
     CHECK(pair.asked.calls.at(0).request == "\x0a\x01k");
     CHECK(pair.asked.messages.at(0).content == "\x08\x07");
 }
+
+TEST_CASE("h2: a redirected client is asked to reconnect and keeps its streams", "[h2]") {
+    h2_pair pair;
+    const std::uint32_t stream = pair.client.call(watch, {}, {}, false);
+    for (const bool is_old : {false, true}) {
+        const std::uint32_t call = pair.client.call(put, as_message("a"));
+        pair.run();
+        pair.answer(call, {}, kv::error::try_another_member);
+        CHECK(status_of(pair.client.answer_to(call)) == "14 there is no connection available");
+        CHECK(pair.client.is_told_to_leave() == is_old);
+        pair.now += std::chrono::seconds{5};
+    }
+    CHECK_FALSE(pair.client.answer_to(stream).is_closed);
+    CHECK_FALSE(pair.server.is_over());
+}
