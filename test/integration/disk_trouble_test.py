@@ -102,12 +102,13 @@ class DiskTrouble(harness.TestCase):
         self.free(self.leader)
         self.assert_all_hold(writer)
 
-    def test_a_follower_whose_disk_is_full_refuses_writes_of_its_own_clients_only(self):
+    def test_a_follower_whose_disk_is_full_disconnects_only_its_own_writers(self):
         full = self.followers[0]
         client = self.session(full)
         writer = self.writer_at(self.followers[1])
         self.fill(full)
-        await_that(lambda: client.call("create", path="/refused", data=b"")["err"] == NOT_READ_ONLY, "writes are refused")
+        with self.assertRaises(harness.NoReply):
+            self.session(full).call("create", path="/refused", data=b"")
         client.must("getData", path="/written")
         writer.await_more(50)
         self.free(full)

@@ -4,6 +4,7 @@
 Needs the right to mount a small tmpfs, and is skipped without it.
 """
 
+import itertools
 import os
 import shutil
 import subprocess
@@ -21,7 +22,8 @@ def accepts_put(keys, value=b"x"):
     try:
         return keys.put(b"key", value)
     except Refused as refusal:
-        if "database space exceeded" not in str(refusal):
+        # The first member of an ensemble that fills up redirects the put to the others.
+        if str(refusal) not in ("etcdserver: mvcc: database space exceeded", "there is no connection available"):
             raise
         return None
 
@@ -31,6 +33,26 @@ def health_status(keys):
     response = keys.connection.getresponse()
     response.read()
     return response.status
+
+
+class MovingClient:
+    """A ZooKeeper client that knows all servers. A full server disconnects a writer while the others have room."""
+
+    def __init__(self, test, nodes):
+        self.sessions = (test.session(node) for node in itertools.cycle(nodes))
+        self.session = next(self.sessions)
+
+    def call(self, op, **fields):
+        def attempt():
+            try:
+                return self.session.call(op, **fields)
+            except harness.NoReply:
+                self.session = next(self.sessions)
+                return None
+        return await_that(attempt, "a server answers")
+
+    def must(self, op, **fields):
+        return self.session.must(op, **fields)
 
 
 class SmallDisks(harness.TestCase):
@@ -76,8 +98,7 @@ class SmallDisks(harness.TestCase):
                 return paths
             paths.append(answer["path"])
 
-    def delete_and_await_room(self, node, paths):
-        session = self.session(node)
+    def delete_and_await_room(self, session, paths):
         for path in paths:
             session.must("delete", path=path)
         await_that(lambda: session.call("setData", path="/", data=b"")["err"] == 0, "writes are accepted again")
@@ -115,7 +136,7 @@ class Standalone(SmallDisks):
             self.take_free_space(node)
             node.kill()
             node.start()
-            self.delete_and_await_room(node, paths)
+            self.delete_and_await_room(self.session(node), paths)
 
     def test_root_logs_in_and_deletes_many_small_keys(self):
         node = self.mount(self.node({"etcd.bcryptCost": 4}), size_mib=24).start()
@@ -165,7 +186,8 @@ class AllDisksOfAnEnsemble(SmallDisks):
         for keys in [keys_of(self, node) for node in nodes]:
             await_that(lambda: accepts_put(keys, b"x" * 1000), "puts are accepted again")
 
-        self.delete_and_await_room(nodes[1], self.fill_with_nodes(self.session(nodes[0])))
+        paths = self.fill_with_nodes(MovingClient(self, nodes))
+        self.delete_and_await_room(MovingClient(self, nodes[::-1]), paths)
         for keys in [keys_of(self, node) for node in nodes]:
             await_that(lambda: accepts_put(keys), "puts are accepted again")
 

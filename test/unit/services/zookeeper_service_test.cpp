@@ -138,4 +138,29 @@ TEST_CASE(
     CHECK(one.driven.next_deadline(later) == later);
 }
 
+TEST_CASE("zookeeper service: a server that lags closes and refuses connections", "[zookeeper]") {
+    one_session one;
+    one.host.role.available = replica::availability::catching_up;
+    one.tick_after(1ms);
+    one.receive();
+    CHECK(one.received.closed);
+    CHECK(one.served.sessions().count() == 1);
+
+    one.received = {};
+    one.client = one.served.on_connect({"127.0.0.1", 2}, one.host.now);
+    one.send(test::connect_frame(10'000));
+    CHECK(one.received.closed);
+    CHECK(one.host.writes.empty());
+}
+
+TEST_CASE("zookeeper service: a full disk sends a writer to servers with room", "[zookeeper]") {
+    one_session one;
+    one.host.limits.refuse_growth(true);
+    one.host.limits.set_room_elsewhere(true);
+    one.send(test::create_frame(1, "/a"));
+    CHECK(one.received.closed);
+    CHECK(one.received.frames.empty());
+    CHECK(one.host.writes.empty());
+}
+
 } // namespace conclave::zookeeper

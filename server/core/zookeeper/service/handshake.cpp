@@ -27,9 +27,11 @@ void session_keeper::on_handshake(
     connection& from, bytes_view frame, time_point arrived, bool may_wait
 ) {
     const std::optional<connect_request> request = decode_connect_request(frame);
+    // Read-only mode exists for a server that is cut off, so its clients are not sent away.
     const bool is_answered =
-        serves_clients() || (is_read_only_ && request && request->read_only.value_or(false));
-    if (!request || !is_answered || host_.is_stuck_on_full_log()) {
+        (serves_clients() && !replica::sends_clients_away(host_.place().available)) ||
+        (is_read_only_ && request && request->read_only.value_or(false));
+    if (!request || !is_answered) {
         return clients_.close_after_output(from);
     }
     if (may_wait && hold_handshake(from, *request, frame)) {

@@ -188,6 +188,10 @@ void request_flow::submit_write(
     connection& from, const request_header& header, bytes_view body, turn at
 ) {
     if (refuses_write(header.type, body)) {
+        if (host_.room().has_room_elsewhere(
+            )) { // an error would be final, and keep the client here
+            return clients_.close_after_output(from);
+        }
         return answer(from, header, at, {header.id, last_applied(), errc::not_read_only});
     }
     const bool has_joined_writes = !at.is_first && !from.waiting.empty(); // so it is whole

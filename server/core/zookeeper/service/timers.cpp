@@ -14,7 +14,7 @@ namespace conclave::zookeeper {
 void session_keeper::review_sessions() {
     close_silent_handshakes();
     close_abandoned_connections();
-    if (host_.is_stuck_on_full_log()) {
+    if (replica::sends_clients_away(host_.place().available)) {
         close_sessions();
     }
     enter_read_only_if_due();
@@ -39,10 +39,12 @@ bool session_keeper::may_leave_unread() const {
 }
 
 void session_keeper::expire_sessions() {
+    const rate_limited_log::time_point logged_at{now_.monotonic};
+    expiries_.summarize(logged_at);
     for (const session_id id : host_.expiry().expired(sessions_, now_.monotonic)) {
         sessions_.mark_closing(id);
         ++counters_.sessions_expired;
-        log(log_level::info, "session expired id=0x{:x}", id.value);
+        expiries_.line(logged_at, log_level::info, "session expired id=0x{:x}", id.value);
         force_end(id, {});
     }
 }
