@@ -9,6 +9,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <string>
 
 namespace conclave {
@@ -25,6 +26,12 @@ public:
         std::string advice
     )
         : storage_(disk), replica_(replica), view_(view), loop_(loop), advice_(std::move(advice)) {}
+
+    /// Damage that no request has met leaves time to send clients away before the restart. `drain`
+    /// does that, and then calls its argument. It must be set before the loop runs.
+    void set_drain(std::function<void(std::function<void()>)> drain) {
+        drain_clients_ = std::move(drain);
+    }
 
     /// Returns the functions that the threads of the storage call.
     [[nodiscard]] storage_reports reports();
@@ -54,6 +61,7 @@ private:
     admin::server_view& view_;
     net::core_loop& loop_;
     std::string advice_;
+    std::function<void(std::function<void()>)> drain_clients_;
     std::string reported_damage_;
     std::chrono::steady_clock::time_point disk_report_due_;
     std::uint64_t disk_reported_count_ = 0;
