@@ -307,7 +307,7 @@ TEST_CASE(
             all.crash(id);
         }
     }
-    all.run_for(3s);
+    all.run_for(5s);
 
     const kv::call_id local = all[left].begin(method::range, range_of("a", true));
     const kv::call_id linearizable = all[left].begin(method::range, range_of("a"));
@@ -317,10 +317,13 @@ TEST_CASE(
     CHECK(all[left].log_of(local).take<kv::range_response>()->kvs.size() == 1);
     CHECK_FALSE(all[left].log_of(linearizable).end);
     CHECK(all[left].log_of(impatient).end == kv::error::no_leader);
+    all.run_for(100ms);
+    CHECK(all[left].log_of(linearizable).end == kv::error::try_another_member);
     all.start(leader);
     all.elect();
+    const kv::call_id repeated = all[left].begin(method::range, range_of("a"));
     all.settle();
-    CHECK(all[left].log_of(linearizable).take<kv::range_response>()->kvs.size() == 1);
+    CHECK(all[left].log_of(repeated).take<kv::range_response>()->kvs.size() == 1);
 }
 
 TEST_CASE("calls: a lease can be renewed at a follower", "[replica][calls][ensemble][lease]") {

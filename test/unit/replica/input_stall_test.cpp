@@ -73,12 +73,13 @@ TEST_CASE("input stall: a follower whose log is full lets its clients go", "[rep
     follower.hold_log = true;
     servers.ask(leader, test::create_frame(1, "/a"));
 
-    servers.run_for(9s);
+    servers.run_for(1s);
     CHECK_FALSE(follower.log_of(client).closed);
     servers.run_for(3s);
     CHECK(follower.log_of(client).closed);
     const auto newcomer = follower.open(60'000);
     CHECK(follower.log_of(newcomer).closed);
+    servers.run_for(8s);
     CHECK_THAT(
         follower.server().current_status(follower.now()).input_stall,
         Catch::Contains("log is not being written")
