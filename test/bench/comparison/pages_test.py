@@ -49,7 +49,7 @@ class FullServiceTest(unittest.TestCase):
         self.assertEqual(self.seconds(), 0)
 
     def test_successes_between_failures_do_not_end_the_outage(self):
-        self.assertEqual(self.seconds(101, 110), 11.5)
+        self.assertEqual(self.seconds(101, 110), 12.5)
 
     def test_a_failure_near_the_end_means_that_service_was_not_restored(self):
         self.assertEqual(self.seconds(127), math.inf)

@@ -41,7 +41,7 @@ def seconds_to_write(calls: Iterable[Call], since: float) -> float:
 
 def seconds_to_full_service(calls: Sequence[Call], since: float, until: float) -> float:
     """Returns the time until the first write after the last failure: 0 without failures, and infinity if they continue."""
-    last_failure = max((each.began for each in calls if not each.is_ok), default=None)
+    last_failure = max((each.began + each.seconds for each in calls if not each.is_ok), default=None)
     if last_failure is None:
         return 0
     return math.inf if last_failure > until - STABLE_S else last_failure - since + seconds_to_write(calls, last_failure)
