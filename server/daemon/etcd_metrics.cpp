@@ -2,6 +2,7 @@
 
 #include "server/core/etcd/service/member_numbers.hpp"
 #include "server/core/replica/membership_text.hpp"
+#include "server/ports/admin/metrics/health_metrics.hpp"
 #include "server/ports/admin/metrics/process_info.hpp"
 #include "server/ports/admin/metrics/scrub_metrics.hpp"
 #include "server/ports/admin/metrics/upkeep_metrics.hpp"
@@ -317,6 +318,7 @@ bytes etcd_metrics_text(
     if (!measured.is_witness) { // its tables are empty, but the data is not
         add_keys(made, measured, server.etcd().key_watches());
     }
+    admin::add_health_metrics(made, measured.health);
     admin::add_scrub_metrics(made, measured);
     admin::add_upkeep_metrics(made, measured);
     add_operations(made, measured.server.counters);

@@ -3,6 +3,8 @@
 #include "server/core/replica/membership_text.hpp"
 #include "server/daemon/wall_clock.hpp"
 
+#include <fmt/format.h>
+
 #include <utility>
 
 namespace conclave {
@@ -10,6 +12,19 @@ namespace conclave {
 namespace {
 
 constexpr std::chrono::milliseconds state_report_interval{500};
+
+std::string status_text(start_report::state state, const admin::ensemble_health& health) {
+    using enum start_report::state;
+    const bool has_own_fault = health.first_with(admin::probe_effect::out_of_service) != nullptr;
+    std::string text = state == serving       ? "serving"
+                       : state == catching_up ? "catching up with the leader"
+                       : has_own_fault        ? "not serving"
+                                              : "waiting for the other servers";
+    if (health.level != admin::health_level::ok) {
+        text += fmt::format("; {}: {}", name_of(health.level), health.answer);
+    }
+    return text;
+}
 
 } // namespace
 
@@ -34,18 +49,29 @@ void progress_reporter::report_after(std::chrono::milliseconds pause) {
     });
 }
 
-void progress_reporter::report_state() {
+start_report::state progress_reporter::state_of(const admin::ensemble_health& health) const {
     using enum start_report::state;
-    const auto time = std::chrono::steady_clock::now();
-    start_report::state state = awaits_vote() ? waiting : serving;
-    if (!replica_.is_serving()) {
-        const admin::leadership_facts facts =
-            admin::leadership_of(view_, {time.time_since_epoch(), wall_clock_ms()});
-        leadership_log_.look(facts);
-        // A witness never catches up, so its start must end like one without a leader.
-        state = facts.ensemble.leader == server_id{} || facts.is_witness ? waiting : catching_up;
+    if (replica_.is_serving() && !replica::sends_clients_away(replica_.current_availability())) {
+        return awaits_vote() ? waiting : serving;
     }
-    notify_systemd(start_report_.update(state, time));
+    // A witness or a server with a stalled disk may never catch up, so its start must end like one
+    // without a leader.
+    const bool is_lagging = replica_.is_serving() &&
+                            replica_.current_availability() == replica::availability::catching_up;
+    return is_lagging || health.level != admin::health_level::failing ? catching_up : waiting;
+}
+
+void progress_reporter::report_state() {
+    const auto time = std::chrono::steady_clock::now();
+    const replica::instant now{time.time_since_epoch(), wall_clock_ms()};
+    if (!replica_.is_serving()) {
+        leadership_log_.look(admin::leadership_of(view_, now));
+    }
+    const admin::ensemble_health health = view_.health_now(now);
+    const start_report::state state = state_of(health);
+    notify_systemd(
+        status_line_.update(status_text(state, health), time) + start_report_.update(state, time)
+    );
 }
 
 member_view progress_reporter::current_view() const {
@@ -62,6 +88,13 @@ member_view progress_reporter::current_view() const {
         }
     }
     now.bootstrap_obstacles = admin::obstacles_to_bootstrap(replica_.election());
+    const replica::instant time{
+        std::chrono::steady_clock::now().time_since_epoch(), wall_clock_ms()};
+    const admin::ensemble_health health = view_.health_now(time);
+    now.status = status_text(state_of(health), health);
+    now.member_problems = health.member_problems();
+    now.reaches_voting_quorum =
+        now.has_leader || admin::leadership_of(view_, time).reaches_voting_quorum;
     return now;
 }
 

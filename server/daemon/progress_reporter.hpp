@@ -17,7 +17,7 @@ public:
     /// `peers` is null for a standalone server.
     progress_reporter(
         boost::asio::io_context& context,
-        const admin::server_view& view,
+        admin::server_view& view,
         const core::settings& settings,
         const net::peer_network* peers
     )
@@ -37,9 +37,10 @@ private:
     void report_after(std::chrono::milliseconds pause);
     void report_state();
     [[nodiscard]] member_view current_view() const;
+    [[nodiscard]] start_report::state state_of(const admin::ensemble_health& health) const;
     [[nodiscard]] bool awaits_vote() const;
 
-    const admin::server_view& view_;
+    admin::server_view& view_;
     const core::server& replica_;
     const core::settings& settings_;
     const net::peer_network* peers_;
@@ -48,6 +49,7 @@ private:
     std::function<void()> stop_server_;
     admin::leadership_log leadership_log_;
     start_report start_report_;
+    status_line status_line_;
     bool is_stopping_ = false;
 };
 

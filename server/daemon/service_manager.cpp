@@ -73,23 +73,28 @@ std::string_view journal_priority(int descriptor, log_level level) {
     return is_journal ? priorities.at(static_cast<std::size_t>(level)) : "";
 }
 
+std::string status_line::update(std::string_view text, std::chrono::steady_clock::time_point time) {
+    const auto state_in = [](std::string_view line) {
+        return line.substr(0, line.find(';'));
+    };
+    text = text.substr(0, text.find('\n')); // a second line would be a command for systemd
+    if (text == sent_ || (state_in(text) == state_in(sent_) && time - sent_at_ < interval)) {
+        return {};
+    }
+    sent_ = text;
+    sent_at_ = time;
+    return fmt::format("STATUS={}\n", text);
+}
+
 std::string start_report::update(state now, std::chrono::steady_clock::time_point time) {
-    constexpr std::array<std::string_view, 3> texts{
-        "waiting for the other servers; see conclave why no-leader",
-        "catching up with the leader",
-        "serving"};
     waited_ += reported_ == state::waiting ? time - updated_at_ : decltype(waited_){};
     updated_at_ = time;
-    std::string message;
-    if (now != reported_) {
-        reported_ = now;
-        message = fmt::format("STATUS={}\n", texts.at(static_cast<std::size_t>(now)));
+    reported_ = now;
+    if (is_complete_ || (now != state::serving && waited_ < waiting_time_max)) {
+        return {};
     }
-    if (!is_complete_ && (now == state::serving || waited_ >= waiting_time_max)) {
-        is_complete_ = true;
-        message += "READY=1\n";
-    }
-    return message;
+    is_complete_ = true;
+    return "READY=1\n";
 }
 
 } // namespace conclave

@@ -55,6 +55,9 @@ std::optional<std::chrono::milliseconds> member_life::observe(const member_view&
         log(log_level::info, "ready to serve client requests");
         notify_systemd("READY=1");
     }
+    if (is_ready_) { // as with etcd, READY=1 is the first message
+        notify_systemd(status_line_.update(now.status, std::chrono::steady_clock::now()));
+    }
     return std::chrono::milliseconds{is_ready_ ? 250 : 20};
 }
 
@@ -98,16 +101,29 @@ void member_life::report_missing_leader(const member_view& now) {
         for (const bytes& each : now.bootstrap_obstacles) {
             log_line(log_level::warning, each);
         }
+        std::string problems;
+        for (const bytes& each : now.member_problems) {
+            problems += "; " + each;
+        }
+        if (now.reaches_voting_quorum) {
+            return log(
+                log_level::warning,
+                "no leader: this member reaches a majority, but no election has finished yet{}. "
+                "Keep the members running, and check their disks and links",
+                problems
+            );
+        }
         log(log_level::warning,
             "no leader: this member is connected to {} of the {} others, and an election needs a "
-            "majority. Members that are down, refused or started without data do not count. Only "
+            "majority{}. Members that are down, refused or started without data do not count. Only "
             "if a majority has lost its data, stop all members, and start the one with the newest "
             "data once with --force-new-cluster, or restore a snapshot",
             std::ranges::count_if(
                 now.linked,
                 [this](server_id each) { return record_.members.servers.contains(each); }
             ),
-            record_.members.servers.size() - 1);
+            record_.members.servers.size() - 1,
+            problems);
     }
 }
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "server/daemon/daemon.hpp"
+#include "server/daemon/service_manager.hpp"
 #include "server/etcd_program/directory/member_record.hpp"
 
 #include <future>
@@ -37,6 +38,7 @@ private:
     const std::string data_directory_;
     member_record record_;
     bool is_ready_ = false;
+    status_line status_line_;
     std::set<server_id> linked_;
     std::chrono::steady_clock::time_point complaint_due_{}; ///< 0: there is a leader
     std::future<void> writing_;

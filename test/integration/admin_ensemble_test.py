@@ -13,8 +13,10 @@ import unittest
 import urllib.request
 
 import harness
+import shells
 from ensembles import Ensemble
 from event_streams import Stream
+from faults_test import FaultyDisk
 from harness import LOOPBACK, TestCase, await_that, free_port
 
 TOKEN = "token-of-sixteen-and-more"
@@ -196,6 +198,27 @@ class WholeEnsemble(WithEnsemble):
                 member = ask(node.admin_port, "/v1/ensemble")[1]["members"][self.id_of(lost) - 1]
                 self.assertEqual((member["state"], member["console_url"]), ("down", f"http://127.0.0.1:{lost.admin_port}"))
                 self.assertLess(member["last_contact_ms"], harness.WAIT_S * 1000)
+
+    def test_every_server_names_a_disk_that_hangs(self):
+        sick, disk = self.ensemble.followers()[0], FaultyDisk(self.scratch)
+        sick.terminate()
+        sick.environment = disk.environment
+        sick.start()
+        others = [node for node in self.ensemble.nodes if node is not sick]
+        session = self.session(others[0])
+        disk.begin("fsync_hangs", "/log/")
+        self.addCleanup(disk.end, "fsync_hangs")
+        session.must("create", path="/without-one-disk")
+        sentence = f"the log disk of server {self.id_of(sick)} does not respond"
+        for node in others:
+            await_that(lambda node=node: sentence in self.health(node)["answer"], "it is named")
+            self.assertEqual(self.health(node)["failures_survived"], 0)
+            self.assertIn(sentence, ask(node.admin_port, "/v1/why/disk")[1]["answer"])
+            self.assertEqual(ask(node.admin_port, "/readyz")[0], 200)
+        await_that(lambda: "disk_stalled" in str(ask(sick.admin_port, "/readyz")[1]["reasons"]), "it is not ready")
+        self.assert_says(shells.run(sick, "status").errors, sentence, "1 of . servers are not serving")
+        disk.end("fsync_hangs")
+        await_that(lambda: self.health(sick)["status"] == "ok", "it has recovered")
 
     def test_every_server_knows_where_clients_are(self):
         here, there = self.ensemble.followers()

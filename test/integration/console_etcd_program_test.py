@@ -7,6 +7,7 @@ Screenshots and exit code 77 are as in console_test.py.
 import json
 import os
 import pathlib
+import re
 import sys
 
 import browser
@@ -52,6 +53,20 @@ class WithPage(WithConsole):
 
 
 class Views(WithPage):
+
+    def test_the_head_names_an_alarm_and_the_tile_counts_the_history(self):
+        self.etcd.stop()
+        self.etcd.flags["quota-backend-bytes"] = 1_000_000
+        self.etcd.start()
+        with self.assertRaisesRegex(Exception, "database space exceeded"):
+            for _ in range(4):
+                self.etcd.put(b"/app/config", bytes(300_000))
+        self.show("overview", "of the quota")
+        self.page.await_text("alarm NOSPACE", "#health")
+        self.assertIn("etcdctl compact", self.page.text("#health.warn"))
+        await_that(lambda: re.search(r"8\d\d(\.\d)? KiB, 90(\.\d)? % of the quota", self.page.text()), "the tile has the size")
+        self.keep("alarm")
+        self.assertEqual(self.console.ask("/readyz").status, 200)
 
     def test_every_view_of_a_cluster_fits_the_window_and_has_no_words_of_zookeeper(self):
         members = self.founders()

@@ -41,6 +41,9 @@ class ServiceManagerTest(harness.TestCase):
             node.launch()
             self.await_ready(systemd)
             self.assertIn(" serving role=", node.log())
+        ensemble.nodes[0].terminate()
+        while b"STATUS=serving; degraded: server 1 is down" not in managers[2].recv(4096):
+            pass
 
     def test_a_standalone_server_serves_after_sighup(self):
         node = self.node()

@@ -226,9 +226,8 @@ void add_takeovers(shell& in, const std::vector<asked_server>& asked, answer::ta
     }
 }
 
-/// Shows how far the members are from the declared ones. The longest report is that of a server
-/// that still waits, if there is one.
-void remark_on_declared_members(shell& in, const std::vector<asked_server>& asked) {
+/// Returns the answers to `admn` of the running servers that may be Conclave's.
+std::vector<asked_server> ask_for_reports(shell& in, const std::vector<asked_server>& asked) {
     std::vector<client::server_address> running;
     for (const asked_server& each : asked) {
         const std::string version = line_value(each.said.text, "Zookeeper version");
@@ -236,9 +235,45 @@ void remark_on_declared_members(shell& in, const std::vector<asked_server>& aske
             running.push_back(each.at);
         }
     }
+    std::vector<asked_server> reports;
+    for (whole_answer& each : ask_client_ports(in, running, "admn", answer_limit)) {
+        reports.push_back({running[reports.size()], std::move(each)});
+    }
+    return reports;
+}
+
+/// A server keeps its mode while its disk stalls or it catches up.
+bool sends_clients_away(const asked_server& server, const std::vector<asked_server>& reports) {
+    return line_value(server.said.text, "Mode") != "read-only" &&
+           std::any_of(reports.begin(), reports.end(), [&](const asked_server& each) {
+               return each.at == server.at && !line_value(each.said.text, "Clients").empty();
+           });
+}
+
+/// Each failing server has its own reason. The others describe the same ensemble, so the most
+/// detailed of their reports is enough. Remarks leave the output for programs unchanged.
+void remark_on_health(shell& in, const std::vector<asked_server>& reports) {
+    std::string degraded;
+    for (const asked_server& each : reports) {
+        const std::string health = text::without_controls(line_value(each.said.text, "Health"));
+        const std::string line = fmt::format("{} reports {}", host_and_port(each.at), health);
+        if (health.starts_with("failing")) {
+            in.output().remark(line);
+        } else if (!health.empty() && line.size() > degraded.size()) {
+            degraded = line;
+        }
+    }
+    if (!degraded.empty()) {
+        in.output().remark(degraded);
+    }
+}
+
+/// Shows how far the members are from the declared ones. The longest report is that of a server
+/// that still waits, if there is one.
+void remark_on_declared_members(shell& in, const std::vector<asked_server>& reports) {
     std::string longest;
-    for (const whole_answer& each : ask_client_ports(in, running, "admn", answer_limit)) {
-        const std::string line = text::without_controls(line_value(each.text, "Members"));
+    for (const asked_server& each : reports) {
+        const std::string line = text::without_controls(line_value(each.said.text, "Members"));
         longest = line.size() > longest.size() ? line : longest;
     }
     if (!longest.empty()) {
@@ -273,10 +308,11 @@ outcome<> status(shell& in, const arguments& given) {
     if (is_for_programs) {
         table.columns.emplace_back("conclave_version");
     }
+    const std::vector<asked_server> reports = ask_for_reports(in, servers);
     std::size_t down_count = 0;
     for (const asked_server& each : servers) {
         table.rows.push_back(row_of(each, in.output()));
-        down_count += each.is_serving() ? 0 : 1;
+        down_count += each.is_serving() && !sends_clients_away(each, reports) ? 0 : 1;
     }
     hidden_members hidden = find_hidden(in, servers, members);
     std::move(hidden.rows.begin(), hidden.rows.end(), std::back_inserter(table.rows));
@@ -284,7 +320,8 @@ outcome<> status(shell& in, const arguments& given) {
     const std::size_t server_count = table.rows.size();
     add_takeovers(in, servers, table);
     in.print(table);
-    remark_on_declared_members(in, servers);
+    remark_on_health(in, reports);
+    remark_on_declared_members(in, reports);
     if (down_count > 0) {
         return failed_as(
             exit_code::not_connected,

@@ -24,8 +24,15 @@ constexpr bytes_view non_learner_path = "/readyz/non_learner";
 constexpr bytes_view rival_text =
     "TWO CLUSTERS: a member holds other data; the log says which began first, and what to do";
 
-constexpr bytes_view damage_text = "DAMAGED CHECKPOINT: this member serves no clients, and votes "
-                                   "until the others have a majority without it";
+constexpr bytes_view damage_text = "DAMAGED CHECKPOINT: this member serves no clients, but votes "
+                                   "while it fetches a snapshot from the leader";
+
+bytes obstacle_text(const health& found) {
+    if (found.obstacle == "two_ensembles") {
+        return bytes{rival_text};
+    }
+    return fmt::format("NOT SERVING: this member sends clients to the others ({})", found.obstacle);
+}
 
 bool has_alarm(const health& found, alarm_type which) {
     return std::ranges::find(found.alarms, which) != found.alarms.end();
@@ -35,7 +42,7 @@ bool has_alarm(const health& found, alarm_type which) {
 
 /// Why the server is not healthy; empty if it is.
 bytes reason_of(const health& found, const std::vector<bytes_view>& excluded) {
-    if (found.is_witness) {
+    if (found.obstacle == "witness") {
         return bytes{damage_text};
     }
     for (const alarm_type each : found.alarms) {
@@ -44,8 +51,8 @@ bytes reason_of(const health& found, const std::vector<bytes_view>& excluded) {
             return fmt::format("ALARM {}", name);
         }
     }
-    if (found.has_rival) {
-        return bytes{rival_text};
+    if (!found.obstacle.empty()) {
+        return obstacle_text(found);
     }
     if (found.reading == error::no_leader) {
         return "RAFT NO LEADER";
@@ -74,7 +81,7 @@ struct named_check {
 };
 
 bytes failure_of_data(const health& found) {
-    if (found.is_witness) {
+    if (found.obstacle == "witness") {
         return bytes{damage_text};
     }
     return has_alarm(found, alarm_type::corrupt) ? "alarm activated: CORRUPT" : "";
@@ -87,7 +94,7 @@ bytes failure_of_local_read(const health& found) {
 }
 
 bytes failure_of_read(const health& found) {
-    return bytes{found.has_rival ? rival_text : kv::status_of(found.reading).text};
+    return found.obstacle.empty() ? bytes{kv::status_of(found.reading).text} : obstacle_text(found);
 }
 
 constexpr std::array checks{
@@ -169,7 +176,6 @@ health_check::health_check(
     const std::vector<bytes_view> asked = request_.parameters("serializable");
     is_local_ =
         request_.path().starts_with(live_path) || (!asked.empty() && asked.front() == "true");
-    found_.is_witness = settings.is_witness && !is_local_;
     kv::range_request read;
     read.key = "health";
     read.range_end = read.key; // an empty range: as in etcd, no check reads from the disk
@@ -180,14 +186,21 @@ health_check::health_check(
     begin_call({stream, kv::method::range, kv::encode(read), !is_local_, {}, true}, into);
 }
 
-void health_check::deliver(kv::call_output what, session_requests& /*into*/) {
+void health_check::deliver(kv::call_output what, session_requests& into) {
+    if (!found_.obstacle.empty() && !has_calls()) {
+        return; // the response has not waited for this read
+    }
     if (what.to.stream == alarm_stream()) {
         found_.takes_writes = what.end != error::not_capable;
-        found_.has_rival = what.end == error::unhealthy && !is_local_;
-        if (const auto answer = kv::decode<kv::alarm_response>(what.message)) {
+        if (const auto answer = kv::decode<kv::probe_response>(what.message)) {
             std::ranges::transform(
                 answer->alarms, std::back_inserter(found_.alarms), &kv::alarm_member::alarm
             );
+            found_.obstacle = is_local_ ? bytes_view{} : answer->obstacle.value;
+            // No other server has the data, so an orchestrator must keep sending clients here.
+            if (answer->has_damage && !is_local_ && request_.path() != ready_path) {
+                found_.alarms.push_back(alarm_type::corrupt);
+            }
         }
     }
     if (report_ == report_non_learner && what.end == error::none) {
@@ -201,6 +214,9 @@ void health_check::deliver(kv::call_output what, session_requests& /*into*/) {
     on_call_ended(what.to.stream);
     if (what.to.stream == stream()) {
         found_.reading = *what.end;
+    }
+    if (!found_.obstacle.empty()) {
+        abandon(into); // the read cannot change the answer, and may wait for a stalled disk
     }
     if (has_calls()) {
         return;

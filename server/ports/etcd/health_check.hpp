@@ -12,8 +12,8 @@ struct health {
     kv::error reading = kv::error::none; ///< the outcome of a read of one key
     std::optional<bool> is_learner{};    ///< known only where the path asks for it
     bool takes_writes = true;            ///< false while a member may run a version without keys
-    bool has_rival = false;              ///< a member holds the data of another cluster
-    bool is_witness = false;             ///< false for checks of liveness: a restart would not help
+    /// See `kv::probe_response`. It is empty for liveness checks, because a restart would not help.
+    bytes obstacle{};
 };
 
 struct health_answer {

@@ -65,7 +65,6 @@ struct web_settings {
     bool certificate_is_login = true;                     ///< its common name is the user
     bool serves_probes_only = false;                      ///< /metrics, /health, /livez and /readyz
     bool has_gateway = true;                              ///< calls as JSON, also in a WebSocket
-    bool is_witness = false; ///< the checkpoint is damaged, and the server only votes
     /// The origins whose pages may use the port, such as "https://example.org". "*" allows all.
     std::vector<bytes> cors_origins{};
     std::shared_ptr<health_counts> health = std::make_shared<health_counts>();

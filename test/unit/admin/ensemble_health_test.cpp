@@ -1,3 +1,4 @@
+#include "server/ports/admin/members/commit_times.hpp"
 #include "server/ports/admin/members/ensemble_health.hpp"
 
 #include <catch2/catch.hpp>
@@ -16,6 +17,7 @@ public:
         facts.known.self = server_id{1};
         facts.known.leader = server_id{leader};
         facts.known.role = leader == 1 ? zab::role::leading : zab::role::following;
+        facts.known.available = replica::availability::serving;
         facts.followers.emplace();
         facts.followers_at = 100s;
         for (std::uint32_t id = 1; id <= count; ++id) {
@@ -149,7 +151,7 @@ TEST_CASE(
     CHECK(three.members()[2].state == member_state::behind);
     CHECK(three.health().level == health_level::ok);
     three.facts.followers->back().behind_ms = 12'000;
-    CHECK(three.health().answer == "server 3 is 12 s behind, one more failure is survived");
+    CHECK(three.health().answer == "server 3 is 12 s behind, no further failure is survived");
 }
 
 TEST_CASE(
@@ -165,6 +167,105 @@ TEST_CASE(
     three.facts.known.leaderless_ms = 45'000;
     CHECK(three.health().level == health_level::failing);
     CHECK(three.health().answer == "no leader for 45 s: servers 2 and 3 are down");
+}
+
+TEST_CASE("ensemble health: a follower counts only if it can acknowledge", "[admin][members]") {
+    observed_ensemble three{3, GENERATE(1U, 2U)};
+    member_report report;
+    bytes expected;
+    SECTION("its disk is full") {
+        report.is_impaired = true;
+        expected = "the disk of server 3 is full";
+    }
+    SECTION("its disk hangs") {
+        report.fitness.disk_pace = zab::pace::stalled;
+        expected = "the log disk of server 3 does not respond";
+    }
+    SECTION("only the leader notices") {
+        three.facts.followers->back() = {server_id{3}, 1, 2500, 3000};
+        expected = "server 3 is 2.5 s behind";
+    }
+    three.others.learn({server_id{3}, encode(report), 100s});
+    CHECK(three.health().answer == expected + ", no further failure is survived");
+    CHECK(three.health().failures_survived == 0);
+    CHECK(three.health().is_ready());
+}
+
+TEST_CASE("ensemble health: a slow link is named and its server counts", "[admin][members]") {
+    observed_ensemble three{3};
+    three.facts.followers->back().round_trip_ms = 399;
+    CHECK(three.health().level == health_level::ok);
+    three.facts.followers->back().round_trip_ms = 400;
+    CHECK(
+        three.health().answer == "the link between server 3 and the leader, server 2, is slow (a "
+                                 "round trip takes 0.4 s), one more failure is survived"
+    );
+}
+
+TEST_CASE(
+    "ensemble health: slow syncs are named if they last or delay an election", "[admin][members]"
+) {
+    observed_ensemble three{3};
+    replica::heard_disk& disk = three.facts.disks[server_id{2}];
+    disk = {{.recent_count = 1, .recent_mean = 800'000}, three.facts.now.wall_ms};
+    CHECK(three.health().level == health_level::ok);
+    SECTION("they last") {
+        disk.told.recent_count = 3;
+    }
+    SECTION("there is no leader") {
+        three.facts.known.leader = {};
+        three.facts.known.role = zab::role::looking;
+    }
+    CHECK_THAT(
+        three.health().answer,
+        Catch::Contains("the log disk of server 2 is slow (a sync takes 0.8 s)")
+    );
+    disk.wall_ms -= 16'000;
+    CHECK(three.health().member_problems().empty());
+}
+
+TEST_CASE(
+    "ensemble health: an alarm has a remedy and leaves the server ready", "[admin][members]"
+) {
+    const std::uint32_t count = GENERATE(1U, 3U);
+    observed_ensemble servers{count, 1};
+    servers.facts.known.is_alone = count == 1;
+    servers.facts.alarms = GENERATE(
+        alarm_facts{.exceeds_quota = true},
+        alarm_facts{.no_space = true},
+        alarm_facts{.corrupt = true}
+    );
+    const ensemble_health health = servers.health();
+    CHECK(health.level == health_level::degraded);
+    CHECK(
+        health.answer.starts_with(servers.facts.alarms.corrupt ? "alarm CORRUPT" : "alarm NOSPACE")
+    );
+    CHECK_THAT(health.answer, Catch::Contains("etcdctl alarm disarm"));
+    CHECK(health.is_ready());
+}
+
+TEST_CASE(
+    "ensemble health: a server that sends clients away is live but not ready", "[admin][members]"
+) {
+    observed_ensemble three{3};
+    three.facts.known.available =
+        GENERATE(replica::availability::catching_up, replica::availability::disk_stalled);
+    const ensemble_health health = three.health();
+    CHECK(health.level == health_level::failing);
+    CHECK_FALSE(health.is_ready());
+    CHECK(health.first_with(probe_effect::out_of_service) != nullptr);
+    CHECK(health.first_with(probe_effect::not_live) == nullptr);
+}
+
+TEST_CASE(
+    "ensemble health: a stall asks for a restart unless the disk is full", "[admin][members]"
+) {
+    observed_ensemble three{3};
+    three.facts.input_stall = "requests have waited";
+    three.facts.refuses_writes = GENERATE(false, true);
+    const ensemble_health health = three.health();
+    CHECK_FALSE(health.is_ready());
+    CHECK((health.first_with(probe_effect::not_live) == nullptr) == three.facts.refuses_writes);
 }
 
 TEST_CASE("ensemble health: consoles of the other members are known", "[admin][members]") {

@@ -136,9 +136,7 @@ TEST_CASE("leadership: servers with a full disk or without data are reported", "
     REQUIRE(reasons.size() == 3);
     CHECK_THAT(reasons[0], Catch::Contains("its disk is full"));
     CHECK_THAT(
-        reasons[1],
-        Catch::Contains("only if no other server can: its disk is full, or it is shutting down, or "
-                        "its disk stalls")
+        reasons[1], Catch::Contains("only if no other server can: its disk is full or slow")
     );
     CHECK_THAT(reasons[2], Catch::Contains("cannot vote: it has no data or is quarantined"));
 }
@@ -169,6 +167,14 @@ TEST_CASE("leadership: a server with a new disk is reported as having no vote", 
             reasons_for_no_leader(facts).front(), Catch::Contains("has no data, but others")
         );
     }
+}
+
+TEST_CASE("leadership: a slow disk is the answer while a quorum is reached", "[admin][why]") {
+    leadership_facts facts = lonely();
+    facts.reaches_quorum = true;
+    connect(facts, 0).status->is_impaired = true;
+    facts.member_problems = {"the log disk of server 2 is slow"};
+    CHECK(reasons_for_no_leader(facts).front() == "the log disk of server 2 is slow");
 }
 
 TEST_CASE("leadership: without other reasons an election is in progress", "[admin][why]") {

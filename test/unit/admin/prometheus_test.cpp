@@ -97,9 +97,18 @@ TEST_CASE("prometheus: only a complete scrub resets its age", "[admin][metrics]"
     CHECK_THAT(text, Catch::Contains("\nconclave_scrub_duration_seconds 1.5\n"));
 }
 
+TEST_CASE("prometheus: health names the server with the slow disk", "[admin][metrics]") {
+    measured_facts facts = example();
+    facts.health = {health_level::degraded, "", 1, {{"slow_disk", "", {}, server_id{3}}}};
+    const bytes text = prometheus_text(facts, {});
+    CHECK_THAT(text, Catch::Contains(R"(conclave_health{status="degraded"} 1)"));
+    CHECK_THAT(text, Catch::Contains(R"(_finding{reason="slow_disk",server="3"} 1)"));
+    CHECK_THAT(text, Catch::Contains("\nconclave_failures_survived 1\n"));
+}
+
 TEST_CASE("prometheus: a witness shows no data and is no synced follower", "[admin][metrics]") {
     measured_facts facts = example();
-    facts.other_witnesses = {server_id{2}};
+    facts.health.out_of_sync = {server_id{2}};
     CHECK_THAT(prometheus_text(facts, {}), Catch::Contains("\nsynced_followers 0\n"));
     facts.is_witness = true;
     const bytes text = prometheus_text(facts, {});

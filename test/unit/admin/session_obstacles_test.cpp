@@ -30,9 +30,6 @@ TEST_CASE("session obstacles: there are none on a server that is well", "[sessio
 }
 
 TEST_CASE("session obstacles: each condition has its reason", "[session obstacles]") {
-    session_conditions full;
-    full.writes_are_refused = true;
-    CHECK(reasons_for(full) == words{"disk_full"});
     session_conditions leader;
     leader.leader_serves_nobody = true;
     CHECK(reasons_for(leader) == words{"leader_serves_no_clients"});

@@ -25,6 +25,18 @@ bytes check(bytes target, kv::error reading, const std::vector<kv::alarm_type>& 
     return client.response();
 }
 
+/// The response of a server whose read succeeds.
+bytes probe(bytes target, const kv::probe_response& found) {
+    web_client client{"GET", std::move(target), {}, ""};
+    client.exchange->deliver(
+        {{1, web_client::stream - 1}, encode(found), nullptr, kv::error::none}, client.asked
+    );
+    const bool awaits_read = found.obstacle.value.empty() || !client.asked.calls[1].needs_leader;
+    CHECK(client.exchange->has_calls() == awaits_read);
+    client.end_call(kv::error::none);
+    return client.response();
+}
+
 } // namespace
 
 TEST_CASE("plain_routes: /version announces the API that clients know", "[etcd][routes]") {
@@ -67,21 +79,25 @@ TEST_CASE("plain_routes: /health needs a read that a quorum confirms", "[etcd][r
     );
 }
 
-TEST_CASE("plain_routes: a witness is alive and names its damage", "[etcd][routes]") {
-    web_settings settings;
-    settings.is_witness = true;
-    const auto answer_to = [&](const bytes& target) {
-        const web_request request{"GET", target, {}};
-        session_requests asked;
-        health_check asking{7, request, settings, find_health_report(request.path()), asked};
-        asking.deliver({{1, 6}, {}, nullptr, kv::error::none}, asked);
-        asking.deliver({{1, 7}, {}, nullptr, kv::error::none}, asked);
-        return asking.response()->status;
-    };
-    CHECK(answer_to("/livez") == 200);
-    CHECK(answer_to("/health?serializable=true") == 200);
-    CHECK(answer_to("/health") == 503);
-    CHECK(answer_to("/readyz/data_corruption") == 503);
+TEST_CASE(
+    "plain_routes: a server that is out of service is alive but not ready", "[etcd][routes]"
+) {
+    const bytes_view obstacle = GENERATE("witness", "two_ensembles", "disk_stalled");
+    const kv::probe_response found{.obstacle = {obstacle}};
+    CHECK(probe("/livez", found).starts_with("200"));
+    CHECK(probe("/health?serializable=true", found).starts_with("200"));
+    CHECK(probe("/health", found).starts_with("503"));
+    CHECK(probe("/readyz", found).starts_with("503"));
+    CHECK(probe("/readyz/data_corruption", found).starts_with("503") == (obstacle == "witness"));
+}
+
+TEST_CASE("plain_routes: a damaged only copy is unhealthy but stays in service", "[etcd][routes]") {
+    const kv::probe_response found{.has_damage = true};
+    CHECK_THAT(probe("/health", found), Catch::StartsWith("503") && Catch::Contains("CORRUPT"));
+    CHECK(probe("/readyz/data_corruption", found).starts_with("503"));
+    for (const char* const path : {"/livez", "/readyz", "/health?serializable=true"}) {
+        CHECK(probe(path, found).starts_with("200"));
+    }
 }
 
 TEST_CASE(

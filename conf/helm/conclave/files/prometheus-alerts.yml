@@ -28,9 +28,9 @@ groups:
         annotations:
           summary: "Conclave server {{ $labels.instance }} does not serve clients"
           description: >-
-            It has no leader, is not synchronized yet, or is quarantined. If several servers report this, the ensemble
-            has lost its quorum: start the servers that are down. /readyz and /v1/why/no-leader of this server show the
-            reason.
+            It has no leader, is catching up, or has a stalled or damaged disk. If several servers report this, the
+            ensemble has lost its quorum: start the servers that are down. /readyz and /v1/why/no-leader of this server
+            show the reason.
 
       - alert: ConclaveWritesRefused
         expr: conclave_writes_refused == 1
@@ -41,6 +41,16 @@ groups:
           description: >-
             The server refuses writes that add data; reads and deletions continue. Delete data, or free disk space for
             dataDir and dataLogDir. Writes resume without a restart.
+
+      - alert: ConclaveAlarmRaised
+        expr: max by (job) (conclave_health_finding{reason=~"alarm_.*"}) == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: "Conclave cluster {{ $labels.job }} has an alarm"
+          description: >-
+            Writes of etcd clients are refused, or the only copy of the data is damaged. The console and conclave status
+            show the cause and the remedy, as does docs/monitor.md.
 
       - alert: ConclaveQuarantined
         expr: conclave_quarantined == 1
@@ -61,8 +71,8 @@ groups:
           summary: "Damaged data on the disk of Conclave server {{ $labels.instance }}"
           description: >-
             Its log names the file; check that disk. Damage in the transaction log is repaired at once, and a restart
-            ends this alert. A member with a damaged checkpoint only votes until the others have a majority without it,
-            and then repairs itself: start all other servers. A single server needs a backup (docs/repair.md).
+            ends this alert. A member with a damaged checkpoint keeps its log and its vote, and serves again when it has
+            fetched a snapshot from the leader. A single server needs a backup (docs/repair.md).
 
       - alert: ConclaveScrubOverdue
         expr: conclave_scrub_age_seconds > 2 * (conclave_scrub_interval_seconds > 0)
@@ -117,8 +127,8 @@ groups:
           summary: "Conclave leader {{ $labels.instance }} is missing followers"
           description: >-
             Only {{ $value }} voters are in sync, including the leader. If another one fails, the ensemble may lose its
-            quorum and stop. /v1/ensemble of the leader shows which server is not connected: start it, or repair its
-            network.
+            quorum and stop. /v1/ensemble of the leader shows which server is not connected or does not acknowledge
+            writes: start it, or repair its network or disk.
 
       - alert: ConclaveMembersNotAsDeclared
         expr: conclave_declared_members_waiting{awaits!="leader"} == 1

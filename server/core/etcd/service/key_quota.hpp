@@ -65,6 +65,9 @@ public:
 
     [[nodiscard]] bool has_alarm() const;
 
+    /// The bytes that count against the quota.
+    [[nodiscard]] std::int64_t used_size() const;
+
 private:
     /// The space of an order that is proposed and not finished.
     struct promise {
@@ -75,7 +78,6 @@ private:
 
     [[nodiscard]] bool is_exempt() const { return usage_.is_exempt() && !always_counts_history_; }
 
-    [[nodiscard]] std::int64_t used_size() const;
     void forget_promises(zxid finished);
 
     const kv::state& keys_;

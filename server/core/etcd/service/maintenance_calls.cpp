@@ -138,6 +138,23 @@ void maintenance_calls::on_checkpoint(bool succeeded) {
 // ---- alarms ----
 
 std::vector<kv::alarm_member> maintenance_calls::alarms() const {
+    std::vector<kv::alarm_member> all = enforced_alarms();
+    const kv::alarm_member damage{calls_.number_of(server_.self), kv::alarm_type::corrupt};
+    if (has_damage_ && std::ranges::count(all, damage) == 0) {
+        all.push_back(damage);
+    }
+    return all;
+}
+
+void maintenance_calls::answer_probe(kv::call_id to) {
+    const bytes_view obstacle = obstacle_source_ ? obstacle_source_(host_.time_of_input()) : "";
+    calls_.answer(to, kv::encode(kv::probe_response{enforced_alarms(), {obstacle}, has_damage_}));
+    if (owner_.awaits_upgrade()) {
+        output_.back().end = kv::error::not_capable;
+    }
+}
+
+std::vector<kv::alarm_member> maintenance_calls::enforced_alarms() const {
     std::vector<kv::alarm_member> all = keys_.alarms();
     const auto add_no_space = [&](server_id of) {
         const kv::alarm_member raised{calls_.number_of(of), kv::alarm_type::no_space};
@@ -180,17 +197,14 @@ void maintenance_calls::begin_alarm_call(const kv::call& what) {
         return calls_.end(what.id, kv::error::invalid_alarm);
     }
     if (asked->action == alarm_action::get) {
+        if (what.user == kv::server_caller) {
+            return answer_probe(what.id);
+        }
         kv::alarm_response raised{{}, alarms()};
         std::erase_if(raised.alarms, [&](const kv::alarm_member& each) {
             return asked->alarm != alarm_type::none && each.alarm != asked->alarm;
         });
-        calls_.answer(what.id, kv::encode(raised));
-        if (what.user == kv::server_caller && host_.place().has_rival) {
-            output_.back().end = kv::error::unhealthy; // for /health and /readyz
-        } else if (what.user == kv::server_caller && owner_.awaits_upgrade()) {
-            output_.back().end = kv::error::not_capable; // for /health
-        }
-        return;
+        return calls_.answer(what.id, kv::encode(raised));
     }
     // The first order about an alarm excludes earlier versions, so none is given in vain.
     const bool ends_quota_alarm = asked->alarm == alarm_type::no_space && owner_.quota_.has_alarm();

@@ -6,6 +6,7 @@
 #include "server/core/replica/host.hpp"
 
 #include <deque>
+#include <functional>
 #include <set>
 
 namespace conclave::etcd {
@@ -51,6 +52,17 @@ public:
     /// The checkpoint that ends next leaves the shrinking of its file to further ones.
     void note_unfinished_shrinking() { is_shrinking_unfinished_ = true; }
 
+    /// The only copy of the data is damaged. The server lists the alarm CORRUPT until it restarts,
+    /// but refuses nothing because of it.
+    void note_damage() { has_damage_ = true; }
+
+    [[nodiscard]] bool has_damage() const { return has_damage_; }
+
+    /// Health checks ask `source` for `kv::probe_response::obstacle`.
+    void set_obstacle_source(std::function<bytes_view(replica::instant)> source) {
+        obstacle_source_ = std::move(source);
+    }
+
 private:
     struct defragmentation {
         std::set<kv::call_id> calls;           ///< it continues without them, as in etcd
@@ -58,6 +70,8 @@ private:
         std::optional<std::int64_t> compacted; ///< once the orders up to there are finished
     };
 
+    [[nodiscard]] std::vector<kv::alarm_member> enforced_alarms() const;
+    void answer_probe(kv::call_id to);
     void begin_alarm_call(const kv::call& what);
     void move_leader(const kv::call& what);
 
@@ -70,6 +84,8 @@ private:
     std::vector<kv::call_output>& output_;
     std::map<kv::call_id, server_id> awaiting_leader_; ///< MoveLeader, with its target
     bool is_shrinking_unfinished_ = false;
+    bool has_damage_ = false;
+    std::function<bytes_view(replica::instant)> obstacle_source_;
     std::deque<defragmentation> awaiting_checkpoint_;
     std::vector<defragmentation> in_checkpoint_;
     std::vector<kv::call_id> snapshot_calls_;

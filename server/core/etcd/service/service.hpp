@@ -52,6 +52,8 @@ public:
     /// The checkpoint that ends next leaves the shrinking of its file to further ones.
     void note_unfinished_shrinking() { calls_.maintenance().note_unfinished_shrinking(); }
 
+    [[nodiscard]] maintenance_calls& maintenance() { return calls_.maintenance(); }
+
     /// No more calls will come, and `on_call_gone` was called for those that had not ended.
     void on_connection_closed(std::uint32_t connection) { calls_.turns().close(connection); }
 
@@ -108,6 +110,8 @@ public:
     // ---- queries ----
 
     [[nodiscard]] const kv::state& keys() const { return keys_; }
+
+    [[nodiscard]] const key_quota& quota() const { return quota_; }
 
     [[nodiscard]] const kv::watch_streams& key_watches() const { return calls_.watches(); }
 

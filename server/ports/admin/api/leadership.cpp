@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <iterator>
 
 namespace conclave::admin {
 
@@ -54,8 +55,8 @@ bool reports_as_witness(server_id member, const leadership_facts& facts) {
 
 bytes sentence_about_witness(const replica::member_status& member) {
     return fmt::format(
-        "server {} ({}) has a damaged checkpoint: it serves no clients, and votes until the other "
-        "servers have a majority without it",
+        "server {} ({}) has a damaged checkpoint: it serves no clients, but votes while it "
+        "fetches a snapshot from the leader",
         member.id.value,
         member.address
     );
@@ -77,13 +78,6 @@ bytes objection_of(const replica::member_status& voter, const leadership_facts& 
     }
     if (!peer->status) {
         return fmt::format("{} is connected, but has not reported its state yet", who);
-    }
-    if (peer->status->is_impaired) {
-        return fmt::format(
-            "{} leads only if no other server can: its disk is full, or it is shutting down, or "
-            "its disk stalls",
-            who
-        );
     }
     if (peer->status->in == zab::role::stopped && facts.ensemble.last_logged == zxid{}) {
         return fmt::format(
@@ -109,6 +103,13 @@ bytes objection_of(const replica::member_status& voter, const leadership_facts& 
     if (peer->is_disk_new) {
         return fmt::format("{}{}", who, without_vote);
     }
+    if (peer->status->is_impaired) {
+        return fmt::format(
+            "{} leads only if no other server can: its disk is full or slow, it has recently lost "
+            "the leadership, or it is shutting down",
+            who
+        );
+    }
     // Last, as it may have been in an election long ago.
     if (peer->vote && peer->vote->answer != zab::denial::none) {
         return fmt::format(
@@ -119,6 +120,15 @@ bytes objection_of(const replica::member_status& voter, const leadership_facts& 
         );
     }
     return {};
+}
+
+bool can_vote(server_id member, const leadership_facts& facts) {
+    if (member == facts.ensemble.self) {
+        return !facts.election.is_disk_new && !facts.election.stands_aside;
+    }
+    const zab::peer_view* const peer = find(facts.election.peers, member);
+    return peer != nullptr && peer->is_linked && !peer->is_disk_new &&
+           !(peer->status && peer->status->in == zab::role::stopped);
 }
 
 bool has_history(const std::vector<zab::peer_view>& peers) {
@@ -366,9 +376,10 @@ std::vector<bytes> obstacles_to_bootstrap(const zab::election_view& election) {
     return reasons;
 }
 
-leadership_facts leadership_of(const server_view& view, replica::instant now) {
+leadership_facts leadership_of(server_view& view, replica::instant now) {
     const core::server& server = view.server();
     leadership_facts facts;
+    facts.member_problems = view.health_now(now).member_problems();
     facts.ensemble = server.current_ensemble_status();
     facts.election = server.election();
     facts.writes_refused = server.current_status(now).writes_refused;
@@ -386,6 +397,9 @@ leadership_facts leadership_of(const server_view& view, replica::instant now) {
                    return peer.id == each.id && peer.is_linked;
                });
     });
+    facts.reaches_voting_quorum = server.members().is_quorum([&](const zab::member& each) {
+        return can_vote(each.id, facts);
+    });
     const auto& elections = server.elections();
     facts.elections.assign(elections.begin(), elections.end());
     return facts;
@@ -393,13 +407,18 @@ leadership_facts leadership_of(const server_view& view, replica::instant now) {
 
 std::vector<bytes> reasons_for_no_leader(const leadership_facts& facts) {
     if (facts.ensemble.leader != server_id{}) {
-        return reasons_for_syncing(facts);
+        std::vector<bytes> reasons = reasons_for_syncing(facts);
+        if (!reasons.empty()) {
+            std::ranges::copy(facts.member_problems, std::back_inserter(reasons));
+        }
+        return reasons;
     }
     std::vector<bytes> reasons;
     add_own_reasons(reasons, facts);
     if (!facts.reaches_quorum) {
         reasons.emplace_back("this server does not reach a quorum of the voters");
     }
+    std::ranges::copy(facts.member_problems, std::back_inserter(reasons));
     for (const replica::member_status& each : facts.ensemble.members) {
         if (!each.is_voter || each.id == facts.ensemble.self) {
             continue;

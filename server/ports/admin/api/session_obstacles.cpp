@@ -29,10 +29,11 @@ conditions_now(const server_view& view, const health_settings& configured, repli
     const core::server& server = view.server();
     const core::status status = server.current_status(at);
     session_conditions now;
-    now.writes_are_refused = status.writes_refused;
     now.connection_count = static_cast<std::uint64_t>(status.connection_count);
     now.is_read_only = server.zookeeper().is_read_only();
-    now.leader_serves_nobody = server.is_serving() && !server.zookeeper().serves_clients();
+    now.leader_serves_nobody = server.is_leading() &&
+                               !replica::sends_clients_away(server.current_availability()) &&
+                               !server.zookeeper().serves_clients();
     now.throttled_count =
         static_cast<std::uint64_t>(server.zookeeper().statistics().connections_throttled);
     now.handshake_refused_count = view.network_now().handshakes_refused;
@@ -55,13 +56,6 @@ std::vector<obstacle> session_obstacles::find(
     const session_conditions& now, const health_settings& configured, std::int64_t now_ms
 ) {
     std::vector<obstacle> found;
-    if (now.writes_are_refused) {
-        found.push_back(
-            {"disk_full",
-             "the disk is full: writes that add data are refused. Reads continue; deletions and "
-             "new sessions use a reserve. Delete data, or free disk space"}
-        );
-    }
     if (now.leader_serves_nobody) {
         found.push_back(
             {"leader_serves_no_clients",

@@ -13,7 +13,6 @@ namespace conclave::admin {
 
 /// What opening a session depends on, read on the core thread.
 struct session_conditions {
-    bool writes_are_refused = false;   ///< the disk is full
     bool leader_serves_nobody = false; ///< it leads, and leaderServes=no
     bool is_read_only = false;
     std::uint64_t connection_count = 0;

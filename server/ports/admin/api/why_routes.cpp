@@ -28,6 +28,15 @@ json time_json(std::int64_t wall_ms) {
     return wall_ms == 0 ? json(nullptr) : json(wall_ms);
 }
 
+/// Statistics since the start hide a fault that has just begun, so the current problems follow.
+bytes with_problems(bytes answer, const ensemble_health& health) {
+    const std::vector<bytes> problems = health.member_problems();
+    if (!problems.empty()) {
+        answer += fmt::format("; at present, {}", fmt::join(problems, "; "));
+    }
+    return answer;
+}
+
 // ---- no leader ----
 
 void why_no_leader(const route_context& context, const routed_request& asked) {
@@ -199,6 +208,7 @@ struct slow_facts {
     std::uint64_t count = 0;
     call_report calls;
     load_facts load;
+    ensemble_health health;
 };
 
 void why_slow(const route_context& context, const routed_request& asked) {
@@ -211,7 +221,8 @@ void why_slow(const route_context& context, const routed_request& asked) {
                 seen.slow_threshold(),
                 seen.slow_count(),
                 call_report{view.calls(), may_see_keys(view, by)},
-                view.load_now(now, shows_paths, may_see_keys(view, by))};
+                view.load_now(now, shows_paths, may_see_keys(view, by)),
+                view.health_now(now)};
         },
         [asked, shows_paths](const slow_facts& facts) {
             json requests = json::array();
@@ -224,11 +235,14 @@ void why_slow(const route_context& context, const routed_request& asked) {
             respond_json(
                 asked,
                 {{"answer",
-                  fmt::format(
-                      "{} requests have taken longer than {} ms (slowRequestThresholdMs) since the "
-                      "start",
-                      facts.count + static_cast<std::uint64_t>(facts.calls.totals.slow_count),
-                      facts.threshold.count()
+                  with_problems(
+                      fmt::format(
+                          "{} requests have taken longer than {} ms (slowRequestThresholdMs) since "
+                          "the start",
+                          facts.count + static_cast<std::uint64_t>(facts.calls.totals.slow_count),
+                          facts.threshold.count()
+                      ),
+                      facts.health
                   )},
                  {"threshold_ms", facts.threshold.count()},
                  {"count", facts.count},
@@ -261,6 +275,7 @@ json disk_json(server_id id, const replica::heard_disk& heard, std::int64_t now_
 struct disk_facts {
     std::map<server_id, replica::heard_disk> disks;
     std::int64_t now_wall_ms = 0;
+    ensemble_health health;
 };
 
 bytes answer_of(const disk_facts& facts) {
@@ -280,14 +295,18 @@ bytes answer_of(const disk_facts& facts) {
 void why_disk(const route_context& context, const routed_request& asked) {
     context.core.ask_at_once(
         [](server_view& view, replica::instant now) {
-            return disk_facts{view.server().reports().disks(), now.wall_ms};
+            return disk_facts{view.server().reports().disks(), now.wall_ms, view.health_now(now)};
         },
         [asked](const disk_facts& facts) {
             json servers = json::array();
             for (const auto& [id, heard] : facts.disks) {
                 servers.push_back(disk_json(id, heard, facts.now_wall_ms));
             }
-            respond_json(asked, {{"answer", answer_of(facts)}, {"servers", std::move(servers)}});
+            respond_json(
+                asked,
+                {{"answer", with_problems(answer_of(facts), facts.health)},
+                 {"servers", std::move(servers)}}
+            );
         }
     );
 }

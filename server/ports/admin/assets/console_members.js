@@ -37,6 +37,8 @@ function roleOf(member) {
 
 /** State of a member in a few words, and how bad it is. */
 function stateOf(member) {
+  const problems = {member_disk_full: 'disk full', slow_disk: 'slow disk', slow_link: 'slow link', member_not_serving: 'not serving'};
+  const named = member.problems.map(each => problems[each.reason]).filter(Boolean);
   const silence = member.last_contact_ms === null ? '' : ' for ' + duration(member.last_contact_ms);
   const states = {
     in_sync: [member.is_leader ? 'serves' : 'in sync', 'good'],
@@ -47,7 +49,8 @@ function stateOf(member) {
     witness: ['damaged checkpoint, only votes', 'bad'],
     down: ['down' + silence, 'bad'],
   };
-  return states[member.state] || [member.state, 'warn'];
+  const [text, level] = states[member.state] || [member.state, 'warn'];
+  return level === 'good' && named.length ? [named.join(', '), 'warn'] : [[text, ...named].join(', '), level];
 }
 
 function memberItem(member) {
@@ -72,12 +75,13 @@ function showHealth(ready, known) {
   const all = [...ready.reasons || [], ...ready.warnings || []];
   const health = known?.health;
   const degraded = all.find(each => each.reason === 'degraded');
-  const others = all.filter(each => !['degraded', 'not_serving', 'witness'].includes(each.reason)).map(each => each.reason.replaceAll('_', ' '));
+  // Before a login there is only /readyz.
+  const answer = health && health.status !== 'ok' ? health.answer : degraded?.detail || '';
+  const isInAnswer = each => answer.includes(each.detail) || each.reason === 'degraded' || (answer && /^(not_serving|disk_full|slow_|member_)/.test(each.reason));
   const sentences = [];
-  if (health?.status === 'failing') sentences.push(health.answer);
-  else if (ready.status !== 'ok') sentences.push(all.some(each => each.reason === 'not_serving') ? 'not serving' : 'failing');
-  if (degraded) sentences.push('degraded: ' + degraded.detail);
-  sentences.push(...others);
+  if (health?.status === 'failing') sentences.push(answer);
+  else if (answer) sentences.push((ready.status === 'ok' ? '' : 'not ready; ') + 'degraded: ' + answer);
+  sentences.push(...all.filter(each => !isInAnswer(each)).map(each => each.reason.startsWith('alarm_') ? each.detail : each.reason.replaceAll('_', ' ')));
   const level = ready.status !== 'ok' || health?.status === 'failing' ? 'bad' : sentences.length ? 'warn' : 'good';
   setHealth(level, sentences.join('; ') || 'healthy', all.map(each => each.detail).join('\n') || health?.answer || '');
 }

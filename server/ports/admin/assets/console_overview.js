@@ -42,8 +42,9 @@ function showCards(cards, status) {
 }
 
 function showEtcdCards(cards, etcd) {
-  const used = etcd.stored_bytes / etcd.quota_bytes;
-  cards.keys.set(count.format(etcd.key_count), size(etcd.size_bytes) + ', ' + count.format(100 * used) + ' % of the quota')
+  const used = etcd.quota_used_bytes / etcd.quota_bytes;
+  cards.keys.set(count.format(etcd.key_count), size(etcd.quota_used_bytes) + ', ' + count.format(100 * used) + ' % of the quota; ' +
+    size(etcd.size_bytes) + ' without history')
     .className = 'value ' + (used > 1 ? 'bad' : used > 0.8 ? 'warn' : '');
   cards.revision.set(etcd.revision, etcd.compacted_revision ? 'compacted at ' + etcd.compacted_revision : 'never compacted');
   cards.leases.set(count.format(etcd.lease_count), count.format(etcd.leases_expired_total) + ' expired');
@@ -53,7 +54,7 @@ function showEtcdCards(cards, etcd) {
 /** The last scrub in one sentence, and its colour. */
 function scrubLine({scrub, mode}) {
   const pass = scrub.last_pass;
-  if (mode === 'witness') return ['The checkpoint is damaged. This server votes until the others have a majority without it, then it repairs itself.', 'bad'];
+  if (mode === 'witness') return ['The checkpoint is damaged. This server keeps its log and its vote while it fetches a snapshot from the leader.', 'bad'];
   if (scrub.damage_count) return ['The scrub has found damage: ' + scrub.last_damage, 'bad'];
   if (!scrub.has_checksums) return ['The scrub cannot check the checkpoint until it has checksums.', 'warn'];
   if (!pass) return [scrub.is_running ? 'The first scrub is running.' : 'No scrub since the start.', 'soft'];

@@ -53,6 +53,19 @@ bytes listed_text(bytes_view word, const word_request& asked) {
     return listing->text();
 }
 
+/// The reason of a quarantine is left out, because it names files and anyone may ask.
+bytes health_lines(const ensemble_view& seen) {
+    if (seen.health.level == health_level::ok) {
+        return {};
+    }
+    return fmt::format(
+        "Health: {}: {}\n{}",
+        name_of(seen.health.level),
+        seen.known.quarantine.empty() ? seen.health.answer : "this server is quarantined",
+        replica::sends_clients_away(seen.known.available) ? "Clients: sent away\n" : ""
+    );
+}
+
 /// The answer to the word `Name`: one function per row of `all_four_letter_words`.
 template <word_name Name>
 bytes answer_to(const word_request& asked) = delete;
@@ -61,19 +74,20 @@ template <>
 bytes answer_to<"admn">(const word_request& asked) {
     const auto& address = asked.view.settings().admin_address;
     const auto& etcd = asked.view.settings().etcd_addresses;
-    const replica::ensemble_status known = asked.view.server().current_ensemble_status();
-    const bytes& members = known.declared.sentence;
+    const ensemble_view seen = asked.view.ensemble_now(asked.now);
+    const bytes& members = seen.known.declared.sentence;
+    const bool has_started = !seen.known.members.empty();
     bytes voters;
-    if (!known.is_alone && !known.members.empty()) { // a replica has none before its start
-        const ensemble_view seen = asked.view.ensemble_now(asked.now);
+    if (!seen.known.is_alone && has_started) {
         voters = "Voters: " + voters_report(seen.known, seen.members) + "\n";
     }
     return fmt::format(
-        "Server: {}\nAdmin: {}\n{}{}{}",
+        "Server: {}\nAdmin: {}\n{}{}{}{}",
         asked.view.settings().configured.server_id,
         address ? address() : "none",
         etcd && !etcd().empty() ? "Etcd: " + etcd() + "\n" : "",
         voters,
+        has_started ? health_lines(seen) : "",
         members.empty() ? "" : "Members: " + members + "\n"
     );
 }

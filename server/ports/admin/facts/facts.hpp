@@ -3,6 +3,7 @@
 
 #include "server/core/status.hpp"
 #include "server/core/zookeeper/service/observations.hpp"
+#include "server/ports/admin/facts/health.hpp"
 #include "server/ports/admin/facts/key_facts.hpp"
 #include "server/ports/admin/facts/load_facts.hpp"
 #include "server/ports/admin/facts/scrub_facts.hpp"
@@ -19,9 +20,8 @@ namespace conclave::admin {
 
 /// Every answer of a witness explains its state with this sentence.
 inline constexpr bytes_view witness_text =
-    "the checkpoint of this server is damaged: it serves no clients, and votes until the other "
-    "servers have a majority without it. Then it repairs itself. If all voters are damaged, "
-    "restore a backup";
+    "the checkpoint of this server is damaged: it serves no clients, but keeps its log and its "
+    "vote while it fetches a snapshot from the leader. If all voters are damaged, restore a backup";
 
 /// The server as a whole.
 struct server_facts {
@@ -147,7 +147,7 @@ struct measured_facts {
     scrub_facts scrub{};
     upkeep_facts upkeep{};
     bool is_witness = false; ///< the figures of nodes, sessions and keys are not those of the data
-    std::vector<server_id> other_witnesses{};
+    ensemble_health health{};
     std::int64_t wall_ms = 0;
 };
 

@@ -30,8 +30,9 @@ struct key_facts {
     bool is_authentication_enabled = false;
     std::int64_t key_count = 0;
     std::int64_t size = 0;        ///< bytes of keys and values
-    std::int64_t stored_size = 0; ///< the same with their history; the quota limits this
+    std::int64_t stored_size = 0; ///< the same with their history
     std::int64_t quota = 0;
+    std::int64_t quota_used = 0; ///< the bytes that count against the quota
     std::int64_t revision = 0;
     std::int64_t compacted = 0;
     std::int64_t lease_count = 0;

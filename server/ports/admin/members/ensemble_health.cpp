@@ -5,87 +5,14 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <iterator>
 
 namespace conclave::admin {
 
 namespace {
 
-/// Reports come twice a second.
-constexpr std::chrono::milliseconds silence_max{3000};
-
-/// A follower that lacks more than this is behind.
-constexpr std::int64_t delay_ms_max = 1000;
-
-/// From here on a delay concerns the whole ensemble: its history may soon be elsewhere.
-constexpr std::int64_t alarming_delay_ms = 10'000;
-
-std::int64_t ms_between(replica::time_point begin, replica::time_point end) {
-    return std::max<std::int64_t>(0, (end - begin) / std::chrono::milliseconds{1});
-}
-
-const follower_report* follower_in(const ensemble_facts& facts, server_id id) {
-    if (!facts.followers) {
-        return nullptr;
-    }
-    const auto found = std::ranges::find(*facts.followers, id, &follower_report::id);
-    return found == facts.followers->end() ? nullptr : &*found;
-}
-
-bool is_answering(const member_contact* contact, replica::time_point now) {
-    return contact != nullptr && contact->is_linked &&
-           (!contact->heard || now - *contact->heard <= silence_max ||
-            now - contact->changed <= silence_max);
-}
-
-member_state state_of(
-    const replica::member_status& member, const member_contact* contact, const ensemble_facts& facts
-) {
-    const bool is_heard = is_answering(contact, facts.now.monotonic);
-    if (is_heard && contact->last.is_witness) {
-        return member_state::witness;
-    }
-    if (facts.known.leader == server_id{}) {
-        return is_heard ? member_state::looking : member_state::down;
-    }
-    if (member.id == facts.known.leader) {
-        // On a slow link its reports wait after the data that this server lacks.
-        const bool sends_data = facts.known.role == zab::role::following_syncing &&
-                                contact != nullptr && contact->is_linked;
-        return is_heard || sends_data ? member_state::in_sync : member_state::down;
-    }
-    const follower_report* const follower = follower_in(facts, member.id);
-    if (!is_heard) {
-        // A report from before the link broke proves nothing.
-        constexpr std::chrono::seconds notice{1};
-        const bool is_news = contact != nullptr && !contact->is_linked &&
-                             facts.followers_at > contact->changed + notice;
-        const bool follows_elsewhere =
-            facts.known.leader != facts.known.self && follower != nullptr && is_news;
-        return follows_elsewhere ? member_state::unreachable : member_state::down;
-    }
-    if (follower != nullptr) {
-        return follower->behind_ms < delay_ms_max ? member_state::in_sync : member_state::behind;
-    }
-    return facts.followers ? member_state::joining : member_state::in_sync;
-}
-
-void describe_self(member_condition& own, const ensemble_facts& facts) {
-    own.is_self = true;
-    own.silent_ms = 0;
-    own.started_wall_ms = facts.now.wall_ms - facts.uptime_ms;
-    if (facts.is_witness) {
-        own.state = member_state::witness;
-        return;
-    }
-    const bool serves = facts.known.role == zab::role::leading ||
-                        facts.known.role == zab::role::following || facts.known.is_alone;
-    own.state = serves ? member_state::in_sync
-                       : (facts.known.leader == server_id{} ? member_state::looking
-                                                            : member_state::joining);
-    if (const follower_report* const at = follower_in(facts, own.id); at != nullptr && serves) {
-        own.state = at->behind_ms < delay_ms_max ? member_state::in_sync : member_state::behind;
-    }
-}
+/// Kubernetes gives its own checks of the store as long.
+constexpr std::chrono::seconds tolerated_order_lag{2};
 
 bytes list_of(const std::vector<server_id>& ids) {
     bytes text = ids.size() == 1 ? "server " : "servers ";
@@ -103,15 +30,6 @@ bytes survival_text(std::size_t count) {
                         : fmt::format("{} more failures are survived", count);
 }
 
-/// "1.2 s", "45 s", "12 min".
-bytes time_text(std::int64_t ms) {
-    constexpr std::int64_t second = 1000;
-    constexpr std::int64_t minute = 60 * second;
-    return ms < 10 * second  ? fmt::format("{:.1f} s", static_cast<double>(ms) / second)
-           : ms < 2 * minute ? fmt::format("{} s", ms / second)
-                             : fmt::format("{} min", ms / minute);
-}
-
 using conditions = std::vector<member_condition>;
 
 std::vector<server_id> ids_in(const conditions& members, member_state state) {
@@ -124,8 +42,162 @@ std::vector<server_id> ids_in(const conditions& members, member_state state) {
     return ids;
 }
 
-/// The members that need attention, the worst first.
-std::vector<bytes> complaints_about(const ensemble_facts& facts, const conditions& members) {
+// ---- the reasons to send no clients to this server ----
+
+bytes why_not_serving(const replica::ensemble_status& ensemble) {
+    const bytes_view role = replica::name(ensemble.role);
+    return ensemble.leader == server_id{}
+               ? fmt::format(
+                     "role \"{}\", no leader for {} ms; see /v1/why/no-leader",
+                     role,
+                     ensemble.leaderless_ms
+                 )
+               : fmt::format(
+                     "role \"{}\", leader {}; see /v1/ensemble", role, ensemble.leader.value
+                 );
+}
+
+/// An orchestrator stops the next server as soon as this one is ready. By then this one needs its
+/// vote, and links to the voters with which it must elect: their names may resolve to old addresses
+/// for a while. Returns an empty text if it has both.
+bytes why_not_as_declared(const ensemble_facts& facts, const conditions& members) {
+    const replica::declared_status& declared = facts.known.declared;
+    if (!declared.own_obstacle.empty()) {
+        return fmt::format("{} ({})", declared.own_obstacle, declared.sentence);
+    }
+    if (!declared.is_set() || facts.has_been_ready || facts.known.leader == facts.known.self) {
+        return {};
+    }
+    const auto follows = [](const member_condition& each) {
+        return each.lag_transactions.has_value();
+    };
+    const bool has_leader_reported = std::ranges::any_of(members, follows);
+    for (const member_condition& each : members) {
+        const bool lacks_link =
+            each.state == member_state::down || each.state == member_state::unreachable;
+        if (each.is_voter && lacks_link && (follows(each) || !has_leader_reported)) {
+            return fmt::format("this server has no connection to server {} yet", each.id.value);
+        }
+    }
+    return {};
+}
+
+std::vector<finding> reasons_against(const ensemble_facts& facts, const conditions& members) {
+    const replica::ensemble_status& known = facts.known;
+    std::vector<finding> found;
+    const auto not_ready = [&](bytes_view reason, bytes detail) {
+        found.push_back({reason, std::move(detail), probe_effect::not_ready});
+    };
+    const auto out_of_service = [&](bytes_view reason, bytes detail) {
+        found.push_back({reason, std::move(detail), probe_effect::out_of_service});
+    };
+    if (!facts.input_stall.empty()) {
+        // A restart frees no disk space.
+        const auto effect = facts.refuses_writes ? probe_effect::not_ready : probe_effect::not_live;
+        found.push_back({"input_stalled", facts.input_stall, effect});
+    }
+    if (known.yields) {
+        out_of_service("two_ensembles", known.second_ensemble);
+    }
+    if (!known.quarantine.empty()) {
+        not_ready("quarantined", known.quarantine);
+    } else if (facts.is_witness) {
+        out_of_service("witness", bytes{witness_text});
+    } else if (known.available == replica::availability::disk_stalled) {
+        out_of_service(
+            "disk_stalled",
+            "this server sends clients to the other servers, because its disk hangs or is full"
+        );
+    } else if (!facts.is_serving()) {
+        not_ready("not_serving", why_not_serving(known));
+        if (!known.declared.own_obstacle.empty()) {
+            not_ready("not_as_declared", why_not_as_declared(facts, members));
+        } else if (known.declared.surplus_count != 0) {
+            not_ready("not_as_declared", known.declared.sentence);
+        }
+    } else if (replica::sends_clients_away(known.available)) {
+        out_of_service(
+            "catching_up",
+            "this server is behind the leader, and sends clients to the other servers until it has "
+            "caught up"
+        );
+    } else if (bytes why = why_not_as_declared(facts, members); !why.empty()) {
+        not_ready("not_as_declared", std::move(why));
+    } else if (facts.order_lag >= tolerated_order_lag && known.leader != known.self) {
+        // Overload must not leave the ensemble without a ready member.
+        not_ready(
+            "keys_behind",
+            fmt::format(
+                "writes of keys are applied {} ms late, and calls of etcd clients wait for them; "
+                "if this lasts, check the disk of dataDir and see /v1/why/slow",
+                facts.order_lag.count()
+            )
+        );
+    }
+    return found;
+}
+
+// ---- warnings ----
+
+std::vector<finding> alarms_in(const ensemble_facts& facts) {
+    std::vector<finding> found;
+    if (facts.is_only_copy_damaged) {
+        found.push_back(
+            {"alarm_corrupt",
+             "alarm CORRUPT: the only copy of the data is damaged, and the server stops when a "
+             "request needs that part (restore a backup)"}
+        );
+    } else if (facts.alarms.corrupt) {
+        found.push_back(
+            {"alarm_corrupt",
+             "alarm CORRUPT: a client has raised it, and etcd writes are refused (check the data, "
+             "then run etcdctl alarm disarm)"}
+        );
+    }
+    if (facts.alarms.exceeds_quota) {
+        found.push_back(
+            {"alarm_nospace",
+             "alarm NOSPACE: the storage quota is exhausted, and etcd writes that add data are "
+             "refused (delete keys or raise the quota if needed, then run etcdctl compact and "
+             "etcdctl alarm disarm)"}
+        );
+    } else if (facts.alarms.no_space) {
+        found.push_back(
+            {"alarm_nospace",
+             "alarm NOSPACE: a client has raised it, and etcd writes that add data are refused "
+             "(run etcdctl alarm disarm)"}
+        );
+    }
+    return found;
+}
+
+void add_warnings(
+    std::vector<finding>& to, const ensemble_facts& facts, const conditions& members
+) {
+    std::ranges::move(alarms_in(facts), std::back_inserter(to));
+    if (facts.refuses_writes) {
+        to.push_back(
+            {"disk_full",
+             "the disk is full: writes that add data are refused. Reads continue; deletions and "
+             "new sessions use a reserve. Delete data, or free disk space"}
+        );
+    }
+    for (const member_condition& each : members) {
+        to.insert(to.end(), each.problems.begin(), each.problems.end());
+    }
+    if (facts.has_found_damage) {
+        to.push_back(
+            {"damage", "damage was found on the disk since the start: see the log of the server"}
+        );
+    }
+}
+
+// ---- the summary ----
+
+/// Returns everything that needs attention, the worst first.
+std::vector<bytes> complaints_about(
+    const ensemble_facts& facts, const conditions& members, const ensemble_health& health
+) {
     std::vector<bytes> found;
     const auto add = [&](member_state state, bytes_view of_one, bytes_view of_several) {
         const std::vector<server_id> ids = ids_in(members, state);
@@ -135,6 +207,9 @@ std::vector<bytes> complaints_about(const ensemble_facts& facts, const condition
             );
         }
     };
+    for (finding& each : alarms_in(facts)) {
+        found.push_back(std::move(each.detail));
+    }
     if (facts.known.declared.awaits != replica::awaited::nothing) {
         found.push_back(facts.known.declared.sentence);
     }
@@ -146,15 +221,15 @@ std::vector<bytes> complaints_about(const ensemble_facts& facts, const condition
         "has a damaged checkpoint and only votes",
         "have damaged checkpoints and only vote");
     add(member_state::joining, "does not follow the leader yet", "do not follow the leader yet");
-    for (const member_condition& each : members) {
-        if (each.state == member_state::behind && *each.behind_ms >= alarming_delay_ms) {
-            found.push_back(
-                fmt::format("server {} is {} behind", each.id.value, time_text(*each.behind_ms))
-            );
-        }
-    }
     if (facts.refuses_writes) {
         found.emplace_back("the disk of this server is full");
+    }
+    std::ranges::move(health.member_problems(), std::back_inserter(found));
+    if (!facts.known.second_ensemble.empty()) {
+        found.push_back(facts.known.second_ensemble);
+    }
+    if (found.empty() && !health.is_ready()) {
+        found.push_back(health.findings.front().detail);
     }
     return found;
 }
@@ -164,93 +239,52 @@ bytes leaderless_text(const ensemble_facts& facts, const conditions& members) {
     const replica::declared_status& declared = facts.known.declared;
     return fmt::format(
         "no leader for {}: {}{}",
-        time_text(facts.known.leaderless_ms),
+        duration_text(facts.known.leaderless_ms),
         down.empty() ? bytes{"an election is in progress"}
                      : fmt::format("{} {} down", list_of(down), down.size() == 1 ? "is" : "are"),
         declared.surplus_count == 0 ? "" : "; " + declared.sentence
     );
 }
 
-} // namespace
-
-bytes_view name_of(member_state state) {
-    switch (state) {
-    case member_state::in_sync:
-        return "in_sync";
-    case member_state::behind:
-        return "behind";
-    case member_state::joining:
-        return "joining";
-    case member_state::looking:
-        return "looking";
-    case member_state::unreachable:
-        return "unreachable";
-    case member_state::witness:
-        return "witness";
-    case member_state::down:
-        break;
-    }
-    return "down";
-}
-
-std::vector<member_condition>
-conditions_of(const ensemble_facts& facts, const member_directory& others) {
-    std::vector<member_condition> made;
-    const auto own =
-        std::ranges::find(facts.known.members, facts.known.self, &replica::member_status::id);
-    const bytes own_address = own == facts.known.members.end() ? bytes{} : own->address;
-    for (const replica::member_status& each : facts.known.members) {
-        member_condition& of = made.emplace_back();
-        of.id = each.id;
-        of.is_leader = each.id == facts.known.leader;
-        of.is_voter = each.is_voter;
-        if (const follower_report* const at = follower_in(facts, each.id)) {
-            of.lag_transactions = at->lag_transactions;
-            of.behind_ms = at->behind_ms;
-        }
-        if (each.id == facts.known.self) {
-            describe_self(of, facts);
-            continue;
-        }
-        const member_contact* const contact = others.find(each.id);
-        of.state = state_of(each, contact, facts);
-        if (contact == nullptr) {
-            continue;
-        }
-        if (contact->heard) {
-            of.silent_ms = ms_between(*contact->heard, facts.now.monotonic);
-            of.console = reachable_console(contact->last.console, each.address, own_address);
-            of.version = contact->last.version;
-            of.started_wall_ms = contact->last.started_wall_ms;
-        } else if (contact->was_linked) {
-            // An earlier version, which does not report.
-            of.silent_ms =
-                contact->is_linked ? 0 : ms_between(contact->changed, facts.now.monotonic);
-        }
-    }
-    return made;
-}
-
-bytes voters_report(
-    const replica::ensemble_status& known, const std::vector<member_condition>& members
+/// Returns an empty text unless the level is `failing`.
+bytes failure_text(
+    const ensemble_facts& facts, const conditions& members, const ensemble_health& health
 ) {
-    bytes obstacle = known.declared.obstacle.empty() ? known.voters_await : known.declared.obstacle;
-    std::vector<std::uint32_t> ids;
+    if (!facts.known.quarantine.empty()) {
+        return "this server is quarantined: " + facts.known.quarantine;
+    }
+    if (const finding* const worst = health.first_with(probe_effect::out_of_service)) {
+        return worst->detail;
+    }
+    const bool lacks_leader = facts.known.leader == server_id{} && !facts.known.is_alone;
+    return lacks_leader ? leaderless_text(facts, members) : facts.input_stall;
+}
+
+/// A witness acknowledges writes too, but a quorum of witnesses could not serve.
+std::vector<server_id> dependable_voters(const conditions& members) {
+    std::vector<server_id> ids;
     for (const member_condition& each : members) {
-        if (!each.is_voter) {
-            continue;
-        }
-        ids.push_back(each.id.value);
-        if (obstacle.empty() && each.state != member_state::in_sync) {
-            obstacle = fmt::format(
-                "server {} to be in sync (state: {})", each.id.value, name_of(each.state)
-            );
+        const bool follows = each.state == member_state::in_sync ||
+                             each.state == member_state::behind ||
+                             each.state == member_state::unreachable;
+        if (each.is_voter && follows && !each.is_stuck && !each.is_disk_full) {
+            ids.push_back(each.id);
         }
     }
-    const bool serves = known.role == zab::role::leading || known.role == zab::role::following;
-    const bytes list = serves ? fmt::format("{}", fmt::join(ids, ",")) : "unknown";
-    return obstacle.empty() ? list : list + ": waiting for " + obstacle;
+    return ids;
 }
+
+bytes in_sync_text(std::size_t member_count, std::size_t survived) {
+    return fmt::format(
+        "all {} servers are in sync, {}",
+        member_count,
+        survived == 0   ? bytes{"no failure is survived"}
+        : survived == 1 ? bytes{"one failure is survived"}
+                        : fmt::format("{} failures are survived", survived)
+    );
+}
+
+} // namespace
 
 std::size_t failures_survived(const zab::membership_state& members, std::vector<server_id> alive) {
     const auto has_quorum = [&](server_id without) {
@@ -273,53 +307,39 @@ std::size_t failures_survived(const zab::membership_state& members, std::vector<
 
 ensemble_health
 health_of(const ensemble_facts& facts, const std::vector<member_condition>& members) {
-    if (facts.known.yields) {
-        return {health_level::failing, facts.known.second_ensemble, 0};
-    }
-    if (!facts.known.quarantine.empty()) {
-        return {health_level::failing, "this server is quarantined: " + facts.known.quarantine, 0};
-    }
-    if (facts.is_witness) {
-        return {health_level::failing, bytes{witness_text}, 0};
-    }
-    if (facts.known.is_alone && facts.known.second_ensemble.empty()) {
-        return facts.refuses_writes
-                   ? ensemble_health{health_level::degraded, "the disk of this server is full", 0}
-                   : ensemble_health{health_level::ok, "a server alone: no failure is survived", 0};
-    }
-    if (facts.known.leader == server_id{}) {
-        return {health_level::failing, leaderless_text(facts, members), 0};
-    }
-    std::vector<server_id> alive;
+    ensemble_health health;
+    health.findings = reasons_against(facts, members);
+    add_warnings(health.findings, facts, members);
     for (const member_condition& each : members) {
-        const bool counts = each.state == member_state::in_sync ||
-                            each.state == member_state::behind ||
-                            each.state == member_state::unreachable;
-        if (each.is_voter && counts) {
-            alive.push_back(each.id);
+        if (each.is_stuck || each.state == member_state::witness) {
+            health.out_of_sync.push_back(each.id);
         }
     }
-    const std::size_t survived = failures_survived(facts.members, std::move(alive));
-    std::vector<bytes> complaints = complaints_about(facts, members);
-    if (!facts.known.second_ensemble.empty()) {
-        complaints.push_back(facts.known.second_ensemble);
+    if (bytes failure = failure_text(facts, members, health); !failure.empty()) {
+        health.level = health_level::failing;
+        health.answer = std::move(failure);
+        for (const bytes& each : health.member_problems()) {
+            health.answer += "; " + each;
+        }
+        return health;
     }
-    if (!complaints.empty()) {
-        return {
-            health_level::degraded,
-            fmt::format("{}, {}", fmt::join(complaints, "; "), survival_text(survived)),
-            survived};
+    const bool is_alone = facts.known.is_alone && facts.known.second_ensemble.empty();
+    health.failures_survived = failures_survived(facts.members, dependable_voters(members));
+    const std::vector<bytes> complaints = complaints_about(facts, members, health);
+    if (complaints.empty()) {
+        health.answer = is_alone ? "a server alone: no failure is survived"
+                                 : in_sync_text(members.size(), health.failures_survived);
+        return health;
     }
-    return {
-        health_level::ok,
-        fmt::format(
-            "all {} servers are in sync, {}",
-            members.size(),
-            survived == 0   ? bytes{"no failure is survived"}
-            : survived == 1 ? bytes{"one failure is survived"}
-                            : fmt::format("{} failures are survived", survived)
-        ),
-        survived};
+    health.level = health_level::degraded;
+    health.answer = fmt::format("{}", fmt::join(complaints, "; "));
+    if (!is_alone) {
+        health.answer += ", " + survival_text(health.failures_survived);
+        const auto first_warning =
+            std::ranges::find(health.findings, probe_effect::warning, &finding::effect);
+        health.findings.insert(first_warning, {"degraded", health.answer});
+    }
+    return health;
 }
 
 } // namespace conclave::admin

@@ -52,7 +52,9 @@ ensemble_watch::followers_in(const replica::ensemble_status& known, replica::tim
             followers.push_back(
                 {each.id,
                  lag_of(each.follower->acknowledged, known.last_logged),
-                 committed_.behind_ms(each.follower->acknowledged, now)}
+                 committed_.behind_ms(each.follower->acknowledged, now),
+                 each.follower->acknowledge_ms,
+                 each.follower->round_trip_ms}
             );
         }
     }
@@ -78,6 +80,7 @@ void ensemble_watch::report(replica::instant now) {
     own.started_wall_ms = now.wall_ms - status.uptime_ms;
     own.connection_count = status.connection_count;
     own.etcd_member = own.is_witness ? bytes{} : server_.etcd().introduction();
+    own.fitness = fitness_of(known, status.input_stall);
     own.console = console_;
     own.version = version_;
     own.followers = followers_in(known, now.monotonic);
@@ -85,16 +88,28 @@ void ensemble_watch::report(replica::instant now) {
     server_.reports().report(encode(own), now);
 }
 
-ensemble_view ensemble_watch::look(replica::instant now) {
-    collect(now);
+ensemble_facts ensemble_watch::facts_now(replica::instant now) const {
     const core::status status = server_.current_status(now);
     ensemble_facts facts;
     facts.known = server_.current_ensemble_status();
-    facts.members = server_.members();
+    if (!facts.known.members.empty()) { // a replica has none before its start
+        facts.members = server_.members();
+    }
     facts.refuses_writes = status.writes_refused;
     facts.is_witness = server_.is_witness();
     facts.uptime_ms = status.uptime_ms;
     facts.now = now;
+    facts.disks = server_.reports().disks();
+    facts.alarms.exceeds_quota = server_.etcd().quota().has_alarm();
+    for (const kv::alarm_member& each : server_.etcd().keys().alarms()) {
+        facts.alarms.no_space |= each.alarm == kv::alarm_type::no_space;
+        facts.alarms.corrupt |= each.alarm == kv::alarm_type::corrupt;
+    }
+    facts.input_stall = status.input_stall;
+    facts.order_lag = server_.etcd().order_lag();
+    facts.has_found_damage = scrub_ && scrub_().damage_count != 0;
+    facts.is_only_copy_damaged = server_.etcd().maintenance().has_damage();
+    facts.has_been_ready = has_been_ready_;
     const member_contact* const leader = others_.find(facts.known.leader);
     if (facts.known.role == zab::role::leading) {
         facts.followers = followers_in(facts.known, now.monotonic);
@@ -103,8 +118,23 @@ ensemble_view ensemble_watch::look(replica::instant now) {
         facts.followers = leader->last.followers;
         facts.followers_at = *leader->heard;
     }
+    return facts;
+}
+
+ensemble_view ensemble_watch::assess(replica::instant now) {
+    collect(now);
+    ensemble_facts facts = facts_now(now);
     ensemble_view seen;
     seen.members = conditions_of(facts, others_);
+    seen.health = health_of(facts, seen.members);
+    seen.known = std::move(facts.known);
+    seen.applied = server_.last_applied();
+    has_been_ready_ |= seen.health.is_ready();
+    return seen;
+}
+
+ensemble_view ensemble_watch::look(replica::instant now) {
+    ensemble_view seen = assess(now);
     if (!server_.is_new()) {
         for (member_condition& each : seen.members) {
             const auto published =
@@ -112,10 +142,6 @@ ensemble_view ensemble_watch::look(replica::instant now) {
             each.name = published ? published->name.value : bytes_view{};
         }
     }
-    seen.health = health_of(facts, seen.members);
-    seen.known = std::move(facts.known);
-    seen.is_witness = facts.is_witness;
-    seen.applied = status.last_applied;
     return seen;
 }
 

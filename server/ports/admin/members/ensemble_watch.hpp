@@ -17,7 +17,6 @@ struct ensemble_view {
     zxid applied;
     std::vector<member_condition> members;
     ensemble_health health;
-    bool is_witness = false;
 };
 
 /// Sends the report of this server to the other members and collects theirs. Owner: the server's
@@ -26,8 +25,13 @@ class ensemble_watch {
 public:
     using link_source = std::function<std::vector<link_facts>()>;
 
-    ensemble_watch(core::server& server, link_source links, bytes version)
-        : server_(server), links_(std::move(links)), version_(std::move(version)) {}
+    ensemble_watch(
+        core::server& server, link_source links, std::function<scrub_facts()> scrub, bytes version
+    )
+        : server_(server)
+        , links_(std::move(links))
+        , scrub_(std::move(scrub))
+        , version_(std::move(version)) {}
 
     /// URL of the admin endpoint, with the address that it listens on; empty without one.
     void set_console(bytes url) { console_ = std::move(url); }
@@ -38,11 +42,15 @@ public:
     /// As of now: what has arrived since the last call is in it.
     [[nodiscard]] ensemble_view look(replica::instant now);
 
+    /// Like `look`, but without the names of the members, so that it reads no rows.
+    [[nodiscard]] ensemble_view assess(replica::instant now);
+
     /// As of the last `report` or `look`.
     [[nodiscard]] const member_directory& others() const { return others_; }
 
 private:
     void collect(replica::instant now);
+    [[nodiscard]] ensemble_facts facts_now(replica::instant now) const;
     [[nodiscard]] std::vector<client_report> next_clients();
 
     /// Of this server, if it leads.
@@ -51,12 +59,14 @@ private:
 
     core::server& server_;
     link_source links_;
+    std::function<scrub_facts()> scrub_;
     bytes version_;
     bytes console_;
     member_directory others_;
     commit_times committed_;
     std::vector<zookeeper::connection_id> told_in_turn_; ///< connections, from `next_told_` on
     std::size_t next_told_ = 0;
+    bool has_been_ready_ = false;
 };
 
 } // namespace conclave::admin

@@ -15,6 +15,9 @@ struct follower_report {
     server_id id;
     std::int64_t lag_transactions{};
     std::int64_t behind_ms{}; ///< 0: it has everything that is committed
+    // These two are at the end of the report, and 0 in that of a release before 0.5.0.
+    std::int64_t acknowledge_ms{};
+    std::int64_t round_trip_ms{};
 
     static void fields(auto& archive, auto& record) {
         archive(record.id, record.lag_transactions, record.behind_ms);
@@ -33,6 +36,20 @@ struct client_report {
     friend bool operator==(const client_report&, const client_report&) = default;
 };
 
+/// The ability of the sender to serve. Releases before 0.5.0 do not report it.
+struct fitness_report {
+    replica::availability available = replica::availability::serving;
+    zab::pace disk_pace = zab::pace::keeps_up;
+    bool is_input_stalled = false;
+
+    friend bool operator==(const fitness_report&, const fitness_report&) = default;
+};
+
+[[nodiscard]] inline fitness_report
+fitness_of(const replica::ensemble_status& own, bytes_view input_stall) {
+    return {own.available, own.disk_pace, !input_stall.empty()};
+}
+
 /// Later versions add fields at the end, which earlier ones ignore.
 struct member_report {
     zab::role role{};
@@ -40,7 +57,7 @@ struct member_report {
     epoch promised;
     zxid logged;
     zxid applied;
-    bool is_impaired{}; ///< it must not lead now: its disk is full, or it is about to stop
+    bool is_impaired{}; ///< its disk is full
     std::int64_t started_wall_ms{};
     std::int64_t connection_count{};
     bytes console; ///< URL of its admin endpoint, with the address it listens on; empty without one
@@ -48,7 +65,8 @@ struct member_report {
     std::vector<follower_report> followers; ///< of a leader
     std::vector<client_report> clients;     ///< some of them; all of them in turn
     bool is_witness{}; ///< follows `fields`; releases before 0.4.0 do not send it
-    bytes etcd_member; ///< see `etcd::service::introduction`; comes last, unless it is empty
+    bytes etcd_member; ///< see `etcd::service::introduction`
+    fitness_report fitness;
 
     static void fields(auto& archive, auto& record) {
         auto role = static_cast<std::uint8_t>(record.role);

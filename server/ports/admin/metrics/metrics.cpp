@@ -104,7 +104,7 @@ void add_ensemble(list& out, const measured_facts& from) {
     for (const replica::member_status& each : ensemble.members) {
         // Who is still fed from the log, or by a snapshot, has not caught up.
         const bool is_synced = each.follower && each.follower->fed_by == zab::feeding::streaming &&
-                               std::ranges::count(from.other_witnesses, each.id) == 0;
+                               std::ranges::count(from.health.out_of_sync, each.id) == 0;
         voters += each.is_voter ? 1 : 0;
         learners += each.follower ? 1 : 0;
         followers += is_synced && each.is_voter ? 1 : 0;

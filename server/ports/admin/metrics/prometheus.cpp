@@ -1,5 +1,6 @@
 #include "server/ports/admin/metrics/prometheus.hpp"
 
+#include "server/ports/admin/metrics/health_metrics.hpp"
 #include "server/ports/admin/metrics/key_metrics.hpp"
 #include "server/ports/admin/metrics/load_metrics.hpp"
 #include "server/ports/admin/metrics/metrics.hpp"
@@ -414,6 +415,7 @@ bytes prometheus_text(const measured_facts& measured, const process_facts& proce
     add_disks(out, measured.disks);
     add_state(out, measured);
     add_ensemble(out, measured.ensemble);
+    add_health_metrics(out, measured.health);
     add_scrub_metrics(out, measured);
     add_upkeep_metrics(out, measured);
     if (!measured.is_witness) {

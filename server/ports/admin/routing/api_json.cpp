@@ -58,6 +58,10 @@ json text_json(const bytes& text) {
 
 void add_condition(json& to, const member_condition& of) {
     to["state"] = name_of(of.state);
+    to["problems"] = json::array();
+    for (const finding& each : of.problems) {
+        to["problems"].push_back({{"reason", each.reason}, {"detail", each.detail}});
+    }
     to["lag_transactions"] = number_json(of.lag_transactions);
     to["behind_ms"] = number_json(of.behind_ms);
     to["last_contact_ms"] = number_json(of.silent_ms);
@@ -98,6 +102,7 @@ void hide_data_figures(json& status) {
           "key_count",
           "size_bytes",
           "stored_bytes",
+          "quota_used_bytes",
           "revision",
           "compacted_revision",
           "lease_count"}) {
@@ -263,10 +268,10 @@ json status_json(const measured_facts& measured) {
 }
 
 json health_json(const ensemble_health& of) {
-    const bytes_view status = of.level == health_level::ok         ? "ok"
-                              : of.level == health_level::degraded ? "degraded"
-                                                                   : "failing";
-    return {{"status", status}, {"answer", of.answer}, {"failures_survived", of.failures_survived}};
+    return {
+        {"status", name_of(of.level)},
+        {"answer", of.answer},
+        {"failures_survived", of.failures_survived}};
 }
 
 json ensemble_json(const ensemble_view& seen) {

@@ -61,6 +61,7 @@ json key_status_json(const key_facts& of) {
          {std::pair<const char*, std::int64_t>{"key_count", of.key_count},
           {"size_bytes", of.size},
           {"stored_bytes", of.stored_size},
+          {"quota_used_bytes", of.quota_used},
           {"quota_bytes", of.quota},
           {"revision", of.revision},
           {"compacted_revision", of.compacted},

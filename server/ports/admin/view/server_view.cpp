@@ -31,7 +31,7 @@ void follow_own_line(membership_facts& member, std::uint32_t id) {
 server_view::server_view(core::server& server, view_settings configured)
     : replica_(server)
     , settings_(std::move(configured))
-    , watch_(replica_, settings_.links, settings_.version)
+    , watch_(replica_, settings_.links, settings_.scrub, settings_.version)
     , calls_(server.zookeeper().observed().slow_threshold(), [&server](const kv::call& of) {
         return server.etcd().user_of(of);
     }) {}
@@ -52,15 +52,17 @@ std::optional<client_place> server_view::place_of(session_id session, replica::i
 }
 
 server_facts server_view::server_now(replica::instant now) const {
+    core::status status = replica_.current_status(now);
+    status.serving &= !replica::sends_clients_away(replica_.current_availability());
     return {
         settings_.version,
         replica_.is_witness() ? "witness" : replica_.zookeeper().mode(),
         replica_.zookeeper().is_read_only(),
-        replica_.current_status(now),
+        std::move(status),
         replica_.statistics()};
 }
 
-measured_facts server_view::measured_now(replica::instant now) const {
+measured_facts server_view::measured_now(replica::instant now) {
     measured_facts measured{
         server_now(now),
         replica_.current_ensemble_status(),
@@ -80,12 +82,7 @@ measured_facts server_view::measured_now(replica::instant now) const {
         measured.scrub.last_pass.reset(); // it has read the temporary checkpoint
         measured.scrub.last_complete_pass.reset();
     }
-    for (const replica::member_status& each : measured.ensemble.members) {
-        const member_contact* const contact = others().find(each.id);
-        if (contact != nullptr && contact->last.is_witness) {
-            measured.other_witnesses.push_back(each.id);
-        }
-    }
+    measured.health = health_now(now);
     measured.wall_ms = now.wall_ms;
     return measured;
 }
@@ -99,6 +96,7 @@ key_facts server_view::keys_now() const {
         .size = keys.live_size(),
         .stored_size = keys.stored_size(),
         .quota = settings_.key_quota,
+        .quota_used = replica_.etcd().quota().used_size(),
         .revision = keys.revision(),
         .compacted = keys.compacted(),
         .lease_count = static_cast<std::int64_t>(replica_.etcd().leases().count()),

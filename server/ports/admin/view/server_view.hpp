@@ -63,6 +63,10 @@ public:
 
     [[nodiscard]] ensemble_view ensemble_now(replica::instant now) { return watch_.look(now); }
 
+    [[nodiscard]] ensemble_health health_now(replica::instant now) {
+        return watch_.assess(now).health;
+    }
+
     [[nodiscard]] const member_directory& others() const { return watch_.others(); }
 
     [[nodiscard]] const load_history& history() const { return history_; }
@@ -76,7 +80,7 @@ public:
     place_of(session_id session, replica::instant now) const;
 
     [[nodiscard]] server_facts server_now(replica::instant now) const;
-    [[nodiscard]] measured_facts measured_now(replica::instant now) const;
+    [[nodiscard]] measured_facts measured_now(replica::instant now);
     [[nodiscard]] configuration_facts configuration_now() const;
     [[nodiscard]] directory_sizes sizes() const;
     [[nodiscard]] network_facts network_now() const;

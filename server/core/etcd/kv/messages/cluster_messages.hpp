@@ -134,4 +134,17 @@ struct alarm_response {
     }
 };
 
+/// The answer to an Alarm call of the server's own health check. It never reaches a client.
+struct probe_response {
+    std::vector<alarm_member> alarms{}; ///< without the alarm about `has_damage`
+    text_view obstacle{};               ///< why the server is out of service, such as "witness"
+    bool has_damage{};                  ///< in the only copy of the data, which is still served
+
+    static void fields(auto& archive, auto& message) {
+        archive(2, "alarms", message.alarms);
+        archive(3, "obstacle", message.obstacle);
+        archive(4, "hasDamage", message.has_damage);
+    }
+};
+
 } // namespace conclave::kv
