@@ -44,16 +44,19 @@ MODULES = {
     "server/core": ("core", CORE, "fmt"),
     "server/system/ownership": ("ownership", "", "os"),
     "server/system/addresses": ("addresses", "", "os"),
+    "server/system/resources": ("resources", "", "os threads"),
     "server/system/sockets": ("sockets", "common", "fmt os threads"),
     "server/system/prometheus": ("prometheus", "common replica", "fmt"),
     "server/system/tls": ("tls", "common certificates", "fmt boost openssl os threads"),
     "server/disk/log": ("log", "common ownership", "fmt os threads"),
-    "server/disk/store": ("store", "common rows ownership", "fmt lmdb xxhash os threads"),
+    "server/disk/store": ("store", "common rows ownership resources", "fmt lmdb xxhash os threads"),
     "server/disk/archive": ("archive", "common rows tree kv", "openssl zlib"),
-    "server/ports/net": ("net", "common rows replica session zookeeper-service etcd-service core certificates tls addresses",
-                         "fmt boost liburing os threads"),
+    "server/ports/net": (
+        "net",
+        "common rows replica session zookeeper-service etcd-service core certificates tls addresses resources",
+        "fmt boost liburing os threads"),
     "server/ports/http": ("http", "common", ""),
-    "server/ports/etcd": ("etcd", "common replica kv net tls prometheus http",
+    "server/ports/etcd": ("etcd", "common replica kv net tls prometheus http resources",
                           "fmt boost json nghttp2 crypt openssl zlib os threads"),
     "server/ports/admin": (
         "admin",
@@ -88,7 +91,8 @@ MODULES = {
     "server/daemon/startup": ("startup", "common replica", "fmt"),
     "server/daemon": (
         "daemon",
-        f"{CORE} files version configuration log store archive ownership tls net etcd admin sasl startup takeover-guard",
+        f"{CORE} files version configuration log store archive ownership resources tls net etcd admin sasl startup "
+        "takeover-guard",
         "fmt boost os threads"),
     "server/etcd_program/directory": (
         "etcd-directory", "common etcd-service files configuration startup daemon", "fmt xxhash os"),

@@ -58,9 +58,10 @@ key_topic connection_keys(draft& into) {
         {java_number("nio.sessionlessCnxnTimeout", values.core.limits.handshake_timeout, 1),
          "Time in milliseconds after which a connection without a session is closed."},
         {number("ioThreads", network.io_threads, -1, 256),
-         "Number of threads for client sockets. -1: chosen by the number of cores. 0: the core "
-         "thread does this work, which is best on one or two cores. Raise it if the network "
-         "threads are busy while the core thread is not."},
+         "Number of threads for client sockets. 0: the core thread does this work. -1: none with "
+         "up to four CPUs, otherwise one for every four CPUs and at most eight; the CPU affinity "
+         "and the cgroup quota limit the number of CPUs. Raise it if the network threads are busy "
+         "while the core thread is not."},
         {flag("ioUring", network.uses_io_uring),
          "Sends the replies to many clients with one system call, if the kernel allows io_uring "
          "(Linux 5.18; most containers do not). Otherwise the server sends them one by one. Set "

@@ -3,12 +3,12 @@
 #include "server/ports/admin/http/http_server.hpp"
 #include "server/ports/net/peers/peer_settings.hpp"
 #include "server/ports/net/sockets/descriptor_budget.hpp"
+#include "server/system/resources/cpu_count.hpp"
 
 #include <conclave/log_line.hpp>
 
 #include <algorithm>
 #include <sys/resource.h>
-#include <thread>
 
 namespace conclave {
 
@@ -26,7 +26,7 @@ std::size_t own_descriptor_count(const configuration::settings& configured, std:
     constexpr std::size_t count_max = 256;
     constexpr std::size_t count_per_thread = 6;
     const std::size_t thread_count =
-        net::io_thread_count(configured.network.io_threads, std::thread::hardware_concurrency());
+        net::io_thread_count(configured.network.io_threads, resources::usable_cpu_count());
     return std::clamp(limit / 16, count_min, count_max) + count_per_thread * thread_count;
 }
 

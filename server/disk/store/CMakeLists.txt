@@ -1,1 +1,2 @@
-conclave_library(conclave-store USES conclave-common conclave-rows PRIVATE_USES conclave-ownership LMDB XXHASH Threads::Threads)
+conclave_library(conclave-store USES conclave-common conclave-rows
+    PRIVATE_USES conclave-ownership conclave-resources LMDB XXHASH Threads::Threads)

@@ -10,6 +10,7 @@
 #include "server/version.hpp"
 
 #include <conclave/log_line.hpp>
+#include <conclave/text.hpp>
 
 #include <csignal>
 #include <cstdlib>
@@ -101,11 +102,21 @@ void run_server(const configuration::loaded& read, const prepared_member& prepar
     }
 }
 
+/// Operators of etcd state the number of CPUs in GOMAXPROCS. Go ignores an invalid value too.
+void apply_cpu_count(net::network_settings& network) {
+    const char* const value = std::getenv("GOMAXPROCS");
+    const auto count = text::to_number<unsigned>(value != nullptr ? value : "");
+    if (count && *count > 0) {
+        network.io_threads = static_cast<int>(net::io_thread_count(network.io_threads, *count));
+    }
+}
+
 void serve(const given_flags& flags, bool follows) {
     std::signal(SIGPIPE, SIG_IGN); // the reader of the log may end before the server
     std::signal(SIGHUP, SIG_IGN);  // hooks of logrotate and of certificate tools send it
     std::signal(SIGCHLD, SIG_IGN); // process 1 of a container inherits the probes that time out
     configuration::loaded read = settings_of(flags);
+    apply_cpu_count(read.values.network);
     start_log(flags);
     log(log_level::info, "Conclave {} starts as etcd {}", program_version, etcd::default_version);
     for (const configuration::diagnostic& each : read.diagnostics) {

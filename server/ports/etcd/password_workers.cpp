@@ -2,11 +2,11 @@
 
 #include "server/core/replica/containment.hpp"
 #include "server/ports/etcd/bcrypt.hpp"
+#include "server/system/resources/cpu_count.hpp"
 
 #include <boost/asio/post.hpp>
 
 #include <algorithm>
-#include <thread>
 
 namespace conclave::etcd {
 
@@ -23,14 +23,14 @@ bytes hash_for(const kv::password_task& task, int cost) {
 kv::password_result work_on(const kv::password_task& task, int cost) {
     bytes hash;
     const bool has_run = contain("hashing a password", [&] { hash = hash_for(task, cost); });
-    return {task.of, has_run ? std::move(hash) : bytes{}};
+    return {task.of, has_run ? std::move(hash) : bytes{}, !has_run};
 }
 
 } // namespace
 
 void password_workers::run(std::vector<kv::password_task> tasks) {
     if (!tasks.empty() && !threads_) {
-        const std::size_t count = std::thread::hardware_concurrency() / 2;
+        const std::size_t count = resources::usable_cpu_count() / 2;
         threads_.emplace(std::clamp<std::size_t>(count, 1, kv::password_task_count_max));
     }
     for (kv::password_task& each : tasks) {

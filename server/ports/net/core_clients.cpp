@@ -107,11 +107,16 @@ void core_loop::hand_to_logins() {
     outputs_.logins.clear();
 }
 
-void core_loop::on_login(zookeeper::connection_id of, sasl::outcome checked) {
+void core_loop::on_login(zookeeper::connection_id of, std::optional<sasl::outcome> checked) {
     asio::post(context(), [this, of, checked = std::move(checked)] {
         if (stopping_ == stop_phase::running) {
             open_batch();
-            replica_.zookeeper().on_login(of, checked, now_);
+            if (checked) {
+                replica_.zookeeper().on_login(of, *checked, now_);
+            } else if (const auto at = clients_.find(of); at != clients_.end()) {
+                at->second->notes_of_core().is_closing = true;
+                network_.deliver({at->second, {}, delivery::next_step::close});
+            }
         }
     });
 }

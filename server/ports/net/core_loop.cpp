@@ -1,9 +1,10 @@
 #include "server/ports/net/core_loop.hpp"
 
+#include "server/system/resources/cpu_count.hpp"
+
 #include <boost/asio/post.hpp>
 
 #include <algorithm>
-#include <thread>
 #include <utility>
 
 namespace conclave::net {
@@ -30,7 +31,7 @@ core_loop::core_loop(
     replica::checkpoint_port& checkpoints,
     word_port words
 )
-    : loops_(io_thread_count(configured.io_threads, std::thread::hardware_concurrency()))
+    : loops_(io_thread_count(configured.io_threads, resources::usable_cpu_count()))
     , poller_(socket_poller::of(loops_.core()))
     , replica_(server)
     , log_(log)
@@ -57,8 +58,14 @@ void core_loop::run() {
             when_started_();
         }
     });
-    loops_.start_io_threads();
-    context().run();
+    try {
+        loops_.start_io_threads();
+        context().run();
+    } catch (...) {
+        // The caller destroys the listeners and connections that these threads use.
+        loops_.stop_io_threads();
+        throw;
+    }
     loops_.stop_io_threads();
 }
 

@@ -66,7 +66,8 @@ public:
 
     /// Starts the replica, which has recovered, and accepts clients; returns when `stop` has taken
     /// its course, or when the replica needs a restart and its clients are gone. Whatever the
-    /// replica throws (`rows::corrupt_state`) comes out here: the server cannot go on.
+    /// replica throws (`rows::corrupt_state`) comes out here: the server must restart. In both
+    /// cases, the network threads and the TLS thread have ended.
     void run();
 
     /// The other servers of the ensemble, what reads the log and the checkpoint for them, and who
@@ -120,7 +121,10 @@ public:
     void on_snapshot_failed(server_id peer, zab::attachment number);
     void on_snapshot_stored(zab::attachment number, std::uint64_t offset);
     void on_snapshot_refused(zab::attachment number);
-    void on_login(zookeeper::connection_id of, sasl::outcome checked);
+
+    /// Without an outcome, the connection is closed unanswered, and the client tries another
+    /// server.
+    void on_login(zookeeper::connection_id of, std::optional<sasl::outcome> checked);
 
     /// Begins an orderly stop: accepts no client, answers the accepted writes, closes all
     /// connections, asks for a last checkpoint and waits for it. A second call changes nothing.

@@ -3,6 +3,7 @@
 #include "server/disk/store/page_fetcher.hpp"
 #include "server/disk/store/page_search.hpp"
 #include "server/disk/store/scan_preview.hpp"
+#include "server/system/resources/cpu_count.hpp"
 #include "test/unit/store/store_fixture.hpp"
 
 #include <condition_variable>
@@ -309,6 +310,23 @@ TEST_CASE("memory limit: the lowest one of the control groups counts", "[store]"
     write("proc/self/cgroup", "4:cpu,memory:/a\n");
     write("sys/fs/cgroup/cpu,memory/a/memory.limit_in_bytes", "800\n");
     CHECK(memory_limit(root.path()) == 800);
+}
+
+TEST_CASE("CPU quota: the lowest one of the cgroups counts and is rounded up", "[resources]") {
+    const temporary_directory root;
+    const auto quota_after = [&](const fs::path& file, bytes_view text) {
+        fs::create_directories((root.path() / file).parent_path());
+        write_file(root.path() / file, text);
+        return resources::cpu_quota(root.path()).value_or(0);
+    };
+    CHECK(quota_after("proc/self/cgroup", "4:cpuset:/x\n3:cpuacct,cpu:/c/d\n0::/a/b\n") == 0);
+    CHECK(quota_after("sys/fs/cgroup/a/b/cpu.max", "max 100000\n") == 0);
+    CHECK(quota_after("sys/fs/cgroup/a/cpu.max", "800000 100000\n") == 8);
+    CHECK(quota_after("sys/fs/cgroup/a/b/cpu.max", "900000 100000\n") == 8);
+    CHECK(quota_after("sys/fs/cgroup/cpu.max", "225000 50000\n") == 5);
+    CHECK(quota_after("sys/fs/cgroup/cpu/c/cpu.cfs_period_us", "100000\n") == 5);
+    CHECK(quota_after("sys/fs/cgroup/cpu/c/cpu.cfs_quota_us", "-1\n") == 5);
+    CHECK(quota_after("sys/fs/cgroup/cpu/c/cpu.cfs_quota_us", "10000\n") == 1);
 }
 
 } // namespace conclave::store::testing::prefetch_test

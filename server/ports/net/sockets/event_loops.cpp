@@ -2,6 +2,8 @@
 
 #include <boost/asio/executor_work_guard.hpp>
 
+#include <pthread.h>
+
 namespace conclave::net {
 
 namespace {
@@ -30,15 +32,18 @@ asio::io_context& event_loops::tls() {
 
 void event_loops::start_io_threads() {
     for (const std::unique_ptr<asio::io_context>& each : io_) {
-        start_thread(*each);
+        start_thread(*each, "network");
     }
     if (tls_ != nullptr) {
-        start_thread(*tls_);
+        start_thread(*tls_, "tls");
     }
 }
 
-void event_loops::start_thread(asio::io_context& context) {
-    threads_.emplace_back([&context, work = asio::make_work_guard(context)] { context.run(); });
+void event_loops::start_thread(asio::io_context& context, const char* name) {
+    threads_.emplace_back([&context, name, work = asio::make_work_guard(context)] {
+        ::pthread_setname_np(::pthread_self(), name);
+        context.run();
+    });
 }
 
 void event_loops::stop_io_threads() {

@@ -43,7 +43,7 @@ public:
     }
 
 private:
-    void start_thread(asio::io_context& context);
+    void start_thread(asio::io_context& context, const char* name);
 
     std::vector<std::unique_ptr<asio::io_context>> io_;
     std::unique_ptr<asio::io_context> tls_; ///< null if nobody has asked for it

@@ -16,6 +16,8 @@ struct password_task {
 struct password_result {
     call_id of;
     bytes hash; ///< the new one, or the expected one if it fits; else empty
+    /// The server could not do the work, so the result says nothing about the password.
+    bool is_server_fault = false;
 };
 
 /// The service hands out so many tasks at a time.
