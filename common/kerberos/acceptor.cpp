@@ -6,6 +6,8 @@
 #include "common/kerberos/gssapi.hpp"
 #include "common/kerberos/kerberos.hpp"
 
+#include <cerrno>
+
 namespace conclave::kerberos {
 
 namespace {
@@ -17,9 +19,27 @@ struct service_credentials {
     owned<gss_cred_id_t> named;
     owned<gss_cred_id_t> unnamed;
     owned<gss_name_t> name; ///< null: any principal of the keytab, and `named` is all there is
+    server_settings source;
 };
 
 using shared_credential = std::shared_ptr<const service_credentials>;
+
+/// An empty `principal`, or "*", stands for all principals of the keytab.
+result<owned<gss_cred_id_t>, std::string>
+acquire_keys(const server_settings& from, bytes_view principal) {
+    const std::string keytab = "FILE:" + from.keytab;
+    const std::string replay_cache = "file2:" + from.replay_cache;
+    gss_key_value_element_desc places[] = {
+        {"keytab", keytab.c_str()}, {"rcache", replay_cache.c_str()}};
+    return acquire_credential(principal == "*" ? "" : principal, GSS_C_ACCEPT, places);
+}
+
+/// The minor code is the errno of a failed system call, or one of the library's own codes, which
+/// are far larger. The library also uses EINVAL for malformed tokens.
+bool is_system_error(const status& call) {
+    constexpr OM_uint32 errno_max = 4095;
+    return call.has_failed() && call.minor != 0 && call.minor <= errno_max && call.minor != EINVAL;
+}
 
 class server_login final : public sasl::exchange {
 public:
@@ -41,6 +61,7 @@ private:
             if (keys_->name.value == nullptr ||
                 accept_with(keys_->unnamed, token, proof, flags).major != GSS_S_COMPLETE ||
                 !is_for_this_service()) {
+                require_usable_keytab();
                 return unexpected{std::move(reason)};
             }
         }
@@ -52,6 +73,13 @@ private:
         }
         next_step_ = &server_login::offer_layers;
         return sasl::step{.token = content_of(proof)};
+    }
+
+    /// The library's codes do not tell a damaged keytab from a ticket for another service.
+    void require_usable_keytab() const {
+        if (const auto keys = acquire_keys(keys_->source, keys_->source.principal); !keys) {
+            throw server_fault{keys.error() + "; check the keytab " + keys_->source.keytab};
+        }
     }
 
     /// Discards what an earlier attempt has left.
@@ -79,6 +107,11 @@ private:
             nullptr,
             nullptr
         );
+        if (is_system_error(call)) {
+            throw server_fault{
+                call.text() + "; check that " + keys_->source.replay_cache +
+                " is writable and that " + keys_->source.keytab + " is readable"};
+        }
         return call;
     }
 
@@ -129,7 +162,7 @@ private:
         status call;
         call.major = gss().display_name(&call.minor, client_.value, &name.value, nullptr);
         if (call.has_failed()) {
-            return unexpected{call.text()};
+            throw server_fault{call.text()};
         }
         return sasl::step{.is_complete = true, .name = content_of(name)};
     }
@@ -146,19 +179,15 @@ result<acceptor, std::string> make_acceptor(const server_settings& chosen) {
     if (!load_library()) {
         return unexpected{load_library().error()};
     }
-    const std::string keytab = "FILE:" + chosen.keytab;
-    const std::string replay_cache = "file2:" + chosen.replay_cache;
-    gss_key_value_element_desc places[] = {
-        {"keytab", keytab.c_str()}, {"rcache", replay_cache.c_str()}};
-    auto acquired =
-        acquire_credential(chosen.principal == "*" ? "" : chosen.principal, GSS_C_ACCEPT, places);
+    auto acquired = acquire_keys(chosen, chosen.principal);
     if (!acquired) {
         return unexpected{acquired.error()};
     }
     const auto keys = std::make_shared<service_credentials>();
+    keys->source = chosen;
     keys->named = *std::move(acquired);
     if (chosen.principal != "*") {
-        auto unnamed = acquire_credential("", GSS_C_ACCEPT, places);
+        auto unnamed = acquire_keys(chosen, "");
         auto name = import_name(chosen.principal, *gss().principal_name_type);
         if (!unnamed || !name) {
             return unexpected{unnamed ? name.error() : unnamed.error()};

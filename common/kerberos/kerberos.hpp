@@ -8,9 +8,16 @@
 
 #include <functional>
 #include <memory>
+#include <stdexcept>
 #include <string>
 
 namespace conclave::kerberos {
+
+/// Thrown by the server's side of a login if it cannot check the token, for example because its
+/// disk is full. Another server may accept the client.
+struct server_fault : std::runtime_error {
+    using std::runtime_error::runtime_error;
+};
 
 struct server_settings {
     std::string principal; ///< "*": any in the keytab

@@ -370,6 +370,22 @@ class KerberosTest(SaslTest, EachMechanism):
         self.session(server).must("sasl", token=ticket)
         self.assert_rejected(self.session(server), ticket)
 
+    def assert_closed_without_verdict(self, server, service, file):
+        session = self.session(server)
+        session.start("sasl", token=self.context(service).step())
+        self.assertEqual(session.await_close(), [])
+        server.await_log("error cannot check Kerberos logins")
+        self.assertIn(file, server.log().split("cannot check Kerberos logins")[-1])
+
+    def test_a_server_with_a_full_disk_rejects_no_valid_ticket(self):
+        server = self.server()
+        cache = Path(server.data_directory, "logins.rcache")
+        cache.unlink()
+        cache.symlink_to("/dev/full")
+        self.assert_closed_without_verdict(server, SERVICE, str(cache))
+        cache.unlink()
+        self.session(server).must("sasl", token=self.context(SERVICE).step())
+
     def test_a_changed_keytab_needs_no_restart(self):
         service = "rotated/localhost"
         keytab = self.realm.add(service)
@@ -378,7 +394,9 @@ class KerberosTest(SaslTest, EachMechanism):
         run_tool("kadmin.local", "ktadd", "-k", keytab, service)
         self.session(server).must("sasl", token=old_ticket)
         os.rename(keytab, keytab + ".away")
-        self.assert_rejected(self.session(server), self.context(service).step())
+        self.assert_closed_without_verdict(server, service, keytab)
+        Path(keytab).write_bytes(b"no keytab")
+        self.assert_closed_without_verdict(server, service, keytab)
         os.rename(keytab + ".away", keytab)
         self.assertIn(ALICE, self.whoami(server, "--jaas", self.jaas, "--server-principal", service))
 

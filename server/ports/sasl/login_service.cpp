@@ -1,5 +1,6 @@
 #include "server/ports/sasl/login_service.hpp"
 
+#include "common/kerberos/kerberos.hpp"
 #include "server/core/replica/containment.hpp"
 #include "server/system/ownership/inherited_owner.hpp"
 
@@ -67,11 +68,8 @@ void login_service::forget(zookeeper::connection_id gone) {
 void login_service::run() {
     ::pthread_setname_np(::pthread_self(), "logins");
     while (std::optional<job> next = await_job()) {
-        outcome checked = step{};
-        if (!contain("checking a SASL token", [&] { checked = perform(*next); })) {
-            checked = unexpected{std::string{internal_error_text}};
-        }
-        finish(*next, checked && !checked->is_complete);
+        std::optional<outcome> checked = try_perform(*next);
+        finish(*next, checked && *checked && !(*checked)->is_complete);
         report_(next->token.from, std::move(checked));
     }
 }
@@ -85,6 +83,24 @@ std::optional<login_service::job> login_service::await_job() {
     job oldest = std::move(jobs_.front());
     jobs_.pop_front();
     return oldest;
+}
+
+std::optional<outcome> login_service::try_perform(job& next) {
+    std::optional<outcome> checked;
+    const bool has_run = contain("checking a SASL token", [&] {
+        try {
+            checked = perform(next);
+        } catch (const kerberos::server_fault& fault) {
+            faults_.line(
+                std::chrono::steady_clock::now(),
+                log_level::error,
+                "cannot check Kerberos logins, and disconnects these clients so that they try "
+                "another server: {}",
+                fault.what()
+            );
+        }
+    });
+    return has_run ? checked : std::nullopt;
 }
 
 outcome login_service::perform(job& next) const {

@@ -5,6 +5,8 @@
 #include "server/ports/sasl/mechanism.hpp"
 #include "server/ports/sasl/name_mapping.hpp"
 
+#include <conclave/rate_limited_log.hpp>
+
 #include <condition_variable>
 #include <deque>
 #include <functional>
@@ -21,8 +23,9 @@ namespace conclave::sasl {
 /// never held during a check.
 class login_service final : public zookeeper::login_port {
 public:
-    /// Called on the service's thread.
-    using answer = std::function<void(zookeeper::connection_id, outcome)>;
+    /// Called on the service's thread. There is no outcome if a fault of this server has prevented
+    /// the check: clients take a rejection as final, and would try no other server.
+    using answer = std::function<void(zookeeper::connection_id, std::optional<outcome>)>;
 
     /// @throws std::runtime_error if the replay cache cannot be written
     login_service(mechanism chosen, const configuration::sasl_options& options, answer report);
@@ -39,12 +42,14 @@ private:
 
     void run();
     [[nodiscard]] std::optional<job> await_job();
+    [[nodiscard]] std::optional<outcome> try_perform(job& next);
     [[nodiscard]] outcome perform(job& next) const;
     void finish(const job& done, bool continues);
 
     const mechanism mechanism_;
     const name_mapping names_;
     const answer report_;
+    rate_limited_log faults_; ///< used by the service's thread
 
     std::mutex mutex_;
     std::condition_variable work_;

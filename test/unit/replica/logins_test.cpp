@@ -133,6 +133,16 @@ TEST_CASE(
     CHECK(all.await(login).end == error::auth_failed);
 }
 
+TEST_CASE("logins: a fault of the server is not reported as a wrong password", "[replica][auth]") {
+    etcd_ensemble all;
+    all.enable_auth();
+    const kv::call_id login = all.begin(method::authenticate, root_login);
+    all.settle();
+    REQUIRE(all.member().server().etcd().take_password_tasks().size() == 1);
+    all.member().server().etcd().on_password_result({login, {}, true}, all.member().now());
+    CHECK(kv::status_of(all.await(login).end.value()).code == kv::grpc_code::unavailable);
+}
+
 TEST_CASE("logins: waiting logins are bounded and cancelled ones cost no work", "[replica][auth]") {
     etcd_ensemble all;
     all.enable_auth();

@@ -23,8 +23,8 @@ TEST_CASE("login service: a closed connection leaves no token and no login", "[s
     std::promise<void> may_continue;
     std::promise<void> is_done;
     std::vector<bytes> answers;
-    const auto report = [&](zookeeper::connection_id, const outcome& checked) {
-        answers.push_back(*checked->token);
+    const auto report = [&](zookeeper::connection_id, const std::optional<outcome>& checked) {
+        answers.push_back(*(*checked)->token);
         if (answers.size() == 1) {
             is_busy.set_value();
             may_continue.get_future().wait();
@@ -52,14 +52,14 @@ TEST_CASE("login service: a closed connection leaves no token and no login", "[s
     CHECK(answers == std::vector<bytes>{"a", is_first_closed ? "c" : "ac"});
 }
 
-TEST_CASE("login service: a mechanism that throws fails the login", "[sasl]") {
-    std::promise<outcome> reported;
+TEST_CASE("login service: a mechanism that throws neither accepts nor rejects", "[sasl]") {
+    std::promise<std::optional<outcome>> reported;
     login_service service{
         {[]() -> std::unique_ptr<exchange> {
             throw std::length_error{"too long"};
         }},
         {},
-        [&](zookeeper::connection_id, outcome checked) {
+        [&](zookeeper::connection_id, std::optional<outcome> checked) {
             reported.set_value(std::move(checked));
         }};
     service.check({zookeeper::connection_id{1}, "a"});

@@ -51,6 +51,9 @@ void key_calls::await_password(
 
 void key_calls::on_password_result(const kv::password_result& done) {
     if (const std::optional<kept_call> waiting = passwords_.finish(done.of)) {
+        if (done.is_server_fault) {
+            return end(done.of, kv::error::timeout); // clients retry this error
+        }
         waiting->what == method::authenticate ? finish_login(waiting->view(), done.hash)
                                               : finish_password_change(waiting->view(), done.hash);
     }
