@@ -113,6 +113,7 @@ int serve(const configuration::loaded& read, const arguments& given) {
     // end.
     std::signal(SIGCHLD, SIG_IGN);
     print_log_lines(read.values.log_level_lowest);
+    start_log_threads();
     for (const configuration::diagnostic& each : read.diagnostics) {
         log_line(level_of(each.level), to_string(each));
     }
@@ -131,6 +132,7 @@ int serve(const configuration::loaded& read, const arguments& given) {
         if (chosen.why == startup::reason::takeover_wanted) {
             notify_systemd("STATUS=following ZooKeeper\nREADY=1"); // it serves after the switch
         }
+        flush_log();
         return follow_zookeeper(read.values.configuration_file, given.properties);
     }
     if (chosen.what == startup::action::refuse) {

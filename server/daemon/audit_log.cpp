@@ -1,5 +1,6 @@
 #include "server/daemon/audit_log.hpp"
 
+#include "server/daemon/log_output.hpp"
 #include "server/daemon/wall_clock.hpp"
 
 #include <conclave/control_characters.hpp>
@@ -12,7 +13,10 @@
 #include <array>
 #include <cerrno>
 #include <chrono>
+#include <condition_variable>
 #include <cstring>
+#include <fcntl.h>
+#include <mutex>
 #include <pthread.h>
 #include <pwd.h>
 #include <stdexcept>
@@ -94,38 +98,103 @@ bytes audit_line(const replica::audit_event& event, bytes_view server_user) {
     return line;
 }
 
-audit_log::audit_log(std::string file)
-    : path_(std::move(file)), server_user_(name_of_process_user()), file_(nullptr, &std::fclose) {
-    if (!path_.empty()) {
-        open();
-        if (file_ == nullptr) {
-            throw std::runtime_error{
-                fmt::format("audit.logFile={} cannot be written: {}", path_, std::strerror(errno))};
-        }
-    }
+class audit_log::writer {
+public:
+    explicit writer(std::string file);
+
+    ~writer() { close(); }
+
+    void append(std::vector<replica::audit_event> events);
+    void run();
+
+    /// Returns false if `run` has not written all events within that time.
+    [[nodiscard]] bool try_finish(std::chrono::seconds time_max);
+
+private:
+    struct timed_event {
+        std::int64_t wall_ms = 0;
+        replica::audit_event what;
+    };
+
+    void write(const std::vector<timed_event>& events, std::uint64_t lost);
+    void write_line(std::int64_t wall_ms, bool succeeded, const bytes& line);
+    void follow_file();
+    [[nodiscard]] bool is_moved() const;
+    void open();
+    void flush();
+    void close();
+
+    const std::string path_;
+    const bytes server_user_;
+    int file_ = -1; ///< not a stdio stream, because `exit` would wait to flush it
+    bytes buffer_;
+    bool has_complained_ = false;
+    std::uint64_t unwritten_count_ = 0; ///< events, since the file could be written last
+
+    std::mutex mutex_;
+    std::condition_variable wake_;
+    std::condition_variable finished_;
+    std::vector<timed_event> queue_;
+    std::size_t queue_size_ = 0;
+    std::uint64_t lost_count_ = 0;
+    bool is_stopping_ = false;
+    bool is_finished_ = false;
+};
+
+audit_log::audit_log(std::string file) : writer_(std::make_shared<writer>(std::move(file))) {
     append({server_event("serverStart")});
-    thread_ = std::thread{[this] {
+    thread_ = std::thread{[shared = writer_] {
         ::pthread_setname_np(::pthread_self(), "audit");
-        run();
+        shared->run();
     }};
 }
 
 audit_log::~audit_log() {
+    constexpr std::chrono::seconds time_max{5};
     append({server_event("serverStop")});
-    {
-        const std::lock_guard lock{mutex_};
-        is_stopping_ = true;
+    if (writer_->try_finish(time_max)) {
+        thread_.join();
+        return;
     }
-    wake_.notify_one();
-    thread_.join();
+    thread_.detach();
+    log(log_level::error,
+        "the audit log may lack its last events: they were not written within {} s; check the "
+        "program or disk that receives it",
+        time_max.count());
 }
 
 void audit_log::append(std::vector<replica::audit_event> events) {
+    writer_->append(std::move(events));
+}
+
+audit_log::writer::writer(std::string file)
+    : path_(std::move(file)), server_user_(name_of_process_user()) {
+    if (!path_.empty()) {
+        open();
+        if (file_ < 0) {
+            throw std::runtime_error{
+                fmt::format("audit.logFile={} cannot be written: {}", path_, std::strerror(errno))};
+        }
+    }
+}
+
+bool audit_log::writer::try_finish(std::chrono::seconds time_max) {
+    std::unique_lock lock{mutex_};
+    is_stopping_ = true;
+    wake_.notify_one();
+    return finished_.wait_for(lock, time_max, [this] { return is_finished_; });
+}
+
+void audit_log::writer::append(std::vector<replica::audit_event> events) {
     const std::int64_t now = wall_clock_ms();
     {
         const std::lock_guard lock{mutex_};
         for (replica::audit_event& each : events) {
-            if (queue_.size() < queue_count_max) {
+            if (queue_.size() < queue_count_max && queue_size_ < queue_size_max) {
+                queue_size_ += each.path.size() + each.acl.size() + each.target.size();
+                for (const identity& user : each.who) {
+                    queue_size_ += user.id.size();
+                }
                 queue_.push_back({now, std::move(each)});
             } else {
                 ++lost_count_;
@@ -135,7 +204,7 @@ void audit_log::append(std::vector<replica::audit_event> events) {
     wake_.notify_one();
 }
 
-void audit_log::run() {
+void audit_log::writer::run() {
     while (true) {
         std::vector<timed_event> taken;
         std::uint64_t lost = 0;
@@ -144,17 +213,21 @@ void audit_log::run() {
             std::unique_lock lock{mutex_};
             wake_.wait(lock, [this] { return !queue_.empty() || is_stopping_; });
             taken.swap(queue_);
+            queue_size_ = 0;
             lost = std::exchange(lost_count_, 0);
             is_last = is_stopping_;
         }
         write(taken, lost);
         if (is_last) {
+            const std::lock_guard lock{mutex_};
+            is_finished_ = true;
+            finished_.notify_one();
             return;
         }
     }
 }
 
-void audit_log::write(const std::vector<timed_event>& events, std::uint64_t lost) {
+void audit_log::writer::write(const std::vector<timed_event>& events, std::uint64_t lost) {
     follow_file();
     if (lost != 0) {
         log(log_level::error, "dropped {} audit events: writing to the audit log is too slow", lost
@@ -167,8 +240,8 @@ void audit_log::write(const std::vector<timed_event>& events, std::uint64_t lost
     for (const timed_event& each : events) {
         write_line(each.wall_ms, each.what.succeeded, audit_line(each.what, server_user_));
     }
-    const bool is_written = path_.empty() || (file_ != nullptr && std::fflush(file_.get()) == 0 &&
-                                              std::ferror(file_.get()) == 0);
+    flush();
+    const bool is_written = path_.empty() || file_ >= 0;
     unwritten_count_ = is_written ? 0 : missing + events.size();
     if (!is_written && !std::exchange(has_complained_, true)) {
         log(log_level::error,
@@ -177,50 +250,71 @@ void audit_log::write(const std::vector<timed_event>& events, std::uint64_t lost
             std::strerror(errno));
     }
     has_complained_ = has_complained_ && !is_written;
-    if (!is_written) {
-        file_.reset(); // opened anew for what comes next
-    }
 }
 
-void audit_log::write_line(std::int64_t wall_ms, bool succeeded, const bytes& line) {
+void audit_log::writer::write_line(std::int64_t wall_ms, bool succeeded, const bytes& line) {
     if (path_.empty()) {
+        await_log_room(); // the queue of events holds far more than that of the log
         return log(succeeded ? log_level::info : log_level::warning, "audit {}", line);
     }
-    if (file_ == nullptr) {
+    if (file_ < 0) {
         return;
     }
     constexpr std::int64_t second_ms = 1000;
     std::tm fields{};
     const std::time_t seconds = wall_ms / second_ms;
     ::localtime_r(&seconds, &fields);
-    const bytes text = fmt::format(
+    buffer_ += fmt::format(
         "{:%Y-%m-%d %H:%M:%S},{:03} {} audit: {}\n",
         fields,
         wall_ms % second_ms,
         succeeded ? "INFO" : "ERROR",
         line
     );
-    static_cast<void>(std::fwrite(text.data(), 1, text.size(), file_.get())); // told by the end
+    constexpr std::size_t buffer_size_max = std::size_t{64} << 10U;
+    if (buffer_.size() >= buffer_size_max) {
+        flush();
+    }
+}
+
+/// A failure closes the file, and the next batch opens it again.
+void audit_log::writer::flush() {
+    for (bytes_view rest = buffer_; !rest.empty() && file_ >= 0;) {
+        const ssize_t size = ::write(file_, rest.data(), rest.size());
+        if (size > 0) {
+            rest.remove_prefix(static_cast<std::size_t>(size));
+        } else if (size == 0 || errno != EINTR) {
+            close();
+        }
+    }
+    buffer_.clear();
 }
 
 /// Who rotates logs moves the file away and expects a new one.
-void audit_log::follow_file() {
-    if (!path_.empty() && (file_ == nullptr || is_moved())) {
+void audit_log::writer::follow_file() {
+    if (!path_.empty() && (file_ < 0 || is_moved())) {
         open();
     }
 }
 
-bool audit_log::is_moved() const {
+bool audit_log::writer::is_moved() const {
     struct ::stat of_path {};
 
     struct ::stat of_file {};
 
-    return ::stat(path_.c_str(), &of_path) != 0 || ::fstat(::fileno(file_.get()), &of_file) != 0 ||
+    return ::stat(path_.c_str(), &of_path) != 0 || ::fstat(file_, &of_file) != 0 ||
            of_path.st_ino != of_file.st_ino || of_path.st_dev != of_file.st_dev;
 }
 
-void audit_log::open() {
-    file_.reset(std::fopen(path_.c_str(), "ae"));
+void audit_log::writer::open() {
+    close();
+    file_ = ::open(path_.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, DEFFILEMODE);
+}
+
+void audit_log::writer::close() {
+    if (file_ >= 0) {
+        ::close(std::exchange(file_, -1));
+    }
 }
 
 } // namespace conclave

@@ -3,11 +3,7 @@
 
 #include "server/core/replica/audit_event.hpp"
 
-#include <condition_variable>
-#include <cstdint>
-#include <cstdio>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <thread>
 #include <vector>
@@ -24,12 +20,13 @@ namespace conclave {
 class audit_log {
 public:
     static constexpr std::size_t queue_count_max = 200'000;
+    static constexpr std::size_t queue_size_max = std::size_t{128} << 20U;
 
     /// Empty `file`: the server's log.
     /// @throws std::runtime_error with a sentence for the operator
     explicit audit_log(std::string file);
 
-    /// Writes what was appended, and that the server stops.
+    /// Writes what was appended, and that the server stops. Gives up after 5 s.
     ~audit_log();
     audit_log(const audit_log&) = delete;
     audit_log& operator=(const audit_log&) = delete;
@@ -38,29 +35,9 @@ public:
     void append(std::vector<replica::audit_event> events);
 
 private:
-    struct timed_event {
-        std::int64_t wall_ms = 0;
-        replica::audit_event what;
-    };
+    class writer;
 
-    void run();
-    void write(const std::vector<timed_event>& events, std::uint64_t lost);
-    void write_line(std::int64_t wall_ms, bool succeeded, const bytes& line);
-    void follow_file();
-    [[nodiscard]] bool is_moved() const;
-    void open();
-
-    const std::string path_;
-    const bytes server_user_;
-    std::unique_ptr<std::FILE, int (*)(std::FILE*)> file_;
-    bool has_complained_ = false;
-    std::uint64_t unwritten_count_ = 0; ///< events, since the file could be written last
-
-    std::mutex mutex_;
-    std::condition_variable wake_;
-    std::vector<timed_event> queue_;
-    std::uint64_t lost_count_ = 0;
-    bool is_stopping_ = false;
+    std::shared_ptr<writer> writer_; ///< shared with the thread, which may be stuck in a write
     std::thread thread_;
 };
 

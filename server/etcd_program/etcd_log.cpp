@@ -50,12 +50,16 @@ std::string formatted_line(std::string_view level, std::string_view message) {
     );
 }
 
-void write_to_targets(log_level level, std::string_view message) {
+std::string format_as_etcd(log_level level, std::string_view message) {
     constexpr std::string_view names[] = {"debug", "info", "warn", "error"};
+    return formatted_line(names[static_cast<std::size_t>(level)], message);
+}
+
+void write_to_targets(log_level level, std::string_view message) {
     if (current_target().is_silent) {
         return;
     }
-    const std::string line = formatted_line(names[static_cast<std::size_t>(level)], message);
+    const std::string line = format_as_etcd(level, message);
     for (const int each : current_target().descriptors) {
         write_log_line(each, level, line);
     }
@@ -122,6 +126,7 @@ void start_log(const given_flags& flags) {
         }
     }
     current_target() = std::move(made);
+    start_log_threads(current_target().descriptors, &format_as_etcd);
     print_log_lines(lowest); // for the reports of contained errors
     set_log_sink(&write_to_targets, lowest);
 }

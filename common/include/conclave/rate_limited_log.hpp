@@ -20,6 +20,10 @@ public:
     )
         : burst_(burst), interval_(interval) {}
 
+    /// For routine events, which operators expect to find one by one unless there is a flood. The
+    /// summary has the level info: "12 more leases expired". `events` must outlive the result.
+    [[nodiscard]] static rate_limited_log for_routine(std::string_view events);
+
     template <class... Arguments>
     void line(
         time_point now,
@@ -43,6 +47,7 @@ private:
 
     std::size_t burst_;
     std::chrono::milliseconds interval_;
+    std::string_view routine_events_;
     time_point interval_start_{};
     std::size_t admitted_ = 0;
     std::size_t suppressed_ = 0;

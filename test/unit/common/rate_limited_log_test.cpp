@@ -35,3 +35,15 @@ TEST_CASE("rate limited log: a new interval has a new burst", "[log]") {
     CHECK(captured.count("event") == 2);
     CHECK(captured.count("1 more suppressed") == 1);
 }
+
+TEST_CASE("rate limited log: routine events are summarized by name after 1000 lines", "[log]") {
+    const log_capture captured;
+    auto log = rate_limited_log::for_routine("leases expired");
+    const rate_limited_log::time_point start{10s};
+    for (int number = 0; number < 1012; ++number) {
+        log.line(start + number * 1ms, log_level::info, "lease expired id={}", number);
+    }
+    log.summarize(start + 10s);
+    CHECK(captured.count("lease expired") == 1000);
+    CHECK(captured.count("12 more leases expired") == 1);
+}

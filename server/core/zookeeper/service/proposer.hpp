@@ -60,6 +60,7 @@ private:
     bool has_to_release_ = false; ///< `preparation_` holds nodes of applied entries
     time_point reap_due_{};
     std::size_t reaped_count_ = 0; ///< since that was due
+    rate_limited_log removals_ = rate_limited_log::for_routine("containers or TTL nodes removed");
     instant started_;
 };
 

@@ -22,6 +22,8 @@ std::size_t reaped_at_once(const reaper_settings& settings) {
 
 /// Removes containers and TTL nodes. Many take several ticks.
 void proposer::reap_if_due() {
+    const rate_limited_log::time_point logged_at{now_.monotonic};
+    removals_.summarize(logged_at);
     if (now_.monotonic < reap_due_ || preparing_ || applying_) {
         return;
     }
@@ -36,7 +38,7 @@ void proposer::reap_if_due() {
             preparation_.discard();
             continue;
         }
-        log(log_level::info, "container or TTL node removed path={}", path);
+        removals_.line(logged_at, log_level::info, "container or TTL node removed path={}", path);
         tree_changes what;
         what.changes.emplace_back(*std::move(removal));
         preparation_.accept(host_.propose_own(encode(transaction{{}, std::move(what)})));

@@ -117,6 +117,7 @@ private:
     /// Resumed sessions whose requests wait until that zxid is applied.
     std::multimap<zxid, connection_id> resumed_;
     session_directory directory_;
+    rate_limited_log expiries_ = rate_limited_log::for_routine("sessions expired");
 };
 
 } // namespace conclave::zookeeper

@@ -228,6 +228,7 @@ become_server(std::string program, std::string configuration, std::vector<std::s
         environment.push_back(*each);
     }
     environment.push_back(nullptr);
+    flush_log();
     ::execve(program.c_str(), words.data(), environment.data());
     takeover::refuse("cannot run {}: {}", program, std::strerror(errno));
 }
@@ -235,6 +236,7 @@ become_server(std::string program, std::string configuration, std::vector<std::s
 /// A server whose configuration names a ZooKeeper comes here if its data may be a leftover.
 int serve_after_review(const follow_arguments& given, const configuration::settings& configured) {
     print_log_lines(configured.log_level_lowest);
+    start_log_threads();
     try {
         takeover::require_real_takeover(make_review_settings(configured));
         become_server(server_program(), configured.configuration_file, given.properties);
@@ -250,6 +252,7 @@ int follow(
     const takeover::follower_settings& settings
 ) {
     print_log_lines(read.values.log_level_lowest);
+    start_log_threads();
     catch_stop_signals();
     try {
         require_startable(read);
