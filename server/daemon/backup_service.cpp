@@ -156,6 +156,37 @@ opening open_zookeeper(storage& disk) {
     return opened;
 }
 
+/// Never insists on a quorum: a backup matters most when the other servers are lost.
+class backup_barrier {
+public:
+    explicit backup_barrier(core::server& server) : server_(server) {}
+
+    admin::barrier_state poll(replica::instant now) {
+        using state = admin::barrier_state;
+        constexpr std::chrono::seconds wait_max{15};
+        if (!server_.is_serving()) {
+            return state::no_quorum;
+        }
+        if (!token_) {
+            token_ = server_.begin_barrier(now);
+            deadline_ = now.monotonic + wait_max;
+        }
+        if (server_.is_barrier_reached(*token_)) {
+            return state::reached;
+        }
+        if (now.monotonic < deadline_) {
+            return state::waiting;
+        }
+        return sends_clients_away(server_.current_availability()) ? state::lagging
+                                                                  : state::no_quorum;
+    }
+
+private:
+    core::server& server_;
+    std::optional<std::uint64_t> token_;
+    replica::time_point deadline_{};
+};
+
 /// A full backup that waits for its checkpoint. Its functions run on the core thread.
 class wanted_backup : public std::enable_shared_from_this<wanted_backup> {
 public:
@@ -213,6 +244,9 @@ open_log(storage& disk, const admin::log_range& which) {
 
 admin::backup_port make_backup_port(storage& disk, core::server& server, last_backup& last) {
     return {
+        [&server] {
+            return std::bind_front(&backup_barrier::poll, std::make_shared<backup_barrier>(server));
+        },
         [&disk, &server](admin::backup_format format, zxid at_least) {
             return std::bind_front(
                 &wanted_backup::poll,

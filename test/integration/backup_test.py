@@ -685,6 +685,19 @@ class OfAnEnsemble(BackupTest):
         for node in second.nodes:
             self.assertNotIn("quarantine", node.log())
 
+    def test_a_backup_of_a_slow_follower_has_every_acknowledged_write(self):
+        ensemble = Ensemble(self, self.settings())
+        for node in ensemble.nodes:
+            node.settings["admin.serverPort"] = free_port()
+        disks = ensemble.have_faulty_disks()
+        follower = ensemble.start().followers()[0]
+        session = self.session(ensemble.leader())
+        disks[ensemble.index(follower)].begin("fsync_is_slow", "/log/")
+        for kind in ("full", "incremental"):
+            session.must("create", path=f"/{kind}")
+            newest = session.must("create", path=f"/{kind}/child")["zxid"]
+            self.assertIn(f"{newest:#x}", self.take(follower))
+
     def test_a_backup_of_a_server_without_a_leader_says_so(self):
         ensemble = Ensemble(self, self.settings())
         for node in ensemble.nodes:

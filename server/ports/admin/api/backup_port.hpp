@@ -55,7 +55,20 @@ struct snapshot_command_policy {
 /// Returns nothing while it waits for a checkpoint: call it again soon. Core thread.
 using backup_poll = std::function<std::optional<result<opened_backup, bytes>>(replica::instant)>;
 
+enum class barrier_state {
+    waiting,
+    reached,   ///< all writes that were acknowledged before are applied here
+    no_quorum, ///< this server cannot tell whether there are newer writes
+    lagging,   ///< other servers have newer writes, and this one has not caught up in time
+};
+
+/// The first call begins a barrier. Call it again soon while it waits. Core thread.
+using barrier_poll = std::function<barrier_state(replica::instant)>;
+
 struct backup_port {
+    /// Any thread.
+    std::function<barrier_poll()> make_barrier;
+
     /// Asks for a consistent state that holds everything up to `at_least`. Any thread.
     std::function<backup_poll(backup_format, zxid at_least)> open;
 

@@ -46,7 +46,6 @@ struct permission_facts {
     bool may_have_keys = false;
     bool is_new = false; ///< the server waits for its first data
     bool is_witness = false;
-    bool has_leader = false;
     zxid applied;
     bool has_keys = false; ///< an etcd client has written
     bytes cluster;         ///< the id of the ensemble, hexadecimal
@@ -82,7 +81,6 @@ public:
                     may_see_keys(view, by),
                     view.server().is_new(),
                     view.server().is_witness(),
-                    view.server().is_serving(),
                     view.server().last_applied(),
                     view.server().etcd().keys().is_active(),
                     text_of(view.server().cluster()),
@@ -96,13 +94,22 @@ public:
                     return self->asked_.exchange->respond(refusal_without_data(facts.is_witness));
                 }
                 self->cluster_ = facts.cluster;
-                self->has_leader_ = facts.has_leader;
                 self->has_keys_ = facts.has_keys;
                 self->permitted_at_ = facts.now;
                 facts.is_allowed ? then(facts.applied)
                                  : self->asked_.exchange->respond(refusal_of_backup());
             }
         );
+    }
+
+    /// As `when_permitted`, but after a barrier, so that a follower leaves out no acknowledged
+    /// write. The facts are read again afterwards, because those writes may change them.
+    void when_current(backup_format format, const std::function<void(zxid)>& then) {
+        when_permitted(format, [self = shared_from_this(), format, then](zxid) {
+            self->await_barrier(self->desk_.port.make_barrier(), [=] {
+                self->when_permitted(format, then);
+            });
+        });
     }
 
     /// Waits for a state that holds everything up to `at_least`, then calls `then` with it.
@@ -190,6 +197,28 @@ public:
     }
 
 private:
+    void await_barrier(const barrier_poll& poll, const std::function<void()>& then) {
+        desk_.context.core.command(
+            [poll](server_view&, replica::instant now) { return poll(now); },
+            [self = shared_from_this(), poll, then](barrier_state state) {
+                if (state == barrier_state::waiting) {
+                    return self->desk_.context.call_after(poll_interval, [=] {
+                        self->await_barrier(poll, then);
+                    });
+                }
+                if (state == barrier_state::lagging) {
+                    return self->asked_.exchange->respond(problem(
+                        503,
+                        "this server lags behind the leader, so its backup would lack acknowledged "
+                        "writes; back up another server, or retry later"
+                    ));
+                }
+                self->has_leader_ = state == barrier_state::reached;
+                then();
+            }
+        );
+    }
+
     /// Not before the reader has taken what it was given: nothing piles up here.
     void send_more() {
         if (source_ == nullptr) {
@@ -270,7 +299,7 @@ void answer_backup(backup_desk& desk, const routed_request& asked) {
     if (transfer == nullptr) {
         return;
     }
-    transfer->when_permitted(backup_format::conclave, [transfer](zxid applied) {
+    transfer->when_current(backup_format::conclave, [transfer](zxid applied) {
         transfer->open(backup_format::conclave, applied, [transfer](opened_backup opened) {
             transfer->send(std::move(opened.source), transfer->head_of_backup(opened.at));
         });
@@ -288,7 +317,7 @@ void answer_log(backup_desk& desk, const routed_request& asked) {
     if (transfer == nullptr) {
         return;
     }
-    transfer->when_permitted(
+    transfer->when_current(
         backup_format::conclave,
         [transfer, asked, behind = *from](zxid applied) {
             if (behind > applied) {
@@ -354,7 +383,7 @@ void answer_snapshot(backup_desk& desk, const routed_request& asked) {
         return;
     }
     const bool is_streaming = asked.asked().has_flag("streaming");
-    transfer->when_permitted(
+    transfer->when_current(
         backup_format::zookeeper,
         [&desk, transfer, asked, is_streaming](zxid applied) {
             if (auto refusal = refuse_snapshot(desk, transfer->permitted_at())) {
