@@ -61,6 +61,9 @@ void peer_dialer::on_link_up() {
 }
 
 void peer_dialer::on_link_lost(std::chrono::steady_clock::duration lasted) {
+    for (const std::shared_ptr<way>& each : ways_) {
+        each->known.confirm();
+    }
     if (lasted >= limits_.dial_pause_max) {
         pause_ = limits_.dial_pause_min;
         dial();
@@ -118,9 +121,9 @@ void peer_dialer::look_up(way& which) {
     const auto take = [this, &which](const error_code& failed, const name_lookup::results& found) {
         const auto self = shared_from_this(); // the owner may let it go
         which.lookup.reset();
-        if (!failed) {
-            which.known.assign(found.begin(), found.end());
-        }
+        which.known.on_lookup(
+            failed, {found.begin(), found.end()}, std::chrono::steady_clock::now()
+        );
         if (phase_ == phase::resolving && ways_[at_].get() == &which) {
             on_resolved(failed);
         }
@@ -143,7 +146,7 @@ void peer_dialer::on_resolved(const error_code& failed) {
                 : fmt::format("the name is not known ({})", failed.message())
         );
     }
-    to_dial_.assign(found.known.begin(), found.known.end());
+    to_dial_.assign(found.known.addresses().begin(), found.known.addresses().end());
     next_address();
 }
 

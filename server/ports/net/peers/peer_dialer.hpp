@@ -1,6 +1,7 @@
 /// Dials one peer until there is a link.
 #pragma once
 
+#include "server/ports/net/peers/address_cache.hpp"
 #include "server/ports/net/peers/peer_settings.hpp"
 #include "server/ports/net/sockets/asio.hpp"
 #include "server/ports/net/sockets/name_lookup.hpp"
@@ -36,7 +37,7 @@ protected:
 /// first link; the name is resolved anew each time. Between rounds there is a pause that grows, and
 /// is short again after a link that has lasted.
 ///
-/// If the look-up of a name takes too long or fails, the addresses of the last answer are dialed.
+/// If the look-up of a name takes too long or fails, the addresses in its cache are dialed.
 ///
 /// One thread; kept alive by what it waits for. The owner is not used after `stop`.
 class peer_dialer final : public std::enable_shared_from_this<peer_dialer> {
@@ -78,7 +79,7 @@ private:
     /// An endpoint and where it was last found.
     struct way {
         peer_endpoint to;
-        std::vector<tcp::endpoint> known;
+        address_cache known;
         std::unique_ptr<name_lookup> lookup; ///< null unless one is under way
     };
 
