@@ -22,6 +22,23 @@ bool is_membership_key(std::string_view key) {
     return key.starts_with("server.") || key.starts_with("group.") || key.starts_with("weight.");
 }
 
+/// Nearly every file of ZooKeeper has these settings, so only a check mentions them.
+void note_unused_timeouts(const draft& from, report& out) {
+    for (const std::string_view key : {"initLimit", "syncLimit"}) {
+        if (from.given.has(key)) {
+            out.note(
+                from.given.of(key),
+                fmt::format(
+                    "{} has no effect: electionTimeout ({} ms) sets how long servers wait for each "
+                    "other",
+                    key,
+                    from.values.core.election_timeout.count()
+                )
+            );
+        }
+    }
+}
+
 void read_entries(
     bytes_view text, const std::string& file, draft& into, report& out, load_options options
 ) {
@@ -33,6 +50,9 @@ void read_entries(
     }
     for (const property& entry : read_properties(text, file, out)) {
         reader.read(entry.key, entry.value, {file, entry.line});
+    }
+    if (options.strict) {
+        note_unused_timeouts(into, out);
     }
 }
 

@@ -178,7 +178,8 @@ key_topic ensemble_keys(draft& into) {
          "No effect. ZooKeeper's time limit, in ticks, for a server to connect and copy the "
          "state; required in its files, and shown by the four-letter word `conf`."},
         {number("syncLimit", values.sync_limit_ticks, 1).any_number(),
-         "No effect. ZooKeeper's limit, in ticks, for the lag of a server; as initLimit."},
+         "No effect. ZooKeeper's limit, in ticks, for the lag of a server; as initLimit. "
+         "Use electionTimeout instead."},
         {number("electionTimeout", values.core.election_timeout, 200, 50'000),
          "Time in milliseconds without contact after which a follower gives up its leader, and a "
          "leader without a quorum steps down. 200 to 50000. Raise it on all servers if slow "

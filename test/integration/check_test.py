@@ -28,6 +28,13 @@ class Check(harness.TestCase):
         self.assertRegex(errors, pattern)
         return errors
 
+    def test_the_timeouts_of_zookeeper_get_a_note_that_names_their_replacement(self):
+        code, errors = self.check({"initLimit": 10, "syncLimit": 5, "electionTimeout": 3000})
+        self.assertEqual(code, 0, errors)
+        self.assertIn(":3: note: initLimit has no effect: electionTimeout (3000 ms)", errors)
+        self.assertIn(":4: note: syncLimit has no effect: electionTimeout (3000 ms)", errors)
+        self.assertNotIn("electionTimeout", self.check({})[1])
+
     def test_the_certificate_of_another_server_causes_a_warning(self):
         authority = Authority(self.scratch)
         settings = {"dataDir": self.scratch, "server.1": "127.0.0.1:2888:3888", "server.2": "127.0.0.2:2888:3888",

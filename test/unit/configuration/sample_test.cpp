@@ -70,7 +70,8 @@ TEST_CASE("sample: each default that conclave.cfg documents is the default", "[s
     for (const std::string& line : lines) {
         CAPTURE(line);
         const loaded outcome = parse(sample + "\n" + line + "\n", "conclave.cfg", {.strict = true});
-        CHECK(texts(outcome).empty());
+        const bool has_no_effect = line.starts_with("initLimit=") || line.starts_with("syncLimit=");
+        CHECK(texts(outcome).size() == (has_no_effect ? 1U : 0U));
         CHECK(outcome.values == documented_settings());
     }
 }
