@@ -22,6 +22,8 @@ if(TARGET conclaved AND CONCLAVE_PYTHON3)
     conclave_integration_test(entrypoint 200)
     conclave_integration_test(hostile 400)
     conclave_integration_test(stalled-client 200)
+    conclave_integration_test(stalled-log 200)
+    conclave_integration_test(network-threads 200)
     conclave_integration_test(orderly-stop 300)
     conclave_integration_test(four-letter-words 200)
     conclave_integration_test(ensemble 300)
@@ -30,6 +32,7 @@ if(TARGET conclaved AND CONCLAVE_PYTHON3)
     conclave_integration_test(chaos 600)
     conclave_integration_test(partition 400)
     conclave_integration_test(disk-trouble 300)
+    conclave_integration_test(gray-failure 500)
     conclave_integration_test(full-disk 300)
     conclave_integration_test(power-cuts 600)
     add_test(NAME integration-power-cuts-many COMMAND
@@ -133,7 +136,7 @@ if(TARGET conclaved AND CONCLAVE_PYTHON3)
     set_tests_properties(integration-hostile PROPERTIES RUN_SERIAL ON)
     # They keep the election timeout of 1 s, which a stall of the machine can exceed (ensembles.py).
     set_tests_properties(integration-chaos integration-chaos-fresh integration-distance integration-partition
-        upgrade-0.1.0 upgrade-0.2.0 PROPERTIES RUN_SERIAL ON)
+        integration-gray-failure upgrade-0.1.0 upgrade-0.2.0 PROPERTIES RUN_SERIAL ON)
 
     # It starts one server without a configuration, which takes the default port.
     set_tests_properties(integration-start PROPERTIES RESOURCE_LOCK default-port)

@@ -21,6 +21,20 @@ from servers import LOOPBACK, WAIT_S, await_that, free_port  # noqa: E402,F401
 
 PROGRAM = None
 
+# Hosts with more than four CPUs get network threads by default, so these scripts use them on every machine.
+WITH_NETWORK_THREADS = {
+    "admin_keys", "audit", "budgets", "chaos", "client", "damage", "ensemble", "ensemble_tls", "etcd_large_json",
+    "etcd_members", "etcd_program", "etcd_users", "etcd_websocket", "four_letter_words", "keys", "load", "network_threads",
+    "orderly_stop", "quarantine", "sasl", "snapshot", "stalled_client", "tls_files",
+}
+
+
+def io_threads():
+    """The number of network threads for the servers of this script. None leaves the choice to the server."""
+    if "CONCLAVE_TEST_IO_THREADS" in os.environ:
+        return int(os.environ["CONCLAVE_TEST_IO_THREADS"])
+    return 2 if os.path.basename(sys.argv[0]).removesuffix("_test.py") in WITH_NETWORK_THREADS else None
+
 
 def is_instrumented():
     """True for a program with a sanitizer, whose memory says nothing about the program's own."""
@@ -34,6 +48,8 @@ class Node(servers.Conclave):
 
     def __init__(self, scratch, settings=None, port=None, environment=None, user=None, program=None):
         super().__init__(program or PROGRAM, scratch, dict({"4lw.commands.whitelist": "srvr"}, **(settings or {})), port)
+        if io_threads() is not None:
+            self.settings.setdefault("ioThreads", io_threads())
         self.environment = environment or {}
         self.user = user
         self.log_size_at_launch = 0

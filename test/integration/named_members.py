@@ -20,6 +20,8 @@ def program():
 
 
 def environment_with(variables):
+    if harness.io_threads() is not None:  # above four CPUs, the program starts one network thread for every four
+        variables = {"GOMAXPROCS": str(4 * harness.io_threads() + 1), **variables}
     return {**{name: value for name, value in os.environ.items() if not name.startswith("ETCD_")}, **variables}
 
 

@@ -28,10 +28,11 @@ function(conclave_sanitizer_tests sanitizer preset)
         add_test(NAME ${sanitizer}-${module} COMMAND ${bin}/unit-${module})
     endforeach()
     add_test(NAME ${sanitizer}-load COMMAND ${python} ${scripts}/load_test.py ${bin}/conclaved)
+    add_test(NAME ${sanitizer}-damage COMMAND ${python} ${scripts}/network_threads_test.py ${bin}/conclaved Damage)
     add_test(NAME ${sanitizer}-client COMMAND ${python} ${scripts}/client/client_test.py
         ${bin}/conclaved ${bin} ${CMAKE_CURRENT_BINARY_DIR}/scratch/${sanitizer} ClientTest.test_the_library)
 
-    set(tests ${modules} load client)
+    set(tests ${modules} load damage client)
     list(TRANSFORM tests PREPEND ${sanitizer}-)
     set_tests_properties(${tests} PROPERTIES
         LABELS "sanitizer;full" FIXTURES_REQUIRED ${sanitizer} ENVIRONMENT "${options}" TIMEOUT 900)
