@@ -169,11 +169,13 @@ void replica::review_availability() {
     facts.is_disk_stalled = core_->own_pace() == zab::pace::stalled ||
                             (is_following() && input_stall_.is_fault_of_own_disk(now) &&
                              !input_stall_.describe(now).empty());
-    facts.do_others_serve = !facts.is_serving && core_->do_others_serve();
+    // A long entry takes its time on every server, so it is no reason to send clients away.
+    const bool is_excused =
+        is_within_entry_ && has_to_apply() && !sends_clients_away(current_availability());
+    facts.do_others_serve = !facts.is_serving && !is_excused && core_->do_others_serve();
     facts.is_isolated = core_->is_isolated();
     facts.applied = last_applied();
-    // A long entry takes its time on every server.
-    facts.leader_commit = is_within_entry_ && has_to_apply() ? zxid{} : core_->leader_commit();
+    facts.leader_commit = is_excused ? zxid{} : core_->leader_commit();
     facts.link_delay = core_->link_delay();
     facts.grace = core_->grace();
     availability_.note(facts, now);

@@ -39,7 +39,7 @@ void replica::send_waiting_writes() {
     if (prefers_own_writes_ && writes_.has_unsent()) {
         send_unsent();
     }
-    if (forwarded_.has_held() && can_prepare() && !limits_.lacks_log_room() &&
+    if (forwarded_.has_held() && can_prepare() && !limits_.lacks_room_for_forwarded() &&
         !limits_.has_full_backlog()) {
         for (auto& [from, held] : forwarded_.take_held()) {
             on_forward(from, std::move(held));
@@ -84,7 +84,7 @@ void replica::on_forward(server_id from, forward_message what) {
         return; // it asks again when it knows the leader
     }
     // A follower may serve before this server's own disk has the EpochStart.
-    if (!core_->can_propose() || limits_.lacks_log_room() || limits_.has_full_backlog() ||
+    if (!core_->can_propose() || limits_.lacks_room_for_forwarded() || limits_.has_full_backlog() ||
         forwarded_.has_held()) {
         return forwarded_.hold(from, std::move(what));
     }
@@ -121,7 +121,7 @@ bool replica::can_take(const service& by, const forwarded_request& request) cons
 
 bool replica::may_propose_own() const {
     return is_leading() && core_->can_propose() && limits_.has_room_for(0) &&
-           !limits_.lacks_log_room();
+           !limits_.lacks_room_for_expiry();
 }
 
 /// Precondition: `can_take`.

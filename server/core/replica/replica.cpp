@@ -210,6 +210,9 @@ void replica::on_tick(instant now) {
     core_->advance(now.monotonic, now.wall_ms);
     follow_disks();
     repeat_announcement();
+    if (is_witness() && port_.lacks_version(core_->leader(), peer_version_of_repair)) {
+        core_->seek_relief();
+    }
     pump();
     expiry_.on_input(limits_.is_overloaded(), now.monotonic);
     member_changes_.on_tick();

@@ -23,6 +23,18 @@ disk_load write_limits::unsaved_rows() const {
 }
 
 bool write_limits::lacks_log_room() const {
+    const disk_load in_flight = writes_.empty() ? disk_load{} : writes_in_flight();
+    return disk_.must_wait(in_flight, unsaved_rows(), refuses_growth_);
+}
+
+/// These entries are small, and one tick proposes up to as many as are tolerated here.
+bool write_limits::lacks_room_for_expiry() const {
+    constexpr std::uint64_t tolerated_count = 1000;
+    const std::uint64_t count = std::max(writes_in_flight().count, tolerated_count);
+    return disk_.must_wait({count - tolerated_count, 0}, unsaved_rows(), refuses_growth_);
+}
+
+bool write_limits::lacks_room_for_forwarded() const {
     return disk_.must_wait(writes_in_flight(), unsaved_rows(), refuses_growth_);
 }
 

@@ -37,7 +37,14 @@ public:
     [[nodiscard]] disk_load unsaved_rows() const;
 
     /// Further writes must wait: those in flight may need all room of the log or the checkpoint.
+    /// Forwarded writes take room as soon as it is free, so they do not hold back the first write
+    /// of this server's own clients.
     [[nodiscard]] bool lacks_log_room() const;
+
+    [[nodiscard]] bool lacks_room_for_forwarded() const;
+
+    /// The same for expiry, which busy clients must not postpone forever.
+    [[nodiscard]] bool lacks_room_for_expiry() const;
 
     /// False if a write of that many bytes may never find room.
     [[nodiscard]] bool has_room_for(std::size_t write_size) const;

@@ -277,7 +277,10 @@ void core::take_outputs(core_outputs& into) {
         into.disk.operation = durability_.submit();
         pace_.on_submitted(into.disk.operation, history_.last().at, now_);
     }
-    if (const zxid known = std::max(committed_, following_.leader_commit); known > durable()) {
+    // A commit that is only offered (2.7) proves no lag if every quorum needs this disk.
+    if (const zxid known = std::max(committed_, following_.leader_commit);
+        known > durable() &&
+        members().is_quorum([this](const member& each) { return is_linked(each.id); })) {
         pace_.on_overtaken(known, now_);
     }
     check_invariants();

@@ -258,6 +258,10 @@ public:
     /// An impaired server (full disk, or shutting down) leaves leading to others if they can.
     void set_impaired(bool impaired);
 
+    /// For a witness whose leader is too old for a repair in place. It goes into `quarantine` once
+    /// the other voters are a quorum that has all commits. To be called with each tick.
+    void seek_relief();
+
     /// A congested follower acknowledges hardly any entries, so its leader's window fills up.
     void set_congested(bool congested);
 
@@ -351,7 +355,7 @@ public:
     /// True if other servers are known to have a leader that has begun its epoch.
     [[nodiscard]] bool do_others_serve() const;
 
-    /// It has no leader, and the members that it does not hear could be a quorum.
+    /// It has no leader, and the members that are silent could be a quorum.
     [[nodiscard]] bool is_isolated() const;
 
     /// The round trip to the leader, without the time that single long messages took.
@@ -438,7 +442,7 @@ private:
     [[nodiscard]] std::chrono::nanoseconds stall_limit() const;
     [[nodiscard]] std::chrono::nanoseconds disk_wait() const;
     void back_off();
-    void probe_link();
+    void probe_link(bool has_entries);
     [[nodiscard]] bool ranks_last() const;
     [[nodiscard]] const status_message* live_status(server_id of) const;
 
@@ -502,6 +506,7 @@ private:
     void acknowledge(bool may_repeat = false);
     void advance_following();
     void leave_stalled_leader();
+    void poll_statuses();
 
     // core_leader.cpp
     void lead();

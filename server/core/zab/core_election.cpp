@@ -185,6 +185,10 @@ denial core::consider(server_id from, const campaign_message& what) const {
         (what.asked.to == promised_.to && what.asked != promised_)) {
         return denial::stale_epoch;
     }
+    // Candidates that cannot reach each other would outbid every vote before a slow disk has it.
+    if (unsent_vote_ && unsent_vote_->asked == promised_ && what.asked != promised_) {
+        return denial::stale_epoch;
+    }
     // Entries that are still being written count too: they are acknowledged once they are durable,
     // which is before the vote is.
     const position& own = history_.last();
@@ -339,13 +343,15 @@ void core::lose_election(std::string_view reason) {
         candidate_.votes.size(),
         candidate_.refusals.size(),
         reason);
+    time_point pause = random_wait(settings_.times.heartbeat);
     for (const auto& [voter, why] : candidate_.refusals) {
         if (why == denial::fresher) {
-            send(voter, hint_message{}); // not earlier: it may be the leader that has just failed
+            send(voter, hint_message{});   // not earlier: it may be the leader that has just failed
+            pause = settings_.times.lease; // else this server would take that voter's epoch
         }
     }
     look(reason);
-    next_campaign_ = now_ + random_wait(settings_.times.heartbeat);
+    next_campaign_ = now_ + pause;
 }
 
 void core::count_votes() {
@@ -371,6 +377,9 @@ void core::on(server_id from, const hint_message&) {
         members().version() == zxid{} && heard != last_statuses_.end() &&
         heard->second.what.members_version > members_elsewhere) {
         return; // restored data need a quorum of their own, see `quorum_is_looking`
+    }
+    if (now_ < probation_until_ && !is_impaired_) {
+        return; // it takes its turn after the others, which may have got the same hint
     }
     if (role_ == role::looking && looking_.asked_leader == server_id{} &&
         durable_promise() == promised_.to && may_lead(settings_.self)) {

@@ -299,7 +299,7 @@ void core::drop_stalled() {
         const progress& peer = each.second;
         const bool waits = peer.mode == feeding::snapshot ||
                            (!peer.in_flight.empty() && peer.matched < committed_);
-        // Without heartbeats, a follower that cannot be heard learns that it does not serve.
+        // Without heartbeats, a follower whose answers are lost learns that it does not serve.
         const auto contact = leading_.contacts.find(peer.id);
         const bool is_unheard = peer.mode == feeding::streaming &&
                                 contact != leading_.contacts.end() &&

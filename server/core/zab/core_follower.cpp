@@ -108,7 +108,7 @@ void core::on(server_id from, const append_message& what) {
         return;
     }
     following_.heard_beat = std::max(following_.heard_beat, what.beat);
-    probe_link();
+    probe_link(!what.entries.empty());
     following_.is_established |= what.committed >= zxid{epoch_, 0};
     if (what.committed > following_.leader_commit || durable() <= what.committed) {
         following_.commit_moved = now_;
@@ -173,7 +173,8 @@ bool core::take_entries(const append_message& what) {
         if (next->at <= cursor.at) {
             continue; // the message is a duplicate, or late
         }
-        if (next->previous != cursor.at || !is_successor(cursor.at, next->at)) {
+        if (next->previous != cursor.at || !is_successor(cursor.at, next->at) ||
+            next->at.in_epoch() > epoch_) {
             note_gap();
             return false;
         }
@@ -283,17 +284,40 @@ void core::acknowledge(bool may_repeat) {
     send(leader_, acknowledge_message{epoch_, attachment_, durable, applied_, beat});
 }
 
-/// Heartbeats prove only that the leader lives. If it commits nothing because it depends on a hung
-/// disk, this server may be part of a healthy majority with voters that cannot reach it (2.12).
-void core::leave_stalled_leader() {
-    if (now_ - following_.commit_moved < stall_limit() + disk_wait()) {
-        return;
+void core::poll_statuses() {
+    if (now_ >= following_.next_poll) {
+        following_.next_poll = now_ + 4 * settings_.times.heartbeat;
+        following_.committed_at_poll = committed_;
+        for (const server_id peer : links_) {
+            if (peer != leader_) {
+                send_status(peer, true);
+            }
+        }
     }
-    const bool has_alternative = std::ranges::any_of(other_voters(), [this](server_id id) {
+}
+
+/// Heartbeats prove only that the leader lives. It may commit nothing because it depends on a hung
+/// disk, while this server is part of a healthy majority with voters that cannot reach it. Or all
+/// of its links may be choked (2.12).
+void core::leave_stalled_leader() {
+    const auto is_looking = [this](server_id id) {
         const status_message* const other = live_status(id);
         return other != nullptr && other->in == role::looking;
-    });
-    if (has_alternative) {
+    };
+    const auto suffers_too = [&](const member& each) {
+        const status_message* const other = live_status(each.id);
+        return each.id == settings_.self || is_looking(each.id) ||
+               (each.id != leader_ && other != nullptr && other->is_impaired &&
+                other->in == role::following);
+    };
+    const bool is_stuck = now_ - following_.commit_moved >= stall_limit() + disk_wait();
+    const bool is_choked =
+        link_delay() > grace() && now_ - following_.attached_at > 10 * disk_wait();
+    if (is_choked) {
+        poll_statuses();
+    }
+    if ((is_stuck && std::ranges::any_of(other_voters(), is_looking)) ||
+        (is_choked && members().is_quorum(suffers_too))) {
         const server_id stalled = leader_;
         back_off();
         look("leader_stalled");

@@ -108,6 +108,7 @@ void core::advance_leading() {
     if (!holds_quorum(now_ - silence_limit())) {
         constexpr std::chrono::minutes probation{1};
         probation_until_ = now_ + probation;
+        back_off(); // a successor with a slow disk gets more time
         return look("no_quorum_contact");
     }
     if (now_ >= leading_.next_beat) {

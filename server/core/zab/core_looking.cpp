@@ -17,6 +17,12 @@ std::uint32_t in_milliseconds(std::chrono::nanoseconds duration) {
     return static_cast<std::uint32_t>(std::clamp<std::int64_t>(count, 0, 0x7fffffff));
 }
 
+/// Such a server refuses other campaigns, and its disk may hang. A candidate that counted on it
+/// could not win, and would only keep the disks of the other voters busy.
+bool is_writing_vote(const status_message& what) {
+    return what.in == role::looking && what.epoch_led > what.promised;
+}
+
 } // namespace
 
 void core::look(std::string_view reason) {
@@ -76,6 +82,8 @@ void core::send_status(server_id to, bool wants_answer) {
         what.leader = leader_;
         what.epoch_led = epoch_;
         what.leader_silence_ms = in_milliseconds(now_ - following_.leader_contact);
+    } else if (role_ == role::looking && unsent_vote_) {
+        what.epoch_led = unsent_vote_->asked.to;
     }
     send(to, what);
 }
@@ -210,7 +218,7 @@ bool core::quorum_is_looking() const {
                 return counts(each, settings_.storage, in);
             }
             const status_message* other = recent_status(each.id);
-            if (other == nullptr || !counts(each, other->storage, in)) {
+            if (other == nullptr || is_writing_vote(*other) || !counts(each, other->storage, in)) {
                 return false;
             }
             // Restored data rank above any log. With the votes of members that were not restored,
@@ -277,8 +285,9 @@ bool core::is_own_turn() const {
 bool core::could_win(zxid last) const {
     return members().is_quorum([&](const member& each) {
         const status_message* other = recent_status(each.id);
-        return each.id == settings_.self ? durable() <= last
-                                         : other != nullptr && other->last.at <= last;
+        return each.id == settings_.self
+                   ? durable() <= last
+                   : other != nullptr && !is_writing_vote(*other) && other->last.at <= last;
     });
 }
 

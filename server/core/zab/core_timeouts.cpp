@@ -7,8 +7,9 @@
 namespace conclave::zab {
 
 void core::extend_timeout(std::chrono::nanoseconds by) {
-    if (now_ >= extension_.until || by >= extension_.by) {
-        extension_ = {by, now_ + 2 * (settings_.times.lease + by)};
+    if (const time_point until = now_ + 2 * (settings_.times.lease + by);
+        until > extension_.until) {
+        extension_ = {by, until};
     }
 }
 
@@ -35,21 +36,22 @@ void core::back_off() {
     backoff_ = {wait, now_ + 16 * wait};
 }
 
-/// To be called for each append of the leader.
-void core::probe_link() {
+/// To be called for each append of the leader. An idle link has no queue, and needs no probe.
+void core::probe_link(bool has_entries) {
     link_probe& probe = following_.probe;
     const time_point passed = now_ - std::max(probe.counted_until, following_.attached_at);
     if (probe.is_pending) {
         probe.waited += std::min(passed, settings_.times.lease);
         probe.counted_until = now_;
-    } else if (passed >= settings_.times.lease) {
+    } else if (passed >= settings_.times.lease && (has_entries || probe.last_delay >= settings_.times.lease)) {
         probe = {true, now_, {}, probe.last_delay};
         send_status(leader_, true);
     }
 }
 
 bool core::ranks_last() const {
-    return is_impaired_ || now_ < probation_until_ || own_pace() != pace::keeps_up;
+    return is_impaired_ || now_ < probation_until_ || own_pace() != pace::keeps_up ||
+           link_delay() > grace();
 }
 
 const status_message* core::live_status(server_id of) const {

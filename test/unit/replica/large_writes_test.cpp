@@ -43,6 +43,7 @@ TEST_CASE("large writes: only a new link makes a follower repeat a write", "[rep
     const std::uint32_t leader = all.elect();
     test::replica_driver& follower = all[leader % 3 + 1];
     const kv::call_id put = follower.begin(kv::method::put, kv::put_request{"key", "value"});
+    follower.settle();
     REQUIRE(!follower.take_peer_frames().empty()); // the write stays queued on the link
     follower.advance(1100ms);
     REQUIRE(!follower.server().is_serving());
