@@ -97,6 +97,7 @@ private:
     void on_revalidated(const revalidate_answer& what);
     void await_earlier_writes(connection& of);
     void on_declined(server_id from, const revalidate_answer& what);
+    void presume_alive(connection& at);
     void touch_all_sessions();
     void ask_again_about_sessions();
     [[nodiscard]] bool may_leave_unread() const;

@@ -34,6 +34,7 @@ bool session_keeper::on_message(server_id from, bytes_view frame) {
 }
 
 void session_keeper::note_activity(connection& at) {
+    at.presumed_alive_since = {};
     if (at.is_local) {
         return local_sessions_.touch(at.session, now_.monotonic);
     }
@@ -205,13 +206,25 @@ void session_keeper::on_declined(server_id from, const revalidate_answer& what) 
     }
 }
 
+/// A server that keeps losing its leader, or is always overloaded, calls this again and again. That
+/// must not keep the session of a dead client alive forever. A live client reconnects in time.
+void session_keeper::presume_alive(connection& at) {
+    const time_point since =
+        at.presumed_alive_since == time_point{} ? now_.monotonic : at.presumed_alive_since;
+    if (now_.monotonic - since > std::chrono::milliseconds{settings_.session_timeout_ms_max}) {
+        return clients_.close_after_output(at);
+    }
+    note_activity(at);
+    at.presumed_alive_since = since;
+}
+
 /// Reports all sessions again: earlier reports went to another leader, or were lost with the link.
 void session_keeper::touch_all_sessions() {
     const auto is_established = [](const connection& each) {
         return each.phase == connection_phase::established && !each.is_local;
     };
     for (const connection_id id : clients_.ids_that(is_established)) {
-        note_activity(*clients_.find(id));
+        presume_alive(*clients_.find(id));
     }
     touches_.hurry(); // at once: their time may be nearly over
 }

@@ -117,7 +117,8 @@ void session_keeper::touch_unread_sessions() {
         return !logs_in && (refuses_writes || is_parked || !requests_.can_take(each, {}));
     };
     for (const connection_id id : clients_.ids_that(is_unread)) {
-        note_activity(*clients_.find(id));
+        connection& each = *clients_.find(id);
+        each.waiting.empty() ? presume_alive(each) : note_activity(each);
     }
 }
 

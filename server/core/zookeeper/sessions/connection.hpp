@@ -141,6 +141,8 @@ struct connection {
     session_id session;
     zxid owned_since; ///< what other servers did for the session stands before this place
     std::int32_t timeout_ms = 0;
+    /// When the server first kept the session alive without a sign of life; 0 after such a sign.
+    time_point presumed_alive_since{};
     identities who;
     request_queue waiting;
     std::vector<bytes> held_frames; ///< came while no leader was known, or it was catching up
