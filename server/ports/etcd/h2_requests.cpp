@@ -87,6 +87,9 @@ void h2_session::on_field(h2_stream& of, bytes_view name, bytes_view value) {
         of.token = token_in(value);
     } else if (name == "hasleader") {
         of.needs_leader = value == "true";
+    } else if (name == "user-agent") {
+        of.follows_redirects = value.find("grpc-go/") != bytes_view::npos ||
+                               value.find("grpc-java") != bytes_view::npos;
     } else if (name == "grpc-encoding") {
         of.encoding = value == "identity" ? bytes_view{} : value.substr(0, name_size_max);
     } else if (name == "grpc-timeout") {
@@ -340,7 +343,13 @@ void h2_session::on_request_end(h2_stream& of) {
 void h2_session::begin(h2_stream& of, bytes request) {
     of.is_open = true;
     requests_.calls.push_back(
-        {of.id, *of.what, std::move(request), of.needs_leader, std::move(of.token)}
+        {of.id,
+         *of.what,
+         std::move(request),
+         of.needs_leader,
+         std::move(of.token),
+         false,
+         of.follows_redirects}
     );
 }
 

@@ -70,6 +70,18 @@ TEST_CASE("locks: 10000 waiters get the lock one by one and share one watch", "[
     CHECK(all.member().server().etcd().key_watches().stream_count() == 0);
 }
 
+TEST_CASE("locks: a waiter at an isolated member is sent elsewhere", "[replica][lock]") {
+    contested_lock all{3};
+    all.lock(1);
+    const test::call_log& waiter = all.lock(2);
+    all.crash(all.at % 3 + 1);
+    all.crash((all.at + 1) % 3 + 1);
+    all.run_for(3s);
+    CHECK(!waiter.end);
+    all.run_for(2s);
+    CHECK(waiter.end == error::try_another_member);
+}
+
 TEST_CASE("locks: a waiter keeps its turn through a change of the leader", "[replica][lock]") {
     contested_lock all{3};
     all.lock(1);

@@ -161,6 +161,19 @@ TEST_CASE("etcd service: an unavailable member redirects what needs a quorum", "
     CHECK(one.host.writes.size() == 1);
 }
 
+TEST_CASE(
+    "etcd service: a watch that its client would not resume outlasts a lost quorum", "[etcd]"
+) {
+    one_server one;
+    const kv::call watch{
+        .id = {1, 99}, .what = kv::method::watch, .request = {}, .follows_redirects = false};
+    REQUIRE(one.served.on_calls({&watch, 1}, one.host.now) == 1);
+    one.lose_leader(replica::availability::isolated);
+    CHECK(one.ends_after(60s).empty());
+    one.host.role.available = replica::availability::catching_up;
+    CHECK(one.ends_after(1ms) == std::vector{kv::error::try_another_member});
+}
+
 TEST_CASE("etcd service: a watch that requires a leader outlasts an election", "[etcd]") {
     one_server one;
     one.lose_leader(replica::availability::electing);

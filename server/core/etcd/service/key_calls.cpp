@@ -109,7 +109,9 @@ void key_calls::open_stream(const kv::call& what, time_point now) {
     if (what.needs_leader) {
         leader_bound_.insert(what.id);
     }
-    streams_.emplace(what.id, stream_call{what.what, bytes{what.user}, now});
+    streams_.emplace(
+        what.id, stream_call{what.what, bytes{what.user}, now, what.follows_redirects}
+    );
     if (what.what == method::watch) {
         watches_.open(what.id, now);
     } else if (what.what == method::observe) {

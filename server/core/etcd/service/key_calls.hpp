@@ -181,6 +181,7 @@ private:
         kv::method what{};
         bytes user;
         time_point opened{};
+        bool is_resumable{};
     };
 
     // redirection.cpp

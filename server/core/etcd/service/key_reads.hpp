@@ -50,7 +50,8 @@ public:
     void await_barrier(const kv::call& what);
 
     /// The reads that wait for a barrier, in ascending order, without the server's health checks.
-    [[nodiscard]] std::vector<kv::call_id> clients_awaiting_barrier() const;
+    [[nodiscard]] std::vector<kv::call_id> clients_awaiting_barrier(bool must_follow_redirects
+    ) const;
 
     /// There are reads for which no barrier was requested.
     [[nodiscard]] bool wants_barrier() const { return !unasked_.empty(); }
@@ -102,6 +103,7 @@ private:
         bytes request;
         bytes user;
         bytes known_fields{};
+        bool follows_redirects{};
 
         [[nodiscard]] kv::call view() const { return {from, what, request, false, user}; }
 

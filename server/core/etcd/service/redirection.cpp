@@ -83,7 +83,10 @@ bool key_calls::try_refuse(const kv::call& what) {
         end(what.id, kv::error::no_leader);
         return true;
     }
-    const bool is_redirected = is_of_client && is_unavailable() && needs_quorum(what);
+    const bool is_redirected =
+        is_of_client && is_unavailable() &&
+        (what.follows_redirects || host_.place().available != replica::availability::isolated) &&
+        needs_quorum(what);
     if (is_redirected) {
         redirect(what.id);
     }
@@ -101,18 +104,25 @@ void key_calls::redirect(kv::call_id which) {
 void key_calls::redirect_waiting_calls(time_point now) {
     const replica::ensemble_place place = host_.place();
     const bool is_isolated = place.available == replica::availability::isolated;
-    std::vector<kv::call_id> waiting = reads_.clients_awaiting_barrier();
+    std::vector<kv::call_id> waiting = reads_.clients_awaiting_barrier(is_isolated);
     for (const auto& [id, each] : streams_) {
         const bool will_get_no_leader =
             is_isolated && place.has_served && leader_bound_.contains(id);
         const bool is_due = each.what == method::lease_keep_alive ||
                             (each.what == method::watch && now - each.opened >= watch_time_min);
-        if (is_due && !will_get_no_leader) {
+        if (is_due && (each.is_resumable || !is_isolated) && !will_get_no_leader) {
             waiting.push_back(id);
         }
     }
+    for (const auto& [id, each] : held_.all()) {
+        if (each.call.follows_redirects || !is_isolated) {
+            waiting.push_back(id);
+        }
+    }
+    // Inner watches end too, and with them each waiting Lock, Campaign and Observe. A waiter that
+    // never learns of its turn would block later waiters at the healthy members.
     for (const kv::call_id each : waiting) {
-        if (!is_inner(each)) {
+        if (!is_inner(each) || streams_.contains(each)) {
             forget(each);
             end(each, kv::error::try_another_member);
         }

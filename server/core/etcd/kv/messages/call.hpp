@@ -41,6 +41,9 @@ struct call {
     bytes_view user{};
     bytes_view token{}; ///< a secret; empty: none
     bytes_view peer{};  ///< "ip:port" of the client, for operators; valid as long as `request`
+    /// If false, the client may not retry, so the call waits while no other member is known to
+    /// serve.
+    bool follows_redirects = true;
 };
 
 /// While a call waits for a budget, or for the end of a compaction, the server must not give it up

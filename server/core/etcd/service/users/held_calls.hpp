@@ -46,6 +46,8 @@ public:
 
     void forget(kv::call_id gone);
 
+    [[nodiscard]] const std::map<kv::call_id, held_call>& all() const { return calls_; }
+
     /// Bytes of memory.
     [[nodiscard]] std::size_t size() const { return size_; }
 

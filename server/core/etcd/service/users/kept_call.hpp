@@ -12,9 +12,12 @@ struct kept_call {
         , request(from.request)
         , needs_leader(from.needs_leader)
         , user(from.user)
-        , token(from.token) {}
+        , token(from.token)
+        , follows_redirects(from.follows_redirects) {}
 
-    [[nodiscard]] kv::call view() const { return {id, what, request, needs_leader, user, token}; }
+    [[nodiscard]] kv::call view() const {
+        return {id, what, request, needs_leader, user, token, {}, follows_redirects};
+    }
 
     /// Bytes of memory.
     [[nodiscard]] std::size_t size() const {
@@ -27,6 +30,7 @@ struct kept_call {
     bool needs_leader;
     bytes user;
     bytes token;
+    bool follows_redirects;
 };
 
 } // namespace conclave::etcd
