@@ -656,6 +656,11 @@ endpoint_settings with_backups(const snapshot_command_policy& policy) {
     endpoint_settings configured = patient_settings();
     configured.credentials.token = "0123456789abcdef";
     configured.snapshot_commands = policy;
+    configured.backups.make_barrier = [] {
+        return [](replica::instant) {
+            return barrier_state::reached;
+        };
+    };
     configured.backups.open = [](backup_format, zxid at) {
         return [at](replica::instant) {
             return std::optional{result<opened_backup, bytes>{
