@@ -63,7 +63,9 @@ void client::on_closed(nanoseconds) {
     if (is_closing_) {
         forget_session(); // whether it is closed now or expires later, this client is done with it
     }
-    if (random_.chance(0.8)) {
+    if (plan_.checks_liveness) {
+        server_ = server_ % plan_.server_count() + 1; // as real clients go through their list
+    } else if (random_.chance(0.8)) {
         server_ = static_cast<std::uint32_t>(random_.below(plan_.server_count())) + 1;
     }
 }
@@ -72,6 +74,8 @@ void client::forget_session() {
     is_local_ = false;
     session_ = {};
     password_.clear();
+    earlier_seen_ = newest_seen();
+    earlier_write_ = newest_write();
     last_seen_ = {};
     last_write_ = {};
     has_left_requests_ = false;
@@ -177,6 +181,9 @@ bool client::is_settled() const {
 
 nanoseconds client::act(nanoseconds now) {
     const nanoseconds think = random_.between(plan_.think / 2, plan_.think * 3 / 2);
+    if (is_frozen_) {
+        return think;
+    }
     if (now < silent_until_ && !is_behaving_) {
         return std::min(silent_until_ - now, plan_.session_timeout / 4) + nanoseconds{1};
     }

@@ -81,6 +81,14 @@ public:
 
     void stop_asking() { is_asking_ = false; }
 
+    /// A frozen client sends nothing, like a dead one.
+    void set_frozen(bool is_frozen) { is_frozen_ = is_frozen; }
+
+    /// Over all of its sessions: the newest state that it was shown, and its newest write.
+    [[nodiscard]] zxid newest_seen() const { return std::max(earlier_seen_, last_seen_); }
+
+    [[nodiscard]] zxid newest_write() const { return std::max(earlier_write_, last_write_); }
+
     /// A client that has just been made only opens a session at that server, and writes once.
     void write_once_at(std::uint32_t server);
 
@@ -230,6 +238,9 @@ private:
     nanoseconds heard_at_{};
     nanoseconds asked_at_{};
     nanoseconds silent_until_{};
+    bool is_frozen_ = false;
+    zxid earlier_seen_;
+    zxid earlier_write_;
 
     session_id session_;
     bytes password_;

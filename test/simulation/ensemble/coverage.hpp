@@ -62,7 +62,7 @@ struct coverage {
     std::uint64_t disks_wiped{};
     std::uint64_t rows_damaged{};
     std::uint64_t witnesses{};
-    std::uint64_t quarantines{};
+    std::uint64_t repairs{};
     std::uint64_t storages_admitted{};
     std::uint64_t reconfigurations{};
     std::uint64_t reconfigurations_over_leaders{};
@@ -87,6 +87,7 @@ struct coverage {
     std::uint64_t key_reads_failed{};
     std::uint64_t key_calls_abandoned{};
     std::uint64_t key_calls_held_back{};
+    std::uint64_t key_calls_redirected{};
     std::uint64_t first_writes_refused{};
     std::uint64_t writes_over_quota{};
     std::uint64_t key_events{};
@@ -161,7 +162,7 @@ struct coverage {
         visit("disks wiped", of.disks_wiped);
         visit("rows damaged", of.rows_damaged);
         visit("starts as a witness", of.witnesses);
-        visit("quarantines of a witness", of.quarantines);
+        visit("repairs in place", of.repairs);
         visit("storages admitted", of.storages_admitted);
         visit("reconfigurations", of.reconfigurations);
         visit("reconfigurations ended by another leader", of.reconfigurations_over_leaders);
@@ -186,6 +187,7 @@ struct coverage {
         visit("reads of etcd clients that failed", of.key_reads_failed);
         visit("calls that etcd clients gave up", of.key_calls_abandoned);
         visit("calls of etcd clients held back", of.key_calls_held_back);
+        visit("calls of etcd clients redirected", of.key_calls_redirected);
         visit("first writes refused for a missing member", of.first_writes_refused);
         visit("writes refused for the quota", of.writes_over_quota);
         visit("events of keys", of.key_events);

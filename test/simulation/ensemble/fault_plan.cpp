@@ -99,4 +99,28 @@ fault_plan draw_plan(random_source random) {
     return plan;
 }
 
+fault_plan draw_liveness_plan(random_source random) {
+    fault_plan plan = draw_plan(random.split());
+    plan.checks_liveness = true;
+    plan.reconfigure = 0;
+    plan.spares = 0;
+    plan.is_plain = false;
+    plan.is_read_only_allowed = false; // such a client has asked to stay at an isolated server
+    plan.logins = 0;
+    plan.clients = 5;
+    plan.think = random.between(milliseconds{200}, milliseconds{400});
+    plan.burst_max = 2;
+    plan.backlog_max = 4;
+    plan.reads = 0.3;
+    plan.session_timeout = seconds{6};
+    if (random.chance(0.25)) {
+        plan.majority_sync = random.between(milliseconds{100}, seconds{2});
+        plan.session_timeout = seconds{20}; // clients must outwait a few syncs
+        // With room for one write per sync, the clients would ask for more than can be served.
+        plan.drawn.log_room = std::max<std::uint64_t>(plan.drawn.log_room, 60'000);
+        plan.drawn.log_reserve = simulation::drawn_limits{}.log_room - plan.drawn.log_room;
+    }
+    return plan;
+}
+
 } // namespace conclave::ensemble

@@ -68,11 +68,18 @@ struct fault_plan {
     bool is_tight = false;
     simulation::drawn_limits drawn; ///< the limits that stop input
 
+    bool checks_liveness = false;
+    nanoseconds majority_sync{}; ///< of the healthy servers, while the others are sick
+
     [[nodiscard]] std::uint32_t server_count() const { return voters + observers + spares; }
 
     [[nodiscard]] bool has_slow_links() const { return distance + byte_takes != nanoseconds{}; }
 };
 
 [[nodiscard]] fault_plan draw_plan(random_source random);
+
+/// The same faults lead up to the lasting ones, with fixed members and a load that runs for
+/// minutes.
+[[nodiscard]] fault_plan draw_liveness_plan(random_source random);
 
 } // namespace conclave::ensemble

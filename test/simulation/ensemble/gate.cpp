@@ -44,7 +44,8 @@ simulation::seed_report try_seed(std::uint64_t seed, std::uint64_t events) {
         } else if (simulation::active_mutant.starts_with("operator:")) {
             operating::run_trials(seed);
         } else {
-            static_cast<void>(world{{seed, events, false}}.run());
+            const bool checks_liveness = simulation::active_mutant.starts_with("liveness:");
+            static_cast<void>(world{{seed, events, false, checks_liveness}}.run());
         }
     } catch (const std::exception& found) {
         return {found.what(), {}};

@@ -94,6 +94,8 @@ nanoseconds key_client::act(nanoseconds now) {
     }
     if (!is_behaving_) {
         misbehave();
+    } else if (plan_.uses_all_ports) {
+        abandon_compactions();
     }
     if (connection_ && is_asking_) {
         if (calls_.size() < plan_.backlog_max) {

@@ -84,6 +84,15 @@ public:
     /// Nothing that it asked for is missing.
     [[nodiscard]] bool is_settled();
 
+    // key_liveness.cpp
+    void abandon_leases();
+    void abandon_compactions();
+    void mark_progress();
+    void check_progress();
+
+    /// K3: real clients repeat a redirected write, so it must not have been executed.
+    void check_redirected_writes() const;
+
     [[nodiscard]] std::size_t watch_count() const;
 
     [[nodiscard]] std::string describe() const;
@@ -110,6 +119,13 @@ private:
         zxid floor;
         server_clocks clocks;
         std::uint64_t leader_count{}; ///< that the run had had
+    };
+
+    struct progress_mark {
+        std::optional<std::uint32_t> connection;
+        std::uint32_t next_stream{};
+        zxid seen;
+        std::int64_t revision{};
     };
 
     // key_client.cpp
@@ -154,6 +170,9 @@ private:
     bool is_asking_ = true;
     std::uint64_t tag_count_ = 0;
     std::vector<own_lease> leases_;
+    std::vector<std::uint64_t> redirected_tags_;
+    progress_mark marked_;
+    zxid abandoned_until_; ///< it renews no lease that was granted up to there
 
     // Of the connection.
     std::optional<std::uint32_t> connection_;

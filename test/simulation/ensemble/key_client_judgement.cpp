@@ -55,6 +55,9 @@ void key_client::on_message(std::uint32_t stream, bytes_view message, std::optio
         return;
     }
     if (stream == watch_stream_ || stream == renewal_stream_) {
+        if (end == error::try_another_member) {
+            return leave();
+        }
         if (end) {
             violated("K8: a stream of {} ends: {}", name(), kv::status_of(*end).text);
         }
@@ -64,7 +67,19 @@ void key_client::on_message(std::uint32_t stream, bytes_view message, std::optio
     if (asked.empty() || !end) {
         violated("K1: {} gets an answer to a call that it did not begin", name());
     }
+    if (end == error::try_another_member) {
+        ++scene_.reached.key_calls_redirected;
+        return redirected_tags_.push_back(asked.mapped().tag);
+    }
     judge(asked.mapped(), message, *end);
+}
+
+void key_client::check_redirected_writes() const {
+    for (const std::uint64_t tag : redirected_tags_) {
+        if (tag != 0 && scene_.book.find(tag) != nullptr) {
+            violated("K3: {} was told to repeat a write that is in the history", name());
+        }
+    }
 }
 
 void key_client::judge(const asked_call& asked, bytes_view message, error end) {

@@ -16,6 +16,9 @@ void key_client::on_granted(const asked_call& asked, bytes_view message) {
     }
     scene_.promises.on_promise(told.id, seconds{told.ttl}, asked.clocks);
     scene_.newest_seen = std::max(scene_.newest_seen, life->granted);
+    if (life->granted <= abandoned_until_) {
+        return; // it must expire
+    }
     leases_.push_back({told.id, seconds{told.ttl}, random_.chance(0.6), {}});
     constexpr std::size_t lease_count_max = 6;
     if (leases_.size() > lease_count_max) { // it lets the oldest expire

@@ -33,12 +33,12 @@ server* key_world::server_of(const connection& via) const {
 
 std::uint32_t key_world::connect(std::uint32_t client) {
     const std::uint32_t which = next_connection_++;
-    const auto chosen =
-        std::next(servers_.begin(), static_cast<std::ptrdiff_t>(random_.below(servers_.size())));
+    const std::uint64_t index = plan_.uses_all_ports ? client : random_.below(servers_.size());
+    const auto chosen = std::next(servers_.begin(), static_cast<std::ptrdiff_t>(index));
     connection added;
     added.client = client;
     added.server = chosen->first;
-    added.boot = old_.contains(chosen->first) ? 0 : chosen->second->boot;
+    added.boot = is_port_open(*chosen->second) ? chosen->second->boot : 0;
     journal_.note('k', client, "connects to {} as #{}", added.server.value, which);
     if (added.boot == 0) {
         events_.after(random_.between(microseconds{50}, milliseconds{5}), [this, which] {
@@ -173,6 +173,9 @@ void key_world::take(server& at, std::uint32_t which, connection& via, client_in
 }
 
 void key_world::on_flushed(server& of) {
+    if (!is_port_open(of)) {
+        close_port(of);
+    }
     seen_server& known = seen(of);
     const std::uint64_t boot = of.boot;
     const auto wanted = std::ranges::find_if(known.held_back, [&](std::uint32_t each) {
@@ -239,6 +242,9 @@ void key_world::pass_on(server& from, connection& via, kv::call_output what) {
     }
     if (from.is_witness && what.end != kv::error::no_leader) {
         violated("K8: a witness answers call {} of #{}", id.stream, id.connection);
+    }
+    if (from.is_witness && plan_.uses_all_ports) {
+        violated("I46: a witness keeps its port open, and fails the calls there");
     }
     const bool is_refused = from.is_witness;
     const std::optional<kv::error> end = what.end;

@@ -5,7 +5,7 @@ namespace conclave::ensemble {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-key_plan draw_key_plan(random_source random) {
+key_plan draw_key_plan(random_source random, std::uint32_t port_count) {
     const auto up_to = [&](double probability, double most) {
         const double drawn = random.fraction() * most;
         return random.chance(probability) ? drawn : 0.0;
@@ -32,6 +32,14 @@ key_plan draw_key_plan(random_source random) {
     plan.is_upgrade = random.chance(0.1);
     const bool has_clients = plan.clients != 0;
     plan.uncommitted_size_max = has_clients && random.chance(0.2) ? 500 + random.below(10'000) : 0;
+    if (port_count != 0) {
+        plan.uses_all_ports = true;
+        plan.clients = port_count;
+        plan.think = random.between(milliseconds{200}, milliseconds{600});
+        plan.burst_max = 2;
+        plan.backlog_max = 4;
+        plan.quota = 0; // which would rightly stop the writes
+    }
     return plan;
 }
 

@@ -34,8 +34,10 @@ struct key_plan {
 
     /// Versions without keys for etcd clients are in use at first, and replaced one by one.
     bool is_upgrade = false;
+    bool uses_all_ports = false; ///< see key_liveness.cpp
 };
 
-[[nodiscard]] key_plan draw_key_plan(random_source random);
+/// `port_count` is the number of servers in the liveness mode, and otherwise 0.
+[[nodiscard]] key_plan draw_key_plan(random_source random, std::uint32_t port_count);
 
 } // namespace conclave::ensemble

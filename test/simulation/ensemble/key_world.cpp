@@ -24,6 +24,7 @@ constexpr std::uint16_t version_without_keys = etcd::peer_version_of_keys - 1;
 
 key_world::key_world(
     std::uint64_t seed,
+    std::uint32_t port_count,
     key_server_host& host,
     const server_map& servers,
     schedule& events,
@@ -31,7 +32,7 @@ key_world::key_world(
     coverage& reached
 )
     : random_(seed ^ (other_source << 32U))
-    , plan_(draw_key_plan(random_.split()))
+    , plan_(draw_key_plan(random_.split(), port_count))
     , host_(host)
     , servers_(servers)
     , events_(events)
@@ -254,6 +255,9 @@ void key_world::check_final_state(const server& of) const {
     const std::int64_t oldest = std::max<std::int64_t>(expected.compacted, 1);
     for (const std::int64_t part : {0, 1, 2, 3, 4}) {
         check_reads(of, oldest + (expected.revision - oldest) * part / 4);
+    }
+    for (const auto& each : clients_) {
+        each->check_redirected_writes();
     }
     check_size(of);
     check_changes(of);

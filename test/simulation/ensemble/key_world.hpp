@@ -31,6 +31,7 @@ public:
 
     key_world(
         std::uint64_t seed,
+        std::uint32_t port_count,
         key_server_host& host,
         const server_map& servers,
         schedule& events,
@@ -40,12 +41,16 @@ public:
 
     // ---- the beginning ----
 
-    void limit_backlog(std::size_t call_count) { plan_.backlog_max = call_count; }
+    void limit_backlog(std::size_t call_count) {
+        plan_.backlog_max = std::min(plan_.backlog_max, call_count);
+    }
 
     /// `has_full_disks`: they refuse writes at times. `is_fixed`: no server ever joins or leaves.
     void begin(bool has_full_disks, bool is_fixed);
 
     void configure(core::settings& of) const;
+
+    [[nodiscard]] bool is_upgrade() const { return plan_.is_upgrade; }
 
     /// Of the protocol between two servers.
     [[nodiscard]] std::uint16_t link_version(server_id one, server_id other) const;
@@ -66,6 +71,20 @@ public:
 
     /// The server is about to stop.
     void on_stop(const server& of);
+
+    // ---- the liveness mode ----
+
+    struct progress_mark {
+        std::uint64_t answer_count{};
+        zxid committed;
+    };
+
+    [[nodiscard]] progress_mark mark_progress();
+    void check_progress(const progress_mark& since);
+
+    /// No client renews the present leases any more. @return those that must expire soon
+    [[nodiscard]] std::vector<std::int64_t> abandon_leases();
+    void check_expired(const std::vector<std::int64_t>& dead_leases) const;
 
     // ---- the end ----
 
@@ -93,6 +112,7 @@ private:
         server_id server;
         std::uint64_t boot{};
         bool client_is_there = true;
+        bool is_closed = false;  ///< by the port
         nanoseconds to_server{}; ///< newest arrival
         nanoseconds to_client{};
         std::deque<client_input> inbox; ///< at the server, which has not taken it yet
@@ -130,6 +150,10 @@ private:
     void read_on(std::uint32_t which, std::uint32_t stream);
     void lose(std::uint32_t which);
     [[nodiscard]] server* server_of(const connection& via) const;
+
+    // key_liveness.cpp
+    [[nodiscard]] bool is_port_open(const server& of) const;
+    void close_port(const server& of);
 
     // key_world.cpp
     [[nodiscard]] seen_server& seen(const server& of);

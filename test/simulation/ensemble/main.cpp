@@ -1,4 +1,5 @@
 /// simulate-ensemble --seeds N [--from S] [--seed S] [--events N] [-j N] [--trace] [--twice]
+/// [--liveness]
 #include "test/simulation/ensemble/world.hpp"
 #include "test/simulation/seed_runner.hpp"
 
@@ -23,6 +24,7 @@ struct options {
     unsigned jobs = 1;
     bool is_traced = false;
     bool is_twice = false;
+    bool checks_liveness = false;
 };
 
 options parse(int count, char** arguments) {
@@ -46,9 +48,11 @@ options parse(int count, char** arguments) {
             given.is_traced = true;
         } else if (name == "--twice") {
             given.is_twice = true;
+        } else if (name == "--liveness") {
+            given.checks_liveness = true;
         } else {
             std::cerr << "usage: simulate-ensemble [--seeds N] [--from S] [--seed S] [--events N] "
-                         "[-j N] [--trace] [--twice]\n";
+                         "[-j N] [--trace] [--twice] [--liveness]\n";
             std::exit(2);
         }
     }
@@ -58,7 +62,8 @@ options parse(int count, char** arguments) {
 simulation::seed_report run(std::uint64_t seed, const options& given) {
     simulation::seed_report told;
     try {
-        const world_result result = world{{seed, given.events, given.is_traced}}.run();
+        const world_result result =
+            world{{seed, given.events, given.is_traced, given.checks_liveness}}.run();
         told.counters["events"] = result.events;
         told.counters["committed entries"] = result.committed;
         told.counters["simulated seconds"] =
@@ -67,7 +72,8 @@ simulation::seed_report run(std::uint64_t seed, const options& given) {
             told.counters[name] = value;
         });
         if (given.is_twice &&
-            world{{seed, given.events, false}}.run().trace_hash != result.trace_hash) {
+            world{{seed, given.events, false, given.checks_liveness}}.run().trace_hash !=
+                result.trace_hash) {
             told.failure = "the same seed ran differently";
         }
     } catch (const std::exception& found) {
@@ -107,6 +113,6 @@ int main(int count, char** arguments) {
         took.count(),
         static_cast<double>(events) / took.count()
     );
-    const bool must_cover = given.seeds.count >= 200;
+    const bool must_cover = given.seeds.count >= 200 && !given.checks_liveness;
     return summary.failures.empty() && (unreached == 0 || !must_cover) ? 0 : 1;
 }

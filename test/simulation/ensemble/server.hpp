@@ -3,6 +3,7 @@
 
 #include "server/core/server.hpp"
 #include "test/simulation/core/record_log.hpp"
+#include "test/simulation/ensemble/lasting_faults.hpp"
 #include "test/simulation/ensemble/random.hpp"
 #include "test/support/memory_tables.hpp"
 
@@ -49,10 +50,13 @@ struct server {
     std::optional<stored_snapshot> to_install;
     std::optional<row_name> damaged_row;
     simulation::record_log log_set_aside; ///< by its last quarantine
+    machine_faults faults;
 
     // What does not.
     std::unique_ptr<core::server> running;
     bool is_witness = false;
+    bool had_full_disk = false; ///< at some time in this batch
+    bool has_full_disk = false;
     test::memory_tables witness_tables;
     std::deque<simulation::record_log::operation> writing;
     bool is_writing = false;

@@ -17,9 +17,17 @@ world::world(world_options options)
     , network_random_(random_.split())
     , disk_random_(random_.split())
     , fault_random_(random_.split())
-    , plan_(draw_plan(random_.split()))
+    , plan_((options.checks_liveness ? draw_liveness_plan : draw_plan)(random_.split()))
     , journal_(events_, options.is_traced)
-    , keys_(options.seed, *this, servers_, events_, journal_, reached_) {
+    , keys_(
+          options.seed,
+          plan_.checks_liveness ? plan_.server_count() : 0,
+          *this,
+          servers_,
+          events_,
+          journal_,
+          reached_
+      ) {
     if (plan_.has_slow_links()) {
         keys_.limit_backlog(plan_.backlog_max);
     }
@@ -90,10 +98,17 @@ world_result world::run() {
     every(plan_.clock_jump_every, &world::clock_jump);
     every(plan_.wipe_every, &world::wipe_one);
     every(plan_.damage_every, &world::damage_one);
-    keys_.begin(plan_.full_disk_every != nanoseconds{}, plan_.reconfigure == 0);
-    while (events_.done_count() < options_.events && step()) {
+    keys_.begin(
+        plan_.checks_liveness || plan_.full_disk_every != nanoseconds{}, plan_.reconfigure == 0
+    );
+    constexpr std::uint64_t prelude_event_count = 2000;
+    const std::uint64_t event_count = plan_.checks_liveness ? prelude_event_count : options_.events;
+    while (events_.done_count() < event_count && step()) {
     }
     heal_everything();
+    if (plan_.checks_liveness) {
+        check_liveness();
+    }
     settle_down();
     check_new_clients();
     check_quiet();
@@ -139,7 +154,8 @@ void world::heal_everything() {
 bool world::is_level() {
     const bool servers_are = std::all_of(servers_.begin(), servers_.end(), [&](const auto& each) {
         const server& one = *each.second;
-        return one.is_running() && !one.damaged_row && one.running->is_serving() &&
+        return one.is_running() && !one.damaged_row &&
+               one.running->current_availability() == replica::availability::serving &&
                one.running->last_applied() == history_.newest().at;
     });
     return servers_are && history_.open_session_count() == clients_.size() &&
@@ -152,9 +168,7 @@ bool world::is_level() {
 /// I41: everybody agrees soon, every question is answered, and only the sessions of those who are
 /// there remain.
 void world::settle_down() {
-    const nanoseconds asking_until = events_.now() + seconds{5};
-    while (events_.now() < asking_until && step()) {
-    }
+    run_for(seconds{5});
     for (const auto& each : clients_) {
         each->stop_asking();
     }

@@ -20,6 +20,7 @@ struct world_options {
     std::uint64_t seed = 1;
     std::uint64_t events = 60'000;
     bool is_traced = false;
+    bool checks_liveness = false;
 };
 
 struct world_result {
@@ -77,6 +78,7 @@ private:
         zxid seen;               ///< by its client, when it connected
         nanoseconds to_server{}; ///< newest arrival
         nanoseconds to_client{};
+        nanoseconds taken_at{};  ///< of its last frame, by the clock of its server
         std::deque<bytes> inbox; ///< frames at the server that it has not taken yet
         std::deque<std::function<void()>> held;
     };
@@ -169,6 +171,7 @@ private:
     void check_closing(const server& by, const connection& closed) const;
 
     [[nodiscard]] bool is_out_of_patience(const server& with_clients) const;
+    [[nodiscard]] bool is_left_behind(const server& with_clients) const;
     void lose_connections_of(server& gone);
     void client_lost(connection_number which);
 
@@ -176,11 +179,29 @@ private:
     /// Carries out the next event. @return false if there is none
     bool step();
     [[nodiscard]] bool may_damage(const server& victim) const;
+    [[nodiscard]] bool try_damage(server& victim);
     void damage_one();
     void scrub_later(server& of);
     [[noreturn]] static void meet_damage(server& of);
     void restart_as_witness(server& of);
     void quarantine(server& of);
+    void repair_in_place(server& of);
+
+    // world_liveness.cpp
+    void run_for(nanoseconds duration);
+    void await_full_health();
+    [[nodiscard]] nanoseconds begin_lasting_faults();
+    void check_liveness();
+    void await(nanoseconds bound, const std::function<void()>& check);
+    void check_progress(nanoseconds bound);
+
+    // world_lasting_faults.cpp
+    void inflict(server& victim, lasting_fault what);
+    void cut_links_of(const server& victim, bool is_one_way);
+    void starve(server& victim, nanoseconds pause_max);
+    [[nodiscard]] nanoseconds retransmission_delay(const server& from, const server& to);
+    void complete_later(bool is_hung, nanoseconds takes, std::function<void()> what);
+    void end_lasting_faults();
 
     // world_faults.cpp
     void crash_one();
@@ -195,6 +216,7 @@ private:
     void stop_one();
     void stop_in_order(server& victim);
     void fill_disk();
+    void set_disk_full(server& of, bool is_full);
     void cut_client();
     void checkpoint_one();
     void clock_jump();
@@ -217,6 +239,8 @@ private:
     chronicle history_;
     real_time_order order_;
     bool is_healing_ = false;
+    std::string inflicted_; ///< the lasting faults, for the report of a violation
+    std::vector<std::function<void()>> hung_operations_;
     std::uint64_t next_boot_ = 1;
     connection_number next_connection_ = 1;
     zab::membership founders_;

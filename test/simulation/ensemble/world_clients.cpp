@@ -153,6 +153,7 @@ void world::feed(server& at, connection_number which) {
     while (!via.inbox.empty() && try_give(via.inbox.front())) {
         const bytes frame = std::move(via.inbox.front());
         via.inbox.pop_front();
+        via.taken_at = clock_of(at).monotonic;
         request_header header;
         jute::reader{frame}(header);
         if (via.was_established && at.running->is_leading() && header.type != opcode::sasl) {
@@ -234,7 +235,8 @@ void world::deliver(server& from, zookeeper::client_output output) {
     if (output.close) {
         note_closing(from, via);
         check_closing(from, via);
-        via.is_closed_in_order = from.is_stopping && !is_out_of_patience(from);
+        via.is_closed_in_order = from.is_stopping && !is_out_of_patience(from) &&
+                                 !is_left_behind(from) && !from.had_full_disk;
         journal_.note('s', from.id.value, "closes #{}", which);
         via.server_is_there = false;
         via.inbox.clear();
@@ -250,6 +252,21 @@ bool world::is_out_of_patience(const server& with_clients) const {
     const nanoseconds since = with_clients.not_serving_since;
     return !with_clients.running->is_serving() &&
            clock_of(with_clients).monotonic - since >= zookeeper::limit_settings{}.parking_time;
+}
+
+/// It sends its clients away, and does lag: a routine election is no reason.
+bool world::is_left_behind(const server& with_clients) const {
+    const core::server& running = *with_clients.running;
+    const nanoseconds waited = clock_of(with_clients).monotonic - with_clients.not_serving_since;
+    const bool lags =
+        running.is_serving() ? running.last_applied() < history_.newest().at : waited >= seconds{2};
+    const bool awaits_disk = !with_clients.writing.empty() || with_clients.checkpoint != nullptr ||
+                             !with_clients.inbox.empty();
+    const bool has_bad_links = !cut_.empty() || std::ranges::any_of(servers_, [](const auto& each) {
+        return each.second->faults.loss > 0 || each.second->faults.byte_takes > nanoseconds{};
+    });
+    return replica::sends_clients_away(running.current_availability()) &&
+           (lags || has_bad_links || awaits_disk || running.needs_restart());
 }
 
 void world::note_closing(const server& by, const connection& closed) {
@@ -275,8 +292,11 @@ void world::check_closing(const server& by, const connection& closed) const {
     if (life == nullptr || life->closed != zxid{}) {
         return;
     }
-    if (is_out_of_patience(by) || by.is_stopping) {
+    if (is_out_of_patience(by) || is_left_behind(by) || by.had_full_disk || by.is_stopping) {
         return;
+    }
+    if (clock_of(by).monotonic - closed.taken_at > seconds{20}) {
+        return; // it was not heard for the longest session timeout
     }
     // A leader that was deposed, or whom the next one did not hear of, may have given the session
     // to this server while what its client had asked elsewhere was asked for again under the next

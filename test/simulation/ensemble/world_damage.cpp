@@ -31,6 +31,11 @@ bool world::step() {
 
 /// One voter must keep a sound state that the logs of the others continue.
 bool world::may_damage(const server& victim) const {
+    if (!inflicted_.empty()) { // a healthy majority has a second member
+        return std::ranges::none_of(servers_, [](const auto& each) {
+            return each.second->damaged_row.has_value();
+        });
+    }
     const zab::membership_state& members = history_.members();
     const auto is_sound = [&](const zab::member& each) {
         const server& of = *servers_.at(each.id);
@@ -42,8 +47,7 @@ bool world::may_damage(const server& victim) const {
            sound_count >= (plan_.is_log_short ? plan_.voters - 1 : 1);
 }
 
-void world::damage_one() {
-    server& victim = any_server();
+bool world::try_damage(server& victim) {
     std::vector<row_name> stored;
     if (may_damage(victim)) {
         for (const rows::table in : rows::all_tables) {
@@ -54,7 +58,7 @@ void world::damage_one() {
         }
     }
     if (stored.empty()) {
-        return;
+        return false;
     }
     ++reached_.rows_damaged;
     victim.damaged_row = stored.at(fault_random_.below(stored.size()));
@@ -65,6 +69,13 @@ void world::damage_one() {
         }
     };
     scrub_later(victim);
+    return true;
+}
+
+void world::damage_one() {
+    if (!try_damage(any_server())) {
+        return;
+    }
     // A vote is needed only while another one is missing.
     if (server& other = any_server(); other.is_running() && fault_random_.chance(0.5)) {
         crash(other);
@@ -125,11 +136,21 @@ void world::quarantine(server& of) {
     if (!voters.is_quorum(keeps_vote)) {
         violated("I45: server {} gives up a vote that the others need", of.id.value);
     }
-    ++reached_.quarantines;
     stop(of, false);
     of.log_set_aside = of.log;
     empty_disk(of);
     restart(of);
+}
+
+/// I45: the snapshot replaces the checkpoint only, so the log must contain its position.
+void world::repair_in_place(server& of) {
+    if (!of.to_install || !of.log.image().holds(of.to_install->of)) {
+        violated("I45: server {} repairs itself with a state that is not in its log", of.id.value);
+    }
+    ++reached_.repairs;
+    journal_.note('s', of.id.value, "is repaired at 0x{:x}", of.to_install->of.at.value);
+    of.tables = std::move(std::exchange(of.to_install, std::nullopt)->tables);
+    of.damaged_row.reset();
 }
 
 } // namespace conclave::ensemble

@@ -208,16 +208,24 @@ void world::fill_disk() {
     }
     ++reached_.full_disks;
     journal_.note('s', victim.id.value, "has a full disk");
-    input(victim, [](core::server& here) { here.refuse_writes(true); });
+    set_disk_full(victim, true);
     events_.after(
         fault_random_.between(milliseconds{50}, seconds{4}),
         [this, &victim, boot = victim.boot] {
-            if (victim.boot == boot) {
+            if (victim.boot == boot && !victim.faults.is_full) {
                 journal_.note('s', victim.id.value, "has room again");
-                input(victim, [](core::server& here) { here.refuse_writes(false); });
+                set_disk_full(victim, false);
             }
         }
     );
+}
+
+void world::set_disk_full(server& of, bool is_full) {
+    input(of, [&of, is_full](core::server& here) {
+        of.has_full_disk = is_full;
+        of.had_full_disk = true;
+        here.refuse_writes(is_full);
+    });
 }
 
 /// Nothing gets through between a client and its server for a while.

@@ -139,7 +139,11 @@ void world::carry(server_id from, std::uint64_t generation, replica::peer_output
                                   ? network_random_.between(milliseconds{1}, milliseconds{700})
                                   : network_random_.between(microseconds{30}, microseconds{300});
     const nanoseconds begins = std::max(sender.busy_until, events_.now());
-    sender.busy_until = begins + std::ssize(what.frame) * plan_.byte_takes;
+    const server& one = *servers_.at(from);
+    const server& other = *servers_.at(to);
+    const nanoseconds byte_takes =
+        std::max({plan_.byte_takes, one.faults.byte_takes, other.faults.byte_takes});
+    sender.busy_until = begins + std::ssize(what.frame) * byte_takes;
     constexpr milliseconds part_takes{100};
     for (nanoseconds at = begins + part_takes; at < sender.busy_until; at += part_takes) {
         events_.after(at + plan_.distance - events_.now(), [=, this] {
@@ -148,7 +152,7 @@ void world::carry(server_id from, std::uint64_t generation, replica::peer_output
     }
     nanoseconds& newest = what.may_wait ? sender.newest_that_may_wait : sender.newest_arrival;
     newest = std::max(
-        sender.busy_until + plan_.distance + takes,
+        sender.busy_until + plan_.distance + takes + retransmission_delay(one, other),
         std::max(newest, sender.newest_arrival) + nanoseconds{1}
     );
     events_.after(

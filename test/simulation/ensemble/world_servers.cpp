@@ -65,8 +65,13 @@ core::settings world::settings_of(const server& of) {
 }
 
 void world::start(server& of, bool as_witness) {
+    if (of.faults.is_dead) {
+        return;
+    }
     of.is_witness = as_witness;
+    of.has_full_disk = false;
     of.boot = next_boot_++;
+    of.paused_until = {};
     install_snapshot(of);
     of.open_tables().reopen();
     of.requested_rows.clear();
@@ -98,6 +103,9 @@ void world::start(server& of, bool as_witness) {
     const replica::instant now = clock_of(of);
     of.not_serving_since = now.monotonic;
     input(of, [now](core::server& here) { here.start(now); });
+    if (of.faults.is_full) {
+        set_disk_full(of, true);
+    }
     dial_everybody(of.id);
 }
 
@@ -309,6 +317,7 @@ void world::flush(server& of) {
     }
     keys_.deliver(of, std::move(out.calls));
     keys_.on_flushed(of);
+    of.had_full_disk = of.has_full_disk;
     arm(of);
     restart_if_wanted(of);
 }
@@ -523,7 +532,7 @@ void world::begin_write(server& of) {
                                       : disk_random_.between(microseconds{60}, microseconds{400});
     const std::uint64_t boot = of.boot;
     const std::size_t count = of.writing.size();
-    events_.after(takes, [this, &of, boot, count] {
+    complete_later(of.faults.is_log_hung, takes + of.faults.sync_takes, [this, &of, boot, count] {
         if (of.boot != boot) {
             return;
         }
@@ -563,7 +572,8 @@ void world::write_checkpoint(server& of, std::shared_ptr<const rows::change_set>
     const std::uint64_t boot = of.boot;
     const bool fails = !is_healing_ && disk_random_.chance(plan_.failed_checkpoint);
     const milliseconds time_max{is_healing_ ? 5 : 200};
-    events_.after(disk_random_.between(milliseconds{1}, time_max), [=, this, &of] {
+    const nanoseconds takes = disk_random_.between(milliseconds{1}, time_max);
+    complete_later(of.faults.is_checkpoint_hung, takes, [=, this, &of] {
         if (of.boot != boot) {
             return;
         }

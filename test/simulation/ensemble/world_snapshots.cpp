@@ -92,11 +92,15 @@ void world::store_piece(server& of, zab::snapshot_piece piece) {
                                       : disk_random_.between(microseconds{60}, milliseconds{3});
     of.newest_piece = std::max(events_.now() + takes, of.newest_piece + nanoseconds{1});
     const std::uint64_t boot = of.boot;
-    events_.after(of.newest_piece - events_.now(), [this, &of, boot, piece = std::move(piece)] {
-        if (of.boot == boot) {
-            take_piece(of, piece);
+    complete_later(
+        of.faults.is_checkpoint_hung,
+        of.newest_piece - events_.now(),
+        [this, &of, boot, piece = std::move(piece)] {
+            if (of.boot == boot) {
+                take_piece(of, piece);
+            }
         }
-    });
+    );
 }
 
 void world::take_piece(server& of, const zab::snapshot_piece& piece) {
@@ -149,7 +153,7 @@ void world::restart_if_wanted(server& of) {
     if (!of.running->needs_restart()) {
         return;
     }
-    const bool is_relieved = of.running->quarantine() == damage_text;
+    const bool is_relieved = keys_.is_upgrade() && of.running->quarantine() == damage_text;
     if (!of.running->quarantine().empty() && !is_relieved) {
         violated("server {} leaves: {}", of.id.value, of.running->quarantine());
     }
@@ -162,7 +166,11 @@ void world::restart_if_wanted(server& of) {
             if (is_relieved) {
                 return quarantine(of);
             }
+            const bool is_repaired = of.running->is_repaired();
             stop(of, false);
+            if (is_repaired) {
+                repair_in_place(of);
+            }
             events_.after(disk_random_.between(milliseconds{1}, milliseconds{300}), [this, &of] {
                 if (!of.is_running()) {
                     start(of);
