@@ -153,14 +153,18 @@ void checkpoint_reader::scan_parts(
 }
 
 void checkpoint_reader::verify_order() const {
-    store::verify_order(commit_->pages(), commit_->layout(), [&](rows::table in, bytes_view key) {
+    const auto after_page = [&](bytes_view part) {
         ++read_count_;
-        readahead_.on_row(*commit_, in, key, false);
-        touched_.touch(key.data(), key.size());
+        touched_.touch(part.data(), part.size());
         if (after_row_) {
             after_row_(environment_->page_size());
         }
-    });
+    };
+    const auto after_leaf = [&](rows::table in, bytes_view key) {
+        readahead_.on_row(*commit_, in, key, false);
+        after_page(key);
+    };
+    store::verify_order(commit_->pages(), commit_->layout(), after_leaf, after_page);
 }
 
 void checkpoint_reader::refresh() {
