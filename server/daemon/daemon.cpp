@@ -173,17 +173,21 @@ public:
         upkeep_.post_space_review();
         loop_.run();
         endpoint_.reset();
-        new_mark_.keep_if(replica_.is_new() || needs_restart());
+        if (!needs_restart()) {
+            review_new_mark();
+        }
     }
 
     /// Clients of both protocols get the same time for the answers to their writes.
     void stop() {
+        if (!has_new_founders_) { // no service manager would restart a process that exits with 0
+            storage_.expect_exit();
+        }
         if (std::exchange(is_stopping_, true)) {
             return;
         }
         tick_timer_.cancel();
         reporter_->stop();
-        storage_.expect_exit();
         const net::stop_limits limits;
         etcd_.stop(limits);
         loop_.stop(limits);
@@ -230,7 +234,7 @@ private:
     /// The longer time covers `net::stop_limits`, and ends before Kubernetes would kill the pod.
     [[nodiscard]] std::chrono::seconds stop_time_max() const {
         using namespace std::chrono_literals;
-        return replica_.current_availability() == replica::availability::disk_stalled ? 6s : 43s;
+        return replica_.current_availability() == replica::availability::disk_stalled ? 6s : 38s;
     }
 
     void begin_as_witness() const {
@@ -370,12 +374,16 @@ private:
             if (replica_.last_applied() > zxid{}) {
                 storage_.end_initialization();
             }
-            if (!replica_.is_new() && std::exchange(may_have_new_mark_, false)) {
-                storage_.in_background([mark = new_mark_]() mutable { mark.keep_if(false); });
-            }
+            review_new_mark();
             tick_later();
             follow_declared_members();
         });
+    }
+
+    void review_new_mark() {
+        if (!replica_.is_new() && std::exchange(may_have_new_mark_, false)) {
+            storage_.in_background([mark = new_mark_] { mark.remove(); });
+        }
     }
 
     void finish_start() const {
@@ -488,14 +496,18 @@ void daemon::on_damaged_checkpoint(const std::string& problem) {
         std::filesystem::path{configured_.data_directory} / "conclave/checkpoint";
     if (has_other_voters_) {
         checkpoint_.damage = problem;
-    } else if (checkpoint_.reuse_count++ != 0 || !review_damage(directory, nullptr)) {
+        return;
+    }
+    if (checkpoint_.reuse_count++ != 0 ||
+        review_damage(directory, nullptr) != review_result::sound) {
         throw std::runtime_error{problem + ". " + restore_advice(configured_)};
     }
 }
 
 void daemon::set_aside(const std::string& last_reason) {
     const std::string damage = std::exchange(checkpoint_.damage, {});
-    const std::string reason = damage.empty() ? last_reason : damage + "; and " + last_reason;
+    const std::string reason =
+        damage.empty() || damage == last_reason ? last_reason : damage + "; and " + last_reason;
     if (!has_other_voters_) {
         throw std::runtime_error{reason};
     }

@@ -12,49 +12,67 @@ namespace conclave {
 
 namespace {
 
-/// The digest does not cover these tables, so only their checksums can show damage.
+/// Only the digest of nodes and keys may overrule a checksum. It would miss a lost or changed row
+/// in most other tables.
 void read_rows_outside_digest(const rows::table_reader& tables) {
-    for (const rows::table each : {rows::table::session, rows::table::expiring}) {
-        tables.scan(each, {}, [](bytes_view /*key*/, bytes_view /*value*/) { return true; });
+    for (const rows::table each : rows::all_tables) {
+        if (each != rows::table::node && each != rows::table::kv_key) {
+            tables.scan(each, {}, [](bytes_view /*key*/, bytes_view /*value*/) { return true; });
+        }
     }
 }
 
-/// The digest does not cover this row either. The log verifies its zxid.
+/// This also notices a file that has lost its newest commits.
 void compare_history(const rows::table_reader& tables, const std::optional<bytes>& copy) {
-    const bytes_view row = tables.get(rows::table::meta, replica::history_key).value_or("");
-    if (copy && zxid_of_history(*copy) == zxid_of_history(row) && *copy != row) {
-        throw rows::corrupt_state{rows::table::meta, replica::history_key, "its copy differs"};
+    if (!copy || *copy != tables.get(rows::table::meta, replica::history_key).value_or("")) {
+        throw rows::corrupt_state{
+            rows::table::meta, replica::history_key, "its copy is missing or differs"};
     }
+}
+
+/// Returns whether the checksums of a sound checkpoint are right.
+result<bool, store::store_error> prove_checkpoint(
+    const std::filesystem::path& checkpoint, const std::function<void()>& on_progress
+) {
+    using store::idle_checkpoint;
+    using enum idle_checkpoint::checksums;
+    const auto examine = [&](idle_checkpoint::checksums sums,
+                             auto check) -> result<void, store::store_error> {
+        const auto opened = idle_checkpoint::open(checkpoint, on_progress, sums);
+        if (!opened) {
+            return unexpected{opened.error()};
+        }
+        return store::catching_damage(checkpoint, [&] { check(**opened); });
+    };
+    // Opening verifies the headers, the catalog and the free list, which no digest covers either.
+    auto proved = examine(used, [&](idle_checkpoint& file) {
+        compare_history(file.tables(), read_history_copy(checkpoint));
+        read_rows_outside_digest(file.tables());
+    });
+    if (proved) {
+        proved = examine(ignored, [](idle_checkpoint& file) {
+            file.verify_pages();
+            static_cast<void>(core::check_state(file.tables()));
+            file.tables().require_readable();
+        });
+    }
+    if (!proved) {
+        return unexpected{proved.error()};
+    }
+    return examine(used, [](idle_checkpoint& file) { file.verify_pages(); }).has_value();
 }
 
 } // namespace
 
-bool review_damage(
-    const std::filesystem::path& checkpoint, const std::function<void()>& on_progress
-) {
-    using store::idle_checkpoint;
-    const auto passes = [&](function_ref<void()> check) {
-        return store::catching_damage(checkpoint, check).has_value();
-    };
-    bool has_right_sums = false;
-    if (const auto summed = idle_checkpoint::open(checkpoint, on_progress)) {
-        if (!passes([&] { read_rows_outside_digest((*summed)->tables()); })) {
-            return false;
-        }
-        has_right_sums = passes([&] { (*summed)->verify_pages(); });
+review_result
+review_damage(const std::filesystem::path& checkpoint, const std::function<void()>& on_progress) {
+    const auto proved = prove_checkpoint(checkpoint, on_progress);
+    if (!proved) {
+        log(log_level::info, "the checkpoint is still unusable: {}", proved.error().text);
+        return proved.error().code == store::store_errc::damaged ? review_result::damaged
+                                                                 : review_result::incomplete;
     }
-    const auto plain =
-        idle_checkpoint::open(checkpoint, on_progress, idle_checkpoint::checksums::ignored);
-    const auto prove = [&] {
-        rows::table_reader& tables = (*plain)->tables();
-        (*plain)->verify_pages();
-        compare_history(tables, read_history_copy(checkpoint));
-        static_cast<void>(core::check_state(tables));
-        tables.require_readable();
-    };
-    if (!plain || !passes(prove)) {
-        return false;
-    }
+    const bool has_right_sums = *proved;
     if (std::error_code ignored; !has_right_sums) { // the next start reports checksums that stay
         std::filesystem::remove(checkpoint / "data.sums", ignored);
     }
@@ -63,7 +81,7 @@ bool review_damage(
         "unless these files were copied from a running server",
         checkpoint.string(),
         has_right_sums ? "" : " with new checksums");
-    return true;
+    return review_result::sound;
 }
 
 } // namespace conclave

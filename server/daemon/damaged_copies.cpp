@@ -18,6 +18,8 @@ namespace fs = std::filesystem;
 /// The rows go first, because without their checksums they could pass for sound.
 constexpr std::array checkpoint_file_names{"data.mdb", "data.sums"};
 
+constexpr std::array copy_kinds{"incoming", "log", "checkpoint"};
+
 /// Returns what can be listed, in order.
 std::vector<fs::path> paths_in(const fs::path& directory) {
     std::vector<fs::path> found;
@@ -101,7 +103,7 @@ bool damaged_copies::delete_checkpoint() const {
 }
 
 bool damaged_copies::delete_one_beside(const fs::path& place) const {
-    for (const char* const kind : {"incoming", "log", "checkpoint"}) {
+    for (const char* const kind : copy_kinds) {
         for (const fs::path& each : directories()) {
             if (!is_damaged_copy(each, kind) || !store::is_on_same_device(each, place)) {
                 continue;
@@ -123,6 +125,18 @@ bool damaged_copies::delete_one_beside(const fs::path& place) const {
         }
     }
     return false;
+}
+
+std::uint64_t damaged_copies::deletable_size(bool includes_checkpoint) const {
+    std::uint64_t size = includes_checkpoint ? size_of_files_in(folder_ / "checkpoint") : 0;
+    for (const fs::path& each : directories()) {
+        for (const char* const kind : copy_kinds) {
+            if (is_damaged_copy(each, kind) && store::is_on_same_device(each, folder_)) {
+                size += size_of_files_in(each);
+            }
+        }
+    }
+    return size;
 }
 
 std::string damaged_copies::describe_space() const {

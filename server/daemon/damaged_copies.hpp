@@ -25,6 +25,9 @@ public:
     /// @return false if there is none
     [[nodiscard]] bool delete_one_beside(const std::filesystem::path& place) const;
 
+    /// Returns the bytes that deleting all copies beside the checkpoint would free.
+    [[nodiscard]] std::uint64_t deletable_size(bool includes_checkpoint) const;
+
     /// Returns a sentence with the free space, and the size of each directory of this server.
     [[nodiscard]] std::string describe_space() const;
 

@@ -6,6 +6,7 @@
 #include <conclave/log_line.hpp>
 
 #include <fcntl.h>
+#include <stdexcept>
 
 namespace conclave {
 
@@ -31,15 +32,17 @@ void new_member_mark::create(const char* name, const char* advice) const {
     }
 }
 
-void new_member_mark::keep_if(bool is_new) {
-    if (is_new || is_removed_) {
-        return;
-    }
-    is_removed_ = true;
+void new_member_mark::remove() const {
     for (const char* const name : {met_data_name, incomplete_name}) {
         std::error_code failed;
         std::filesystem::remove(folder_ / name, failed);
-        is_removed_ = is_removed_ && !failed;
+        if (failed) {
+            throw std::runtime_error{fmt::format(
+                "cannot remove {}: {}. The server tries again; check the disk",
+                (folder_ / name).string(),
+                failed.message()
+            )};
+        }
     }
 }
 

@@ -6,7 +6,7 @@
 namespace conclave {
 
 /// Two empty files in the folder `conclave`, which need no free block on a full disk. The startup
-/// plan reads them. Core thread only.
+/// plan reads them.
 class new_member_mark {
 public:
     static constexpr const char* incomplete_name = "incomplete";
@@ -22,14 +22,14 @@ public:
     /// because an empty server serves none.
     void set_data_met() const;
 
-    /// Removes both files otherwise. After a failure, the next call tries again.
-    void keep_if(bool is_new);
+    /// Removes both files. This waits for the disk.
+    /// @throws std::runtime_error if one of them stays
+    void remove() const;
 
 private:
     void create(const char* name, const char* advice) const;
 
     std::filesystem::path folder_;
-    bool is_removed_ = false;
 };
 
 } // namespace conclave

@@ -85,22 +85,37 @@ admin::scrub_facts scrubber::facts() const {
     return copy;
 }
 
-/// A snapshot is the better repair, so it gets a head start. It may also need the space of the
-/// file, which an open reader would hold.
+/// A snapshot is the better repair, so it gets a head start unless it waits for the result. It may
+/// also need the space of the file, which an open reader would hold.
 void scrubber::review_as_witness(unsigned reuse_count) {
     constexpr std::chrono::seconds first_delay{3};
     constexpr unsigned doublings_max = 8;
     const auto give_way = [this] {
-        if (is_stopping_ || disk_.receives_snapshot()) {
+        if (is_stopping_ || (disk_.receives_snapshot() && !disk_.awaits_review())) {
             throw scrub_stopped{};
         }
     };
+    bool may_hurry = reuse_count == 0; // damage that comes and goes must not cause a restart loop
+    const auto await_turn = [&](clock::time_point end) {
+        constexpr milliseconds poll_interval{50};
+        while (may_hurry && clock::now() < end && wait_until(clock::now() + poll_interval)) {
+            if (disk_.awaits_review()) {
+                may_hurry = false;
+                return true;
+            }
+        }
+        return wait_until(end);
+    };
     for (unsigned count = reuse_count;
-         wait_until(clock::now() + first_delay * (1U << std::min(count, doublings_max)));
+         await_turn(clock::now() + first_delay * (1U << std::min(count, doublings_max)));
          ++count) {
         try {
-            if (review_damage(disk_.checkpoint_path(), give_way)) {
+            const review_result found = review_damage(disk_.checkpoint_path(), give_way);
+            if (found == review_result::sound) {
                 return reports_.usable_again();
+            }
+            if (found == review_result::damaged) {
+                disk_.note_failed_review();
             }
         } catch (const scrub_stopped&) {
             continue;

@@ -8,7 +8,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <limits>
 #include <system_error>
 #include <utility>
 
@@ -262,10 +261,10 @@ void snapshot_service::refuse(const zab::snapshot_piece& piece, const store::sto
     incoming_->loader.reset();
     std::string advice;
     if (problem.code == store::store_errc::disk_full) {
-        if (is_shortage_visible) {
+        if (!disk_.make_room_after_refusal(piece.offset + piece.content.size()) &&
+            is_shortage_visible) {
             shortage_ = {free_size(), std::chrono::steady_clock::now() + std::chrono::minutes{1}};
         }
-        disk_.make_room_for_snapshot(std::numeric_limits<std::uint64_t>::max());
         advice = fmt::format(
             ". {}. Free some space or enlarge the disk", disk_.copies().describe_space()
         );

@@ -344,8 +344,8 @@ replica::disk_space storage::review_space() {
         measured.log_has_old_segments = log_->has_old_segments();
     }
     const replica::disk_space limits = space_.update(measured, storage_space::clock::now());
-    if (is_full() && may_delete_copies_ && is_initialized_ && !is_witness()) {
-        make_room_after_quarantine();
+    if (may_delete_copies_ && !is_witness()) {
+        make_room_after_quarantine(!limits.log_can_grow);
     }
     if (may_purge_ && log_->size() > space_.log_retention_max()) {
         purge(log_needed_from_);
@@ -431,6 +431,9 @@ void storage::allow_runs_for(const core::server& server) {
 }
 
 bool storage::review_upkeep(const core::server& server) {
+    if (is_background_idle() && !failed_work_.empty()) {
+        in_background([this] { retry_failed_work(); });
+    }
     if (is_witness()) {
         return false;
     }
@@ -451,7 +454,7 @@ bool storage::review_upkeep(const core::server& server) {
 
 void storage::in_background(std::function<void()> work) {
     const auto earlier = std::make_shared<std::future<void>>(std::move(background_));
-    const auto run = [work = std::move(work), earlier] {
+    const auto run = [this, work = std::move(work), earlier] {
         if (earlier->valid()) {
             earlier->get();
         }
@@ -459,10 +462,27 @@ void storage::in_background(std::function<void()> work) {
             work();
         } catch (const std::exception& problem) {
             log_line(log_level::error, problem.what());
+            failed_work_.push_back(work);
         }
     };
     // With this policy, a process at its limit of threads does the work later.
     background_ = std::async(std::launch::async | std::launch::deferred, run);
+}
+
+bool storage::is_background_idle() const {
+    return !background_.valid() ||
+           background_.wait_for(std::chrono::seconds{}) == std::future_status::ready;
+}
+
+void storage::retry_failed_work() {
+    std::erase_if(failed_work_, [](const std::function<void()>& work) {
+        try {
+            work();
+            return true;
+        } catch (const std::exception&) {
+            return false; // the first failure was logged
+        }
+    });
 }
 
 /// While the note of a quarantine exists, removing the damaged files would make the next start set
@@ -493,6 +513,7 @@ void storage::end_initialization() {
 void storage::stop() {
     if (background_.valid()) {
         background_.get();
+        retry_failed_work();
     }
     checkpoints_.reset();
     if (log_ != nullptr) {

@@ -92,8 +92,19 @@ public:
     /// True if that was called in the last seconds. Any thread.
     [[nodiscard]] bool receives_snapshot() const;
 
+    /// Deletes one thing after a snapshot of at least `size` bytes has found the disk full. The
+    /// free space does not show a quota, so only another transfer can tell whether that is enough.
+    /// @return true if another transfer may find more room
+    [[nodiscard]] bool make_room_after_refusal(std::uint64_t size);
+
+    /// True if a snapshot needs the space of the checkpoint of this witness, which may be deleted
+    /// only after `note_failed_review`. Both are for any thread.
+    [[nodiscard]] bool awaits_review() const { return wants_review_ && !has_failed_review_; }
+
+    void note_failed_review() { has_failed_review_ = true; }
+
     /// Runs rare work on files in order on another thread, because the disk may hang. `stop` waits
-    /// for it, and an exception is logged.
+    /// for it. If the work throws, that is logged once, and `review_upkeep` and `stop` retry it.
     void in_background(std::function<void()> work);
 
     /// The directory of a received snapshot, until the next start installs it.
@@ -199,7 +210,11 @@ private:
     void open_checkpoint(bool has_repair);
     [[nodiscard]] txnlog::recovery_report replay_log(core::server& server);
     [[nodiscard]] bytes_view history_row();
-    void make_room_after_quarantine();
+    void make_room_after_quarantine(bool is_log_full);
+    [[nodiscard]] bool purge_log_for_snapshot();
+    [[nodiscard]] bool delete_one_for_snapshot(std::uint64_t size);
+    [[nodiscard]] bool is_background_idle() const;
+    void retry_failed_work();
     void open_for_witness();
     void open_store(const std::filesystem::path& directory);
     void use_fetcher(std::function<void()> on_progress);
@@ -233,7 +248,11 @@ private:
     bool is_initialized_ = false;
     bool may_delete_copies_ = false; ///< this start rebuilds the state after a quarantine
     bool has_gone_back_ = false;     ///< the checkpoint is older than the copy of its row `history`
+    std::vector<std::function<void()>> failed_work_; ///< belongs to `background_` while that runs
     std::future<void> background_;
+    std::chrono::steady_clock::time_point full_since_ = std::chrono::steady_clock::now();
+    std::atomic<bool> wants_review_ = false;
+    std::atomic<bool> has_failed_review_ = false;
     std::atomic<std::chrono::steady_clock::time_point> receives_snapshot_until_{};
     std::atomic<bool> snapshot_lacks_room_ = false;
     std::uint64_t replayed_count_ = 0; ///< entries behind the checkpoint, at the start

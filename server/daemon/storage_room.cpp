@@ -2,9 +2,24 @@
 #include "server/daemon/storage.hpp"
 #include "server/disk/store/file_room.hpp"
 
+#include <conclave/function_ref.hpp>
+
 #include <thread>
 
 namespace conclave {
+
+namespace {
+
+/// The leader would give up the transfer during a longer wait.
+void wait_briefly_while(function_ref<bool()> condition) {
+    using namespace std::chrono_literals;
+    const auto end = std::chrono::steady_clock::now() + 500ms;
+    while (condition() && std::chrono::steady_clock::now() < end) {
+        std::this_thread::sleep_for(10ms);
+    }
+}
+
+} // namespace
 
 bool storage::receives_snapshot() const {
     return std::chrono::steady_clock::now() < receives_snapshot_until_.load();
@@ -20,32 +35,58 @@ void storage::make_room_for_snapshot(std::uint64_t size) {
     const auto is_short = [&] {
         return files_.free_size(folder) < size;
     };
-    if (!is_short()) {
-        return;
-    }
-    if (log_->has_old_segments() && store::is_on_same_device(folder, log_path()) &&
-        !snapshot_lacks_room_.exchange(true)) {
-        log_->purge(log_needed_from_, 0);
-        // The log's threads remove the files. The leader would give up during a longer wait.
-        const auto end = std::chrono::steady_clock::now() + 500ms;
-        while (is_short() && std::chrono::steady_clock::now() < end) {
-            std::this_thread::sleep_for(10ms);
-        }
+    if (is_short() && purge_log_for_snapshot()) {
+        wait_briefly_while(is_short); // the log's threads remove the files
     }
     for (bool has_deleted = true; has_deleted && is_short();) {
-        has_deleted =
-            copies().delete_one_beside(folder) || (is_witness() && copies().delete_checkpoint());
+        has_deleted = delete_one_for_snapshot(size);
     }
 }
 
+bool storage::make_room_after_refusal(std::uint64_t size) {
+    static_cast<void>(purge_log_for_snapshot());
+    return delete_one_for_snapshot(size) || awaits_review();
+}
+
+bool storage::purge_log_for_snapshot() {
+    const bool may_help = log_->has_old_segments() &&
+                          store::is_on_same_device(directory_->path(), log_path()) &&
+                          !snapshot_lacks_room_.exchange(true);
+    if (may_help) {
+        log_->purge(log_needed_from_, 0);
+    }
+    return may_help;
+}
+
+/// It deletes nothing if all deletions together would not leave `size` bytes free.
+bool storage::delete_one_for_snapshot(std::uint64_t size) {
+    const std::string& folder = directory_->path();
+    const std::uint64_t gain = copies().deletable_size(is_witness());
+    if (gain == 0 || gain < size - std::min(size, files_.free_size(folder))) {
+        return false;
+    }
+    if (copies().delete_one_beside(folder)) {
+        return true;
+    }
+    // The rows may be sound, and they are the last copy if the leader fails during the transfer.
+    if (is_witness() && !wants_review_.exchange(true)) {
+        wait_briefly_while([this] { return awaits_review(); });
+    }
+    return has_failed_review_ && copies().delete_checkpoint();
+}
+
 /// The new state may arrive through the log, or leave too little room for writes.
-void storage::make_room_after_quarantine() {
-    may_delete_copies_ = false;
-    in_background([old = copies(), folder = directory_->path(), log = log_path()] {
-        for (bool has_deleted = true; has_deleted;) {
-            has_deleted = old.delete_one_beside(log) || old.delete_one_beside(folder);
-        }
-    });
+void storage::make_room_after_quarantine(bool is_log_full) {
+    constexpr std::chrono::seconds measuring_time{3}; // for the disk's threads to notice new room
+    const auto now = std::chrono::steady_clock::now();
+    if (!is_full() || !is_initialized_ || !is_background_idle()) {
+        full_since_ = now;
+    } else if (now - full_since_ >= measuring_time) {
+        full_since_ = now;
+        in_background([old = copies(), place = is_log_full ? log_path() : directory_->path()] {
+            static_cast<void>(old.delete_one_beside(place));
+        });
+    }
 }
 
 } // namespace conclave

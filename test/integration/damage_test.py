@@ -39,6 +39,7 @@ SETTINGS = {"checkpointIntervalMs": 100, "preAllocSize": 1, "logRetentionInKb": 
 WITNESS = "votes with its log"
 REUSED = "match their digest, so the server uses them again"
 NO_NODE = -101
+EPHEMERAL = 1
 FIBMAP = 1
 
 
@@ -334,8 +335,30 @@ class LittleRoom(DamageCase, SmallDisks):
         log_files.overwrite(os.path.join(checkpoint_of(self.small), "data.mdb"), 0, bytes(PAGE_SIZE))
         self.small.launch()
         self.await_repair(self.small)
-        self.assertIn("damaged checkpoint deleted to make room", self.small.log())
+        self.assertIn("damaged checkpoint deleted to make room", self.small.log().partition("still unusable")[2])
         self.assert_has(b"first-29")
+
+    def test_a_witness_keeps_a_checkpoint_whose_rows_are_sound(self):
+        self.start_with_small_disk(2)
+        spoil_checksums(self.small, b"zookeeper")
+        self.small.launch()
+        self.small.await_log(REUSED)
+        self.assert_has(b"first-29")
+        self.assertNotIn("deleted to make room", self.small.log())
+
+    def test_a_full_disk_after_a_quarantine_costs_only_the_copies_that_it_needs(self):
+        self.ensemble = Ensemble(self, SETTINGS)
+        small = enrol(self.mount(self.ensemble.nodes[0], 200), 1)
+        self.ensemble.start()
+        small.stop()
+        log_files.overwrite(log_files.segments(small)[-1], 0, bytes(4 * PAGE_SIZE))
+        small.start()
+        pathlib.Path(small.own_directory, "log.damaged-1", "large").write_bytes(bytes(150 << 20))
+        self.take_free_space(small)
+        self.write(self.ensemble.leader(), "create", b"first")
+        small.await_log("deleted to make room")
+        small.await_log("there is room on the disk again")
+        self.assertIn("data.mdb", os.listdir(checkpoint_of(small) + ".damaged-1"))
 
     def test_a_quarantine_deletes_the_old_copy_on_a_full_disk(self):
         self.start_with_small_disk(3)
@@ -349,9 +372,13 @@ class LittleRoom(DamageCase, SmallDisks):
     def test_a_sound_checkpoint_stays_and_the_log_says_what_takes_the_room(self):
         self.start_with_small_disk(3)
         self.write(self.ensemble.leader(), "setData", b"second", version=-1)
+        too_small = pathlib.Path(checkpoint_of(self.small) + ".damaged-1", "data.mdb")
+        too_small.parent.mkdir()
+        too_small.touch()
         self.small.launch()
         self.small.await_log("was not installed")
         self.assert_says(self.small.log(), r"was not installed.*/checkpoint takes \d+ MiB.*Free some space")
+        self.assertTrue(too_small.exists())
         os.remove(os.path.join(self.small.data_directory, "filler"))
         self.assert_has(b"second-29")
         self.assertNotIn(WITNESS, self.small.log())
@@ -434,9 +461,54 @@ class LoneServer(DamageCase):
         node = self.node(SETTINGS).start()
         self.session(node).must("create", path="/primary", data=b"host")
         node.stop()
-        spoil_checksums(node, b"hash_seed")
+        spoil_checksums(node, b"primary")
         self.assertEqual(self.session(node.start()).must("getData", path="/primary")["data"], b"host")
         self.assertIn(REUSED, node.log())
+
+    def test_the_digest_does_not_excuse_damage_that_it_cannot_see(self):
+        node = self.node(SETTINGS).start()
+        self.session(node).must("create", path="/primary", data=b"host")
+        session = self.session(node)
+        for path in "/lock-1", "/lock-2":
+            session.must("create", path=path, flags=EPHEMERAL)
+        node.stop()
+        spoil_checksums(node, b"primary")       # a server accepts this alone
+        pages = StoredPages(checkpoint_of(node))
+        files = {each: each.read_bytes() for each in pages.path.parent.iterdir()}
+        locks, = (at for at, _ in pages.parts["page head"] if b"/lock-1" in pages.content[at:at + PAGE_SIZE])
+        damages = {"a lost ephemeral row": lambda: log_files.overwrite(pages.path, locks + 12, struct.pack("=H", 18)),
+                   "the catalog": lambda: spoil_checksums(node, b"kv_attached"),
+                   "table meta": lambda: spoil_checksums(node, b"hash_seed"),
+                   "no copy of the history": lambda: pages.path.with_name("history").unlink()
+                   or pages.path.with_name("history").mkdir()}
+        for name, damage in damages.items():
+            with self.subTest(name):
+                for file, content in files.items():
+                    file.write_bytes(content)
+                damage()
+                self.assert_says(node.refuses_to_start(), "still unusable", "conclaved restore")
+                self.assertTrue(pages.path.with_name("data.sums").exists())
+
+    def test_a_file_that_later_commits_would_corrupt_gets_no_checksums(self):
+        node = self.node(SETTINGS).start()
+        session = self.session(node)
+        for number in range(12):
+            session.must("create", path=f"/{number}", data=bytes(500 if number else 9000))
+        node.stop()
+        pages = StoredPages(checkpoint_of(node))
+        pages.path.with_name("data.sums").unlink()
+        self.assertEqual(doctor(node.data_directory)[0], 0)
+        first = {kind: parts[0][0] // PAGE_SIZE for kind, parts in pages.parts.items()}
+        free_entry = pages.parts["free list"][-1][0] + 8
+        in_use = first["upper page"], first["catalog"], first["free list"], first["large value"], first["large value"] + 1
+        damages = [(free_entry, struct.pack("=Q", page), "listed as free") for page in in_use]
+        for kind, field in ("upper page", 0), ("key", 14), ("large value", 12):
+            damages.append((first[kind] * PAGE_SIZE + field, struct.pack("=H", 1), "the head of the page"))
+        for offset, content, finding in damages:
+            with self.subTest(offset=offset, content=content):
+                pages.path.write_bytes(pages.content)
+                log_files.overwrite(pages.path, offset, content)
+                self.assert_says(node.refuses_to_start(), finding)
 
     def test_another_lmdb_is_no_damage(self):
         node = self.node(SETTINGS).start()

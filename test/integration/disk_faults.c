@@ -12,6 +12,7 @@
  *                    change to new blocks
  *   reserving_is_slow  fallocate takes half a second longer
  *   replacing_is_slow  fsync, which comes before a small file replaces another, does so too
+ *   removing_fails   unlink and remove answer EIO for a file that exists
  *   renames_are_plain  renameat2 answers EINVAL to any flag, as on NFS and FUSE; for all paths
  */
 #define _GNU_SOURCE
@@ -131,4 +132,20 @@ int renameat2(int from_directory, const char* from, int to_directory, const char
         return -1;
     }
     return (int)syscall(SYS_renameat2, from_directory, from, to_directory, to, flags);
+}
+
+int unlink(const char* path) {
+    const int descriptor = open(path, O_PATH | O_CLOEXEC);
+    const int fails = descriptor >= 0 && is_wanted("removing_fails", descriptor);
+    close(descriptor);
+    if (fails) {
+        errno = EIO;
+        return -1;
+    }
+    return unlinkat(AT_FDCWD, path, 0);
+}
+
+int remove(const char* path) {
+    const int result = unlink(path);
+    return result != 0 && errno == EISDIR ? rmdir(path) : result;
 }

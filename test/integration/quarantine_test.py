@@ -5,7 +5,8 @@ import unittest
 
 import harness
 import log_files
-from ensembles import Ensemble, names
+from ensembles import Ensemble, names, preload
+from faults_test import FaultyDisk
 from harness import await_that, main
 
 try:
@@ -103,6 +104,20 @@ class DamagedDisk(QuarantineTestCase):
         damaged.launch()
         self.assert_rebuilt(damaged, r"quarantine: the transaction log in \S+ is missing")
         self.assert_all_hold(100)
+
+    def test_the_marks_of_a_rebuild_are_removed_once_the_disk_allows_it(self):
+        damaged, disk = self.ensemble.followers()[0], FaultyDisk(self.scratch)
+        preload(damaged, disk.environment)
+        for name in "rebuild", "incomplete":
+            mark = os.path.join(damaged.own_directory, name)
+            damaged.stop()
+            for path in log_files.segments(damaged):
+                os.remove(path)
+            disk.begin("removing_fails", mark)
+            damaged.start().await_log("Input/output error")
+            self.assertTrue(os.path.exists(mark))
+            disk.end("removing_fails")
+            await_that(lambda mark=mark: not os.path.exists(mark), "the removal is retried")
 
     def test_a_server_that_was_rebuilt_counts_again(self):
         damaged, other = self.ensemble.followers()

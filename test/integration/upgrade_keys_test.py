@@ -232,6 +232,24 @@ class ThreeServers(Versions):
             self.replace(node, self.present)
         self.assert_catches_up(self.earlier)
 
+    @only_for(*since("0.4.0"))
+    def test_a_damaged_follower_of_each_version_is_repaired_under_a_leader_of_the_other(self):
+        self.session(self.ensemble.leader()).must("create", path="/primary", data=b"host")
+        self.assert_is_repaired(self.present)
+        for node in self.ensemble.nodes:
+            self.replace(node, self.present)
+        self.assert_is_repaired(self.earlier)
+
+    def assert_is_repaired(self, program):
+        damaged = self.ensemble.followers()[0]
+        self.replace(damaged, program)
+        damaged.stop()
+        os.truncate(os.path.join(damaged.own_directory, "checkpoint", "data.mdb"), 4096)
+        damaged.launch()
+        await_that(lambda: " serving role=" in damaged.log().partition("quarantine: ")[2], "it serves a new copy")
+        self.assertIn("votes with its log", damaged.log())
+        self.assertEqual(self.session(damaged).must("getData", path="/primary")["data"], b"host")
+
     def assert_catches_up(self, program):
         await_that(lambda: self.accepts_put(self.ensemble.leader()), "the first write of an etcd client")
         emptied = self.ensemble.followers()[0]

@@ -133,8 +133,9 @@ void data_directory::note_log_begun(file_system& files) {
 }
 
 void data_directory::end_quarantine(file_system& files) {
-    if (std::exchange(has_lost_history_, false)) {
+    if (has_lost_history_) {
         txnlog::end_quarantine(files, path_);
+        has_lost_history_ = false;
     }
 }
 

@@ -125,7 +125,9 @@ bool carry_out_quarantine(
 
 void end_quarantine(file_system& files, const std::string& folder) {
     const std::string note = join_path(folder, note_name);
-    must(files.remove(note), note);
+    if (has(files, folder, note_name)) { // an earlier attempt may have failed only to sync
+        must(files.remove(note), note);
+    }
     must(files.sync_directory(folder), folder);
 }
 
