@@ -23,7 +23,7 @@ void disk_pace::on_durable(operation_id operation, duration now, duration stall_
         return;
     }
     const pending_write oldest = pending_.front();
-    const duration took = now - oldest.submitted_at;
+    const duration took = now - std::max(oldest.submitted_at, durable_at_);
     write_time_ = std::min(took, std::exchange(last_write_time_, took));
 
     const duration others_took = oldest.overtaken_at - oldest.submitted_at;
@@ -38,7 +38,8 @@ void disk_pace::on_durable(operation_id operation, duration now, duration stall_
         pending_.pop_front();
         overtaken_count_ -= overtaken_count_ > 0 ? 1 : 0;
     }
-    was_overdue_ = is_late && overtaken_count_ > 0;
+    // A disk that is late twice in a row would draw its clients back only to stall them again.
+    was_overdue_ = is_late && (overtaken_count_ > 0 || write_time_ > stall_limit);
     durable_at_ = now;
 }
 
@@ -50,7 +51,8 @@ bool disk_pace::is_overdue(duration now, duration stall_limit) const {
 pace disk_pace::verdict(duration now, duration stall_limit) const {
     constexpr std::size_t slow_count_min = 4;
     constexpr std::chrono::seconds slow_time_min{5};
-    if (was_overdue_ || is_overdue(now, stall_limit)) {
+    constexpr std::chrono::seconds memory{30}; // without writes, a disk cannot show its recovery
+    if ((was_overdue_ && now - durable_at_ < memory) || is_overdue(now, stall_limit)) {
         return pace::stalled;
     }
     const bool is_slow =

@@ -42,8 +42,8 @@ bool key_calls::reports_no_leader(method to) const {
     if (place.is_serving() || !kv::is_stream(to)) {
         return !place.is_serving();
     }
-    return place.has_served && !replica::sends_clients_away(place.available) &&
-           place.leaderless_since &&
+    return place.has_served && place.leader == server_id{} &&
+           !replica::sends_clients_away(place.available) && place.leaderless_since &&
            host_.time_of_input().monotonic - *place.leaderless_since >=
                tolerated_election_count * server_.election_timeout;
 }

@@ -227,6 +227,7 @@ void session_keeper::touch_all_sessions() {
         presume_alive(*clients_.find(id));
     }
     touches_.hurry(); // at once: their time may be nearly over
+    report_touches(); // a starved server may lose its leader again before its next tick
 }
 
 /// Asks the present leader about sessions again: it must know where they are, an answer may
