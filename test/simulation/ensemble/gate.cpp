@@ -25,10 +25,12 @@ namespace {
 std::uint64_t first_seed_of(std::string_view mutant) {
     static const std::map<std::string_view, std::uint64_t> last_found{
         {"moved session asks again under the next leader", 48},
-        {"session not applied here is over", 23},
+        {"session not applied here is over", 31},
         {"resumption leaves no entry in the history", 35},
         {"one checkpoint for each zxid", 217},
-        {"deletion at the compacted revision removed", 17},
+        {"deletion at the compacted revision removed", 20},
+        {"liveness: leader keeps a hung disk", 29},
+        {"liveness: follower keeps clients on a hung disk", 57},
         {"listing not corrected before its cursor", 297},
         {"read sees a part of an entry", 268},
         {"fairness: batch never full", 17}};

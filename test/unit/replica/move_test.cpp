@@ -357,9 +357,15 @@ TEST_CASE("move: a handshake outlives the link on which it was asked for", "[ses
     const connect_outcome opened = servers[leader].log_of(first).handshake.value();
     const auto second = follower.resume(opened.session, opened.password);
     REQUIRE_FALSE(follower.take_peer_frames().empty()); // lost
-    CHECK(follower.server().next_deadline() > follower.now().monotonic);
     follower.server().on_link_up(server_id{leader}, follower.now());
-    CHECK(follower.server().next_deadline() <= follower.now().monotonic); // to tell who lives
+    follower.settle();
+    int report_count = 0; // of the live sessions, which must not wait for a tick
+    for (const peer_output& each : follower.take_peer_frames()) {
+        report_count += each.frame.front() == zookeeper::touch_message::type_number ? 1 : 0;
+        test::replica_driver& to = servers[each.to.value];
+        REQUIRE(to.server().on_peer_frame(follower.server().self(), each.frame, to.now()));
+    }
+    CHECK(report_count == 1);
     servers.settle();
     REQUIRE(follower.log_of(second).handshake);
     CHECK(follower.log_of(second).handshake->session == opened.session);

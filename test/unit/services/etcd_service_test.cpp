@@ -51,6 +51,7 @@ struct one_server {
 
     void lose_leader(replica::availability state) {
         host.role.is_leading = false;
+        host.role.leader = {};
         host.role.has_served = true;
         host.role.leaderless_since = host.now.monotonic;
         host.role.available = state;
@@ -184,6 +185,11 @@ TEST_CASE("etcd service: a watch that requires a leader outlasts an election", "
         CHECK(one.ends_after(1ms) == std::vector{kv::error::no_leader});
         one.open(kv::method::watch, true);
         CHECK(one.ends() == std::vector{kv::error::no_leader});
+    }
+    SECTION("it stays open while a slow member joins the new leader") {
+        one.host.role.available = replica::availability::electing;
+        one.host.role.leader = server_id{2};
+        CHECK(one.ends_after(5s).empty());
     }
     SECTION("it can be resumed if the member has only just started") {
         one.host.role.has_served = false;
