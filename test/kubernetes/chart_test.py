@@ -187,7 +187,8 @@ class ChartTest(unittest.TestCase):
         job = objects["ServiceMonitor", "shop-conclave"]["spec"]["endpoints"][0]["relabelings"][0]["replacement"]
         for rule in rules["groups"][0]["rules"]:
             self.assertEqual(set(re.findall('job="(.*?)"', rule["expr"])), {job})
-            self.assertIn("and on (job)" if rule["alert"] == "ConclaveBackupOverdue" else "and on (instance)", rule["expr"])
+            is_of_cluster = rule["alert"] in ("ConclaveBackupOverdue", "ConclaveAlarmRaised")
+            self.assertIn("and on (job)" if is_of_cluster else "and on (instance)", rule["expr"])
         self.assertEqual(json.loads(objects["ConfigMap", "shop-conclave-dashboard"]["data"]["conclave.json"]),
                          json.loads((ROOT / "conf/grafana-dashboard.json").read_text()))
 

@@ -360,9 +360,9 @@ TEST_CASE("move: a handshake outlives the link on which it was asked for", "[ses
     follower.server().on_link_up(server_id{leader}, follower.now());
     follower.settle();
     int report_count = 0; // of the live sessions, which must not wait for a tick
-    for (const peer_output& each : follower.take_peer_frames()) {
+    for (const replica::peer_output& each : follower.take_peer_frames()) {
         report_count += each.frame.front() == zookeeper::touch_message::type_number ? 1 : 0;
-        test::replica_driver& to = servers[each.to.value];
+        replica_driver& to = servers[each.to.value];
         REQUIRE(to.server().on_peer_frame(follower.server().self(), each.frame, to.now()));
     }
     CHECK(report_count == 1);
