@@ -27,6 +27,7 @@ public:
             } while (random_.chance(0.4));
             converge();
         }
+        add_stray_server();
     }
 
 private:
@@ -69,6 +70,26 @@ private:
             }
             step();
         }
+    }
+
+    /// A spare machine bootstraps alone and is then added to the list. Random lists produce a
+    /// second cluster too rarely to check O10.
+    void add_stray_server() {
+        const auto id = static_cast<std::uint32_t>(1 + random_.below(real_count));
+        if (holders_.contains(id)) {
+            return;
+        }
+        zab::membership alone;
+        alone.members.push_back(ensemble::member_of(id, true));
+        machines_.replace_disk(id);
+        machines_.declare(id, alone);
+        machines_.start(id);
+        await("O3: a lone server does not bootstrap", [&] {
+            return is_foreign(machines_.all().at(id));
+        });
+        list_.members.push_back(alone.members.front());
+        std::ranges::sort(list_.members, {}, &zab::member::id);
+        converge();
     }
 
     /// O5: the members become the declared ones. O6: these alone serve all acknowledged writes.
