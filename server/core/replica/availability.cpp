@@ -16,12 +16,16 @@ void availability_tracker::note(const availability_facts& facts, time_point now)
         return;
     }
     if (now >= next_review_) {
-        next_review_ = now + review_interval;
+        // After a pause of the whole process, the disk gets one more interval to finish its write.
+        const bool was_paused =
+            next_review_ != time_point{} && now - next_review_ > facts.grace / 2;
+        next_review_ = now + (was_paused ? 2 : 1) * review_interval;
     }
+    const bool may_blame_disk = next_review_ - now <= review_interval || sends_clients_away(state_);
     availability next = facts.is_serving ? while_serving(facts, now) : while_waiting(facts, now);
     if (facts.is_witness) {
         next = availability::witness;
-    } else if (facts.is_disk_stalled) {
+    } else if (facts.is_disk_stalled && may_blame_disk) {
         next = availability::disk_stalled;
     }
     const availability before = std::exchange(state_, next);

@@ -49,7 +49,7 @@ TEST_CASE_METHOD(tracked_server, "availability: a restarted server stays closed"
     }
 }
 
-TEST_CASE_METHOD(tracked_server, "availability: an election sends nobody away", "[replica]") {
+TEST_CASE_METHOD(tracked_server, "availability: an election sends no client away", "[replica]") {
     serve();
     facts.is_serving = false;
     facts.do_others_serve = true; // they have not missed the leader yet
@@ -59,6 +59,14 @@ TEST_CASE_METHOD(tracked_server, "availability: an election sends nobody away", 
     facts.do_others_serve = true;
     CHECK(after(2s) == availability::electing);
     CHECK(after(500ms) == availability::catching_up); // it has not joined the new leader
+}
+
+TEST_CASE_METHOD(tracked_server, "availability: a paused process is no hung disk", "[replica]") {
+    serve();
+    now += 4s;
+    facts.is_disk_stalled = true;
+    CHECK(after(500ms) == availability::serving);
+    CHECK(after(100ms) == availability::disk_stalled);
 }
 
 TEST_CASE_METHOD(tracked_server, "availability: a lag of ten seconds is too long", "[replica]") {

@@ -16,7 +16,7 @@ TEST_CASE("large writes: all servers tolerate a longer silence, for a while", "[
     }
     const std::uint32_t leader = all.elect();
     const std::uint32_t origin = GENERATE(1, 2, 3);
-    const bytes value(9'000'000, 'x');
+    const bytes value(std::size_t{8} << 20U, 'x');
     const kv::call_id put = all[origin].begin(kv::method::put, kv::put_request{"key", value});
     all.deliver_once();
     const auto count_serving_after_silence = [&] {
