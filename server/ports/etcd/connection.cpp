@@ -599,14 +599,15 @@ bool connection::on_sweep(time_point now) {
         stop_due_ = time_point::max();
         session_->stop();
     }
+    const bool is_late = awaits_rest() && now >= last_read_ + request_timeout;
+    // Pools open connections ahead of their need, which is not a fault.
+    const bool is_unused = is_late && session_ == nullptr && first_.empty();
     if (now >= deadline_) {
         phase_ == phase::open ? drop("it does not read its answers") : close();
-    } else if (now >= held_until_ && phase_ == phase::open) {
+    } else if (is_unused || (now >= held_until_ && phase_ == phase::open)) {
         shut_down();
-    } else if (!awaits_rest() || now < last_read_ + request_timeout) {
+    } else if (!is_late) {
         continue_session(now);
-    } else if (session_ == nullptr && first_.empty()) {
-        shut_down(); // pools open connections ahead of their need, which is not a fault
     } else {
         drop("the rest of its request did not come");
     }
