@@ -314,6 +314,10 @@ public:
     /// @return false if there is no such voter, or this server does not lead.
     bool transfer_leadership(server_id to);
 
+    /// Stops leading at once, and leaves the next election to the others. Precondition: it leads,
+    /// and the others are known to be a quorum.
+    void make_way(std::string_view reason);
+
     // ---- outputs ----
 
     void take_outputs(core_outputs& into);
@@ -346,6 +350,11 @@ public:
     }
 
     [[nodiscard]] pace own_pace() const { return pace_.verdict(now_, stall_limit()); }
+
+    /// Its disks would let this server acknowledge writes, as those of a witness do.
+    [[nodiscard]] bool can_acknowledge() const {
+        return (!is_impaired_ || is_witness()) && own_pace() != pace::stalled;
+    }
 
     /// The time after which a step that needs the own disk is overdue.
     [[nodiscard]] std::chrono::nanoseconds grace() const {
@@ -512,6 +521,7 @@ private:
     void lead();
     zxid append_new(entry_kind kind, const origin& from, bytes body);
     void begin_round();
+    void step_down(std::string_view reason);
     void advance_leading();
     void advance_commit();
     [[nodiscard]] zxid agreed_under(const membership_state& members) const;
@@ -635,22 +645,24 @@ private:
 
     // State that outlasts a role: numbers that are used only once, and waits between attempts.
     epoch highest_seen_;
-    attachment attachment_;                      ///< newest attempt to follow
-    attachment snapshot_attachment_;             ///< attempt whose snapshot was begun
-    round round_;                                ///< newest round of heartbeats
-    std::optional<promise_message> unsent_vote_; ///< until it is durable
-    std::map<server_id, time_point> distrusted_; ///< did not answer FOLLOW
-    std::optional<time_point> bootstrap_since_;  ///< since when a quorum could bootstrap
-    time_point next_campaign_{};                 ///< after a lost one
-    time_point next_hand_over_{};                ///< of an impaired leader
-    std::deque<waiting_barrier> barriers_;       ///< of a leader: those of all servers
-    std::deque<std::uint64_t> own_barriers_;     ///< of a follower: tokens that wait
+    attachment attachment_;                             ///< newest attempt to follow
+    attachment snapshot_attachment_;                    ///< attempt whose snapshot was begun
+    round round_;                                       ///< newest round of heartbeats
+    std::optional<promise_message> unsent_vote_;        ///< until it is durable
+    std::map<server_id, time_point> distrusted_;        ///< did not answer FOLLOW
+    std::optional<time_point> bootstrap_since_;         ///< since when a quorum could bootstrap
+    time_point next_campaign_{};                        ///< after a lost one
+    time_point next_hand_over_{};                       ///< of an impaired leader
+    std::map<server_id, time_point> next_forced_epoch_; ///< by the server that has forced one
+    std::deque<waiting_barrier> barriers_;              ///< of a leader: those of all servers
+    std::deque<std::uint64_t> own_barriers_;            ///< of a follower: tokens that wait
 
     // Measured progress (2.12).
     disk_pace pace_;
     longer_wait extension_;        ///< of the election timeout
     longer_wait backoff_;          ///< of `disk_wait`
-    time_point probation_until_{}; ///< after it has lost its quorum as the leader
+    time_point makes_way_until_{}; ///< it leaves elections to the others if they are a quorum
+    time_point probation_until_{}; ///< after it has stepped down
 
     // Outputs, until they are taken.
     std::vector<log_record> records_;

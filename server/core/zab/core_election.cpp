@@ -398,13 +398,29 @@ void core::on(server_id from, const transfer_message& what) {
 
 /// A server that has voted in a higher epoch, perhaps while it was partitioned, cannot follow this
 /// leader. The leader moves to a higher epoch without disconnecting its clients (2.4.2, 2.10).
-void core::on(server_id, const reject_message& what) {
+///
+/// A server that receives its messages late takes that election for a reason to campaign again. So
+/// one server cannot force the next epoch soon after the last, unless the commits need it.
+void core::on(server_id from, const reject_message& what) {
     note_seen(what.promised);
     const bool hands_over = leading_.transfer && leading_.transfer->is_told;
-    if (is_leading(role_) && what.promised > epoch_ && !hands_over) {
-        if (!may_lead(settings_.self)) {
-            return look("not_electable");
+    if (!is_leading(role_) || what.promised <= epoch_ || hands_over) {
+        return;
+    }
+    if (!may_lead(settings_.self)) {
+        return look("not_electable");
+    }
+    const auto keeps_up = [&](server_id id) {
+        const auto found = leading_.followers.find(id);
+        if (id == from || found == leading_.followers.end() || found->second.matched == zxid{}) {
+            return false;
         }
+        const auto& in_flight = found->second.in_flight;
+        return in_flight.empty() || now_ - in_flight.front().place.sent_at < grace();
+    };
+    std::erase_if(next_forced_epoch_, [this](const auto& each) { return now_ >= each.second; });
+    if (!next_forced_epoch_.contains(from) || !has_quorum_of(keeps_up)) {
+        next_forced_epoch_[from] = now_ + 10 * disk_wait();
         ++counters_.epoch_bumps;
         campaign("higher_epoch_seen", true);
     }

@@ -126,8 +126,10 @@ void core::replicate() {
         begin_round();
     }
     for (auto& [id, peer] : leading_.followers) {
-        const bool has_news =
-            peer.mode == feeding::streaming && peer.told_committed < offer_commit(peer);
+        // News of entries that are not sent yet would only fill a slow link.
+        const bool has_news = peer.mode == feeding::streaming &&
+                              peer.told_committed < peer.sent.at &&
+                              peer.told_committed < offer_commit(peer);
         if (is_round_wanted || has_news || !peer.is_probed) {
             send_beat(peer);
         }

@@ -102,14 +102,30 @@ bool core::holds_quorum(time_point since) const {
     });
 }
 
+void core::step_down(std::string_view reason) {
+    constexpr std::chrono::minutes probation{1};
+    probation_until_ = now_ + probation;
+    look(reason);
+}
+
+/// The news may take seconds to reach the followers, and this server has the longest log.
+void core::make_way(std::string_view reason) {
+    makes_way_until_ = now_ + 10 * disk_wait();
+    step_down(reason);
+}
+
 void core::advance_leading() {
     // A leader without a quorum of recent answers steps down. An answer is as old as the round of
     // heartbeats that it answers (2.4.3).
     if (!holds_quorum(now_ - silence_limit())) {
-        constexpr std::chrono::minutes probation{1};
-        probation_until_ = now_ + probation;
+        // With a fast disk and bad links, it would win each election and lose the quorum again.
+        constexpr std::chrono::seconds pause_max{20};
+        const bool is_repeated = now_ < backoff_.until;
         back_off(); // a successor with a slow disk gets more time
-        return look("no_quorum_contact");
+        if (is_repeated) {
+            makes_way_until_ = now_ + std::min<time_point>(2 * disk_wait(), pause_max);
+        }
+        return step_down("no_quorum_contact");
     }
     if (now_ >= leading_.next_beat) {
         begin_round();

@@ -255,7 +255,11 @@ bool core::may_bootstrap() {
 /// An impaired server campaigns only if no other server has for two leases: even a leader that
 /// cannot write serves reads.
 bool core::leaves_it_to_others() const {
-    return is_impaired_ && now_ < *looking_.quorum_seen + 2 * settings_.times.lease;
+    const auto is_other = [this](const member& each) {
+        return is_linked(each.id);
+    };
+    return (is_impaired_ && now_ < *looking_.quorum_seen + 2 * settings_.times.lease) ||
+           (now_ < makes_way_until_ && members().is_quorum(is_other));
 }
 
 /// Whether this server is the best candidate, or the better ones had time to campaign and did not.

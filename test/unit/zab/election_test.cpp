@@ -238,6 +238,25 @@ TEST_CASE("B7: a server that promised more and has less holds nobody up", "[zab]
     CHECK(servers.applied(3) == list{"one"});
 }
 
+TEST_CASE("election: one server cannot force epoch after epoch", "[zab][election]") {
+    ensemble servers{voters(3)};
+    servers.begin();
+    const auto reject_by = [&](std::uint32_t id) {
+        servers.forge(id, 1, reject_message{epoch{servers[1].current_epoch().value + 1}});
+        REQUIRE(servers.elect() == "");
+        return servers[1].statistics().epoch_bumps;
+    };
+    CHECK(reject_by(3) == 1);
+    CHECK(reject_by(3) == 1);
+    SECTION("for ten election timeouts") {
+        servers.run_for(milliseconds{11'000});
+    }
+    SECTION("unless the quorum needs it") {
+        servers.crash(2);
+    }
+    CHECK(reject_by(3) == 2);
+}
+
 TEST_CASE("election: who must not lead does if nobody else will", "[zab][election]") {
     ensemble servers{voters(3)};
     servers.begin();

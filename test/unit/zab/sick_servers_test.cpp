@@ -7,6 +7,7 @@ namespace conclave::zab::sick_servers_test {
 
 using namespace std::chrono_literals;
 using test::ensemble;
+using test::ensemble_options;
 using test::voters;
 
 namespace {
@@ -97,6 +98,46 @@ TEST_CASE("2.12: a deposed leader ranks last despite its longer log", "[zab][ele
     servers.heal();
     REQUIRE(servers.elect().empty());
     CHECK(servers.leader() != 1);
+}
+
+TEST_CASE("2.12: a leader that is deposed again makes way for a while", "[zab][election]") {
+    ensemble servers{voters(3)};
+    servers.begin();
+    // Afterwards only server 1 can win, so it leads again as soon as it campaigns.
+    const auto depose = [&] {
+        servers.isolate(1);
+        servers.isolate(2);
+        servers.propose(1, "in doubt");
+        REQUIRE(servers.run_until([&] { return servers[1].leader() == server_id{}; }, 2s));
+        servers.heal();
+        servers.disconnect(2, 3);
+    };
+    const auto leads = [&] {
+        return servers.leader() == 1;
+    };
+    depose();
+    REQUIRE(servers.run_until(leads, 3s));
+    depose();
+    CHECK_FALSE(servers.run_until(leads, 3s));
+    SECTION("until the others have had their time") {
+        CHECK(servers.run_until(leads, 8s));
+    }
+    SECTION("unless they are no quorum") {
+        servers.crash(3);
+        CHECK(servers.run_until(leads, 2s));
+    }
+}
+
+TEST_CASE("2.12: a follower on a full link gets no news of each commit", "[zab]") {
+    ensemble_options options;
+    options.limits.window_count = 1;
+    ensemble servers{voters(3), options};
+    servers.begin();
+    servers.hold(1, 3);
+    for (int count = 0; count < 20; ++count) {
+        servers.write("load");
+    }
+    CHECK(servers.waiting(1, 3) == 2); // the first entry, and its commit
 }
 
 TEST_CASE("2.12: a follower leaves a leader that commits nothing", "[zab][election]") {
