@@ -33,6 +33,7 @@ class Distance:
     def __init__(self, test, machines, numbers=None):
         self.round_trip_s = 0.0
         self.bits_per_second = float("inf")
+        self.narrow = {}        # lower rates for all links of a machine, by its number
         self.loss = 0.0
         self.silent = set()     # numbers of the machines that are cut off
         self.numbers = numbers or random.Random(1)
@@ -63,7 +64,8 @@ class Distance:
                 pair = sender, receiver = packet[15], packet[19]
                 is_lost = self.numbers.random() < self.loss or busy_until[pair] > now + QUEUE_S or self.silent & set(pair)
                 if packet[0] >> 4 == 4 and receiver in self.devices and sender in self.devices and not is_lost:
-                    busy_until[pair] = max(busy_until[pair], now) + 8 * len(packet) / self.bits_per_second
+                    rate = min(self.narrow.get(each, self.bits_per_second) for each in pair)
+                    busy_until[pair] = max(busy_until[pair], now) + 8 * len(packet) / rate
                     heapq.heappush(on_the_way, (busy_until[pair] + self.round_trip_s / 2, next(order), receiver, packet))
             while on_the_way and on_the_way[0][0] <= time.monotonic():
                 _, _, receiver, packet = heapq.heappop(on_the_way)

@@ -23,7 +23,10 @@ using peer_message = std::variant<
     etcd::lease_questions_message,
     etcd::lease_answers_message,
     replica::report_message,
-    replica::large_write_message>;
+    replica::large_write_message,
+    replica::probe_message,
+    replica::padding_message,
+    replica::link_rate_message>;
 
 [[nodiscard]] inline bytes encode_peer_message(const peer_message& from) {
     return std::visit([](const auto& each) { return replica::encode_message(each); }, from);

@@ -127,6 +127,8 @@ public:
         settle();
     }
 
+    bool follows_redirects = true; ///< for the next calls
+
     /// The credentials of the next calls: a token, and the encoded caller of a certificate.
     bytes token;
     bytes certified_user;

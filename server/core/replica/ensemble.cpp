@@ -13,6 +13,7 @@ namespace conclave::replica {
 void replica::on_link_up(server_id peer, instant now, std::uint16_t version) {
     now_ = now;
     link_versions_[peer] = version;
+    survey_.on_link_up(peer, version);
     if (forwarded_to_ == peer) {
         forwarded_to_ = {};
     }
@@ -33,6 +34,7 @@ void replica::on_link_down(server_id peer, zab::link_loss why, instant now) {
     now_ = now;
     core_->advance(now.monotonic, now.wall_ms);
     link_versions_.erase(peer);
+    survey_.on_link_down(peer);
     member_changes_.on_link_down(peer);
     core_->link_down(peer, why);
     note_disk_of(peer, std::nullopt);
@@ -78,6 +80,7 @@ void replica::follow_versions() {
 
 bool replica::on_peer_frame(server_id from, bytes_view frame, instant now) {
     now_ = now;
+    survey_.count_received(from, frame.size());
     const auto takes_it = [&](service* each) {
         return each->on_message(from, frame);
     };
@@ -110,6 +113,12 @@ void replica::on_message(server_id from, peer_message message) {
         if (members().find(from) != nullptr) {
             expect_write(large->size);
         }
+    } else if (const auto* probe = std::get_if<probe_message>(&message)) {
+        survey_.on_probe(from, *probe);
+    } else if (const auto* padding = std::get_if<padding_message>(&message)) {
+        on_padding(from, *padding);
+    } else if (const auto* rate = std::get_if<link_rate_message>(&message)) {
+        on_link_rate(from, *rate);
     } else if (auto* configured = std::get_if<configured_members_message>(&message)) {
         member_changes_.on_server_lines(from, std::move(configured->listed));
     }

@@ -67,6 +67,15 @@ public:
     /// flight.
     void restart_all(time_point now);
 
+    /// Lets the entry expire after `left`, if that is sooner. Its next touch counts in full.
+    /// Precondition: it exists, and is not closing.
+    void shorten(Id id, std::chrono::seconds left, time_point now);
+
+    /// The time that the entry certainly has left, without the rounding of its deadline.
+    [[nodiscard]] time_point time_left(const expiring_state& of, time_point now) const {
+        return std::max(of.deadline - settings_.tick - now, time_point{});
+    }
+
     /// Entries that are due at `now` and not closing, in order of deadline, then id; at most
     /// `limit`.
     [[nodiscard]] std::vector<Id> due(time_point now, std::size_t limit) const;
@@ -166,6 +175,14 @@ void expiry_table<Id>::restart_all(time_point now) {
         entry.closing = false;
         entry.deadline = deadline_after(now, entry.timeout);
         buckets_[entry.deadline].insert(id);
+    }
+}
+
+template <class Id>
+void expiry_table<Id>::shorten(Id id, std::chrono::seconds left, time_point now) {
+    expiring_state& entry = entries_.at(id);
+    if (left < std::chrono::floor<std::chrono::seconds>(entry.timeout)) {
+        move(id, entry, deadline_after(now, left));
     }
 }
 

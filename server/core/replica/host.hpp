@@ -150,13 +150,16 @@ public:
 
     /// True if a client may submit a write of that size now. Overload does not stop a client that
     /// sends one small write at a time.
-    [[nodiscard]] bool takes_write(const account& by, std::size_t size) {
+    [[nodiscard]] bool takes_write(const service& of, const account& by, std::size_t size) {
         const time_point now = time_of_input().monotonic;
-        if (turns().has_enough_in_flight(by, now) || turn_schedule::is_paused(by, now)) {
-            return false;
-        }
         const bool is_light = by.write_size == 0 && size <= turn_schedule::small_write_size_max;
-        return is_light ? !room().is_exhausted() : !room().is_overloaded();
+        const bool must_wait = turns().has_enough_in_flight(by, now) ||
+                               turn_schedule::is_paused(by, now) ||
+                               (is_light ? room().is_exhausted_for(of) : room().is_overloaded());
+        if (must_wait) {
+            turns().note_held_back(now);
+        }
+        return !must_wait;
     }
 
     /// The member has a link of that version, or of a later one.

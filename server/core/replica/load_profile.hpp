@@ -41,7 +41,7 @@ struct load_report {
 
 /// A sampling profiler over steps. Between two samples a request costs one subtraction.
 ///
-/// It decides nothing, and its memory is bounded. Owner: the replica; core thread only.
+/// Its shares decide nothing, and its memory is bounded. Owner: the replica; core thread only.
 class load_profile {
 public:
     static constexpr std::chrono::seconds period{5};

@@ -153,15 +153,56 @@ struct large_write_message {
     friend bool operator==(const large_write_message&, const large_write_message&) = default;
 };
 
+/// To measure the link from the receiver, which answers with two `padding_message`s: an empty one,
+/// and one of that size.
+struct probe_message {
+    static constexpr std::uint8_t type_number = 77;
+
+    std::uint32_t size{};
+    bool begins_survey{}; ///< the receiver should measure its own links too
+
+    static void fields(auto& archive, auto& record) { archive(record.size, record.begins_survey); }
+
+    friend bool operator==(const probe_message&, const probe_message&) = default;
+};
+
+struct padding_message {
+    static constexpr std::uint8_t type_number = 78;
+
+    bytes padding;
+
+    static void fields(auto& archive, auto& record) { archive(record.padding); }
+
+    friend bool operator==(const padding_message&, const padding_message&) = default;
+};
+
+/// To the leader: the bytes per second that the link from that server to the sender can carry, and
+/// those that it has carried lately.
+struct link_rate_message {
+    static constexpr std::uint8_t type_number = 79;
+
+    server_id source;
+    std::uint64_t capacity{};
+    std::uint64_t load{};
+
+    static void fields(auto& archive, auto& record) {
+        archive(record.source, record.capacity, record.load);
+    }
+
+    friend bool operator==(const link_rate_message&, const link_rate_message&) = default;
+};
+
 /// Of the protocol between servers, which a handshake agrees on for each link. Version 2 has added
 /// `configured_members_message`; version 3 the writes of etcd clients, the messages about leases
 /// and `report_message`; version 4 the orders of `kv::rules_of_access`, and the caller of an order;
 /// version 5 large orders; version 6 commits that count the disk of their receiver; version 7
-/// `zab::repair_message` and `large_write_message`.
+/// `zab::repair_message` and `large_write_message`; version 8 the messages of `link_survey`, and
+/// lease checkpoints.
 inline constexpr std::uint16_t peer_version_min = 1;
-inline constexpr std::uint16_t peer_version_max = 7;
+inline constexpr std::uint16_t peer_version_max = 8;
 inline constexpr std::uint16_t peer_version_of_shortcuts = 6;
 inline constexpr std::uint16_t peer_version_of_repair = 7;
+inline constexpr std::uint16_t peer_version_of_surveys = 8;
 
 using peer_message = std::variant<
     zab::message,
@@ -171,7 +212,10 @@ using peer_message = std::variant<
     disk_message,
     configured_members_message,
     report_message,
-    large_write_message>;
+    large_write_message,
+    probe_message,
+    padding_message,
+    link_rate_message>;
 
 /// A frame begins with the type of its message. Those below this one belong to the replication
 /// core.

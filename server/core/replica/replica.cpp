@@ -210,6 +210,7 @@ void replica::on_tick(instant now) {
     core_->advance(now.monotonic, now.wall_ms);
     follow_disks();
     repeat_announcement();
+    survey_links_if_late();
     if (is_witness() && port_.lacks_version(core_->leader(), peer_version_of_repair)) {
         core_->seek_relief();
     }
@@ -351,6 +352,9 @@ void replica::end_batch(outputs& into, instant now) {
     zab::core_outputs wanted;
     core_->note_time(now.monotonic);
     core_->take_outputs(wanted);
+    pauses_.on_batch(
+        now.monotonic, std::min(core_->next_deadline(), availability_.next_deadline())
+    );
     if (!wanted.disk.records.empty()) {
         into.operation = wanted.disk.operation;
         std::move(

@@ -12,9 +12,12 @@
 #include "server/core/replica/checkpoint_schedule.hpp"
 #include "server/core/replica/digest_exchange.hpp"
 #include "server/core/replica/input_stall.hpp"
+#include "server/core/replica/link_rates.hpp"
+#include "server/core/replica/link_survey.hpp"
 #include "server/core/replica/member_changes.hpp"
 #include "server/core/replica/member_reports.hpp"
 #include "server/core/replica/outputs.hpp"
+#include "server/core/replica/pause_meter.hpp"
 #include "server/core/replica/second_ensemble.hpp"
 #include "server/core/replica/service_port.hpp"
 #include "server/core/replica/status.hpp"
@@ -103,7 +106,7 @@ public:
     [[nodiscard]] bool has_work() const;
     void on_idle(instant now);
 
-    /// The owner has worked for so long without a look at its sockets. For operators only.
+    /// The owner has worked for so long without a look at its sockets.
     void note_stretch(std::chrono::microseconds took);
 
     // ---- orderly stop, and commands of operators ----
@@ -276,6 +279,11 @@ private:
     bool announce_write(std::uint64_t size);
     void repeat_announcement();
 
+    // narrow_links.cpp
+    void survey_links_if_late();
+    void on_padding(server_id from, const padding_message& what);
+    void on_link_rate(server_id from, const link_rate_message& measured);
+
     // apply.cpp
     [[nodiscard]] unfinished_entries unfinished() const;
     [[nodiscard]] bool has_to_apply() const;
@@ -348,12 +356,19 @@ private:
     std::map<server_id, std::uint16_t> link_versions_;
     member_changes member_changes_{port_, core_, services_};
 
+    // The bandwidth of the links.
+    link_survey survey_{port_};
+    link_rates link_rates_;
+    time_point stepped_down_at_{};
+    time_point step_down_pause_{};
+
     instant now_; ///< of the input that is being worked on
     instant started_;
     outputs pending_; ///< beside the outputs of the core
 
     // For operators.
     input_stall input_stall_;
+    pause_meter pauses_;
     second_ensemble second_ensemble_;
     std::deque<election_note> elections_;
     member_reports reports_{port_, link_versions_};

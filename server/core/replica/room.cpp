@@ -48,8 +48,11 @@ void replica::follow_disks() {
     }
     limits_.refuse_growth(disk_.is_full() || is_quorum_full);
     limits_.set_room_elsewhere(core_ != nullptr && disk_.is_full() && !is_quorum_full);
+    // A checkpoint that hangs matters once the later changes approach their limit.
+    const bool has_trouble =
+        disk_.is_full() || input_stall_.is_fault_of_own_disk(now_.monotonic) ||
+        (checkpoints_.is_overdue(now_.monotonic) && !limits_.has_room_for_long_work());
     // Another leader helps only if the members with room are a quorum.
-    const bool has_trouble = disk_.is_full() || input_stall_.is_fault_of_own_disk(now_.monotonic);
     const bool should_yield =
         core_ != nullptr && has_trouble && !is_quorum_full && core_->members().voter_count() > 1;
     if (std::exchange(yields_leadership_, should_yield) != should_yield) {

@@ -65,6 +65,11 @@ ensemble_status replica::current_ensemble_status() const {
     told.declared = member_changes_.declared();
     told.voters_await = member_changes_.voters_await();
     told.disk_pace = core_->own_pace();
+    if (checkpoints_.is_overdue(now_.monotonic)) {
+        told.overdue_checkpoint_ms =
+            checkpoints_.running_time(now_.monotonic) / std::chrono::milliseconds{1};
+    }
+    told.paused_ms = pauses_.paused_time() / std::chrono::milliseconds{1};
     told.counted = core_->statistics();
     told.heartbeat_times = core_->heartbeat_times();
     for (const server_id id : core_->members().servers()) {

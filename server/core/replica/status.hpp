@@ -133,6 +133,8 @@ struct ensemble_status {
     std::map<server_id, zab::round_trips> heartbeat_times; ///< from the times in which it has led
     availability available{};
     zab::pace disk_pace{};
+    std::int64_t overdue_checkpoint_ms = 0; ///< how long it has run; 0 if none is overdue
+    std::int64_t paused_ms = 0;             ///< see `pause_meter`
 };
 
 } // namespace conclave::replica

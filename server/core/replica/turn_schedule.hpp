@@ -114,6 +114,17 @@ public:
                (of.write_size >= limits_.shared_write_size_max && now < shared_until(of));
     }
 
+    /// A write of some connection must wait. Such connections ask again after each batch.
+    void note_held_back(time_point now) {
+        held_back_since_ = is_holding_back(now) ? held_back_since_ : now;
+        held_back_at_ = now;
+    }
+
+    /// How long writes have been held back without a pause.
+    [[nodiscard]] time_point held_back_time(time_point now) const {
+        return is_holding_back(now) ? now - held_back_since_ : time_point{};
+    }
+
     /// The part of `account::write_size` for a write whose cost follows from the state. A light
     /// writer waits for one of them.
     [[nodiscard]] std::size_t size_of_unknown_cost() const { return limits_.shared_write_size_max; }
@@ -161,6 +172,10 @@ private:
 
     void move(account& which, account::wait to);
 
+    [[nodiscard]] bool is_holding_back(time_point now) const {
+        return held_back_at_ && now - *held_back_at_ < std::chrono::seconds{1};
+    }
+
     [[nodiscard]] const std::list<account*>& list_of(account::wait cause) const {
         return waiting_.at(static_cast<std::size_t>(cause));
     }
@@ -199,6 +214,8 @@ private:
 
     double pressure_ = 0;
     time_point paused_until_{}; ///< the latest of all connections
+    time_point held_back_since_{};
+    std::optional<time_point> held_back_at_;
 
     std::size_t preparing_steps_ = limits_.log_steps;
     std::size_t applying_steps_ = limits_.log_steps;

@@ -78,6 +78,11 @@ bool write_limits::is_exhausted() const {
     return pressure() > pressure_max || lacks_log_room();
 }
 
+bool write_limits::is_exhausted_for(const service& owner) const {
+    return is_exhausted() && (writes_.may_have_write_of(owner) || has_full_backlog() ||
+                              disk_.must_wait({}, unsaved_rows(), refuses_growth_));
+}
+
 bool write_limits::has_full_backlog() const {
     return !disk_.cannot_save() && share(backlog_size(), flow_.dirty_backlog_max) > pressure_max;
 }

@@ -68,6 +68,10 @@ public:
     /// Even small writes should wait: a limit is exceeded by a quarter, or the log lacks room.
     [[nodiscard]] bool is_exhausted() const;
 
+    /// The same for the clients of one service. The service that asks first takes room as soon as
+    /// it is free, so its writes do not hold back the first write of the other one.
+    [[nodiscard]] bool is_exhausted_for(const service& owner) const;
+
     /// The unsaved changes alone exhaust this server, so the writes of other servers wait too.
     [[nodiscard]] bool has_full_backlog() const;
 

@@ -9,6 +9,7 @@ namespace conclave::replica {
 
 own_write& write_pipeline::add(own_write&& next) {
     next.request.sequence = draw_sequence();
+    newest_of_[next.owner] = next.request.sequence;
     ++unsent_count_;
     return writes_.emplace_back(std::move(next));
 }

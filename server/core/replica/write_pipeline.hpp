@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <memory>
 
 #include "conclave/function_ref.hpp"
@@ -104,6 +105,13 @@ public:
 
     [[nodiscard]] bool empty() const { return writes_.empty(); }
 
+    /// False only if no write of that service is left.
+    [[nodiscard]] bool may_have_write_of(const service& owner) const {
+        const auto newest = newest_of_.find(&owner);
+        return !empty() && newest != newest_of_.end() &&
+               newest->second >= writes_.front().request.sequence;
+    }
+
     [[nodiscard]] std::size_t count() const { return writes_.size() - abandoned_count_; }
 
     /// Bytes.
@@ -111,6 +119,7 @@ public:
 
 private:
     std::deque<own_write> writes_;
+    std::map<const service*, std::uint64_t> newest_of_; ///< sequence numbers
     std::size_t size_ = 0;
     std::size_t unsent_count_ = 0;
     std::size_t abandoned_count_ = 0; ///< among the unsent ones

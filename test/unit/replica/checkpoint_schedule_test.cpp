@@ -102,3 +102,15 @@ TEST_CASE("checkpoint schedule: each failure doubles the pause", "[replica][chec
     schedule.end(true, {now, 0});
     CHECK(schedule.is_due(1000, now));
 }
+
+TEST_CASE("checkpoint schedule: slow checkpoints are overdue later", "[replica][checkpoint]") {
+    checkpoint_schedule schedule = started_schedule();
+    REQUIRE(schedule.begin(zxid{8}, little, 10s));
+    CHECK_FALSE(schedule.is_overdue(20s));
+    CHECK(schedule.is_overdue(21s));
+    schedule.end(true, {22s, 0});
+    CHECK_FALSE(schedule.is_overdue(100s));
+    REQUIRE(schedule.begin(zxid{9}, little, 100s));
+    CHECK_FALSE(schedule.is_overdue(158s));
+    CHECK(schedule.is_overdue(159s));
+}

@@ -89,6 +89,24 @@ TEST_CASE("congestion: a follower that catches up has a sixteenth of the limits"
     CHECK(limits.is_congested(0, is_catching_up, is_saving) == (is_catching_up && is_saving));
 }
 
+TEST_CASE("congestion: ZooKeeper writers leave room for one etcd write", "[replica]") {
+    test::etcd_ensemble lone;
+    lone.must(kv::method::put, kv::put_request{"key"});
+    test::replica_driver& server = lone.member();
+    const auto client = server.open();
+    const bytes put = kv::encode(kv::put_request{"key"});
+    const auto takes_put = [&] {
+        return server.server().etcd().wants_call({{99, 1}, kv::method::put, put});
+    };
+    server.hold_log = true;
+    server.server().limit_log_room(1000);
+    server.send(client, test::create_frame(1, "/node", "data"));
+    server.settle();
+    CHECK(takes_put());
+    lone.call(kv::method::put, kv::put_request{"key"});
+    CHECK_FALSE(takes_put());
+}
+
 TEST_CASE("congestion: many new keys start a checkpoint, and updates do not", "[replica]") {
     core::settings configured;
     configured.flow.scattered_count_max = 100;

@@ -119,6 +119,26 @@ TEST_CASE(
     servers.must(kv::method::put, kv::put_request{"cold", "2"});
 }
 
+TEST_CASE("input stall: a leader with a hung checkpoint hands over in time", "[replica][stall]") {
+    core::settings configured;
+    configured.checkpoint.dirty_size_max = 1000;
+    configured.flow.dirty_backlog_max = 100'000;
+    test::etcd_ensemble servers{3, configured};
+    const bytes value(2000, 'x');
+    servers.member().hold_checkpoints = true;
+    const auto write_for = [&](std::chrono::seconds time) {
+        for (; time > 0s; --time) {
+            servers.must(kv::method::put, kv::put_request{"key", value});
+            servers.run_for(1s);
+        }
+    };
+    write_for(15s);
+    CHECK(servers.member().server().current_ensemble_status().overdue_checkpoint_ms > 10'000);
+    CHECK(servers.leader() == servers.at);
+    write_for(15s);
+    CHECK(servers.leader() != servers.at);
+}
+
 TEST_CASE("input stall: a slow disk is none while writes finish", "[replica][stall]") {
     test::etcd_ensemble servers{3};
     const std::uint32_t leader = std::exchange(servers.at, servers.at % 3 + 1);

@@ -29,7 +29,7 @@ bool key_calls::may_begin(const kv::call& what) const {
     }
     return kv::only_reads(what.what) || what.what == kv::method::move_leader ||
            (keys_.unfinished_size() < settings_.unfinished_size_max &&
-            host_.takes_write(by.calls, what.request.size()));
+            host_.takes_write(owner_, by.calls, what.request.size()));
 }
 
 /// The messages of a stream that is held for a barrier are kept with it.

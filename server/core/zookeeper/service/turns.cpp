@@ -83,7 +83,7 @@ bool request_flow::can_take(const connection& from, bytes_view frame) const {
     }
     // A deferred write would make all later ones wait for each other's commit.
     return !waiting.holds_back_writes() && !from.is_held_back &&
-           host_.takes_write(from.account, frame.size());
+           host_.takes_write(service_, from.account, frame.size());
 }
 
 /// While an entry is partly applied, a read sees the state before it. So it must not look at what

@@ -1,0 +1,97 @@
+#include "server/core/replica/link_survey.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+namespace conclave::replica {
+
+namespace {
+
+using std::chrono::milliseconds;
+using std::chrono::seconds;
+
+constexpr std::uint32_t padding_size_min = std::uint32_t{4} << 10U;
+constexpr std::uint32_t padding_size_max = std::uint32_t{1} << 20U;
+constexpr milliseconds measurable_time{100};
+
+/// Above this, a result says more about the CPU of the receiver than about the link.
+constexpr std::uint64_t rate_max = 32'000'000;
+
+constexpr seconds interval_min{2};
+constexpr seconds interval_max{16};
+
+std::uint64_t rate_of(std::uint64_t size, time_point took) {
+    const std::chrono::duration<double> time = std::max<time_point>(took, milliseconds{1});
+    return static_cast<std::uint64_t>(static_cast<double>(size) / time.count());
+}
+
+} // namespace
+
+void link_survey::on_link_up(server_id peer, std::uint16_t version) {
+    links_.erase(peer);
+    if (version >= peer_version_of_surveys) {
+        links_.try_emplace(peer);
+    }
+}
+
+void link_survey::count_received(server_id from, std::size_t size) {
+    if (const auto found = links_.find(from); found != links_.end()) {
+        found->second.received_size += size;
+    }
+}
+
+void link_survey::begin(bool asks_others) {
+    const time_point now = host_.time_of_input().monotonic;
+    // Several servers may ask for the same survey.
+    if (begun_at_ && now - *begun_at_ < (asks_others ? interval_ : interval_min / 2)) {
+        return;
+    }
+    const bool is_repeated = begun_at_ && now - *begun_at_ < 2 * interval_max;
+    interval_ = is_repeated ? std::min<time_point>(2 * interval_, interval_max) : interval_min;
+    begun_at_ = now;
+    for (auto& [peer, each] : links_) {
+        if (host_.members().find(peer) != nullptr && !std::exchange(each.is_probed, true)) {
+            host_.send(peer, encode_message(probe_message{padding_size_min, asks_others}));
+        }
+    }
+}
+
+void link_survey::on_probe(server_id from, const probe_message& what) {
+    const std::uint32_t size = std::clamp(what.size, padding_size_min, padding_size_max);
+    host_.send(from, encode_message(padding_message{}));
+    host_.send(from, encode_message(padding_message{bytes(size, '\0')}));
+    if (what.begins_survey) {
+        begin(false);
+    }
+}
+
+std::optional<link_rate_message>
+link_survey::on_padding(server_id from, const padding_message& what) {
+    const auto found = links_.find(from);
+    if (found == links_.end() || !found->second.is_probed) {
+        return std::nullopt;
+    }
+    link& measured = found->second;
+    const time_point now = host_.time_of_input().monotonic;
+    const std::size_t size = what.padding.size();
+    if (size == 0) {
+        measured.padding_began = now;
+        return std::nullopt;
+    }
+    const time_point took = now - measured.padding_began;
+    measured.received_size -= std::min<std::uint64_t>(size, measured.received_size);
+    if (took < measurable_time && size < padding_size_max) {
+        host_.send(from, encode_message(probe_message{static_cast<std::uint32_t>(4 * size)}));
+        return std::nullopt;
+    }
+    const std::uint64_t capacity = std::min(rate_of(size, took), rate_max);
+    const link before = std::exchange(measured, {.measured_at = now, .capacity = capacity});
+    if (!before.measured_at) {
+        return std::nullopt;
+    }
+    const std::uint64_t load = rate_of(before.received_size, now - *before.measured_at - took);
+    return link_rate_message{from, std::max(capacity, before.capacity), load};
+}
+
+} // namespace conclave::replica

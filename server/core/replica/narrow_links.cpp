@@ -1,0 +1,72 @@
+/// A leader whose links carry less than its clients write makes way for a follower with better
+/// links (zab 2.12).
+#include "server/core/replica/replica.hpp"
+
+#include <conclave/log_line.hpp>
+
+#include <algorithm>
+#include <chrono>
+
+namespace conclave::replica {
+
+/// Writes wait in flight, or in their connections while those have enough in flight.
+void replica::survey_links_if_late() {
+    const time_point now = now_.monotonic;
+    const time_point in_flight = writes_.empty() ? time_point{} : now - writes_.oldest().submitted;
+    if (!sends_clients_away(current_availability()) && core_->leader() != server_id{} &&
+        std::max(in_flight, turns_.held_back_time(now)) > core_->grace()) {
+        survey_.begin_if_due();
+    }
+}
+
+/// A server that could not be part of a quorum reports nothing, so that no leader makes way for it.
+void replica::on_padding(server_id from, const padding_message& what) {
+    const std::optional<link_rate_message> measured = survey_.on_padding(from, what);
+    const server_id leader = core_->leader();
+    if (measured && leader == self()) {
+        on_link_rate(self(), *measured);
+    } else if (measured && core_->can_acknowledge() && port_.has_version(leader, peer_version_of_surveys)) {
+        port_.send(leader, encode_message(*measured));
+    }
+}
+
+/// A transfer would first have to send the backlog over the narrow links, so the leader steps down
+/// instead. The writes that only it has are sent again to its successor.
+void replica::on_link_rate(server_id from, const link_rate_message& measured) {
+    if (core_->leader() != self() || members().find(from) == nullptr ||
+        members().find(measured.source) == nullptr) {
+        return;
+    }
+    const time_point now = now_.monotonic;
+    link_rates_.note(from, measured, now);
+    const auto follows = [this](server_id id) {
+        return core_->followers().contains(id);
+    };
+    const std::optional<bottleneck> found = link_rates_.find_bottleneck(members(), self(), follows);
+    if (!found || now < stepped_down_at_ + step_down_pause_) {
+        return;
+    }
+    // A busy core thread delays the probes too, and would be just as busy at any other leader.
+    if (const load_report load = profile_.report(now); 2 * load.busy > load.period) {
+        return;
+    }
+    log(log_level::warning,
+        "stepping down as the leader, because writes wait for this server's links, which carry {} "
+        "kB/s, while the links between other servers carry at least {} kB/s. Check the network of "
+        "this server",
+        found->own_rate / 1000,
+        found->other_rate / 1000);
+    // If the measurement misleads every leader, these elections must become rare.
+    constexpr std::chrono::seconds pause_min{5};
+    constexpr std::chrono::minutes pause_max{30};
+    const bool is_repeated = now - stepped_down_at_ < 2 * pause_max;
+    step_down_pause_ = std::clamp<time_point>(
+        is_repeated ? 3 * step_down_pause_ : pause_min, pause_min, pause_max
+    );
+    stepped_down_at_ = now;
+    link_rates_.clear();
+    core_->note_time(now);
+    core_->make_way("narrow_links");
+}
+
+} // namespace conclave::replica
