@@ -82,6 +82,21 @@ TEST_CASE("locks: a waiter at an isolated member is sent elsewhere", "[replica][
     CHECK(waiter.end == error::try_another_member);
 }
 
+TEST_CASE("locks: a waiter that would not retry outwaits a lost quorum", "[replica][lock]") {
+    contested_lock all{3};
+    all.lock(1);
+    all.member().follows_redirects = false;
+    const test::call_log& waiter = all.lock(2);
+    all.crash(all.at % 3 + 1);
+    all.crash((all.at + 1) % 3 + 1);
+    all.run_for(20s);
+    CHECK(!waiter.end);
+    all.start(all.at % 3 + 1);
+    all.elect();
+    all.unlock(1);
+    CHECK(waiter.end == error::none);
+}
+
 TEST_CASE("locks: a waiter keeps its turn through a change of the leader", "[replica][lock]") {
     contested_lock all{3};
     all.lock(1);

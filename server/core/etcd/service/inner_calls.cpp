@@ -21,7 +21,9 @@ void key_calls::begin_inner_calls(time_point now) {
             forget(each.id);
             continue;
         }
-        dispatch({each.id, *each.what, each.request, false, each.user}, now);
+        kv::call inner{each.id, *each.what, each.request, false, each.user};
+        inner.follows_redirects = false; // one watch serves the waiters of all kinds of clients
+        dispatch(inner, now);
         if (kv::is_stream(*each.what)) {
             receive(each.id, each.request, now);
         }

@@ -3,6 +3,8 @@
 #include "server/core/etcd/kv/messages/examination.hpp"
 #include "server/core/etcd/service/key_calls.hpp"
 
+#include <algorithm>
+#include <iterator>
 #include <utility>
 
 namespace conclave::etcd {
@@ -119,8 +121,11 @@ void key_calls::redirect_waiting_calls(time_point now) {
             waiting.push_back(id);
         }
     }
-    // Inner watches end too, and with them each waiting Lock, Campaign and Observe. A waiter that
-    // never learns of its turn would block later waiters at the healthy members.
+    // A Lock or Campaign that never learns of its turn would block later waiters at the healthy
+    // members. If those are known to serve, the inner watches end, and with them all waiters.
+    if (is_isolated) {
+        std::ranges::copy(locks_.redirectable_waiters(), std::back_inserter(waiting));
+    }
     for (const kv::call_id each : waiting) {
         if (!is_inner(each) || streams_.contains(each)) {
             forget(each);

@@ -55,6 +55,9 @@ public:
     /// The client has given up. No effect on other calls than those of these services.
     void forget(kv::call_id gone);
 
+    /// The calls that wait for other contenders, and whose clients would repeat them elsewhere.
+    [[nodiscard]] std::vector<kv::call_id> redirectable_waiters() const;
+
     [[nodiscard]] bool has_inner_calls() const { return !inner_calls_.empty(); }
 
     /// They must begin in this order.
@@ -80,6 +83,7 @@ private:
         kv::call_id id;
         kv::method what{};
         std::size_t size{};
+        bool follows_redirects{};
         bytes name{};
         kv::call_id awaited{}; ///< an inner call; all zero: none
 
