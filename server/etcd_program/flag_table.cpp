@@ -102,7 +102,7 @@ constexpr flag_rule all_flags[] = {
     {"warning-apply-duration", duration, warned, "only whole requests are timed; use --warning-unary-request-duration"},
     {"enable-pprof", toggle, warned, "/debug/pprof is not served; profile with perf", {}, "false"},
     {"enable-distributed-tracing", toggle, warned, "no traces are sent; use the metrics", {}, "false"},
-    {"enable-lease-checkpoint", toggle, warned, "leases have no checkpoints; each gets its whole time again under a new leader", {}, "false"},
+    {"enable-lease-checkpoint", toggle, warned, "idle leases always get checkpoints, which a restart of all members discards", {}, "false"},
     {"max-learners", number, warned, "a cluster takes any number of learners"},
     {"strict-reconfig-check", toggle, warned, "a change of members that would lose the quorum is always refused; see --force-new-cluster", {}, "true"},
     {"socket-reuse-port", toggle, warned, "no other process can listen on a port of this one; stop the old process first", {}, "false"},

@@ -166,6 +166,7 @@ void lease_calls::propose_due(const replica::expiry_delay& by, time_point now) {
         revoked.id = each.value;
         owner_.propose_order(method::lease_revoke, kv::encode(revoked));
     }
+    propose_checkpoints(now);
     if (!keys_.is_active()) {
         return; // earlier versions, which may still be members, do not know a compaction
     }
@@ -173,6 +174,27 @@ void lease_calls::propose_due(const replica::expiry_delay& by, time_point now) {
         kv::compaction_request wanted;
         wanted.revision = *revision;
         owner_.propose_order(method::compact, kv::encode(wanted));
+    }
+}
+
+/// Checkpoints serve only another voter. They are withdrawn while a full disk still has its
+/// reserve, so that renewals need no room. A lease that is being revoked may return under the same
+/// id.
+void lease_calls::propose_checkpoints(time_point now) {
+    const bool may_add = host_.members().voter_count() > 1 && !host_.room().refuses_growth() &&
+                         !owner_.find_member_before(peer_version_of_lease_checkpoints);
+    const auto may_have_one = [&](kv::lease_id each) {
+        return may_add && !owner_.is_being_revoked(each);
+    };
+    const lease_checkpoint_request due = leases_.take_checkpoints(may_have_one, now);
+    if (!due.checkpoints.empty()) {
+        owner_.propose_order(method::lease_checkpoint, kv::encode(due));
+    }
+}
+
+void lease_calls::on_checkpoints(bytes_view request, epoch in) {
+    if (const auto logged = kv::decode<lease_checkpoint_request>(request)) {
+        leases_.on_checkpoints(*logged, in);
     }
 }
 
@@ -215,14 +237,18 @@ void lease_calls::follow(const kv::outcome& result, time_point now) {
 }
 
 void lease_calls::restart(epoch begun, time_point now) {
-    leases_.restart(begun, now);
+    epoch previous;
+    for (const zab::position& last : host_.history().reached().epochs) {
+        previous = last.at.in_epoch() < begun ? std::max(previous, last.at.in_epoch()) : previous;
+    }
+    leases_.restart(begun, previous, now);
     questions_.send_again();
     late_answers_.clear();
     compaction_.forget_proposal();
 }
 
 bool lease_calls::try_request_barrier() {
-    const bool has_questions = leases_.wants_barrier();
+    const bool has_questions = leases_.wants_barrier(host_.time_of_input().monotonic);
     if (has_questions) {
         leases_.assign_barrier(calls_.request_barrier(barrier_use::lease_questions));
     }

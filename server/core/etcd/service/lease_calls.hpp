@@ -38,6 +38,7 @@ public:
         , calls_(calls)
         , reads_(reads)
         , output_(output)
+        , leases_(configured.lease_checkpoint_interval)
         , compaction_(configured) {
         keys_.for_each_lease([&](const kv::granted_lease& each) { leases_.open(each, {}); });
     }
@@ -51,7 +52,8 @@ public:
     void on_lease_questions(server_id from, const lease_questions_message& what, time_point now);
     /// The barrier of these questions is confirmed, and this server leads.
     void answer_renewals_early(std::uint64_t token, bool others_wait, time_point now);
-    /// The leader's part: revokes leases that have expired, and compacts if that is configured.
+    /// The leader's part: revokes leases that have expired, logs checkpoints of idle ones, and
+    /// compacts if that is configured.
     void propose_due(const replica::expiry_delay& by, time_point now);
     /// When `propose_due` has something to do.
     [[nodiscard]] std::optional<time_point> next_proposal(const replica::expiry_delay& by) const;
@@ -59,6 +61,8 @@ public:
     [[nodiscard]] std::int64_t draw_lease_id();
     /// To be called with the result of each order.
     void follow(const kv::outcome& result, time_point now);
+    /// To be called for each order `lease_checkpoint`, which was logged in the epoch `in`.
+    void on_checkpoints(bytes_view request, epoch in);
     void restart(epoch begun, time_point now);
     /// @return false if no question needs one
     [[nodiscard]] bool try_request_barrier();
@@ -80,6 +84,7 @@ public:
     void forget_questions(kv::call_id gone) { questions_.forget(gone); }
 
 private:
+    void propose_checkpoints(time_point now);
     void answer_about(const lease_questions::question& asked, const lease_answer& answered);
     void send_answers(std::vector<lease_registry::addressed_answers> all);
     void send_answers(std::vector<lease_registry::addressed_answers> all, zxid at);

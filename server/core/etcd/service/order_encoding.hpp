@@ -21,6 +21,9 @@ inline constexpr std::uint16_t peer_version_of_access = 4;
 /// The first version whose log and frames take every request up to `kv::write_size_ceiling`.
 inline constexpr std::uint16_t peer_version_of_large_orders = 5;
 
+/// The first version whose leader uses the lease checkpoints of its predecessor.
+inline constexpr std::uint16_t peer_version_of_lease_checkpoints = 8;
+
 /// Bytes of a request that certainly fit into a record of the log of earlier versions.
 inline constexpr std::size_t small_order_size_max = (std::size_t{2} << 20U) - 8'192;
 

@@ -412,6 +412,9 @@ void service::apply_order(const zab::entry& committed, const kv::order& what, kv
     if (what.what == method::lease_revoke && committed.from.sequence != 0) {
         proposed_revocations_.extract(lease_revoked_by(what.request));
     }
+    if (what.what == method::lease_checkpoint) {
+        calls_.lease_part().on_checkpoints(what.request, committed.at.in_epoch());
+    }
     alarm_order_ = what.what == method::set_alarm ? committed.at : alarm_order_;
     if (host_.history().is_epoch_of_early_release()) { // also on a member without its checkpoints
         keys_.used().exempt();

@@ -33,6 +33,8 @@ struct key_settings {
     /// Old revisions are removed when they are older than this; 0: never.
     std::chrono::milliseconds compaction_period{0};
     std::int64_t compaction_revision_count = 0; ///< or when there are more than this; 0: never
+    /// A lease that is not renewed for so long keeps its remaining time across elections.
+    std::chrono::seconds lease_checkpoint_interval{30};
     kv::watch_settings watches;
     bool reconfig_enabled = false; ///< etcd clients may change the members
     /// No earlier release can be a member, so no write waits for the version of one that is away.

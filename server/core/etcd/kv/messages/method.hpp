@@ -30,6 +30,7 @@ enum class method : std::uint8_t {
     role_grant = 17,
     role_revoke = 18,
     set_alarm = 32,
+    lease_checkpoint = 33, ///< proposed by the leader; it changes no replicated row
 
     // Calls that the log never holds. A Txn that only reads does not get there either.
     range = 64,
@@ -136,9 +137,10 @@ struct method_description {
 /// The rules that have added users, roles and stored alarms.
 inline constexpr std::uint8_t rules_of_access = 2;
 
-/// The lowest rules that have this write.
+/// The lowest rules that have this write. Earlier releases skip a lease checkpoint only under the
+/// first rules, so those keep a downgrade possible.
 [[nodiscard]] constexpr std::uint8_t rules_of(method which) {
-    return which <= method::publish ? 1 : rules_of_access;
+    return which <= method::publish || which == method::lease_checkpoint ? 1 : rules_of_access;
 }
 
 /// A write as the log holds it: as its client asked for it. Each server carries it out when it

@@ -204,6 +204,9 @@ outcome state::content::finish_running() {
 }
 
 std::optional<outcome> state::content::carry_out(const order& what, bool wants_answer) {
+    if (what.what == method::lease_checkpoint) {
+        return outcome{}; // only the service reads it
+    }
     if (what.rules > known_rules || (what.rules < rules_of_access && what.what > method::publish)) {
         return ended_with(error::corrupt);
     }

@@ -23,26 +23,38 @@ void add_answer(
 
 } // namespace
 
-lease_registry::lease_registry() : leases_({tick}) {}
+lease_registry::lease_registry(std::chrono::seconds checkpoint_interval)
+    : leases_({tick}), checkpoints_(checkpoint_interval) {}
 
 void lease_registry::open(const kv::granted_lease& which, replica::time_point now) {
     leases_.open(which.id, std::min(std::chrono::seconds{which.ttl}, timeout_max), now);
+    checkpoints_.open(which);
 }
 
 std::vector<lease_registry::addressed_answers> lease_registry::close(kv::lease_id which) {
     leases_.close(which);
+    checkpoints_.close(which);
     proposed_ends_.erase(which);
     std::vector<addressed_answers> answers;
-    const auto [first, last] = awaiting_close_.equal_range(which);
+    const auto [first, last] = awaiting_entry_.equal_range(which);
     for (auto each = first; each != last; ++each) {
         add_answer(answers, each->second.from, {each->second.what.number, 0, 0});
     }
-    awaiting_close_.erase(first, last);
+    awaiting_entry_.erase(first, last);
     return answers;
 }
 
-void lease_registry::restart(epoch begun, replica::time_point now) {
+void lease_registry::on_checkpoints(const lease_checkpoint_request& logged, epoch in) {
+    for (const lease_checkpoint& each : logged.checkpoints) {
+        checkpoints_.on_applied(each, in);
+        ask_again_about(kv::lease_id{each.id});
+    }
+}
+
+void lease_registry::restart(epoch begun, epoch previous, replica::time_point now) {
+    begun_ = begun;
     leases_.restart_all(now);
+    checkpoints_.restart(previous, leases_, now);
     const auto is_earlier = [begun](const asked_lease& each) {
         return each.in < begun;
     };
@@ -50,8 +62,13 @@ void lease_registry::restart(epoch begun, replica::time_point now) {
     for (auto& [token, asked] : asked_) {
         std::erase_if(asked, is_earlier);
     }
-    awaiting_close_.clear();
+    awaiting_entry_.clear();
     proposed_ends_.clear();
+    for (const auto& [from, questions] : std::exchange(early_, {})) {
+        if (questions.in >= begun) {
+            receive(from, questions, now);
+        }
+    }
 }
 
 void lease_registry::mark_closing(kv::lease_id which) {
@@ -68,7 +85,12 @@ void lease_registry::spare(kv::lease_id which, replica::time_point now) {
     const auto timeout = leases_.find(which)->timeout;
     leases_.close(which);
     leases_.open(which, timeout, now);
-    while (const auto waiting = awaiting_close_.extract(which)) {
+    checkpoints_.withdraw(which, now);
+    ask_again_about(which);
+}
+
+void lease_registry::ask_again_about(kv::lease_id which) {
+    while (const auto waiting = awaiting_entry_.extract(which)) {
         unasked_.push_back(waiting.mapped());
     }
 }
@@ -76,12 +98,25 @@ void lease_registry::spare(kv::lease_id which, replica::time_point now) {
 void lease_registry::receive(
     server_id from, const lease_questions_message& what, replica::time_point now
 ) {
+    if (what.in > begun_) {
+        early_.emplace_back(from, what);
+        return;
+    }
+    unasked_since_ = unasked_.empty() ? now : unasked_since_;
     for (const lease_question& each : what.questions) {
         if (each.renews) {
             leases_.touch(kv::lease_id{each.lease}, now);
+            checkpoints_.withdraw(kv::lease_id{each.lease}, now);
         }
         unasked_.push_back({from, what.in, each});
     }
+}
+
+/// The renewals of a stream keep their order if all of them wait for a withdrawal. But a slow
+/// commit must not cost a client its short leases.
+bool lease_registry::wants_barrier(replica::time_point now) const {
+    constexpr std::chrono::milliseconds wait_max{500};
+    return !unasked_.empty() && (!checkpoints_.has_outdated() || now - unasked_since_ >= wait_max);
 }
 
 void lease_registry::assign_barrier(std::uint64_t token) {
@@ -98,8 +133,9 @@ lease_registry::answer(std::uint64_t token, replica::time_point now) {
     for (const asked_lease& each : confirmed.mapped()) {
         const kv::lease_id id{each.what.lease};
         const replica::expiring_state* const known = leases_.find(id);
-        if (known != nullptr && known->closing && each.what.renews) {
-            awaiting_close_.emplace(id, each);
+        if (known != nullptr &&
+            ((known->closing && each.what.renews) || checkpoints_.is_outdated(id))) {
+            awaiting_entry_.emplace(id, each);
         } else {
             add_answer(answers, each.from, answer_of(each.what, now));
         }
@@ -122,7 +158,8 @@ std::vector<lease_registry::addressed_answers> lease_registry::answer_renewals(
         if (each.what.renews && !lives && !may_overtake) {
             waiting.insert(each.from);
         }
-        const bool is_due = each.what.renews && lives && !waiting.contains(each.from);
+        const bool is_due = each.what.renews && lives && !waiting.contains(each.from) &&
+                            !checkpoints_.is_outdated(id);
         if (is_due) {
             add_answer(answers, each.from, answer_of(each.what, now));
         }
@@ -134,6 +171,13 @@ std::vector<lease_registry::addressed_answers> lease_registry::answer_renewals(
     return answers;
 }
 
+std::optional<replica::time_point> lease_registry::next_deadline(const replica::expiry_delay& by
+) const {
+    const std::optional<replica::time_point> expiry = by.next_deadline(leases_);
+    const std::optional<replica::time_point> checkpoint = checkpoints_.next_deadline();
+    return expiry && checkpoint ? std::min(expiry, checkpoint) : expiry ? expiry : checkpoint;
+}
+
 lease_answer lease_registry::answer_of(const lease_question& asked, replica::time_point now) const {
     const replica::expiring_state* const known = leases_.find(kv::lease_id{asked.lease});
     if (known == nullptr) {
@@ -141,9 +185,7 @@ lease_answer lease_registry::answer_of(const lease_question& asked, replica::tim
     }
     using std::chrono::seconds;
     const auto ttl = std::chrono::duration_cast<seconds>(known->timeout);
-    const auto remaining = std::chrono::duration_cast<seconds>(
-        std::max(known->deadline - tick - now, replica::time_point{})
-    );
+    const auto remaining = std::chrono::duration_cast<seconds>(leases_.time_left(*known, now));
     return {asked.number, ttl.count(), remaining.count()};
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "server/core/etcd/kv/state/state.hpp"
+#include "server/core/etcd/service/leases/lease_checkpoints.hpp"
 #include "server/core/etcd/service/leases/lease_peer_messages.hpp"
 #include "server/core/replica/expiry_delay.hpp"
 #include "server/core/replica/expiry_table.hpp"
@@ -18,10 +19,11 @@
 namespace conclave::etcd {
 
 /// The leader renews leases, says how long they live, and finds those that have expired. Each
-/// answer waits for a barrier that begins after the renewal: a next leader, which gives every lease
-/// its full time, began later still, and a server that leads no longer answers nothing.
+/// answer waits for a barrier that begins after the renewal: a next leader, which gives a renewed
+/// lease its full time, began later still, and a server that leads no longer answers nothing.
 ///
-/// Invariant: the answer about a lease whose end is proposed waits for that end.
+/// Invariant: the answer about a lease whose end is proposed waits for that end, and the answer
+/// about one with an outdated checkpoint waits for its withdrawal.
 /// Owner: the service; core thread only. All servers keep the leases, so that any can lead.
 class lease_registry {
 public:
@@ -31,7 +33,8 @@ public:
     /// A time to live may be 285 years, which the sum with the present time could not hold.
     static constexpr std::chrono::seconds timeout_max = std::chrono::hours{24 * 36500};
 
-    lease_registry();
+    /// See `lease_checkpoints` for the interval.
+    explicit lease_registry(std::chrono::seconds checkpoint_interval);
 
     // ---- every server ----
 
@@ -40,9 +43,13 @@ public:
     /// It is revoked. @return the answers that waited for this
     [[nodiscard]] std::vector<addressed_answers> close(kv::lease_id which);
 
-    /// This server serves in that epoch: all leases live for their full time. Servers ask again
-    /// what they have asked in earlier epochs.
-    void restart(epoch begun, replica::time_point now);
+    /// An entry with checkpoints, which was logged in the epoch `in`, is applied.
+    void on_checkpoints(const lease_checkpoint_request& logged, epoch in);
+
+    /// This server serves in the epoch `begun`. A lease lives for its full time, unless `previous`,
+    /// the epoch before it in the history, has left a checkpoint. Servers ask again what they have
+    /// asked in earlier epochs.
+    void restart(epoch begun, epoch previous, replica::time_point now);
 
     [[nodiscard]] std::size_t count() const { return leases_.count(); }
 
@@ -56,8 +63,8 @@ public:
     /// Renews the leases for which that was asked.
     void receive(server_id from, const lease_questions_message& what, replica::time_point now);
 
-    /// There are questions for which no barrier was requested.
-    [[nodiscard]] bool wants_barrier() const { return !unasked_.empty(); }
+    /// There are questions for which no barrier was requested, and they should wait no longer.
+    [[nodiscard]] bool wants_barrier(replica::time_point now) const;
 
     /// They wait for the barrier of that token from now on.
     void assign_barrier(std::uint64_t token);
@@ -88,10 +95,15 @@ public:
         return by.expired(leases_, now);
     }
 
-    [[nodiscard]] std::optional<replica::time_point> next_deadline(const replica::expiry_delay& by
-    ) const {
-        return by.next_deadline(leases_);
+    /// See `lease_checkpoints::take_due`.
+    [[nodiscard]] lease_checkpoint_request
+    take_checkpoints(function_ref<bool(kv::lease_id)> may_have_one, replica::time_point now) {
+        return checkpoints_.take_due(leases_, may_have_one, now);
     }
+
+    /// When `expired` or `take_checkpoints` may have a result.
+    [[nodiscard]] std::optional<replica::time_point> next_deadline(const replica::expiry_delay& by
+    ) const;
 
 private:
     struct asked_lease {
@@ -100,13 +112,19 @@ private:
         lease_question what;
     };
 
+    void ask_again_about(kv::lease_id which);
     [[nodiscard]] lease_answer
     answer_of(const lease_question& asked, replica::time_point now) const;
 
     replica::expiry_table<kv::lease_id> leases_;
+    lease_checkpoints checkpoints_;
+    epoch begun_;
+    /// Questions of a follower that serves in a new epoch before this leader does.
+    std::vector<std::pair<server_id, lease_questions_message>> early_;
     std::vector<asked_lease> unasked_;
+    replica::time_point unasked_since_{};
     std::map<std::uint64_t, std::vector<asked_lease>> asked_; ///< by the token of their barrier
-    std::multimap<kv::lease_id, asked_lease> awaiting_close_;
+    std::multimap<kv::lease_id, asked_lease> awaiting_entry_;
     std::multiset<kv::lease_id> proposed_ends_;
 };
 
