@@ -296,3 +296,72 @@ TEST_CASE("commit times: a delay counts from the first missing transaction", "[a
     CHECK(times.behind_ms(zxid{epoch{1}, 19}, 5s) == 2000);
     CHECK(times.behind_ms(zxid{epoch{1}, 9}, 5s) == 4000);
 }
+
+TEST_CASE("ensemble health: a starved server is named instead of its link", "[admin][members]") {
+    observed_ensemble three{3};
+    const std::uint32_t starved = GENERATE(2U, 3U);
+    member_report report;
+    report.fitness.paused_ms = 1000;
+    three.others.learn({server_id{starved}, encode(report), 100s});
+    CHECK(three.health().level == health_level::ok);
+    three.facts.followers->back().round_trip_ms = 400;
+    CHECK(
+        three.health().member_problems() ==
+        std::vector<bytes>{
+            "server " + std::to_string(starved) +
+            " gets too little CPU time (it was paused for 1.0 s of the last 10 s)"}
+    );
+}
+
+TEST_CASE("ensemble health: a starved server is not called down", "[admin][members]") {
+    observed_ensemble three{3};
+    member_report report;
+    report.fitness.paused_ms = 9500;
+    three.others.learn({server_id{3}, encode(report), 96s});
+    CHECK(
+        three.health().answer ==
+        "server 3 gets too little CPU time (it was paused for 9.5 s of the "
+        "last 10 s), no further failure is survived"
+    );
+}
+
+TEST_CASE("ensemble health: an overdue checkpoint is named", "[admin][members]") {
+    observed_ensemble three{3};
+    member_report report;
+    report.fitness.overdue_checkpoint_ms = 12'000;
+    three.others.learn({server_id{3}, encode(report), 100s});
+    CHECK(
+        three.health().member_problems() ==
+        std::vector<bytes>{"the data disk of server 3 has not finished a checkpoint after 12 s"}
+    );
+}
+
+TEST_CASE(
+    "ensemble health: a server that others still reach is not called down", "[admin][members]"
+) {
+    observed_ensemble three{3, 1};
+    three.leave(3);
+    member_report report;
+    report.heard = {server_id{1}, server_id{3}};
+    three.others.learn({server_id{2}, encode(report), 100s});
+    three.report(3, 96s);
+    CHECK(three.health().answer == "server 3 is down, no further failure is survived");
+    three.report(3, 93s);
+    CHECK(
+        three.health().answer == "server 3 does not reach this server, although it reaches server "
+                                 "2, no further failure is survived"
+    );
+}
+
+TEST_CASE("ensemble health: a follower names a server that lacks the leader", "[admin][members]") {
+    observed_ensemble three{3};
+    three.leave(3);
+    member_report report;
+    report.fitness.available = replica::availability::catching_up;
+    report.heard = {server_id{1}};
+    three.others.learn({server_id{3}, encode(report), 100s});
+    CHECK(
+        three.health().member_problems() ==
+        std::vector<bytes>{"server 3 does not reach the leader, server 2"}
+    );
+}

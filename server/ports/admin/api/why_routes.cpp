@@ -28,13 +28,12 @@ json time_json(std::int64_t wall_ms) {
     return wall_ms == 0 ? json(nullptr) : json(wall_ms);
 }
 
-/// Statistics since the start hide a fault that has just begun, so the current problems follow.
-bytes with_problems(bytes answer, const ensemble_health& health) {
+/// Statistics since the start hide a fault that has just begun, so the current problems come first.
+bytes with_problems(const bytes& statistics, const ensemble_health& health) {
     const std::vector<bytes> problems = health.member_problems();
-    if (!problems.empty()) {
-        answer += fmt::format("; at present, {}", fmt::join(problems, "; "));
-    }
-    return answer;
+    return problems.empty()
+               ? statistics
+               : fmt::format("at present, {}; overall, {}", fmt::join(problems, "; "), statistics);
 }
 
 // ---- no leader ----

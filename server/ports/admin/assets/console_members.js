@@ -37,7 +37,10 @@ function roleOf(member) {
 
 /** State of a member in a few words, and how bad it is. */
 function stateOf(member) {
-  const problems = {member_disk_full: 'disk full', slow_disk: 'slow disk', slow_link: 'slow link', member_not_serving: 'not serving'};
+  const problems = {
+    member_disk_full: 'disk full', slow_disk: 'slow disk', slow_link: 'slow link', slow_cpu: 'short of CPU',
+    broken_link: 'broken link', member_not_serving: 'not serving',
+  };
   const named = member.problems.map(each => problems[each.reason]).filter(Boolean);
   const silence = member.last_contact_ms === null ? '' : ' for ' + duration(member.last_contact_ms);
   const states = {

@@ -32,10 +32,11 @@ bytes survival_text(std::size_t count) {
 
 using conditions = std::vector<member_condition>;
 
+/// A silent member that is known to be starved or cut off is not called down.
 std::vector<server_id> ids_in(const conditions& members, member_state state) {
     std::vector<server_id> ids;
     for (const member_condition& each : members) {
-        if (each.state == state) {
+        if (each.state == state && (state != member_state::down || each.problems.empty())) {
             ids.push_back(each.id);
         }
     }
@@ -237,10 +238,13 @@ std::vector<bytes> complaints_about(
 bytes leaderless_text(const ensemble_facts& facts, const conditions& members) {
     const std::vector<server_id> down = ids_in(members, member_state::down);
     const replica::declared_status& declared = facts.known.declared;
+    const bytes_view cause = facts.do_others_have_leader
+                                 ? "other servers have one, which this server has not joined"
+                                 : "an election is in progress";
     return fmt::format(
         "no leader for {}: {}{}",
         duration_text(facts.known.leaderless_ms),
-        down.empty() ? bytes{"an election is in progress"}
+        down.empty() ? bytes{cause}
                      : fmt::format("{} {} down", list_of(down), down.size() == 1 ? "is" : "are"),
         declared.surplus_count == 0 ? "" : "; " + declared.sentence
     );

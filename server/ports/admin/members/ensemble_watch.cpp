@@ -85,6 +85,12 @@ void ensemble_watch::report(replica::instant now) {
     own.version = version_;
     own.followers = followers_in(known, now.monotonic);
     own.clients = next_clients();
+    for (const replica::member_status& each : known.members) {
+        const member_contact* const contact = others_.find(each.id);
+        if (contact != nullptr && contact->is_heard(now.monotonic)) {
+            own.heard.push_back(each.id);
+        }
+    }
     server_.reports().report(encode(own), now);
 }
 
@@ -110,6 +116,12 @@ ensemble_facts ensemble_watch::facts_now(replica::instant now) const {
     facts.has_found_damage = scrub_ && scrub_().damage_count != 0;
     facts.is_only_copy_damaged = server_.etcd().maintenance().has_damage();
     facts.has_been_ready = has_been_ready_;
+    facts.do_others_have_leader = std::ranges::any_of(facts.known.members, [&](const auto& each) {
+        const member_contact* const other = others_.find(each.id);
+        return other != nullptr && other->is_heard(now.monotonic) &&
+               other->last.leader != server_id{} &&
+               facts.known.available == replica::availability::catching_up;
+    });
     const member_contact* const leader = others_.find(facts.known.leader);
     if (facts.known.role == zab::role::leading) {
         facts.followers = followers_in(facts.known, now.monotonic);

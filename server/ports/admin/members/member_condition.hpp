@@ -4,6 +4,7 @@
 #include "server/core/server.hpp"
 #include "server/ports/admin/members/member_directory.hpp"
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <vector>
@@ -64,10 +65,20 @@ struct ensemble_facts {
     std::chrono::milliseconds order_lag{}; ///< see `etcd::service::order_lag`
     bool has_found_damage = false;         ///< since the start; it may be repaired by now
     bool is_only_copy_damaged = false;
+    bool do_others_have_leader = false;
     bool has_been_ready = false; ///< since the start
 
     [[nodiscard]] bool is_serving() const {
         return known.role == zab::role::leading || known.role == zab::role::following;
+    }
+
+    /// Null if the leader has not reported that follower.
+    [[nodiscard]] const follower_report* follower(server_id id) const {
+        if (!followers) {
+            return nullptr;
+        }
+        const auto found = std::ranges::find(*followers, id, &follower_report::id);
+        return found == followers->end() ? nullptr : &*found;
     }
 };
 

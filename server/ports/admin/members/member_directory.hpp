@@ -16,6 +16,19 @@ namespace conclave::admin {
 
 /// The contact of this server with another member.
 struct member_contact {
+    /// Reports come twice a second.
+    static constexpr std::chrono::milliseconds silence_max{3000};
+
+    /// True if a report has arrived lately.
+    [[nodiscard]] bool is_heard(replica::time_point now) const {
+        return is_linked && heard && now - *heard <= silence_max;
+    }
+
+    /// The same, but a new link and a release that sends no reports count as answering.
+    [[nodiscard]] bool is_answering(replica::time_point now) const {
+        return is_heard(now) || (is_linked && (!heard || now - changed <= silence_max));
+    }
+
     bool is_linked = false;
     bool was_linked = false;                    ///< since this server started
     replica::time_point changed{};              ///< when `is_linked` last did

@@ -39,6 +39,13 @@ void read_health_fields(jute::reader& in, member_report& into) {
             is_input_stalled};
         into.followers = std::move(followers);
     }
+    fitness_report fitness = into.fitness;
+    std::vector<server_id> heard;
+    in(fitness.overdue_checkpoint_ms, fitness.paused_ms, heard);
+    if (in.ok()) {
+        into.fitness = fitness;
+        into.heard = std::move(heard);
+    }
 }
 
 } // namespace
@@ -53,6 +60,7 @@ bytes encode(const member_report& from) {
     for (const follower_report& each : from.followers) {
         out(each.acknowledge_ms, each.round_trip_ms);
     }
+    out(from.fitness.overdue_checkpoint_ms, from.fitness.paused_ms, from.heard);
     return content;
 }
 

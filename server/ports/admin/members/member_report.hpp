@@ -12,6 +12,9 @@ namespace conclave::admin {
 
 /// A follower, as its leader sees it.
 struct follower_report {
+    /// A follower that lacks more than this is behind.
+    static constexpr std::int64_t behind_ms_max = 1000;
+
     server_id id;
     std::int64_t lag_transactions{};
     std::int64_t behind_ms{}; ///< 0: it has everything that is committed
@@ -41,13 +44,20 @@ struct fitness_report {
     replica::availability available = replica::availability::serving;
     zab::pace disk_pace = zab::pace::keeps_up;
     bool is_input_stalled = false;
+    std::int64_t overdue_checkpoint_ms = 0;
+    std::int64_t paused_ms = 0;
 
     friend bool operator==(const fitness_report&, const fitness_report&) = default;
 };
 
 [[nodiscard]] inline fitness_report
 fitness_of(const replica::ensemble_status& own, bytes_view input_stall) {
-    return {own.available, own.disk_pace, !input_stall.empty()};
+    return {
+        own.available,
+        own.disk_pace,
+        !input_stall.empty(),
+        own.overdue_checkpoint_ms,
+        own.paused_ms};
 }
 
 /// Later versions add fields at the end, which earlier ones ignore.
@@ -67,6 +77,7 @@ struct member_report {
     bool is_witness{}; ///< follows `fields`; releases before 0.4.0 do not send it
     bytes etcd_member; ///< see `etcd::service::introduction`
     fitness_report fitness;
+    std::vector<server_id> heard; ///< the members whose reports reach the sender
 
     static void fields(auto& archive, auto& record) {
         auto role = static_cast<std::uint8_t>(record.role);
