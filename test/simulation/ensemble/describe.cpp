@@ -86,6 +86,18 @@ struct teller {
         return text;
     }
 
+    std::string operator()(const replica::probe_message& what) const {
+        return fmt::format("probe of {} bytes", what.size);
+    }
+
+    std::string operator()(const replica::padding_message& what) const {
+        return fmt::format("padding of {} bytes", what.padding.size());
+    }
+
+    std::string operator()(const replica::link_rate_message& what) const {
+        return fmt::format("rate from {}: {} of {}", what.source.value, what.load, what.capacity);
+    }
+
     std::string operator()(const zookeeper::touch_message& what) const {
         return fmt::format("touch {} sessions", what.sessions.size());
     }

@@ -119,6 +119,12 @@ fault_plan draw_liveness_plan(random_source random) {
         // With room for one write per sync, the clients would ask for more than can be served.
         plan.drawn.log_room = std::max<std::uint64_t>(plan.drawn.log_room, 60'000);
         plan.drawn.log_reserve = simulation::drawn_limits{}.log_room - plan.drawn.log_room;
+    } else if (random.chance(0.15)) {
+        plan.narrow_rate = 10'000 + random.below(40'000);
+        // The healthy majority must be able to carry the flood.
+        plan.byte_takes = std::min(plan.byte_takes, nanoseconds{200});
+        plan.drawn = {};
+        plan.is_tight = false;
     }
     return plan;
 }

@@ -70,6 +70,9 @@ struct fault_plan {
 
     bool checks_liveness = false;
     nanoseconds majority_sync{}; ///< of the healthy servers, while the others are sick
+    /// Bytes per second on each link of a sick leader, while the clients write several times as
+    /// much without waiting for answers; 0: the run has no such flood.
+    std::uint64_t narrow_rate = 0;
 
     [[nodiscard]] std::uint32_t server_count() const { return voters + observers + spares; }
 

@@ -101,6 +101,7 @@ nanoseconds key_client::act(nanoseconds now) {
         if (calls_.size() < plan_.backlog_max) {
             ask_in_burst();
         }
+        flood_for(think);
         ask_about_watches();
         renew_leases(now);
     }

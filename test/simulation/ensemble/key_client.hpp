@@ -87,6 +87,7 @@ public:
     // key_liveness.cpp
     void abandon_leases();
     void abandon_compactions();
+    void flood_for(nanoseconds duration);
     void mark_progress();
     void check_progress();
 

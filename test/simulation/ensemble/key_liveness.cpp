@@ -79,6 +79,17 @@ void key_client::abandon_compactions() {
     });
 }
 
+void key_client::flood_for(nanoseconds duration) {
+    if (plan_.flood_rate != 0) {
+        const auto size =
+            static_cast<std::size_t>(plan_.flood_rate * duration / std::chrono::seconds{1});
+        const bytes value(size, 'f');
+        host_.begin(
+            *connection_, {prepare({kv::method::put, kv::encode(kv::put_request{"flood", value})})}
+        );
+    }
+}
+
 void key_client::mark_progress() {
     marked_ = {connection_, next_stream_, scene_.newest_seen, scene_.book.newest().revision};
 }

@@ -32,6 +32,7 @@ key_plan draw_key_plan(random_source random, std::uint32_t port_count) {
     plan.is_upgrade = random.chance(0.1);
     const bool has_clients = plan.clients != 0;
     plan.uncommitted_size_max = has_clients && random.chance(0.2) ? 500 + random.below(10'000) : 0;
+    plan.lease_checkpoint_interval = seconds{random.below(3)};
     if (port_count != 0) {
         plan.uses_all_ports = true;
         plan.clients = port_count;

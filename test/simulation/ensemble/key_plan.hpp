@@ -24,6 +24,8 @@ struct key_plan {
     double stall = 0;           ///< per burst: it does not read one of its streams for a while
     double slow_network = 0;    ///< per message
 
+    std::uint64_t flood_rate = 0; ///< see `key_world::flood`
+
     // Settings of the servers.
     std::size_t steps_at_once = 1000;     ///< a few: all work is cut in pieces
     std::size_t stream_unsent_max = 0;    ///< little: watches fall behind; 0: as usual
@@ -31,6 +33,7 @@ struct key_plan {
     std::size_t uncommitted_size_max = 0; ///< little: requests wait at the server; 0: as usual
     nanoseconds compaction_period{};      ///< 0: never
     nanoseconds progress_interval{};
+    std::chrono::seconds lease_checkpoint_interval{}; ///< 0: as usual
 
     /// Versions without keys for etcd clients are in use at first, and replaced one by one.
     bool is_upgrade = false;

@@ -92,6 +92,9 @@ void key_world::configure(core::settings& of) const {
     of.keys.quota_always_counts_history = true; // `check_size` counts it also after an upgrade
     of.keys.watches.progress_interval =
         std::chrono::duration_cast<milliseconds>(plan_.progress_interval);
+    if (plan_.lease_checkpoint_interval.count() > 0) {
+        of.keys.lease_checkpoint_interval = plan_.lease_checkpoint_interval;
+    }
     if (plan_.uncommitted_size_max > 0) {
         of.flow.uncommitted_size_max = plan_.uncommitted_size_max;
     }

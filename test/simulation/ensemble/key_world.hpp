@@ -79,6 +79,9 @@ public:
         zxid committed;
     };
 
+    /// From now on, each client also writes so many bytes per second, whatever the answers.
+    void flood(std::uint64_t rate) { plan_.flood_rate = rate; }
+
     [[nodiscard]] progress_mark mark_progress();
     void check_progress(const progress_mark& since);
 

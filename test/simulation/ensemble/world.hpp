@@ -197,6 +197,7 @@ private:
 
     // world_lasting_faults.cpp
     void inflict(server& victim, lasting_fault what);
+    void flood_narrow_links(server& victim);
     void cut_links_of(const server& victim, bool is_one_way);
     void starve(server& victim, nanoseconds pause_max);
     [[nodiscard]] nanoseconds retransmission_delay(const server& from, const server& to);
@@ -241,6 +242,7 @@ private:
     bool is_healing_ = false;
     std::string inflicted_; ///< the lasting faults, for the report of a violation
     std::vector<std::function<void()>> hung_operations_;
+    nanoseconds late_frames_until_{}; ///< when those of the last bad link have arrived
     std::uint64_t next_boot_ = 1;
     connection_number next_connection_ = 1;
     zab::membership founders_;

@@ -265,8 +265,11 @@ bool world::is_left_behind(const server& with_clients) const {
     const bool has_bad_links = !cut_.empty() || std::ranges::any_of(servers_, [](const auto& each) {
         return each.second->faults.loss > 0 || each.second->faults.byte_takes > nanoseconds{};
     });
+    // A server learns of a long round trip when it ends, and reviews its sessions twice a second.
+    const bool had_bad_links =
+        late_frames_until_ != nanoseconds{} && events_.now() < late_frames_until_ + seconds{1};
     return replica::sends_clients_away(running.current_availability()) &&
-           (lags || has_bad_links || awaits_disk || running.needs_restart());
+           (lags || has_bad_links || had_bad_links || awaits_disk || running.needs_restart());
 }
 
 void world::note_closing(const server& by, const connection& closed) {

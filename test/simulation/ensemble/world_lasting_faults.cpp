@@ -54,6 +54,14 @@ void world::inflict(server& victim, lasting_fault what) {
     }
 }
 
+/// The links answer promptly, so nothing but their bandwidth is wrong.
+void world::flood_narrow_links(server& victim) {
+    journal_.note('s', victim.id.value, "gets narrow links, and the clients flood");
+    inflicted_ += fmt::format(" [{}: narrow links under a flood]", victim.id.value);
+    victim.faults.byte_takes = nanoseconds{seconds{1}} / plan_.narrow_rate;
+    keys_.flood(3 * plan_.narrow_rate / 2);
+}
+
 void world::cut_links_of(const server& victim, bool is_one_way) {
     const bool is_deaf = fault_random_.chance(0.5);
     const bool is_noticed = !is_one_way && fault_random_.chance(0.5);
@@ -99,6 +107,12 @@ void world::complete_later(bool is_hung, nanoseconds takes, std::function<void()
 }
 
 void world::end_lasting_faults() {
+    keys_.flood(0);
+    for (const auto& [ends, each] : links_) {
+        for (const auto& [id, end] : each.ends) {
+            late_frames_until_ = std::max(late_frames_until_, end.newest_arrival);
+        }
+    }
     for (const auto& [id, each] : servers_) {
         if (std::exchange(each->faults, {}).is_full && each->is_running()) {
             events_.after({}, [this, &one = *each] {

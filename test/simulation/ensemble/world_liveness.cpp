@@ -46,12 +46,24 @@ nanoseconds world::begin_lasting_faults() {
     if (const server* leader = leading(); leader != nullptr && fault_random_.chance(0.6)) {
         sick.insert(leader->id);
     }
+    const server* const flooded = plan_.narrow_rate != 0 ? leading() : nullptr;
+    if (flooded != nullptr) {
+        sick.insert(flooded->id);
+    }
     while (sick.size() < plan_.voters / 2) {
         sick.insert(server_id{1 + static_cast<std::uint32_t>(fault_random_.below(plan_.voters))});
     }
     const auto soon = [this](auto what) {
         events_.after(fault_random_.between({}, onset_time), what);
     };
+    journal_.note(
+        'n',
+        0,
+        "lasting faults begin: majority_sync_ms={} log_room={} narrow_rate={}",
+        plan_.majority_sync / milliseconds{1},
+        plan_.drawn.log_room,
+        plan_.narrow_rate
+    );
     nanoseconds bound = seconds{30} + 20 * plan_.majority_sync;
     for (const auto& [id, each] : servers_) {
         server& one = *each;
@@ -59,10 +71,14 @@ nanoseconds world::begin_lasting_faults() {
             one.faults.sync_takes = fault_random_.chance(0.8) ? plan_.majority_sync : nanoseconds{};
             continue;
         }
+        if (&one == flooded) {
+            soon([this, &one] { flood_narrow_links(one); });
+            continue;
+        }
         for (std::uint64_t count = 1 + fault_random_.below(2); count > 0; --count) {
             const auto what = static_cast<lasting_fault>(fault_random_.below(lasting_fault_count));
-            // A server takes a checkpoint for hung only after this time, see `input_stall`.
-            bound += what == lasting_fault::hung_checkpoint ? seconds{50} : seconds{};
+            // A checkpoint begins within its interval, and is overdue some time after that.
+            bound += what == lasting_fault::hung_checkpoint ? seconds{10} : seconds{};
             soon([this, &one, what] { inflict(one, what); });
         }
     }
