@@ -43,7 +43,12 @@ availability availability_tracker::while_serving(const availability_facts& facts
     waiting_since_.reset();
     left_out_since_.reset();
     const bool is_current = facts.applied >= facts.leader_commit;
-    if (is_current || facts.applied >= awaited_) {
+    if (awaited_ == zxid{} && !is_current && sends_clients_away(state_)) {
+        // A server on a narrow link joins although it never gains on the leader.
+        lags_ = true;
+        awaited_ = facts.leader_commit;
+        awaited_since_ = now;
+    } else if (is_current || facts.applied >= awaited_) {
         lags_ = lags_ && !is_current && now - awaited_since_ > facts.grace;
         awaited_ = facts.leader_commit;
         awaited_since_ = now;

@@ -84,7 +84,7 @@ ensemble_status replica::current_ensemble_status() const {
                                           : now_.monotonic - its.in_flight.front().place.sent_at;
             added.follower = {
                 its.matched,
-                its.applied,
+                std::max(its.applied, its.state.applied),
                 its.mode,
                 (now_.monotonic - its.moved) / std::chrono::milliseconds{1},
                 std::max(its.acknowledge_time, waited) / std::chrono::milliseconds{1},

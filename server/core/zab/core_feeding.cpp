@@ -83,6 +83,9 @@ void core::welcome(server_id peer, attachment number, const follower_state& stat
         is_divergent);
     if (!is_divergent) {
         progress& known = leading_.followers[peer];
+        if (known.is_probed) {
+            fresh.link = std::move(known.link); // the data of the last attachment still fills it
+        }
         fresh.missed_transfer_count = known.missed_transfer_count;
         known = std::move(fresh);
     }

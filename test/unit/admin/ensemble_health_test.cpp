@@ -309,7 +309,7 @@ TEST_CASE("ensemble health: a starved server is named instead of its link", "[ad
         three.health().member_problems() ==
         std::vector<bytes>{
             "server " + std::to_string(starved) +
-            " gets too little CPU time (it was paused for 1.0 s of the last 10 s)"}
+            " gets too little CPU time (it was paused for at least 1.0 s of the last 10 s)"}
     );
 }
 
@@ -320,7 +320,7 @@ TEST_CASE("ensemble health: a starved server is not called down", "[admin][membe
     three.others.learn({server_id{3}, encode(report), 96s});
     CHECK(
         three.health().answer ==
-        "server 3 gets too little CPU time (it was paused for 9.5 s of the "
+        "server 3 gets too little CPU time (it was paused for at least 9.5 s of the "
         "last 10 s), no further failure is survived"
     );
 }

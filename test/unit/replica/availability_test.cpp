@@ -82,4 +82,18 @@ TEST_CASE_METHOD(tracked_server, "availability: a lag of ten seconds is too long
     CHECK(after(100ms) == availability::serving);
 }
 
+TEST_CASE_METHOD(tracked_server, "availability: joining far behind opens no port", "[replica]") {
+    facts.do_others_serve = true;
+    CHECK(after(5s) == availability::catching_up);
+    facts.is_serving = true;
+    facts.leader_commit = zxid{100};
+    CHECK(after(5s) == availability::catching_up);
+    facts.applied = zxid{100};
+    facts.leader_commit = zxid{200};
+    CHECK(after(1s) == availability::catching_up);
+    facts.applied = zxid{200};
+    facts.leader_commit = zxid{210};
+    CHECK(after(100ms) == availability::serving);
+}
+
 } // namespace conclave::replica::availability_test

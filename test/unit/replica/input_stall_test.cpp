@@ -200,9 +200,9 @@ TEST_CASE("input stall: a leader hands over if its checkpoint hangs", "[replica]
         servers.call(kv::method::put, kv::put_request{key, bytes(7000, 'x')});
     }
 
-    servers.run_for(25s);
+    servers.run_for(9s);
     CHECK(servers.leader() == stalled);
-    servers.run_for(10s);
+    servers.run_for(3s);
     servers.at = servers.leader();
     CHECK(servers.at != stalled);
     servers.must(kv::method::put, kv::put_request{"c", "1"});

@@ -1,7 +1,7 @@
 /// Long leases in an ensemble whose leader changes more often than they would expire.
 #include "test/unit/replica/etcd_ensemble.hpp"
 
-namespace conclave::replica {
+namespace conclave::replica::lease_checkpoints_test {
 
 namespace {
 
@@ -55,4 +55,4 @@ TEST_CASE("lease checkpoints: a late renewal counts under the next leader", "[re
     CHECK(all.time_to_live() >= 199);
 }
 
-} // namespace conclave::replica
+} // namespace conclave::replica::lease_checkpoints_test

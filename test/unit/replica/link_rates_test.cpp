@@ -81,7 +81,7 @@ TEST_CASE("link_rates: narrow links that carry their load are no bottleneck", "[
 
 TEST_CASE("link_rates: no leader is blamed on an equally slow network", "[replica][links]") {
     // The leader's host divides the same bandwidth between two followers.
-    surveyed_network three{3, GENERATE(narrow_rate, 2 * narrow_rate)};
+    surveyed_network three{3, GENERATE(1U, 2U) * narrow_rate};
     three.saturate(1, 2);
     three.saturate(1, 3);
     CHECK_FALSE(three.verdict());

@@ -415,6 +415,18 @@ std::vector<bytes> reasons_for_no_leader(const leadership_facts& facts) {
     }
     std::vector<bytes> reasons;
     add_own_reasons(reasons, facts);
+    const auto follows = [&](const auto& each) {
+        return each.second.is_heard(facts.now) && each.second.last.role == zab::role::following;
+    };
+    const auto other = std::ranges::find_if(facts.contacts, follows);
+    if (other != facts.contacts.end() &&
+        facts.ensemble.available == replica::availability::catching_up) {
+        reasons.push_back(fmt::format(
+            "server {} follows server {}, which this server has not joined",
+            other->first.value,
+            other->second.last.leader.value
+        ));
+    }
     if (!facts.reaches_quorum) {
         reasons.emplace_back("this server does not reach a quorum of the voters");
     }

@@ -49,10 +49,12 @@ ensemble_watch::followers_in(const replica::ensemble_status& known, replica::tim
     std::vector<follower_report> followers;
     for (const replica::member_status& each : known.members) {
         if (each.follower) {
+            // A follower that has just attached again has acknowledged nothing yet.
+            const zxid held = std::max(each.follower->acknowledged, each.follower->applied);
             followers.push_back(
                 {each.id,
-                 lag_of(each.follower->acknowledged, known.last_logged),
-                 committed_.behind_ms(each.follower->acknowledged, now),
+                 lag_of(held, known.last_logged),
+                 committed_.behind_ms(held, now),
                  each.follower->acknowledge_ms,
                  each.follower->round_trip_ms}
             );

@@ -18,7 +18,7 @@ constexpr std::int64_t acknowledge_ms_max = 3000;
 constexpr std::int64_t alarming_delay_ms = 10'000;
 
 /// A process that has paused for so much of the last ten seconds is starved.
-constexpr std::int64_t paused_ms_max = 4000;
+constexpr std::int64_t paused_ms_max = 3000;
 
 /// Returns the mean duration of the member's latest log syncs if they are slow. Unlike the pace,
 /// this also finds disks that are all equally slow.
@@ -138,7 +138,8 @@ void add_starvation(member_condition& of, const ensemble_facts& facts, std::int6
             of,
             "slow_cpu",
             fmt::format(
-                "server {} gets too little CPU time (it was paused for {} of the last 10 s)",
+                "server {} gets too little CPU time (it was paused for at least {} of the last 10 "
+                "s)",
                 of.id.value,
                 duration_text(paused_ms)
             )
