@@ -1,5 +1,6 @@
 """The two servers under test: how each is configured and started."""
 
+import collections
 import pathlib
 import socket
 import subprocess
@@ -22,12 +23,18 @@ maxClientCnxns=0
 admin.serverAddress=127.0.0.1
 admin.serverPort={admin_port}
 """
+RECENT_PORTS = collections.deque(maxlen=100)
 
 
 def free_port():
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
+    """The system may offer a port again before its server listens."""
+    while True:
+        with socket.socket() as probe:
+            probe.bind(("127.0.0.1", 0))
+            port = probe.getsockname()[1]
+        if port not in RECENT_PORTS:
+            RECENT_PORTS.append(port)
+            return port
 
 
 def conclave_version(program):

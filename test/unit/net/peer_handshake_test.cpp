@@ -221,16 +221,16 @@ TEST_CASE("peer handshake: the acceptor refuses who is wrong here", "[net][peer]
     }
     SECTION("no common version") {
         net::peer_hello hello;
-        hello.version_min = 8;
-        hello.version_max = 9;
+        hello.version_min = 98;
+        hello.version_max = 99;
         const answer found = answer_to(hello, two.links);
         REQUIRE(found.refusal);
         CHECK(found.refusal->code == net::refusal_code::no_common_version);
-        CHECK_THAT(found.refusal->sentence, Catch::Contains("versions 8 to 9"));
+        CHECK_THAT(found.refusal->sentence, Catch::Contains("versions 98 to 99"));
     }
     SECTION("a range that overlaps is fine") {
         net::peer_hello hello = hello_of(1, 2);
-        hello.version_max = 9;
+        hello.version_max = 99;
         CHECK(answer_to(hello, two.links).result == outcome::going_on);
     }
 }

@@ -232,12 +232,12 @@ TEST_CASE("peer intruder: a server of another version is refused", "[net][peer]"
     two.start();
     hand_made_peer newer{loop, two.port()};
     net::peer_hello hello = hello_of(1, 2);
-    hello.version_min = 8;
-    hello.version_max = 9;
+    hello.version_min = 98;
+    hello.version_max = 99;
     newer.send(hello);
     CHECK(newer.receive_message<net::peer_refusal>().code == net::refusal_code::no_common_version);
     CHECK(newer.is_closed());
-    CHECK(captured.count("supports versions 8 to 9") == 1);
+    CHECK(captured.count("supports versions 98 to 99") == 1);
 }
 
 TEST_CASE("peer intruder: the dialer is as careful as the dialed", "[net][peer]") {
