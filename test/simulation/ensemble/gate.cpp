@@ -1,6 +1,6 @@
-/// simulate-ensemble-gate [--budget N] [--events N] [--quick] [--only TEXT]: switches on one known
-/// fault of the replica after the other and requires that the simulator notices each within N seeds
-/// (zab 7.8). Prints the table. A quick run leaves out the rare ones.
+/// simulate-ensemble-gate [--budget N] [--events N] [--from SEED] [--quick] [--only TEXT]:
+/// switches on one known fault of the replica after the other and requires that the simulator
+/// notices each within N seeds (zab 7.8). Prints the table. A quick run leaves out the rare ones.
 #include "test/simulation/ensemble/world.hpp"
 #include "test/simulation/fairness/trial.hpp"
 #include "test/simulation/operator/trials.hpp"
@@ -29,10 +29,11 @@ std::uint64_t first_seed_of(std::string_view mutant) {
         {"resumption leaves no entry in the history", 35},
         {"one checkpoint for each zxid", 217},
         {"deletion at the compacted revision removed", 27},
-        {"liveness: leader keeps a hung disk", 29},
-        {"liveness: follower keeps clients on a hung disk", 43},
+        {"liveness: leader keeps a hung disk", 54},
+        {"liveness: leader keeps narrow links", 21},
+        {"liveness: follower keeps clients on a hung disk", 76},
         {"operator: data met and forgotten", 82},
-        {"listing not corrected before its cursor", 596},
+        {"listing not corrected before its cursor", 2047},
         {"read sees a part of an entry", 274},
         {"fairness: batch never full", 17}};
     const auto found = last_found.find(mutant);
@@ -61,6 +62,7 @@ simulation::seed_report try_seed(std::uint64_t seed, std::uint64_t events) {
 int main(int count, char** arguments) {
     std::uint64_t budget = 20'000;
     std::uint64_t events = 20'000;
+    std::uint64_t from = 0;
     bool is_quick = false;
     std::string_view only;
     for (int index = 1; index < count; ++index) {
@@ -71,11 +73,13 @@ int main(int count, char** arguments) {
             budget = std::strtoull(arguments[++index], nullptr, 10);
         } else if (name == "--events" && index + 1 < count) {
             events = std::strtoull(arguments[++index], nullptr, 10);
+        } else if (name == "--from" && index + 1 < count) {
+            from = std::strtoull(arguments[++index], nullptr, 10);
         } else if (name == "--only" && index + 1 < count) {
             only = arguments[++index];
         } else {
             std::cerr << "usage: simulate-ensemble-gate [--budget SEEDS] [--events N] [--quick] "
-                         "[--only TEXT]\n";
+                         "[--from SEED] [--only TEXT]\n";
             return 2;
         }
     }
@@ -88,7 +92,7 @@ int main(int count, char** arguments) {
         ++tried;
         simulation::active_mutant = each.name;
         const simulation::run_summary found = simulation::run_seeds(
-            {first_seed_of(each.name), budget},
+            {from != 0 ? from : first_seed_of(each.name), budget},
             1,
             [&](std::uint64_t seed) { return try_seed(seed, events); },
             1
