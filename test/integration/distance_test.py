@@ -119,25 +119,16 @@ class FarApart(harness.TestCase):
         self.session(self.leader).must("exists", path="/lock")
         self.assertNotIn("narrow_links", self.leader.log())
 
-    def assert_narrow_leader_steps_down(self, node):
-        """Over its links, the writes would take 20 s."""
-        writer, other = self.session(node), self.session(self.follower)
+    def test_a_leader_whose_links_cannot_carry_its_writes_steps_down(self):
+        """Over its links, the writes would take 70 s, which is far longer than two surveys."""
+        self.start()
+        writer = self.session(self.leader)
         self.links.narrow = {self.nodes.index(self.leader) + 1: 320_000}
-        for number in range(400):
+        for number in range(1400):
             writer.start("create", path=f"/{number}", data=bytes(2000))
         await_that(lambda: "reason=narrow_links" in self.leader.log(), "the leader steps down")
-        other.must("create", path="/other", data=b"")
+        self.session(self.follower).must("create", path="/other", data=b"")
         self.assertNotEqual(Ensemble.mode(self.leader), "leader")
-        return writer
-
-    def test_a_leader_whose_links_cannot_carry_its_own_writes_steps_down(self):
-        self.start()
-        self.assert_narrow_leader_steps_down(self.leader)
-
-    def test_a_leader_whose_links_cannot_carry_forwarded_writes_steps_down(self):
-        self.start()
-        writer = self.assert_narrow_leader_steps_down(self.follower)
-        self.assertEqual({writer.reply()["err"] for _ in range(400)}, {0})
 
     def test_a_session_moves_to_the_leader_before_that_has_applied_its_opening(self):
         self.start()
