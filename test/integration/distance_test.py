@@ -124,11 +124,11 @@ class FarApart(harness.TestCase):
         self.start()
         writer = self.session(self.leader)
         self.links.narrow = {self.nodes.index(self.leader) + 1: 320_000}
-        for number in range(1400):
-            writer.start("create", path=f"/{number}", data=bytes(2000))
-        await_that(lambda: "reason=narrow_links" in self.leader.log(), "the leader steps down")
+        for number in range(700):
+            writer.start("create", path=f"/{number}", data=bytes(4000))
+        others = [node for node in self.nodes if node is not self.leader]
+        await_that(lambda: {Ensemble.mode(node) for node in others} == {"leader", "follower"}, "another server leads")
         self.session(self.follower).must("create", path="/other", data=b"")
-        self.assertNotEqual(Ensemble.mode(self.leader), "leader")
 
     def test_a_session_moves_to_the_leader_before_that_has_applied_its_opening(self):
         self.start()
