@@ -34,7 +34,7 @@ std::uint64_t first_seed_of(std::string_view mutant) {
         {"liveness: follower keeps clients on a hung disk", 76},
         {"operator: data met and forgotten", 82},
         {"listing not corrected before its cursor", 2047},
-        {"read sees a part of an entry", 274},
+        {"read sees a part of an entry", 714},
         {"fairness: batch never full", 17}};
     const auto found = last_found.find(mutant);
     // The world of seed 1 takes half a minute, and most faults would repeat it.
