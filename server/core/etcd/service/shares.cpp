@@ -2,6 +2,7 @@
 #include "server/core/etcd/kv/messages/caller.hpp"
 #include "server/core/etcd/kv/messages/watch_messages.hpp"
 #include "server/core/etcd/service/key_calls.hpp"
+#include "server/core/etcd/service/service.hpp"
 
 namespace conclave::etcd {
 
