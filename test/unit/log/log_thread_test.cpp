@@ -701,26 +701,21 @@ TEST_CASE(
 }
 
 TEST_CASE("log thread: segments that may go are removed in the background", "[log][thread]") {
-    event removed;
-    std::atomic<int> removals = 0;
-    running_log log;
+    running_log log{without_floors()};
     for (std::int64_t id = 1; id <= 60; ++id) {
         REQUIRE_FALSE(log.submit(id, 400));
         log.heard.await(static_cast<std::size_t>(id));
     }
-    log.files.set_fault([&](const operation_view& operation) {
-        if (operation.kind == file_operation::remove && operation.path.starts_with("/log/log.0") &&
-            ++removals == 3) {
-            removed.set();
-        }
-        return std::error_code{};
-    });
+    REQUIRE(log.files.exists(segment_path(33)));
     log.thread.purge(zxid{48}, 0);
-    removed.wait();
+    // The worker recycles one of the segments instead of deleting it if no next segment is ready.
+    while (log.files.exists(segment_path(33))) {
+        std::this_thread::yield();
+    }
     log.thread.stop();
     const read_back back = read_log(log.files);
     CHECK(back.report.outcome == verdict::clean);
-    CHECK(back.records.front().id.value <= 49);
+    CHECK(back.records.front().id == zxid{49});
     CHECK(back.records.back().id == zxid{60});
 }
 

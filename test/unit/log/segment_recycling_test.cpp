@@ -140,6 +140,10 @@ TEST_CASE("recycling: a log at its retained size needs no new files", "[log][thr
         }));
         REQUIRE_FALSE(outcome.get_future().get());
     }
+    // A stop does not wait for the worker, which may still have to take the oldest segment.
+    while (files.exists(segment_path(count - 4 * 16 + 1))) {
+        std::this_thread::yield();
+    }
     thread.stop();
     const read_back back = read_log(files);
     CHECK(back.report.outcome == verdict::clean);
