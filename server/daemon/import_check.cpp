@@ -44,8 +44,9 @@ void find_outdated_import(
         };
         std::string text = fmt::format(
             "ZooKeeper has written to {} since the import, so this server lacks those writes. To "
-            "get them, stop ZooKeeper, remove {} on all servers and import again. To keep the data "
-            "of this server instead, remove {}",
+            "get them, stop ZooKeeper, remove {} on all servers and import again. That discards "
+            "every write that Conclave has accepted since the import. To keep the data of this "
+            "server instead, remove {}",
             line,
             note.parent_path().string(),
             note.string()
@@ -68,8 +69,9 @@ std::string find_outdated_snapshot(const configuration::settings& configured) {
     }
     return fmt::format(
         "the imported snapshot is older than etcd's data in {}, or etcd has run since. To keep its "
-        "later writes, stop etcd, remove {} on all servers, and import etcd's directory. To "
-        "discard them, remove {}",
+        "later writes, stop etcd, remove {} on all servers, and import etcd's directory. That "
+        "discards every write that Conclave has accepted since the import. To discard etcd's later "
+        "writes instead, remove {}",
         database,
         note.parent_path().string(),
         note.string()

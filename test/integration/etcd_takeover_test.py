@@ -317,7 +317,7 @@ class OlderSnapshots(MoveCase):
         self.start_etcd()
         member.put(b"later")
         member.kill()
-        self.assertIn("etcd has run since", node.refuses_to_start())
+        self.assertRegex(node.refuses_to_start(), "etcd has run since.* discards every write")
 
 
 if __name__ == "__main__":

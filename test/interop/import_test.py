@@ -101,7 +101,8 @@ class ImportTest(testbed.TestCase):
         zookeeper.kill()
 
         self.assert_says(elsewhere.start().log(), "warning ZooKeeper has written to .* since the import")
-        self.assert_says(in_place.refuses_to_start(), "not started: ZooKeeper has written to .* since the import")
+        refusal = in_place.refuses_to_start()
+        self.assert_says(refusal, "not started: ZooKeeper has written to .* since the import.* discards every write")
         os.remove(os.path.join(zookeeper.data_directory, "conclave", "import-source"))
         self.session(in_place.start()).must("exists", path="/a")
 
