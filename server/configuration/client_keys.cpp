@@ -95,9 +95,9 @@ key_topic request_keys(draft& into) {
     std::vector<key_row> keys{
         {java_number("globalOutstandingLimit", values.core.limits.outstanding_max, 1),
          "Maximum number of writes in flight. Above this limit, the server applies backpressure: "
-         "it stops reading from connections that already have a write in flight. Raise the limit "
-         "if many clients send requests without waiting for replies. Each waiting request uses "
-         "memory."},
+         "it stops reading from each connection whose waiting requests exceed 1/64 of the limit. "
+         "Raise the limit if many clients send requests without waiting for replies. Each waiting "
+         "request uses memory."},
         {java_number(
              "jute.maxbuffer",
              values.network.limits.frame_size_max,
