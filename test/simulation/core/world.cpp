@@ -120,9 +120,9 @@ world_result world::run() {
     while (result_.events < options_.events && step()) {
     }
     heal_everything();
-    // Ten times T_elect to agree, and longer only for who must fetch a long history in small
-    // pieces: the smallest window carries one entry in a round trip, to voters and then to
-    // observers.
+    // The servers get ten of the longest campaign timeouts to agree (zab 2.12). Only a server that
+    // must fetch a long history gets more, because the smallest window carries one entry in a round
+    // trip, to voters and then to observers.
     const nanoseconds patience = now_ + seconds{15};
     const nanoseconds end =
         now_ + seconds{600} + 4 * plan_.distance * static_cast<std::int64_t>(next_request_);
