@@ -13,7 +13,7 @@ from harness import testbed
 from harness.ensembles import compiled, is_paused, resume
 from harness.etcd.key_clients import Refused
 from harness.etcd.named_members import as_words
-from harness.takeover.etcd_moves import IS_READY, READY_MARK, MoveCase, serves
+from harness.takeover.etcd_moves import IS_READY, READY_MARK, REQUEST_MARK, MoveCase, serves
 from harness.testbed import await_that, free_port
 
 
@@ -206,6 +206,9 @@ class Failures(MoveCase):
 
         self.check_late_change(raise_and_disarm, "another alarm was raised")
 
+    def has_lease_with(self, mark):
+        return any(int(each["ID"]) >> 32 == mark for each in self.old[0].call("lease/leases").get("leases", []))
+
     def switch_after_preparation(self, change):
         """The first copy prepares before the change, and the others afterwards."""
         self.start_copies()
@@ -213,9 +216,7 @@ class Failures(MoveCase):
         for each in self.new[1:]:
             each.process.send_signal(signal.SIGSTOP)
         command = self.begin_switch()
-        first = self.old[0]
-        await_that(lambda: any(int(each["ID"]) >> 32 == READY_MARK for each in first.call("lease/leases").get("leases", [])),
-                   "the first copy is ready")
+        await_that(lambda: self.has_lease_with(READY_MARK), "the first copy is ready")
         change()
         for each in self.new[1:]:
             resume(each)
@@ -229,6 +230,18 @@ class Failures(MoveCase):
         self.writer.await_more()
         self.assertTrue(all(each.is_running() for each in self.old))
         self.finish()
+
+    def test_a_copy_that_has_missed_a_whole_fence_prepares_again(self):
+        self.make_etcd()
+        self.start_etcd()
+        command = self.switch_after_preparation(lambda: self.new[0].process.send_signal(signal.SIGSTOP))
+        self.assertIn("etcd takes writes again", self.end_switch(command, 1))
+        await_that(lambda: not self.has_lease_with(REQUEST_MARK), "the first request has ended")
+        command = self.begin_switch()
+        await_that(lambda: self.has_lease_with(REQUEST_MARK), "the second command asks the copies to prepare")
+        resume(self.new[0])
+        self.end_switch(command)
+        self.assert_moved()
 
     def test_a_lease_that_is_granted_again_has_its_new_time(self):
         first = self.make_etcd()[0]

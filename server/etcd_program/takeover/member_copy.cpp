@@ -159,7 +159,7 @@ private:
     [[nodiscard]] bool is_requested() { return source_.has_lease(lease_of(switch_lease::request)); }
 
     /// Everything that takes long happens before the fence.
-    /// @return false if the command has ended, or the fence was lifted
+    /// @return false if the command has ended, the fence was lifted, or the preparation is outdated
     [[nodiscard]] bool try_to_seal() {
         report(log_level::info, "preparing the switch: loading users and leases");
         require_switchable(/*is_switch_wanted=*/true);
@@ -179,9 +179,7 @@ private:
         }
         report(log_level::info, "etcd is fenced: completing the copy");
         // A copy whose tail began later may not see this change, and would switch alone.
-        static_cast<void>(in_.tail->advance());
-        const std::string change = change_despite_fence(in_.tail->log(), in_.tail->applied_index());
-        if (!change.empty() && change != log_without_fence) {
+        if (const std::string change = change_since_preparation(); !change.empty()) {
             log(log_level::warning, "not switching: {}", change);
             lift_fence(source_);
             return false;
@@ -200,6 +198,13 @@ private:
             log(log_level::warning, "{}", failed.what());
         }
         return true;
+    }
+
+    /// Names an entry of etcd's log that rules out a switch with this preparation, if there is one.
+    [[nodiscard]] std::string change_since_preparation() {
+        static_cast<void>(in_.tail->advance());
+        const std::string change = change_despite_fence(in_.tail->log(), in_.tail->applied_index());
+        return change == log_without_fence ? "" : change;
     }
 
     /// The members and the snapshot have all changes up to the beginning of the tail.
@@ -302,7 +307,8 @@ private:
         leases_ = source_.leases(leases_);
     }
 
-    /// Returns a time before the fence; nothing if the command has ended without one.
+    /// Returns a time before the fence. Returns nothing if the command has ended without a fence,
+    /// or if the copy must prepare again.
     [[nodiscard]] std::optional<clock::time_point> await_fence() {
         std::optional<clock::time_point> last_unfenced;
         bool must_announce = false; // after the next look, because the first flush may take seconds
@@ -318,6 +324,10 @@ private:
                 // one.
                 if (std::exchange(has_announced, false) &&
                     !source_.has_lease(lease_of(switch_lease::ready, place_))) {
+                    // This copy may have missed the whole fence of an earlier command.
+                    if (!change_since_preparation().empty()) {
+                        return std::nullopt;
+                    }
                     require_switchable(/*is_switch_wanted=*/true);
                 } else {
                     source_.hold_lease(users_note_, 8s); // It must outlast the next lease.
