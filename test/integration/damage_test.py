@@ -373,7 +373,9 @@ class LittleRoom(DamageCase, SmallDisks):
 
     def test_a_sound_checkpoint_stays_and_the_log_says_what_takes_the_room(self):
         self.start_with_small_disk(3)
-        self.write(self.ensemble.leader(), "setData", b"second", version=-1)
+        leader = self.ensemble.leader()
+        self.write(leader, "setData", b"second", version=-1)
+        await_that(lambda: len(log_files.segments(leader)) <= 2, "the log is purged, so the leader must send a snapshot")
         too_small = pathlib.Path(checkpoint_of(self.small) + ".damaged-1", "data.mdb")
         too_small.parent.mkdir()
         too_small.touch()
