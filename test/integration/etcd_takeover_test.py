@@ -10,10 +10,10 @@ import threading
 from pathlib import Path
 
 from harness import testbed
-from harness.ensembles import compiled, is_paused, resume
+from harness.ensembles import compiled, is_paused, pause, resume
 from harness.etcd.key_clients import Refused
 from harness.etcd.named_members import as_words
-from harness.takeover.etcd_moves import IS_READY, READY_MARK, REQUEST_MARK, MoveCase, serves
+from harness.takeover.etcd_moves import FENCE_OF_THREE, IS_READY, READY_MARK, MoveCase, serves
 from harness.testbed import await_that, free_port
 
 
@@ -232,14 +232,22 @@ class Failures(MoveCase):
         self.finish()
 
     def test_a_copy_that_has_missed_a_whole_fence_prepares_again(self):
-        self.make_etcd()
+        first = self.make_etcd()[0]
         self.start_etcd()
-        command = self.switch_after_preparation(lambda: self.new[0].process.send_signal(signal.SIGSTOP))
-        self.assertIn("etcd takes writes again", self.end_switch(command, 1))
-        await_that(lambda: not self.has_lease_with(REQUEST_MARK), "the first request has ended")
+        self.start_copies()
+        self.start_writer()
+        for each in self.new[1:]:
+            pause(each)
         command = self.begin_switch()
-        await_that(lambda: self.has_lease_with(REQUEST_MARK), "the second command asks the copies to prepare")
-        resume(self.new[0])
+        await_that(lambda: self.has_lease_with(READY_MARK), "the first copy is ready")
+        pause(self.new[0])
+        command.kill()
+        for action in ("ACTIVATE", "DEACTIVATE"):
+            first.call("maintenance/alarm", action=action, alarm="NOSPACE", memberID=FENCE_OF_THREE)
+        command = self.begin_switch()
+        await_that(lambda: not self.has_lease_with(READY_MARK), "the second command has ended the lease of the first copy")
+        for each in self.new:
+            resume(each)
         self.end_switch(command)
         self.assert_moved()
 

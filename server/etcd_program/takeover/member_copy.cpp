@@ -307,6 +307,17 @@ private:
         leases_ = source_.leases(leases_);
     }
 
+    /// A new command must not rely on the checks of an earlier one. This copy may even have missed
+    /// the whole fence of the earlier command.
+    [[nodiscard]] bool is_still_prepared() {
+        if (const std::string change = change_since_preparation(); !change.empty()) {
+            log(log_level::info, "preparing again, because {}", change);
+            return false;
+        }
+        require_switchable(/*is_switch_wanted=*/true);
+        return true;
+    }
+
     /// Returns a time before the fence. Returns nothing if the command has ended without a fence,
     /// or if the copy must prepare again.
     [[nodiscard]] std::optional<clock::time_point> await_fence() {
@@ -320,19 +331,15 @@ private:
             }
             last_unfenced = asked_at;
             if (std::exchange(must_announce, false)) {
-                // Each command ends these leases first, and must not get the checks of an earlier
-                // one.
-                if (std::exchange(has_announced, false) &&
-                    !source_.has_lease(lease_of(switch_lease::ready, place_))) {
-                    // This copy may have missed the whole fence of an earlier command.
-                    if (!change_since_preparation().empty()) {
+                const std::int64_t ready = lease_of(switch_lease::ready, place_);
+                source_.hold_lease(users_note_, 8s); // It must outlast the next lease.
+                if (!std::exchange(has_announced, true)) {
+                    source_.hold_lease(ready, 5s);
+                } else if (!source_.renew_lease(ready)) { // Each command ends this lease first.
+                    has_announced = false;
+                    if (!is_still_prepared()) {
                         return std::nullopt;
                     }
-                    require_switchable(/*is_switch_wanted=*/true);
-                } else {
-                    source_.hold_lease(users_note_, 8s); // It must outlast the next lease.
-                    source_.hold_lease(lease_of(switch_lease::ready, place_), 5s);
-                    has_announced = true;
                 }
             } else if (asked_at >= upkeep_due) {
                 if (!is_requested()) {

@@ -248,9 +248,13 @@ bool etcd_source::has_lease(std::int64_t id) {
     return call<kv::lease_time_to_live_response>("Lease/LeaseTimeToLive", asked).granted_ttl > 0;
 }
 
-void etcd_source::hold_lease(std::int64_t id, std::chrono::seconds ttl) {
+bool etcd_source::renew_lease(std::int64_t id) {
     const kv::lease_request renewal{id};
-    if (call<kv::lease_keep_alive_response>("Lease/LeaseKeepAlive", renewal).ttl > 0) {
+    return call<kv::lease_keep_alive_response>("Lease/LeaseKeepAlive", renewal).ttl > 0;
+}
+
+void etcd_source::hold_lease(std::int64_t id, std::chrono::seconds ttl) {
+    if (renew_lease(id)) {
         return;
     }
     try {

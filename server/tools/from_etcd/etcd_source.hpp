@@ -96,6 +96,9 @@ public:
 
     [[nodiscard]] bool has_lease(std::int64_t id);
 
+    /// @return false if the lease does not exist
+    [[nodiscard]] bool renew_lease(std::int64_t id);
+
     /// Renews the lease, or grants it.
     void hold_lease(std::int64_t id, std::chrono::seconds ttl);
 

@@ -14,7 +14,7 @@ from harness.testbed import WAIT_S, await_that
 
 FAILURES = (OSError, ValueError, http.client.HTTPException, Refused)
 IS_READY = '"ready for the switch'
-REQUEST_MARK = 0x4c0c1a00
+FENCE_OF_THREE = 0x4c0c1a00_00000003
 READY_MARK = 0x4c0c1a02
 
 
