@@ -152,6 +152,12 @@ public final class Patch {
                 "testDisconnectReconnectEventDoesNotFireValueWatcher"), Map.of(
                 "get", "{ external.Races.changeCount = $0; $_ = $proceed($$); }",
                 "forPath", "{ $_ = $proceed($$); external.Races.awaitThirdChange(); }"));
+        replaceCalls(method(CURATOR + "framework.recipes.cache.TestTreeCache", "testKilledSession"), Map.of(
+                "getZooKeeper", "$_ = external.Races.expiringHandle = $proceed($$);",
+                "injectSessionExpiration", "external.Races.expireBeforeClose($0);"));
+        // The queue starts its next pass from its cache, which may still list an item that the queue has just deleted.
+        open(CURATOR + "framework.recipes.queue.TestDistributedQueue$4").getDeclaredMethod("processWithLockSafety").insertAfter(
+                "for (int i = 0; $_ && i < 5000 && getCache().getData().children.contains($1); i++) { Thread.sleep(1L); }");
         // The owner must keep the lock until the other thread has timed out, but both wait for the same ten seconds.
         replaceCalls(open(CURATOR + "framework.recipes.locks.TestInterProcessMutexBase").getDeclaredMethod("bar"),
                 Map.of("await", "$_ = $proceed(6L * $1, $2);"));

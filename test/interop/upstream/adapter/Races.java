@@ -4,6 +4,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.curator.ensemble.EnsembleProvider;
+import org.apache.zookeeper.Testable;
 import org.apache.zookeeper.ZooKeeper;
 import org.awaitility.Awaitility;
 
@@ -12,6 +13,7 @@ public final class Races {
     public static String expectedServers;
     public static ExecutorService listeners;
     public static ZooKeeper firstHandle;
+    public static ZooKeeper expiringHandle;
     public static AtomicInteger changeCount;
 
     private Races() {}
@@ -37,5 +39,15 @@ public final class Races {
             firstHandle = handle;
         }
         return firstHandle;
+    }
+
+    /**
+     * The injection wakes the event thread before it marks the handle as closed. If that thread closes the handle in between,
+     * the server ends the session at once, which the test does not expect. ZooKeeper.close takes the same monitor.
+     */
+    public static void expireBeforeClose(Testable injector) {
+        synchronized (expiringHandle) {
+            injector.injectSessionExpiration();
+        }
     }
 }
