@@ -63,7 +63,7 @@ if(TARGET conclave-shared)
     install(EXPORT ConclaveShared NAMESPACE Conclave:: DESTINATION ${package_dir} COMPONENT client)
 endif()
 configure_package_config_file(ConclaveConfig.cmake.in ConclaveConfig.cmake INSTALL_DESTINATION ${package_dir})
-# Programs that were written against a version build with every later one.
+# A documented call breaks only with an upgrade step (docs/stability.md), so a later version is accepted.
 write_basic_package_version_file(ConclaveConfigVersion.cmake COMPATIBILITY AnyNewerVersion)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/ConclaveConfig.cmake ${CMAKE_CURRENT_BINARY_DIR}/ConclaveConfigVersion.cmake
     DESTINATION ${package_dir} COMPONENT client)

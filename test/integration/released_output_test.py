@@ -2,8 +2,8 @@
 """Commands write into a pipe what they wrote in the releases: released_output_test.py CONCLAVED
 
 released_output.txt has each command after `$ `, then its standard output, and its exit code unless that is 0. Scripts depend
-on these lines: add new ones, but change none. `…` stands for a word that differs from run to run, and any number of spaces
-may stand for several.
+on these lines: docs/stability.md says when one may change. `…` stands for a word that differs from run to run, and any
+number of spaces may stand for several.
 """
 
 import re
