@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(conclave VERSION 0.5.0 LANGUAGES CXX
+project(conclave VERSION 0.6.0 LANGUAGES CXX
     DESCRIPTION "A ZooKeeper-compatible coordination server")
 
 # A project that adds this one (FetchContent, add_subdirectory) gets the client library, and builds only what it links.

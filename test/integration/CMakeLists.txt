@@ -128,6 +128,7 @@ if(TARGET conclaved AND CONCLAVE_PYTHON3)
     conclave_upgrade_test(0.2.0 upgrade_keys)
     conclave_upgrade_test(0.3.0 upgrade_keys)
     conclave_upgrade_test(0.4.0 upgrade_keys)
+    conclave_upgrade_test(0.5.0 upgrade_keys)
     conclave_integration_test(transcript 600)
     set_tests_properties(integration-transcript PROPERTIES LABELS "upgrade;full" FIXTURES_REQUIRED releases)
 

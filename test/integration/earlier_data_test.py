@@ -7,15 +7,18 @@ import tarfile
 import tempfile
 from pathlib import Path
 
+import shells
 from backups import conclaved
 from checkpoint_formats import format_of
 from harness.ensembles import Ensemble
 from harness.etcd.key_clients import Keys, keys_of, open_port
 from harness.etcd.named_members import MemberCase
 from harness.releases import RELEASES, since
-from harness.testbed import main
+from harness.testbed import await_that, main
 from harness.zookeeper.trees import described, tree_of
-from make_earlier_data import LARGE_PATHS, LARGE_VALUE, archive_of, await_report, described_keys, described_member
+from make_earlier_data import LARGE_PATHS, LARGE_VALUE, SEQUENTIAL, archive_of, await_report, described_keys, described_member
+
+PROMPT_EXPIRY = {"extendedTypesEnabled": "true", "znode.container.checkIntervalMs": 50}
 
 
 class EarlierData(MemberCase):
@@ -52,6 +55,17 @@ class EarlierData(MemberCase):
     def assert_has_everything(self):
         self.assertEqual(self.nodes_of(self.earlier), self.expected["tree"])
 
+    def assert_has_counters(self, client, root):
+        for parent in ("queue", "drained"):
+            created = client.must("create", path=f"{root}/{parent}/item-", flags=SEQUENTIAL)
+            self.assertEqual(created["path"], f"{root}/{parent}/item-0000000005")
+
+    def assert_has_modes(self, client, root):
+        for parent in ("container", "ttl"):
+            client.must("delete", path=f"{root}/{parent}/child")
+        await_that(lambda: set(client.must("getChildren", path=root)["children"]) == {"queue", "drained"},
+                   "only the container and the TTL znode expire")
+
     def test_nodes_and_sessions_open_whole(self):
         def check():
             self.succeeds("doctor", self.earlier.data_directory)
@@ -75,6 +89,41 @@ class EarlierData(MemberCase):
                 self.assertEqual(found[part], self.expected["keys"][part])
             self.assertEqual(self.nodes_of(node)["/node-09"], self.expected["tree"]["/node-09"])
         self.for_each(since("0.2.0"), check)
+
+    def test_a_data_directory_and_a_backup_keep_counters_containers_and_ttls(self):
+        def check():
+            restored = self.node()
+            self.succeeds("restore", self.kept / "backup", restored.data_directory)
+            for node in (self.earlier, restored):
+                node.settings.update(PROMPT_EXPIRY)
+                client = self.session(node.start())
+                for root in ("/early", "/late"):
+                    self.assert_has_counters(client, root)
+                    self.assert_has_modes(client, root)
+        self.for_each(since("0.5.0"), check)
+
+    def test_subtree_files_import(self):
+        def check():
+            node = self.node({"extendedTypesEnabled": "true"}).start()
+            client = self.session(node)
+            for name in ("exported", "extracted"):
+                done = shells.run(node.connect_string, "import", f"/{name}", str(self.kept / f"{name}.json"))
+                self.assertEqual(done.code, 0, done)
+                found = described(tree_of(client, f"/{name}"))
+                self.assertEqual({path.replace(name, "late"): data for path, (data, _) in found.items()},
+                                 {path: data for path, (data, _) in self.expected["tree"].items() if path.startswith("/late")})
+            node.stop()
+            node.settings.update(PROMPT_EXPIRY)
+            self.assert_has_modes(self.session(node.start()), "/extracted")
+        self.for_each(since("0.5.0"), check)
+
+    def test_the_log_of_a_killed_server_opens_whole_in_a_recycled_segment(self):
+        def check():
+            node = self.node()
+            shutil.move(self.kept / "recycled", node.data_directory)
+            self.succeeds("doctor", node.data_directory)
+            self.assertEqual(self.nodes_of(node.start()), self.expected["recycled"])
+        self.for_each(since("0.5.0"), check)
 
     def test_a_snapshot_of_the_keys_restores(self):
         def check():

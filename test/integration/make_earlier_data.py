@@ -9,12 +9,13 @@ import base64
 import json
 import os
 import shutil
+import subprocess
 import sys
 import tarfile
 import unittest
 from pathlib import Path
 
-from backups import BackupTest
+from backups import BackupTest, conclaved
 from harness import testbed
 from harness.ensembles import Ensemble
 from harness.etcd.key_clients import keys_of, open_port
@@ -23,7 +24,7 @@ from harness.releases import program_of, since
 from harness.testbed import await_that, four_letter_word
 from harness.zookeeper.trees import described, tree_of
 
-CONTAINER, TTL = 4, 5
+SEQUENTIAL, CONTAINER, TTL = 2, 4, 5
 LEASE, OLD_REVISION = 7, 12
 # So many nodes that changes of some of them go into a run.
 LARGE_PATHS = [f"/n{number:05}" for number in range(30_000)]
@@ -58,15 +59,26 @@ class Maker(BackupTest, MemberCase):
             node.settings["etcd.bcryptCost"] = 4
             open_port(node)
         session = self.session(node.start(), timeout_ms=40000)
+        if VERSION in since("0.5.0"):
+            write_hidden_state(session, "/early")
         self.write_nodes(node, session)
         expected = self.write_keys(node) if VERSION in since("0.2.0") else {}
         for number in range(10):
             session.must("setData", path=f"/node-{number:02}", data=b"changed")
         session.must("delete", path="/node-10")
         session.must("create", path="/mine", flags=1)
+        if VERSION in since("0.5.0"):
+            write_hidden_state(session, "/late")
+            subprocess.run([program_of(VERSION, "conclave"), "-s", node.connect_string, "export", "/late",
+                            self.kept / "exported.json"], check=True)
         expected.update(tree=described(tree_of(session)), session=[session.session_id, session.password.hex()])
         self.take(node)  # the transactions after the first backup
         node.kill()
+        if VERSION in since("0.5.0"):
+            self.restored()  # adds restores.json to the backup
+            code, text = conclaved("restore", self.backup, "--subtree", "/late", "--to-file", self.kept / "extracted.json")
+            self.assertEqual(code, 0, text)
+            expected["recycled"] = self.write_recycled_log()
         shutil.move(self.backup, self.kept)
         if VERSION in since("0.3.0"):
             expected["member"] = self.write_member()
@@ -130,6 +142,24 @@ class Maker(BackupTest, MemberCase):
         shutil.move(new.data_directory, self.kept / "declared")
         return found
 
+    def write_recycled_log(self):
+        """Keeps a killed server whose last write is only in the log, before the stale bytes of a recycled segment."""
+        node = self.node({"preAllocSize": 1, "logRetentionInKb": 0, "snapCount": 25}).start()
+        session = self.session(node)
+        session.must("create", path="/filler")
+
+        def writes_into_recycled_segment():
+            session.must("setData", path="/filler", data=b"f" * 100_000)
+            return b"CLR1" in newest_segment(node).read_bytes()[:4096]
+        await_that(writes_into_recycled_segment, "the log continues in a recycled segment")
+        session.must("setData", path="/filler", data=b"only in the log")
+        found = described(tree_of(session))
+        node.kill()
+        self.assertNotIn(b"only in the log", Path(node.own_directory, "checkpoint", "data.mdb").read_bytes())
+        self.assertIn(b"f" * 50_000, newest_segment(node).read_bytes().partition(b"only in the log")[2])
+        shutil.move(node.data_directory, self.kept / "recycled")
+        return found
+
     def write_runs(self):
         node = self.node({"preAllocSize": 1, "checkpointIntervalMs": 200}).start()
         session = self.session(node)
@@ -143,6 +173,26 @@ class Maker(BackupTest, MemberCase):
         await_checkpoint_with(node, b"in a later checkpoint")
         node.kill()
         shutil.move(node.data_directory, self.kept / "runs")
+
+
+def write_hidden_state(session, root):
+    """Writes what no stat shows: sequence counters that are ahead of the children, a container and a TTL."""
+    session.must("create", path=root, data=b"\xff binary")
+    for parent, deleted in (("queue", (0, 1, 4)), ("drained", range(5))):
+        session.must("create", path=f"{root}/{parent}", data=parent.encode())
+        for _ in range(5):
+            session.must("create", path=f"{root}/{parent}/item-", flags=SEQUENTIAL)
+        for number in deleted:
+            session.must("delete", path=f"{root}/{parent}/item-{number:010}")
+    # Each of these lasts until its child is deleted.
+    session.must("createContainer", path=f"{root}/container", flags=CONTAINER)
+    session.must("createTTL", path=f"{root}/ttl", flags=TTL, ttl=1)
+    for parent in ("container", "ttl"):
+        session.must("create", path=f"{root}/{parent}/child")
+
+
+def newest_segment(node):
+    return max(Path(node.own_directory, "log").glob("log.0*"))
 
 
 def replace_declared_server(test, old, new):

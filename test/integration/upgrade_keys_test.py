@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""From a release with etcd's API to this program, and back: CONCLAVE_RELEASE=0.4.0 upgrade_keys_test.py CONCLAVED
+"""From a release with etcd's API to this program, and back: CONCLAVE_RELEASE=0.5.0 upgrade_keys_test.py CONCLAVED
 
 All of them store the same formats, for znodes and for keys. Only a request above 2 MiB ends the way back to 0.2.0.
 """
