@@ -87,7 +87,6 @@ configure() {
             echo "etcd.clientPort=$((client_port + id + 197))"
             echo "admin.serverPort=$((client_port + id + 19))"
             echo "4lw.commands.whitelist=*"
-            echo "bootstrapNeedsAllMembers=true"
             for other in $(seq "$count"); do
                 echo "server.$other=127.0.0.1:$((peer_port + 2 * other)):$((peer_port + 2 * other + 1));127.0.0.1:$((client_port + other - 1))"
             done

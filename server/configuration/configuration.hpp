@@ -82,13 +82,21 @@ struct named_member_options {
     [[nodiscard]] bool is_set() const { return mark != net::cluster_mark{}; }
 };
 
+/// An empty server cannot tell a first start from a member that has the data and is silent.
+[[nodiscard]] inline core::settings default_core_settings() {
+    core::settings made;
+    made.needs_all_members = true;
+    return made;
+}
+
 /// A checked configuration: `load` and its siblings fill it, nothing changes it afterwards, any
 /// thread may read it. Values are resolved: no member means "take another's". The default is what
 /// an empty file means, apart from `dataDir`, which a file has to name.
 struct settings {
     // The settings of modules. Keys write to them directly, and the daemon adds what follows from
     // several keys or from the machine.
-    core::settings core; ///< `keys.quota` as written: 0 for the default, -1 for none
+    /// `keys.quota` is as written: 0 for the default, -1 for none.
+    core::settings core = default_core_settings();
     net::network_settings network;
     net::client_tls_settings secure_clients;
     admin::http_limits admin_limits;

@@ -177,11 +177,10 @@ key_topic ensemble_keys(draft& into) {
          "server at a time, to match the lines on a majority of the servers (docs/members.md). "
          "This setting implies bootstrapNeedsAllMembers=true and standaloneEnabled=false, and "
          "cannot be combined with reconfig."},
-        {flag("bootstrapNeedsAllMembers", values.core.needs_all_members).set_in_sample("true"),
+        {flag("bootstrapNeedsAllMembers", values.core.needs_all_members),
          "Bootstrap a new ensemble only after all listed servers have reported that they have no "
-         "data and that they list the same servers. You can leave this setting on permanently. If "
-         "false, which is the default, a majority of empty servers bootstraps after ten seconds, "
-         "even though an unreachable server may have the data."},
+         "data and that they list the same servers. If false, a majority of empty servers "
+         "bootstraps after ten seconds, even though an unreachable server may have the data."},
         {flag("standaloneEnabled", values.core.reconfiguration.standalone_enabled),
          "Run a single server in standalone mode. If false, the server is a one-member ensemble, "
          "to which you can add servers with reconfig."},

@@ -25,6 +25,8 @@ public:
             out_.warn({}, each);
         }
         values_.etcd.cors_origins = {"*"}; // etcd's default, which --cors replaces
+        // With etcd, a majority of the members starts a cluster whose state is declared as new.
+        values_.core.needs_all_members = false;
         follow_table();
         set_fixed_values();
         set_listeners(flags_, values_);

@@ -299,6 +299,18 @@ class Conclave(Server):
     def command(self, configuration):
         return [self.binary, configuration]
 
+    def write_configuration(self):
+        """Many tests begin with only a majority, and a strict bootstrap would delay all others by 1.5 s.
+
+        The value None for bootstrapNeedsAllMembers selects the server's default.
+        """
+        configuration = super().write_configuration()
+        is_member = any(key.startswith(("server.", "dynamicConfigFile")) for key in self.settings)
+        if is_member and not {"bootstrapNeedsAllMembers", "declaredMembers"} & self.settings.keys():
+            with open(configuration, "a", encoding="utf-8") as file:
+                file.write("bootstrapNeedsAllMembers=false\n")
+        return configuration
+
 
 def make_server(program, scratch, settings=None, port=None):
     """A server for a test of clients: `program` is the path of conclaved, or the word zookeeper."""

@@ -31,8 +31,8 @@ class WithFiles(TestCase):
         await_that(lambda: "two ensembles" in str(ask(node.admin_port, "/readyz")[1]["warnings"]), "it warns")
         self.assertEqual(self.reasons(node), {})
 
-    def test_strict_servers_wait_for_a_silent_member_and_take_its_data(self):
-        first, *others = self.servers({"bootstrapNeedsAllMembers": "true"})
+    def test_by_default_empty_servers_wait_for_a_silent_member_and_take_its_data(self):
+        first, *others = self.servers({"bootstrapNeedsAllMembers": None})
         self.fill_standalone(first)
         for each in others:
             each.launch()
@@ -45,7 +45,7 @@ class WithFiles(TestCase):
             self.assertIn("written", names(self.session(each), "/"))
 
     def test_a_later_empty_ensemble_is_not_ready_until_the_original_stops(self):
-        first, *others = self.servers({})
+        first, *others = self.servers({"bootstrapNeedsAllMembers": "false"})
         self.fill_standalone(first)
         for each in others:
             each.launch()

@@ -50,10 +50,9 @@ TEST_CASE("sample: conclave.cfg is accepted without a remark", "[sample]") {
     CHECK(texts(outcome).empty());
 }
 
-/// The defaults, with the port for etcd clients and the strict bootstrap of the sample.
+/// The defaults, with the port for etcd clients of the sample.
 settings documented_settings() {
     settings made;
-    made.core.needs_all_members = true;
     made.etcd.listeners = {{"127.0.0.1", 2379}};
     made.core.keys.client_urls = {"http://127.0.0.1:2379"};
     return made;
@@ -78,12 +77,7 @@ TEST_CASE("sample: each default that conclave.cfg documents is the default", "[s
 
 TEST_CASE("sample: conclave.cfg documents every key that is honoured and no other", "[sample]") {
     const std::string sample = read_sample("conclave.cfg");
-    std::set<std::string> documented{
-        "dataDir",
-        "clientPort",
-        "clientPortAddress",
-        "etcd.clientPort",
-        "bootstrapNeedsAllMembers"};
+    std::set<std::string> documented{"dataDir", "clientPort", "clientPortAddress", "etcd.clientPort"};
     for (const std::string& line : documented_defaults(sample)) {
         documented.insert(line.substr(0, line.find('=')));
     }

@@ -77,6 +77,8 @@ public final class ServerProcess {
             }
         }
         properties.putIfAbsent("zookeeper.admin.enableServer", "false");
+        // Many of ZooKeeper's tests never start some members of a new ensemble.
+        properties.putIfAbsent("zookeeper.bootstrapNeedsAllMembers", "false");
         return properties;
     }
 
