@@ -26,9 +26,7 @@ bool has_log_after(const std::filesystem::path& folder, std::uint64_t newest) {
     return false;
 }
 
-void find_outdated_import(
-    const configuration::settings& configured, startup::migration_facts& into
-) {
+std::string find_outdated_import(const configuration::settings& configured) {
     const std::filesystem::path note = import_source_file(configured.data_directory);
     std::ifstream file{note};
     std::string line;
@@ -38,11 +36,7 @@ void find_outdated_import(
         if (!has_log_after(line, *newest)) {
             continue;
         }
-        const auto is_here = [&line](const std::string& directory) {
-            std::error_code ignored; // a missing directory is another one
-            return std::filesystem::equivalent(directory + "/version-2", line, ignored);
-        };
-        std::string text = fmt::format(
+        return fmt::format(
             "ZooKeeper has written to {} since the import, so this server lacks those writes. To "
             "get them, stop ZooKeeper, remove {} on all servers and import again. That discards "
             "every write that Conclave has accepted since the import. To keep the data of this "
@@ -51,10 +45,8 @@ void find_outdated_import(
             note.parent_path().string(),
             note.string()
         );
-        const bool is_own = is_here(configured.data_directory) || is_here(configured.log_directory);
-        (is_own ? into.bad_import : into.outdated_rehearsal) = std::move(text);
-        return;
     }
+    return {};
 }
 
 std::string find_outdated_snapshot(const configuration::settings& configured) {
@@ -68,7 +60,7 @@ std::string find_outdated_snapshot(const configuration::settings& configured) {
         return {};
     }
     return fmt::format(
-        "the imported snapshot is older than etcd's data in {}, or etcd has run since. To keep its "
+        "the imported data is older than etcd's data in {}, or etcd has run since. To keep its "
         "later writes, stop etcd, remove {} on all servers, and import etcd's directory. That "
         "discards every write that Conclave has accepted since the import. To discard etcd's later "
         "writes instead, remove {}",
@@ -119,7 +111,7 @@ void read_import_facts(const configuration::settings& configured, startup::migra
     }
     into.bad_import = find_outdated_snapshot(configured);
     if (into.bad_import.empty()) {
-        find_outdated_import(configured, into);
+        into.bad_import = find_outdated_import(configured);
     }
 }
 

@@ -18,14 +18,12 @@ namespace conclave {
 /// Returns the content of that file. No log in `folders` began after `newest` during the import.
 [[nodiscard]] std::string import_source_text(zxid newest, const std::vector<std::string>& folders);
 
-/// An outdated import is a bad one only in ZooKeeper's own directory. Elsewhere it may be meant for
-/// a rehearsal.
 void read_import_facts(const configuration::settings& configured, startup::migration_facts& into);
 
-/// Names etcd's database in the directory into which a snapshot was imported.
+/// Names the database of etcd that was imported, or beside which a snapshot was imported.
 [[nodiscard]] std::filesystem::path etcd_beside_file(const std::string& data_directory);
 
-/// @param is_current  the snapshot has all writes that the database has now
+/// @param is_current  the import has all writes that the database has now
 [[nodiscard]] std::string etcd_beside_text(const std::filesystem::path& database, bool is_current);
 
 } // namespace conclave

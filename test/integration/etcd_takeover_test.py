@@ -340,6 +340,20 @@ class OlderSnapshots(MoveCase):
         member.kill()
         self.assertRegex(node.refuses_to_start(), "etcd has run since.* discards every write")
 
+    def test_an_import_of_a_data_directory_does_not_start_if_etcd_has_run_since(self):
+        member = self.save(has_later_write=False)
+        elsewhere, in_place = self.node(), self.node({"dataDir": member.directory})
+        for node in (elsewhere, in_place):
+            subprocess.run([testbed.PROGRAM, "import", member.directory, node.settings["dataDir"]], check=True, capture_output=True)
+        elsewhere.start().stop()
+        self.start_etcd()
+        member.put(b"later")
+        member.kill()
+        for node in (elsewhere, in_place):
+            self.assertRegex(node.refuses_to_start(), "etcd has run since.* discards every write")
+        os.remove(Path(elsewhere.own_directory, "etcd-beside"))
+        elsewhere.start()
+
 
 if __name__ == "__main__":
     testbed.main()

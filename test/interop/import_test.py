@@ -100,11 +100,11 @@ class ImportTest(testbed.TestCase):
         self.session(zookeeper.start()).must("create", path="/later", data=b"")
         zookeeper.kill()
 
-        self.assert_says(elsewhere.start().log(), "warning ZooKeeper has written to .* since the import")
-        refusal = in_place.refuses_to_start()
-        self.assert_says(refusal, "not started: ZooKeeper has written to .* since the import.* discards every write")
-        os.remove(os.path.join(zookeeper.data_directory, "conclave", "import-source"))
-        self.session(in_place.start()).must("exists", path="/a")
+        for node, directory in ((elsewhere, elsewhere.data_directory), (in_place, zookeeper.data_directory)):
+            refusal = node.refuses_to_start()
+            self.assert_says(refusal, "not started: ZooKeeper has written to .* since the import.* discards every write")
+            os.remove(os.path.join(directory, "conclave", "import-source"))
+            self.session(node.start()).must("exists", path="/a")
 
     def test_a_client_goes_on_with_its_session_and_its_nodes(self):
         zookeeper = self.zookeeper()

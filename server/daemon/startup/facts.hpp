@@ -47,8 +47,7 @@ struct migration_facts {
     std::string unusable_takeover;  ///< its record is damaged, or it was switched back
     std::string minority_copy;      ///< the copy was finished with the logs of a minority
     std::string minority_objection; ///< and the listed servers cannot complete it
-    std::string bad_import;         ///< it is unfinished, or older than the files beside it
-    std::string outdated_rehearsal; ///< the source of an import, elsewhere, has later writes
+    std::string bad_import;         ///< it is unfinished, or older than its source
     std::string foreign_data;       ///< files of ZooKeeper or etcd lie in the data directory
 };
 

@@ -78,6 +78,15 @@ int import_from_zookeeper(const import_order& order) {
 }
 
 /// A server compares no databases, so this leaves it the result.
+int note_etcd(
+    const std::filesystem::path& database, bool is_current, const std::string& data_directory
+) {
+    const auto noted = maintenance::write_text_durably(
+        etcd_beside_file(data_directory), etcd_beside_text(database, is_current)
+    );
+    return noted ? EXIT_SUCCESS : failure(noted.error());
+}
+
 int note_etcd_beside(const std::filesystem::path& snapshot, const std::string& data_directory) {
     const auto place = find_etcd_member(data_directory);
     const auto beside = place ? migration::find_etcd_files(*place) : std::nullopt;
@@ -94,10 +103,7 @@ int note_etcd_beside(const std::filesystem::path& snapshot, const std::string& d
         is_current = of_stopped_etcd.has_value(); // damage is the usual reason for a snapshot
         fmt::print("note: the snapshot was not compared with etcd's files: {}\n", problem.what());
     }
-    const auto noted = maintenance::write_text_durably(
-        etcd_beside_file(data_directory), etcd_beside_text(beside->database, is_current)
-    );
-    return noted ? EXIT_SUCCESS : failure(noted.error());
+    return note_etcd(beside->database, is_current, data_directory);
 }
 
 int import_from_etcd(migration::etcd_files from, const import_order& order) {
@@ -112,7 +118,7 @@ int import_from_etcd(migration::etcd_files from, const import_order& order) {
     }();
     fmt::print("{}", report);
     return from.log.empty() ? note_etcd_beside(from.database, order.into.data_directory)
-                            : EXIT_SUCCESS;
+                            : note_etcd(from.database, true, order.into.data_directory);
 }
 
 /// Only ZooKeeper compresses its snapshots itself.

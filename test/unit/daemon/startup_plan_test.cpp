@@ -58,7 +58,6 @@ std::optional<facts> combination(std::uint32_t number, bool is_etcd) {
         made.migration.unusable_takeover = next.finding();
         made.migration.minority_copy = next.finding();
         made.migration.minority_objection = next.finding();
-        made.migration.outdated_rehearsal = next.finding();
         made.migration.foreign_data = next.finding();
     }
     return next.rest == 0 ? std::optional{made} : std::nullopt;
