@@ -1,6 +1,6 @@
 #include "server/daemon/takeover_guard.hpp"
 
-#include "server/core/zab/history.hpp"
+#include "server/core/zab/entry.hpp"
 
 #include <fmt/format.h>
 
@@ -17,8 +17,7 @@ std::string takeover_source_text(const configuration::takeover_options& options)
 }
 
 bool may_continue_copy(const zab::base_state& snapshot, zxid copy) {
-    // A full list of epochs may no longer show where the history began.
-    if (snapshot.epochs.empty() || snapshot.epochs.size() >= zab::history::epochs_kept) {
+    if (snapshot.epochs.empty()) {
         return true;
     }
     const zxid origin = snapshot.epochs.front().at;
@@ -28,7 +27,8 @@ bool may_continue_copy(const zab::base_state& snapshot, zxid copy) {
 std::string foreign_leader_text(const fence::takeover_folder& folder, zxid copy) {
     return fmt::format(
         "this server has every write of ZooKeeper up to zxid 0x{:x}, but its leader belongs to an "
-        "ensemble with other data. If that is left from a rehearsal, stop the other servers, "
+        "ensemble with other data, or to one that has had too many elections to show that it "
+        "began with this data. If that ensemble is left from a rehearsal, stop the other servers, "
         "remove the folders conclave and takeover from their dataDir, and start them after this "
         "one, without the takeover.* settings. To discard the copy instead, remove {}",
         copy.value,

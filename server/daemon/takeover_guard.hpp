@@ -16,7 +16,7 @@ struct base_state;
 [[nodiscard]] std::string takeover_source_text(const configuration::takeover_options& options);
 
 /// Returns true if the history of a snapshot began with a copy of ZooKeeper's data that ends at
-/// `copy`, or later in the same epoch.
+/// `copy`, or later in the same epoch. A list of epochs that has lost its beginning proves nothing.
 [[nodiscard]] bool may_continue_copy(const zab::base_state& snapshot, zxid copy);
 
 /// Returns the message with which a server ends instead of giving up its proved copy.
