@@ -154,10 +154,9 @@ key_topic tree_keys(draft& into) {
         {java_flag("enforceQuota", core.preparation.enforce_quota),
          "Refuse writes that exceed a hard quota. If false, quotas only cause warnings."},
         {choice("readMode", into.values.reads, read_modes),
-         "Consistency of reads. With sequential, reads follow the order of the session, as in "
-         "ZooKeeper, and a follower may return slightly stale data. This release does not support "
-         "linearizable, which would never return stale data, and logs a warning for that value. A "
-         "client that needs the latest data calls `sync` before it reads."},
+         "Consistency of reads. The only supported value is sequential: reads follow the order of "
+         "the session, as in ZooKeeper, and a follower may return slightly stale data. A client "
+         "that needs the latest data calls `sync` before it reads."},
         {java_flag("readonlymode.enabled", core.read_only_enabled),
          "Keep serving clients that accept a read-only server while there is no quorum. This "
          "also allows the four-letter word `isro`."},

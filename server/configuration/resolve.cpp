@@ -79,10 +79,10 @@ private:
 
     void settle_limits() {
         if (values_.reads == read_mode::linearizable) {
-            out_.warn(
+            out_.error(
                 at("readMode"),
                 "readMode=linearizable is not supported by this release: reads are sequentially "
-                "consistent; a client that needs the newest state must call sync first"
+                "consistent; remove the line, and call sync before a read that must not be stale"
             );
         }
         if (values_.connection_weight_local != settings{}.connection_weight_local) {

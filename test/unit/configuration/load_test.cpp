@@ -507,13 +507,14 @@ TEST_CASE("load: peerType=observer without an observer's server line is a warnin
     CHECK(count_of(parse_more("peerType=observer\n" + members), severity::warning) == 0);
 }
 
-TEST_CASE("load: linearizable reads are missing and a warning says so", "[load]") {
+TEST_CASE("load: a file that asks for linearizable reads is refused", "[load]") {
     const loaded outcome = parse_more("readMode=linearizable\n");
-    CHECK(outcome.usable());
+    CHECK_FALSE(outcome.usable());
     CHECK(says(
         outcome,
-        "zoo.cfg:4: warning: readMode=linearizable is not supported by this release: reads are "
-        "sequentially consistent; a client that needs the newest state must call sync first"
+        "zoo.cfg:4: error: readMode=linearizable is not supported by this release: reads are "
+        "sequentially consistent; remove the line, and call sync before a read that must not be "
+        "stale"
     ));
 }
 
