@@ -194,7 +194,7 @@ TEST_CASE("kv order: it continues after a restart at any step", "[kv][unfinished
     }
 }
 
-TEST_CASE("kv order: a too large answer fails a write that takes effect", "[kv][unfinished]") {
+TEST_CASE("kv order: a write with a too large answer says that it took effect", "[kv][unfinished]") {
     test::memory_tables tables;
     rows::write_buffer rows{tables};
     state keys{rows, 1000};
@@ -208,7 +208,8 @@ TEST_CASE("kv order: a too large answer fails a write that takes effect", "[kv][
     const txn_request txn{
         .success = {range_op({.key = "a"}), range_op({.key = "a"}), put_op({.key = "b"})}};
     const outcome result = apply(method::txn, encode(txn));
-    CHECK(result.failed == error::request_too_large);
+    CHECK(result.failed == error::applied_without_answer);
+    CHECK(status_of(result.failed).code == grpc_code::resource_exhausted);
     CHECK(result.answer.empty());
     CHECK(keys.key_count() == 2);
     const delete_range_request deletion{"a", {}, true};

@@ -275,7 +275,7 @@ std::size_t key_calls::on_finished_order(finished_order what, time_point now) {
 
 void key_calls::answer_order(finished_order& what) {
     constexpr std::size_t copied_size_max = std::size_t{1} << 20U;
-    if (what.result.is_answer_too_large) {
+    if (what.result.failed == kv::error::applied_without_answer) {
         log(log_level::warning,
             "answer to an etcd client refused method={} reason=\"it exceeds {} bytes; the write "
             "has taken effect\"",

@@ -39,9 +39,8 @@ bool is_denial(kv::error end) {
     return end == kv::error::permission_denied || end == kv::error::auth_failed;
 }
 
-/// A write whose answer is too large has taken effect, and fails like a request that is too large.
 bool leaves_outcome_open(std::optional<kv::error> end) {
-    return !end || *end == kv::error::request_too_large ||
+    return !end || *end == kv::error::applied_without_answer ||
            (kv::status_of(*end).code == kv::grpc_code::unavailable &&
             *end != kv::error::no_leader && *end != kv::error::try_another_member);
 }

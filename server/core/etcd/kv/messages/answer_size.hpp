@@ -9,8 +9,8 @@
 
 namespace conclave::kv {
 
-/// An answer that is larger fails with `request_too_large`. If it is the answer to a write, the
-/// write has taken effect.
+/// With a larger answer, a read fails with `request_too_large`, and a write ends with
+/// `applied_without_answer`.
 inline constexpr std::size_t default_answer_size_max = std::size_t{512} << 20U;
 
 /// The answer to a Range may be as large as a message that gRPC's clients take. Unlike that to a

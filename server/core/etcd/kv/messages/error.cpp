@@ -33,6 +33,11 @@ status status_of(error which) {
         return {code::resource_exhausted, "etcdserver: mvcc: database space exceeded"};
     case error::request_too_large:
         return {code::invalid_argument, "etcdserver: request is too large"};
+    case error::applied_without_answer: // gRPC's code for a response above its own limit
+        return {
+            code::resource_exhausted,
+            "etcdserver: the write has taken effect, but its response is too large to send; do "
+            "not repeat it"};
     case error::too_many_requests:
         return {code::resource_exhausted, "etcdserver: too many requests"};
     case error::lease_not_found:

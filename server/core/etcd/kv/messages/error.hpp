@@ -46,6 +46,7 @@ enum class error : std::uint8_t {
     future_revision,
     no_space,
     request_too_large,
+    applied_without_answer, ///< the write has taken effect, but its answer is too large
     too_many_requests,
     lease_not_found,
     lease_exists,

@@ -77,8 +77,7 @@ bool execution::work(std::size_t& steps) {
     const bool is_finished = work_on_part(answer, steps);
     limit_answer();
     if (is_finished && is_answer_too_large_ && outcome_.failed == error::none) {
-        outcome_.failed = error::request_too_large;
-        outcome_.is_answer_too_large = true;
+        outcome_.failed = error::applied_without_answer;
     }
     return is_finished;
 }

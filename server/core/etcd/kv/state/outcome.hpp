@@ -16,8 +16,7 @@ struct outcome {
     bytes answer; ///< the response without its header, if it was asked for
     std::optional<granted_lease> granted;
     std::optional<lease_id> revoked;
-    std::optional<lease_id> spared;   ///< the caller had no right to revoke it
-    bool is_answer_too_large = false; ///< it has failed for that reason alone
+    std::optional<lease_id> spared; ///< the caller had no right to revoke it
 };
 
 } // namespace conclave::kv

@@ -40,8 +40,7 @@ class usage;
 class state {
 public:
     /// Continues with the rows that exist; `rows` must outlive this.
-    /// @param answer_size_max  the order of a larger answer fails with `request_too_large`, and has
-    ///   taken effect
+    /// @param answer_size_max  the order of a larger answer ends with `applied_without_answer`
     explicit state(rows::write_buffer& rows, std::size_t answer_size_max = default_answer_size_max);
     ~state();
     state(const state&) = delete;
