@@ -77,7 +77,8 @@ TEST_CASE("sample: each default that conclave.cfg documents is the default", "[s
 
 TEST_CASE("sample: conclave.cfg documents every key that is honoured and no other", "[sample]") {
     const std::string sample = read_sample("conclave.cfg");
-    std::set<std::string> documented{"dataDir", "clientPort", "clientPortAddress", "etcd.clientPort"};
+    std::set<std::string> documented{
+        "dataDir", "clientPort", "clientPortAddress", "etcd.clientPort"};
     for (const std::string& line : documented_defaults(sample)) {
         documented.insert(line.substr(0, line.find('=')));
     }

@@ -1,6 +1,5 @@
-#include "server/daemon/takeover_guard.hpp"
-
 #include "server/core/zab/history.hpp"
+#include "server/daemon/takeover_guard.hpp"
 
 #include <catch2/catch.hpp>
 

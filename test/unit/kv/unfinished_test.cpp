@@ -194,7 +194,9 @@ TEST_CASE("kv order: it continues after a restart at any step", "[kv][unfinished
     }
 }
 
-TEST_CASE("kv order: a write with a too large answer says that it took effect", "[kv][unfinished]") {
+TEST_CASE(
+    "kv order: a write with a too large answer says that it took effect", "[kv][unfinished]"
+) {
     test::memory_tables tables;
     rows::write_buffer rows{tables};
     state keys{rows, 1000};
