@@ -1,5 +1,6 @@
 #include "client/shell/child_process.hpp"
 
+#include "client/shell/ignored_signals.hpp"
 #include "client/shell/job/process_tree.hpp"
 #include "client/shell/signal_reader.hpp"
 
@@ -28,6 +29,7 @@ void become(char* const* words, const sigset_t& mask, pid_t parent) {
     if (getppid() != parent) {
         _exit(EXIT_FAILURE); // it died before we could ask to be told
     }
+    restore_ignored_signals();
     pthread_sigmask(SIG_SETMASK, &mask, nullptr);
     execvp(words[0], words);
 }

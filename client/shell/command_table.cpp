@@ -307,10 +307,11 @@ manual_section watch_commands() {
              "in hexadecimal in $CONCLAVE_FENCING_TOKEN. Before the lock can be lost, the program "
              "and all its child processes get SIGTERM, and later SIGKILL."},
             {running(own("elect", 2, any, 1, commands::elect)),
-             "[-id NAME] [-kazoo|-kv] PATH -- PROGRAM [ARGUMENT]...",
+             "[-id NAME] [-latch|-kazoo|-kv] PATH -- PROGRAM [ARGUMENT]...",
              "run a program while leading an election",
              {"conclave elect /scheduler -- scheduler --config scheduler.json"},
              {{"-id NAME", "the name that others see as the leader"},
+              {"-latch", "join a LeaderLatch of Curator, instead of a LeaderSelector"},
               {"-kazoo", "name the znodes as kazoo does, instead of as Curator does"},
               {"-kv", "PATH is the name of an etcd election, as for etcdctl elect"}}},
             {known("addWatch", add_watch_usage, 1, 1, 1, commands::add_watch),

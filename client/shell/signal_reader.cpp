@@ -1,5 +1,7 @@
 #include "client/shell/signal_reader.hpp"
 
+#include "client/shell/ignored_signals.hpp"
+
 #include <boost/asio/buffer.hpp>
 
 #include <cerrno>
@@ -13,7 +15,9 @@ sigset_t ending_signals() {
     sigset_t signals{};
     sigemptyset(&signals);
     for (const int number : {SIGINT, SIGTERM, SIGHUP}) {
-        sigaddset(&signals, number);
+        if (!was_ignored_at_start(number)) {
+            sigaddset(&signals, number);
+        }
     }
     return signals;
 }

@@ -38,10 +38,10 @@ class Jobs:
         open_port(self.server)
         self.server.start()
 
-    def launch(self, script, *options, timeout_ms=30000):
+    def launch(self, script, *options, timeout_ms=30000, wrapper=()):
         process = subprocess.Popen(
-            [shells.program(), "-s", self.server.connect_string, "--timeout", str(timeout_ms), "lock", *self.kind, *options,
-             "/job", "--", "sh", "-c", script],
+            [*wrapper, shells.program(), "-s", self.server.connect_string, "--timeout", str(timeout_ms), "lock", *self.kind,
+             *options, "/job", "--", "sh", "-c", script],
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
         self.enterContext(process)
         self.addCleanup(process.kill)
@@ -103,6 +103,44 @@ class Jobs:
         self.addCleanup(end_process, child)
         self.assertIn("still runs and keeps the lock", holder.stderr.readline())
         self.assertEqual(self.try_lock().code, 5)
+
+    def test_background_work_in_a_new_session_is_no_daemon(self):
+        """`su -c` starts such a session."""
+        holder = self.launch("setsid -w sh -c 'sleep 1000 >/dev/null 2>&1 & echo $!'")
+        worker = int(holder.stdout.readline())
+        self.addCleanup(end_process, worker)
+        self.assertIn(f"process {worker} still runs", holder.stderr.readline())
+        self.assertEqual(self.try_lock().code, 5)
+
+    def test_ignored_signals_stay_ignored(self):
+        ignored = signal.SIGHUP, signal.SIGINT, signal.SIGTERM
+        wrapper = "env", "--default-signal", "--ignore-signal=" + ",".join(each.name for each in ignored)
+        holder = self.launch("echo; exec cat")
+        holder.stdout.readline()
+        waiter = self.launch("grep SigIgn /proc/self/status; read line; echo $line", wrapper=wrapper)
+        await_that(lambda: self.contender_count() == 2, "the second waits")
+        for each in ignored:
+            waiter.send_signal(each)
+        holder.stdin.close()
+        self.assertEqual(int(waiter.stdout.readline().split()[1], 16) & 0x7fffffff, sum(1 << (each - 1) for each in ignored))
+        for each in ignored:
+            waiter.send_signal(each)
+        self.assertEqual((waiter.communicate("finished\n", WAIT_S)[0], waiter.returncode), ("finished\n", 0))
+
+    def check_refusal(self, wrapper, reason):
+        if subprocess.run([*wrapper, "true"], stderr=subprocess.DEVNULL, check=False).returncode != 0:
+            self.skipTest("namespaces cannot be made")
+        refused = self.launch("echo running", wrapper=wrapper)
+        output, errors = refused.communicate(timeout=WAIT_S)
+        self.assertEqual((output, refused.returncode), ("", 1))
+        self.assertIn(reason, errors)
+
+    def test_the_proc_of_another_namespace_is_refused(self):
+        self.check_refusal(["unshare", "--map-root-user", "--pid", "--fork"], "another PID namespace")
+
+    def test_a_proc_that_hides_processes_is_refused(self):
+        script = 'mount -t proc -o hidepid=ptraceable proc /proc && exec setpriv --bounding-set=-sys_ptrace "$@"'
+        self.check_refusal(["unshare", "--map-root-user", "--pid", "--fork", "--mount", "sh", "-c", script, "sh"], "hidepid")
 
     def test_a_job_that_ignores_sigterm_is_killed_in_an_outage(self):
         holder = self.launch("trap 'echo told' TERM; echo ready; while :; do sleep 1000 & wait; done", timeout_ms=3000)

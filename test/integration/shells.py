@@ -4,6 +4,7 @@ import json
 import os
 import shlex
 import shutil
+import signal
 import subprocess
 import time
 
@@ -11,6 +12,11 @@ from harness import testbed
 from harness.testbed import await_that
 
 TMUX = shutil.which("tmux")
+
+# The shell keeps ignoring what its caller ignores, and a test may run under nohup or in the background. A handler is not inherited.
+for inherited in signal.SIGHUP, signal.SIGINT:
+    if signal.getsignal(inherited) == signal.SIG_IGN:
+        signal.signal(inherited, lambda *_: None)
 
 
 def program():

@@ -34,7 +34,7 @@ std::string identifier_or_default(std::string chosen) {
     std::abort();
 }
 
-/// Waits for the lock, and then until the leader of the ensemble has confirmed the session. Returns
+/// Waits for the lock, and then until the work has its whole grace period. Returns
 /// null if the lock was lost in between.
 asio::awaitable<std::shared_ptr<supervision>> acquire(
     std::shared_ptr<const recipes::detail::contest> where,

@@ -7,8 +7,9 @@
 #include <conclave/path.hpp>
 #include <conclave/recipes/subtree.hpp>
 
+#include <algorithm>
 #include <condition_variable>
-#include <set>
+#include <map>
 #include <thread>
 
 namespace conclave {
@@ -89,6 +90,7 @@ struct coordinator::state {
     std::shared_ptr<loop_thread> callback_thread = client::detail::make_loop_thread();
     std::shared_ptr<listener<coordinator_event>> hook;
     std::shared_ptr<session_keeper> keeper;
+    std::chrono::milliseconds operation_timeout{};
 
     template <class Task, class... Arguments>
     task_handle<Task> make(const Arguments&... arguments) const {
@@ -119,11 +121,28 @@ struct coordinator::state {
         return owner;
     }
 
+    /// Returns the session for a call of the program's thread `caller`. An outage must not block a
+    /// supervised function beyond its grace period.
+    [[nodiscard]] client::session session_for(std::thread::id caller) const {
+        constexpr auto none = std::chrono::milliseconds::max();
+        auto limit = none;
+        const std::scoped_lock lock{mutex};
+        const auto [first, last] = supervised_threads.equal_range(caller);
+        for (auto each = first; each != last; ++each) {
+            if (const auto owner = keeper->find_owner(each->second)) {
+                limit = std::min(limit, owner->request_limit());
+            }
+        }
+        const auto usual = operation_timeout.count() == 0 ? none : operation_timeout;
+        return limit < usual ? keeper->session().within(limit) : keeper->session();
+    }
+
     template <class Operation>
     auto execute(const std::string& subject, const Operation& what) const {
+        const std::thread::id caller = std::this_thread::get_id();
         return translating(subject, [&] {
             return wait_for<typename Operation::result_type>(*loop, [&](auto handler) {
-                keeper->session().async_execute(what, std::move(handler));
+                session_for(caller).async_execute(what, std::move(handler));
             });
         });
     }
@@ -161,7 +180,8 @@ struct coordinator::state {
     }
 
     mutable std::mutex mutex; ///< guards the next member
-    mutable std::multiset<std::thread::id> supervised_threads;
+    mutable std::multimap<std::thread::id, std::int64_t>
+        supervised_threads; ///< with fencing tokens
 };
 
 lock_outcome coordinator::state::run_term(
@@ -193,7 +213,8 @@ lock_outcome coordinator::state::run_term(
     std::jthread stopper;
     std::exception_ptr thrown;
     std::unique_lock lock{mutex};
-    const auto entry = supervised_threads.insert(std::this_thread::get_id());
+    const auto entry =
+        supervised_threads.emplace(std::this_thread::get_id(), handle.task->fencing_token());
     lock.unlock();
     try {
         stopper = std::jthread{[&stop, stopped = handle.task->when_stopped()] {
@@ -224,6 +245,7 @@ lock_outcome coordinator::state::run_term(
 }
 
 coordinator::coordinator(const coordinator_settings& chosen) : state_(std::make_shared<state>()) {
+    state_->operation_timeout = chosen.operation_timeout;
     state_->hook = std::make_shared<listener<coordinator_event>>();
     state_->hook->assign(chosen.on_event);
     auto callbacks = std::make_shared<coordination::callback_queue>(

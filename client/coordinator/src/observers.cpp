@@ -1,6 +1,7 @@
 #include "client/coordinator/src/observers.hpp"
 
 #include "client/recipes/src/contenders.hpp"
+#include "client/recipes/src/neighbors.hpp"
 
 #include <conclave/path.hpp>
 
@@ -33,8 +34,10 @@ asio::awaitable<sighting> find_leader(client::session zk, std::string election) 
             co_return found;
         }
         throw_if(failed);
-        const auto names =
-            recipes::detail::in_order(listed.result.names, recipes::detail::candidate_markers());
+        auto [look_failed, candidates] =
+            co_await recipes::detail::without_bystanders(zk, election, listed.result.names);
+        throw_if(look_failed);
+        const auto names = recipes::detail::in_order(candidates);
         if (names.empty()) {
             found.change = std::move(listed.next);
             co_return found;

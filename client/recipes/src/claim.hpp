@@ -1,7 +1,8 @@
 /// What stands behind an `ownership`.
 #pragma once
 
-#include "client/recipes/src/launch.hpp"
+#include "client/recipes/src/attempt.hpp"
+#include "client/recipes/src/heartbeat.hpp"
 
 #include <conclave/recipes/ownership.hpp>
 
@@ -28,6 +29,24 @@ struct claim {
     bool is_watched = false;
     client::watch deletion; ///< sets `is_lost`
     std::optional<asio::steady_timer> watch_delay;
+
+    /// Makes the ownership last only as long as a quorum confirms the session without a gap.
+    void depend_on(std::shared_ptr<heartbeat> confirming) {
+        lapse_count = confirming->lapse_count();
+        beat = std::move(confirming);
+    }
+
+    std::shared_ptr<heartbeat> beat; ///< null after the release, and for what excludes nobody
+    std::uint64_t lapse_count = 0;   ///< of `beat`, at the acquisition
+    bool is_in_queue = false;        ///< Its siblings are contenders, and one may be a rival.
+    bool are_threats_watched = false;
+    client::watch arrivals;
+    std::optional<asio::steady_timer> listing_pause;
+    std::string rival;  ///< the name of the node that has ended the ownership
+    error_code forfeit; ///< why the ownership has ended although the node may exist
+    /// The node stays after a forfeit, because its owner releases it when the work has ended.
+    bool is_supervised = false;
+    std::vector<std::weak_ptr<attempt<>>> awaiting_loss;
 };
 
 [[nodiscard]] bool is_held(const claim& which);

@@ -1,6 +1,7 @@
 #include "client/recipes/src/contest.hpp"
 
 #include "client/recipes/src/claim.hpp"
+#include "client/recipes/src/neighbors.hpp"
 #include "client/recipes/src/nodes.hpp"
 
 #include <conclave/path.hpp>
@@ -18,6 +19,7 @@ public:
         : where_(std::move(where))
         , asked_(std::move(asked))
         , waits_(waits)
+        , early_failover_(where_->zk.fail_over_early())
         , prefix_(name_prefix(where_->rules, random_uuid())) {}
 
     asio::awaitable<void> run() {
@@ -25,7 +27,17 @@ public:
         if (!failed && !asked_->is_over()) {
             failed = co_await await_turn();
         }
+        for (const layout names : {layout::curator, layout::kazoo}) {
+            if (!failed && !asked_->is_over()) {
+                failed = co_await refuse_leases(zk(), where_->path, children_, names);
+            }
+        }
         const auto made = make_claim();
+        if (!failed && !asked_->is_over()) {
+            auto beat = heartbeat::of(zk(), entered_at_);
+            failed = co_await beat->await_recent();
+            made->depend_on(std::move(beat));
+        }
         if (!failed) {
             failed = certainty_of(*made);
         }
@@ -57,13 +69,16 @@ private:
     /// Creates the node and reads who is there, both in one round trip. Afterwards `name_`,
     /// `token_` and `children_` are known.
     asio::awaitable<error_code> enter() {
+        entered_at_ = heartbeat::clock::now();
         while (true) {
             started creating{zk(), creation()};
             started listing{zk(), client::operation::get_children{where_->path}};
             auto [failed, made] = co_await creating.result();
             auto [list_failed, found] = co_await listing.result();
             if (failed == errc::no_node) {
-                failed = co_await make_container(zk(), where_->path, where_->options.access);
+                failed = co_await make_parent(
+                    zk(), where_->path, where_->rules.names, where_->options.access
+                );
             } else if (is_undecided(failed)) {
                 failed = co_await find_lost_node();
             } else if (!failed) {
@@ -92,7 +107,7 @@ private:
             co_return failed == errc::no_node ? error_code{} : failed;
         }
         children_ = std::move(found.names);
-        const auto standing = find_standing(children_, prefix_, where_->rules);
+        const auto standing = find_standing(children_, prefix_);
         name_ = standing ? standing->name : std::string{};
         token_ = zxid{};
         co_return error_code{};
@@ -126,7 +141,11 @@ private:
     /// Until nobody is ahead, there is an error, or the attempt is over.
     asio::awaitable<error_code> await_turn() {
         while (true) {
-            const auto standing = find_standing(children_, prefix_, where_->rules);
+            auto [look_failed, queue] = co_await without_bystanders(zk(), where_->path, children_);
+            if (look_failed) {
+                co_return look_failed;
+            }
+            const auto standing = find_standing(queue, prefix_);
             if (!standing || standing->name != name_) {
                 const error_code failed = co_await stand_elsewhere(standing);
                 if (failed || asked_->is_over()) {
@@ -140,27 +159,35 @@ private:
                     co_return failed;
                 }
             }
-            if (!standing->predecessor) {
+            if (!standing->predecessor && !standing->rival) {
                 co_return error_code{};
             }
             if (!waits_) {
                 co_return make_error_code(error::not_acquired);
             }
-            auto [failed, is_gone] = co_await await_departure(*standing->predecessor);
+            const error_code failed = co_await give_way(*standing);
             if (failed || asked_->is_over()) {
                 co_return failed;
             }
-            // The last one ahead is gone, so it is our turn if we still stand in the queue.
-            const bool is_next =
-                is_gone && standing->ahead_count == 1 && !may_downgrade(*standing->predecessor);
-            if (is_next && co_await is_present()) {
-                co_return error_code{};
-            }
-            const error_code list_failed = co_await read_children();
-            if (list_failed || asked_->is_over()) {
-                co_return list_failed;
-            }
         }
+    }
+
+    /// A rival holds the lock although its node is behind ours. Waiting for it from here could
+    /// deadlock with the contenders in between, so this one goes to the end of the queue.
+    asio::awaitable<error_code> give_way(const standing& now) {
+        if (now.predecessor) {
+            const error_code failed = co_await await_departure(*now.predecessor);
+            if (failed || asked_->is_over()) {
+                co_return failed;
+            }
+            co_return co_await read_children();
+        }
+        const error_code failed = co_await remove_node(zk(), path_of(name_));
+        if (failed) {
+            co_return failed;
+        }
+        name_.clear();
+        co_return co_await enter();
     }
 
     /// Somebody has removed the node. If another one of this acquisition is there, whose creation
@@ -178,28 +205,15 @@ private:
         co_return co_await enter();
     }
 
-    /// False also if that cannot be told.
-    asio::awaitable<bool> is_present() {
-        auto [failed, stat] = co_await zk().async_exists(path_of(name_), as_result);
-        co_return !failed && stat && stat->czxid == token_;
-    }
-
-    /// Until something happens to the node of another contender; tells whether it is gone. Reading
-    /// it sets no watch if it is gone already, which `exists` would.
-    asio::awaitable<outcome<bool>> await_departure(std::string name) {
+    /// Until something happens to the node of another contender. Reading it sets no watch if it is
+    /// gone already, which `exists` would.
+    asio::awaitable<error_code> await_departure(std::string name) {
         auto [failed, seen] = co_await zk().async_get_and_watch(path_of(name), as_result);
-        if (failed == errc::no_node) {
-            co_return outcome<bool>{error_code{}, true};
-        }
         if (failed || asked_->is_over()) {
-            co_return outcome<bool>{is_interrupted(failed) ? error_code{} : failed, false};
+            co_return failed == errc::no_node || is_interrupted(failed) ? error_code{} : failed;
         }
         auto [ended, event] = co_await next_event(seen.next, *asked_);
-        if (ended) {
-            const bool goes_on = is_interrupted(ended) || asked_->is_over();
-            co_return outcome<bool>{goes_on ? error_code{} : ended, false};
-        }
-        co_return outcome<bool>{error_code{}, event.what == client::watch_event::kind::deleted};
+        co_return is_interrupted(ended) || asked_->is_over() ? error_code{} : ended;
     }
 
     /// Leaves no node behind, as far as the session lives; without it, they go anyway.
@@ -213,6 +227,7 @@ private:
 
     [[nodiscard]] std::shared_ptr<claim> make_claim() const {
         auto made = std::make_shared<claim>(zk(), path_of(name_), token_);
+        made->is_in_queue = true;
         if (may_have_strays_) {
             made->stray_prefix = path_of(prefix_);
         }
@@ -222,9 +237,11 @@ private:
     std::shared_ptr<const contest> where_;
     std::shared_ptr<attempt<ownership>> asked_;
     bool waits_;
+    std::shared_ptr<const void> early_failover_;
     std::string prefix_; ///< unique to this acquisition
     std::string name_;   ///< of our node; empty while there is none
     zxid token_;
+    heartbeat::clock::time_point entered_at_; ///< no later than the creation of the node
     std::vector<std::string> children_;
     bool may_have_strays_ = false;
 };
@@ -237,10 +254,14 @@ using contenders_outcome = outcome<std::vector<contender>>;
 
 asio::awaitable<contenders_outcome> read_contenders(std::shared_ptr<const contest> where) {
     auto [failed, found] = co_await where->zk.async_get_children(where->path, as_result);
+    if (!failed) {
+        std::tie(failed, found.names) =
+            co_await without_bystanders(where->zk, where->path, std::move(found.names));
+    }
     if (failed) {
         co_return contenders_outcome{failed == errc::no_node ? error_code{} : failed, {}};
     }
-    const auto names = in_order(found.names, where->rules.all);
+    const auto names = in_order(found.names);
     std::vector<started<client::operation::get>> reads;
     reads.reserve(names.size());
     for (const std::string& name : names) {
@@ -266,7 +287,7 @@ std::shared_ptr<const contest> make_contest(
     const client::session& zk, std::string path, contest_rules rules, const contest_options& options
 ) {
     return std::make_shared<const contest>(contest{
-        without_limit(zk), std::move(path), std::move(rules), options});
+        without_limit(zk), std::move(path), rules, options});
 }
 
 void acquire(std::shared_ptr<const contest> where, patience how, ownership_handler handler) {

@@ -96,7 +96,8 @@ run_entry(std::shared_ptr<rendezvous> where, std::shared_ptr<attempt<>> asked) {
     error_code failed;
     unique_node made;
     do {
-        std::tie(failed, made) = co_await create_unique(where->zk, prefix, where->identifier, how);
+        std::tie(failed, made) =
+            co_await create_unique(where->zk, prefix, where->identifier, how, layout::curator);
         if (failed) {
             break;
         }

@@ -21,6 +21,9 @@ std::string_view text(error code) {
         return "the tree exceeds the limits of the cache";
     case error::changes_lost:
         return "some changes were lost, because too many were pending; read the whole cache again";
+    case error::other_recipe:
+        return "another program uses this path with an incompatible recipe; give all programs the "
+               "same recipe, layout and number of leases, or give them different paths";
     }
     return "unknown recipe error";
 }

@@ -32,10 +32,6 @@ bool is_acquired(const latch& which) {
     return !which.leadership.node().empty();
 }
 
-bool is_session_over(const error_code& failed) {
-    return failed == client::condition::session_lost;
-}
-
 /// Leads once, until the leadership ends. Success: stand again.
 asio::awaitable<error_code>
 lead_once(const std::shared_ptr<const contest>& where, const std::shared_ptr<latch>& self) {
@@ -61,7 +57,8 @@ lead_once(const std::shared_ptr<const contest>& where, const std::shared_ptr<lat
     }
     // Whatever is left of it must not stand in the way of the next attempt.
     self->leadership = ownership{};
-    co_return is_session_over(lost) ? lost : error_code{};
+    const bool is_session_over = where->zk.state() == client::session_state::lost;
+    co_return is_session_over&& lost == client::condition::session_lost ? lost : error_code{};
 }
 
 asio::awaitable<void> stand(std::shared_ptr<const contest> where, std::shared_ptr<latch> self) {

@@ -116,10 +116,12 @@ make(client::session zk, std::string path, create_mode mode, std::optional<clien
 
 } // namespace
 
-asio::awaitable<error_code>
-make_container(client::session zk, std::string path, std::optional<client::acl> of_children) {
+asio::awaitable<error_code> make_parent(
+    client::session zk, std::string path, layout names, std::optional<client::acl> of_children
+) {
     auto access = of_children ? acl_of_parent(*of_children) : std::nullopt;
-    return make(std::move(zk), std::move(path), create_mode::container, std::move(access));
+    const auto mode = names == layout::kazoo ? create_mode::persistent : create_mode::container;
+    return make(std::move(zk), std::move(path), mode, std::move(access));
 }
 
 asio::awaitable<error_code> make_path(client::session zk, std::string path) {

@@ -3,6 +3,8 @@
 
 #include "client/recipes/src/launch.hpp"
 
+#include <conclave/recipes/layout.hpp>
+
 #include <boost/asio/steady_timer.hpp>
 
 #include <chrono>
@@ -38,11 +40,13 @@ private:
 /// A random (version 4) UUID.
 [[nodiscard]] std::string random_uuid();
 
-/// Creates the node and those above it that are missing, as containers: servers remove them again
-/// when they are empty. Success if it is there.
+/// Creates the node and those above it that are missing. Success if it is there. With Curator's
+/// layout they are containers, which servers remove when they are empty. With kazoo's they are
+/// persistent, because a kazoo recipe creates its path only once.
 /// @param of_children  the access control list that the children will have, if one was chosen
-asio::awaitable<error_code>
-make_container(client::session zk, std::string path, std::optional<client::acl> of_children);
+asio::awaitable<error_code> make_parent(
+    client::session zk, std::string path, layout names, std::optional<client::acl> of_children
+);
 
 /// Creates a persistent node, empty, and those above it that are missing. Success if it is there.
 asio::awaitable<error_code> make_path(client::session zk, std::string path);

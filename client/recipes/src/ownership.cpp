@@ -2,6 +2,7 @@
 
 #include "client/recipes/src/attempt.hpp"
 #include "client/recipes/src/claim.hpp"
+#include "client/recipes/src/contenders.hpp"
 #include "client/recipes/src/nodes.hpp"
 
 #include <conclave/path.hpp>
@@ -123,12 +124,6 @@ void look_for_deletion(const std::weak_ptr<claim>& weak) {
     });
 }
 
-void watch_own_node(const std::weak_ptr<claim>& weak) {
-    if (const auto held = weak.lock(); held && !std::exchange(held->is_watched, true)) {
-        look_for_deletion(weak);
-    }
-}
-
 asio::awaitable<void> give_back_for(std::shared_ptr<claim> held, std::shared_ptr<attempt<>> asked) {
     const error_code failed = co_await give_back(std::move(held));
     asked->finish(failed);
@@ -139,10 +134,113 @@ asio::awaitable<void> give_back_quietly(std::shared_ptr<claim> held) {
     co_await give_back(std::move(held));
 }
 
+bool has_lapsed(const claim& which) {
+    return which.beat && which.beat->lapse_count() != which.lapse_count;
+}
+
+void stop_timers(claim& which) {
+    which.watch_delay.reset();
+    which.listing_pause.reset();
+    which.beat.reset();
+}
+
+void forfeit(const std::shared_ptr<claim>& held, error_code why) {
+    held->forfeit = why;
+    stop_timers(*held);
+    for (const auto& each : std::exchange(held->awaiting_loss, {})) {
+        if (const auto asked = each.lock()) {
+            asked->finish(why);
+        }
+    }
+    if (!held->is_supervised) { // The program may acquire the lock again without a release.
+        launch_in_background(held->zk.get_executor(), give_back_quietly(held));
+    }
+}
+
+void look_for_lapse(const std::weak_ptr<claim>& weak) {
+    const auto held = weak.lock();
+    if (!held || !held->beat) {
+        return;
+    }
+    if (held->is_lost) {
+        return stop_timers(*held);
+    }
+    if (has_lapsed(*held)) {
+        return forfeit(held, make_error_code(errc::session_expired));
+    }
+    held->beat->on_change([weak](error_code) { look_for_lapse(weak); });
+}
+
+void look_for_rivals(const std::weak_ptr<claim>& weak);
+
+void look_for_rivals_after_pause(const std::weak_ptr<claim>& weak) {
+    if (const auto held = weak.lock(); held && held->listing_pause) {
+        held->listing_pause->async_wait([weak](error_code) { look_for_rivals(weak); });
+    }
+}
+
+void on_queue(
+    const std::shared_ptr<claim>& held,
+    error_code failed,
+    client::watched<client::node_children> seen
+) {
+    // The pause bounds the traffic of an owner whose queue is long and busy.
+    constexpr std::chrono::milliseconds pause_per_contender{10};
+    const auto count = static_cast<std::int64_t>(seen.result.names.size());
+    held->listing_pause.emplace(held->zk.get_executor(), pause_per_contender * (count + 1));
+    const std::weak_ptr weak{held};
+    if (failed) {
+        if (is_interrupted(failed) || failed == client::condition::not_executed) {
+            look_for_rivals_after_pause(weak);
+        }
+        return;
+    }
+    const auto found = find_standing(seen.result.names, path::name_of(held->node));
+    if (found && found->rival) {
+        held->rival = *found->rival;
+        return forfeit(held, make_error_code(error::other_recipe));
+    }
+    held->arrivals = std::move(seen.next);
+    held->arrivals.async_next([weak](error_code ended, const client::watch_event&) {
+        if (!ended || is_interrupted(ended)) {
+            look_for_rivals_after_pause(weak);
+        }
+    });
+}
+
+/// Nothing makes another library wait for a name that it does not know. So the owner yields.
+void look_for_rivals(const std::weak_ptr<claim>& weak) {
+    const auto held = weak.lock();
+    if (!held || !held->is_in_queue || !is_held(*held)) {
+        return;
+    }
+    const std::string queue{path::parent_of(held->node)};
+    held->zk.async_get_children_and_watch(queue, [weak](error_code failed, auto seen) {
+        if (const auto same = weak.lock(); same && is_held(*same)) {
+            on_queue(same, failed, std::move(seen));
+        }
+    });
+}
+
+void watch_threats(const std::weak_ptr<claim>& weak) {
+    if (const auto held = weak.lock(); held && !std::exchange(held->are_threats_watched, true)) {
+        look_for_lapse(weak);
+        look_for_rivals(weak);
+    }
+}
+
+void watch_own_node(const std::weak_ptr<claim>& weak) {
+    if (const auto held = weak.lock(); held && !std::exchange(held->is_watched, true)) {
+        look_for_deletion(weak);
+        watch_threats(weak);
+    }
+}
+
 } // namespace
 
 bool is_held(const claim& which) {
-    if (which.is_released || which.is_lost || which.zk.key().id != which.owner) {
+    if (which.is_released || which.is_lost || which.forfeit || has_lapsed(which) ||
+        which.zk.key().id != which.owner) {
         return false;
     }
     const client::session_state state = which.zk.state();
@@ -178,7 +276,7 @@ void release(std::shared_ptr<claim> held, plain_handler handler) {
         return complete(home, std::move(handler), error_code{});
     }
     held->is_released = true;
-    held->watch_delay.reset();
+    stop_timers(*held);
     // Who waits may be given up, the removal may not: the node would stay, held by nobody.
     auto asked = std::make_shared<attempt<>>(home, std::move(handler));
     asked->start(std::nullopt);
@@ -190,7 +288,19 @@ void await_loss(std::shared_ptr<claim> held, plain_handler handler) {
     if (!held) {
         return complete(home, std::move(handler), not_owner);
     }
-    launch(home, await_end(std::move(held)), std::move(handler));
+    watch_threats(held);
+    if (held->forfeit && !held->is_released) {
+        return complete(home, std::move(handler), held->forfeit);
+    }
+    const auto asked = std::make_shared<attempt<>>(home, std::move(handler));
+    asked->start(std::nullopt);
+    std::erase_if(held->awaiting_loss, [](const auto& each) { return each.expired(); });
+    held->awaiting_loss.push_back(asked);
+    const auto finish = [asked](error_code why) {
+        asked->finish(why);
+    };
+    plain_handler on_end{asio::bind_cancellation_slot(asked->wake_slot(), finish)};
+    launch(home, await_end(std::move(held)), std::move(on_end));
 }
 
 void commit_guarded(
@@ -224,6 +334,7 @@ ownership& ownership::operator=(ownership&& other) noexcept {
 ownership::~ownership() {
     if (claim_ && !claim_->is_released) {
         claim_->is_released = true;
+        detail::stop_timers(*claim_);
         const auto home = claim_->zk.get_executor();
         detail::launch_in_background(home, detail::give_back_quietly(std::move(claim_)));
     }
@@ -235,7 +346,8 @@ bool ownership::is_held() const {
 }
 
 std::optional<client::session_clock::time_point> ownership::held_until() const {
-    return is_held() ? claim_->zk.valid_until() : std::nullopt;
+    const auto limit = is_held() ? claim_->zk.valid_until() : std::nullopt;
+    return limit && claim_->beat ? std::min(*limit, claim_->beat->confirmed_until()) : limit;
 }
 
 zxid ownership::fencing_token() const {

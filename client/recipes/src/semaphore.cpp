@@ -2,10 +2,12 @@
 
 #include "client/recipes/src/claim.hpp"
 #include "client/recipes/src/contest.hpp"
+#include "client/recipes/src/neighbors.hpp"
 #include "client/recipes/src/nodes.hpp"
 #include "client/recipes/src/unique_node.hpp"
 
 #include <conclave/path.hpp>
+#include <conclave/text.hpp>
 
 #include <algorithm>
 
@@ -17,11 +19,10 @@ struct lease_pool {
     std::shared_ptr<const contest> turns; ///< who may take the next lease
     std::string leases;                   ///< path under which each lease is a node
     std::size_t lease_count{};
+    std::string path;
 };
 
 namespace {
-
-constexpr std::string_view lease_marker = "lease-";
 
 /// One acquisition, from the turn to the lease.
 class lessee {
@@ -39,6 +40,10 @@ public:
             failed = co_await take_in_turn();
         }
         const auto made = make_claim();
+        if (!failed && !asked_->is_over()) {
+            failed = co_await beat_->await_recent();
+            made->depend_on(beat_);
+        }
         if (!failed) {
             failed = certainty_of(*made);
         }
@@ -64,7 +69,11 @@ private:
         if (failed || asked_->is_over()) {
             co_return failed;
         }
-        failed = co_await await_vacancy();
+        beat_ = heartbeat::of(zk());
+        failed = co_await refuse_other_recipes();
+        if (!failed && !asked_->is_over()) {
+            failed = co_await await_vacancy();
+        }
         if (!failed && !asked_->is_over()) {
             failed = co_await take();
         }
@@ -74,6 +83,30 @@ private:
         // Whatever becomes of it, the node of the turn goes with the session at the latest.
         co_await turn.async_release(as_result);
         co_return failed;
+    }
+
+    /// The leases of the other layout are elsewhere, and would not be counted. kazoo stores its
+    /// number of leases as the data of the path.
+    asio::awaitable<error_code> refuse_other_recipes() {
+        const bool is_kazoo = options().names == layout::kazoo;
+        while (true) {
+            started reading{zk(), client::operation::get{pool_->path}};
+            auto [failed, found] = co_await zk().async_get_children(pool_->path, as_result);
+            auto [read_failed, node] = co_await reading.result();
+            failed = failed ? failed : read_failed;
+            if (is_interrupted(failed)) {
+                continue;
+            }
+            if (failed) {
+                co_return failed == errc::no_node ? error_code{} : failed;
+            }
+            const auto stored = text::to_number<std::size_t>(node.data);
+            if (is_kazoo && stored && *stored != pool_->lease_count) {
+                co_return make_error_code(error::other_recipe);
+            }
+            const layout other = is_kazoo ? layout::curator : layout::kazoo;
+            co_return co_await refuse_leases(zk(), pool_->path, found.names, other);
+        }
     }
 
     asio::awaitable<error_code> keep_lease_if_present(std::string turn) {
@@ -104,7 +137,8 @@ private:
             auto [failed, seen] =
                 co_await zk().async_get_children_and_watch(pool_->leases, as_result);
             if (failed == errc::no_node || is_interrupted(failed)) {
-                failed = co_await make_container(zk(), pool_->leases, options().access);
+                failed =
+                    co_await make_parent(zk(), pool_->leases, options().names, options().access);
                 if (failed || asked_->is_over()) {
                     co_return failed;
                 }
@@ -137,7 +171,8 @@ private:
             name = "_c_" + name + "-" + std::string{lease_marker};
         }
         const std::string prefix = path::join(pool_->leases, name);
-        auto [failed, made] = co_await create_unique(zk(), prefix, options().identifier, how);
+        auto [failed, made] =
+            co_await create_unique(zk(), prefix, options().identifier, how, options().names);
         lease_ = std::move(made);
         co_return failed;
     }
@@ -154,6 +189,7 @@ private:
     std::shared_ptr<attempt<ownership>> asked_;
     patience how_;
     unique_node lease_;
+    std::shared_ptr<heartbeat> beat_; ///< from the first turn on
 };
 
 asio::awaitable<void> run(std::unique_ptr<lessee> owned) {
@@ -184,11 +220,13 @@ semaphore::semaphore(
     const contest_options& options
 ) {
     const bool is_kazoo = options.names == layout::kazoo;
-    const std::string turns = is_kazoo ? path + "-__lock__" : path::join(path, "locks");
+    const std::string turns = is_kazoo ? path + std::string{detail::kazoo_turns_suffix}
+                                       : path::join(path, detail::curator_turns);
     pool_ = std::make_shared<const detail::lease_pool>(detail::lease_pool{
         detail::make_contest(zk, turns, detail::lock_rules(options.names), options),
-        is_kazoo ? path : path::join(path, "leases"),
-        lease_count});
+        is_kazoo ? path : path::join(path, detail::curator_leases),
+        lease_count,
+        path});
 }
 
 } // namespace conclave::recipes

@@ -1,27 +1,12 @@
 #include "client/recipes/src/supervision.hpp"
 
 #include "client/recipes/src/attempt.hpp"
+#include "client/recipes/src/claim.hpp"
 #include "client/recipes/src/nodes.hpp"
 
 #include <algorithm>
 
 namespace conclave::recipes::detail {
-
-namespace {
-
-constexpr int heartbeats_per_timeout = 12;
-
-/// A follower reports the activity of its sessions to the leader only at intervals. The leader may
-/// therefore count the timeout from an earlier request than the confirmed heartbeat. In a session
-/// that was idle, that request is a ping of up to a third of the timeout before.
-supervision::clock::duration
-reporting_margin(supervision::clock::duration timeout, supervision::clock::duration active_for) {
-    const auto reporting_delay_max = timeout / 6;
-    return active_for >= reporting_delay_max ? reporting_delay_max
-                                             : reporting_delay_max + timeout / 3;
-}
-
-} // namespace
 
 supervision::supervision(
     const client::session& zk, ownership held, std::optional<std::chrono::milliseconds> grace
@@ -29,8 +14,6 @@ supervision::supervision(
     : zk_(without_limit(zk))
     , held_(std::move(held))
     , chosen_grace_(grace)
-    , active_since_(zk.fail_over_early())
-    , heartbeat_(zk.get_executor())
     , alarm_(zk.get_executor())
     , changed_(std::make_shared<waiters>(zk.get_executor())) {}
 
@@ -38,12 +21,13 @@ std::shared_ptr<supervision> supervision::start(
     const client::session& zk, ownership held, std::optional<std::chrono::milliseconds> grace
 ) {
     auto made = std::make_shared<supervision>(zk, std::move(held), grace);
+    made->held_.claim_->is_supervised = true;
     made->held_.async_lost([weak = made->weak_from_this()](error_code why) {
         if (const auto self = weak.lock()) {
             self->on_loss(why);
         }
     });
-    made->send_heartbeat();
+    made->follow_heartbeat();
     return made;
 }
 
@@ -54,13 +38,22 @@ supervision::clock::duration supervision::grace() const {
     );
 }
 
+const std::string& supervision::rival() const {
+    return held_.claim_->rival;
+}
+
+std::chrono::milliseconds supervision::request_limit() const {
+    return std::max(
+        std::chrono::ceil<std::chrono::milliseconds>(stop_at_ - clock::now()),
+        zk_.timeout() / heartbeat::per_timeout
+    );
+}
+
 void supervision::commit(const client::transaction& steps, commit_handler handler) {
     using results = std::vector<client::transaction_result>;
-    const clock::time_point limit =
-        std::max(stop_at_, clock::now() + zk_.timeout() / heartbeats_per_timeout);
     const auto asked = std::make_shared<attempt<results>>(zk_.get_executor(), std::move(handler));
     const auto timer =
-        std::make_shared<asio::basic_waitable_timer<clock>>(zk_.get_executor(), limit);
+        std::make_shared<asio::basic_waitable_timer<clock>>(zk_.get_executor(), request_limit());
     held_.async_commit(steps, [asked, timer](error_code failed, results outcomes) {
         asked->finish(failed, std::move(outcomes));
         timer->cancel();
@@ -70,28 +63,17 @@ void supervision::commit(const client::transaction& steps, commit_handler handle
     });
 }
 
-void supervision::send_heartbeat() {
-    zk_.async_sync("/", [weak = weak_from_this(), sent_at = clock::now()](error_code failed) {
-        if (const auto self = weak.lock(); self && !self->loss_) {
-            self->on_heartbeat(failed, sent_at);
-        }
-    });
-}
-
-void supervision::on_heartbeat(error_code failed, clock::time_point sent_at) {
-    const clock::duration timeout = zk_.timeout();
-    if (const auto held_until = held_.held_until(); held_until && !failed) {
-        const bool is_always_active = *active_since_ == clock::time_point{};
-        const auto margin =
-            reporting_margin(timeout, is_always_active ? timeout : sent_at - *active_since_);
-        deadline_ = std::min(*held_until, sent_at + timeout - margin);
-        stop_at_ = deadline_ - grace();
-        announce();
+void supervision::follow_heartbeat() {
+    const auto held_until = held_.held_until();
+    if (!held_until || loss_) {
+        return;
     }
-    heartbeat_.expires_at(sent_at + timeout / heartbeats_per_timeout);
-    heartbeat_.async_wait([weak = weak_from_this()](error_code) {
+    deadline_ = *held_until;
+    stop_at_ = deadline_ - grace();
+    announce();
+    held_.claim_->beat->on_change([weak = weak_from_this()](error_code) {
         if (const auto self = weak.lock()) {
-            self->send_heartbeat();
+            self->follow_heartbeat();
         }
     });
 }

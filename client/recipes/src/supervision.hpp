@@ -10,15 +10,12 @@
 #include <chrono>
 #include <memory>
 #include <optional>
+#include <string>
 
 namespace conclave::recipes::detail {
 
 /// Tells the owner of a lock when its work must begin to stop, and when it must have ended.
-///
-/// A follower that is cut off from its leader still answers pings, while the leader expires the
-/// session. So the deadlines move forward only with the reply to a `sync`, which needs the leader.
-///
-/// The first deadlines are earlier unless `session::fail_over_early` was called before the wait.
+/// The deadlines move forward with each `heartbeat`.
 class supervision : public std::enable_shared_from_this<supervision> {
 public:
     using clock = client::session_clock;
@@ -36,8 +33,8 @@ public:
         const client::session& zk, ownership held, std::optional<std::chrono::milliseconds> grace
     );
 
-    /// Returns whether work may continue. It is false until the leader has first confirmed the
-    /// session, and it becomes true again after an outage that the session has survived.
+    /// Returns whether work may continue. It becomes true again after an outage that ends before
+    /// the deadline.
     [[nodiscard]] bool is_safe() const { return !loss_ && clock::now() < stop_at_; }
 
     [[nodiscard]] clock::time_point stop_at() const { return stop_at_; }
@@ -49,11 +46,17 @@ public:
     /// Returns why the ownership has ended, or no error while it lasts.
     [[nodiscard]] error_code loss() const { return loss_; }
 
+    /// Returns the name of the node that has caused the loss `error::other_recipe`.
+    [[nodiscard]] const std::string& rival() const;
+
+    /// Returns how long a request of the work may wait: until `stop_at`, so that an outage does not
+    /// block the work for all of its grace period. A later request gets the time of one heartbeat.
+    [[nodiscard]] std::chrono::milliseconds request_limit() const;
+
     [[nodiscard]] ownership& held() { return held_; }
 
-    /// Does the same as `ownership::async_commit`, but fails with `errc::operation_timeout` at
-    /// `stop_at`. Otherwise an outage would block the work for all of its grace period. A write
-    /// that begins later gets the time of one heartbeat.
+    /// Does the same as `ownership::async_commit`, but fails with `errc::operation_timeout` after
+    /// `request_limit`.
     void commit(const client::transaction& steps, commit_handler handler);
 
     /// Waits until a deadline has moved or passed, or the ownership has ended.
@@ -63,8 +66,7 @@ public:
     void wake() { changed_->tell_all({}); }
 
 private:
-    void send_heartbeat();
-    void on_heartbeat(error_code failed, clock::time_point sent_at);
+    void follow_heartbeat();
     void on_loss(error_code why);
     void announce();
     [[nodiscard]] clock::duration grace() const;
@@ -72,8 +74,6 @@ private:
     client::session zk_;
     ownership held_;
     std::optional<std::chrono::milliseconds> chosen_grace_;
-    std::shared_ptr<const clock::time_point> active_since_;
-    asio::basic_waitable_timer<clock> heartbeat_;
     asio::basic_waitable_timer<clock> alarm_;
     std::shared_ptr<waiters> changed_;
     clock::time_point stop_at_;

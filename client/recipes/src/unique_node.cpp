@@ -47,15 +47,16 @@ asio::awaitable<error_code> read_creation(client::session zk, unique_node& made)
 
 } // namespace
 
-asio::awaitable<outcome<unique_node>>
-create_unique(client::session zk, std::string prefix, bytes data, client::create_options how) {
+asio::awaitable<outcome<unique_node>> create_unique(
+    client::session zk, std::string prefix, bytes data, client::create_options how, layout names
+) {
     unique_node made;
     made.prefix = prefix;
     while (true) {
         auto [failed, created] = co_await zk.async_create(prefix, data, how, as_result);
         if (failed == errc::no_node) {
             failed =
-                co_await make_container(zk, std::string{path::parent_of(prefix)}, how.access());
+                co_await make_parent(zk, std::string{path::parent_of(prefix)}, names, how.access());
         } else if (is_undecided(failed)) {
             failed = co_await find_unanswered(zk, made);
         } else if (!failed) {

@@ -3,6 +3,8 @@
 
 #include "client/recipes/src/launch.hpp"
 
+#include <conclave/recipes/layout.hpp>
+
 #include <optional>
 #include <string>
 
@@ -18,9 +20,10 @@ struct unique_node {
 
 /// Creates a node at `prefix`, which nobody else uses; with a sequential mode the server adds a
 /// number. Goes on across reconnects, finds what was created without an answer, and makes the
-/// parent as a container if it is missing.
-asio::awaitable<outcome<unique_node>>
-create_unique(client::session zk, std::string prefix, bytes data, client::create_options how);
+/// parent as `names` requires if it is missing.
+asio::awaitable<outcome<unique_node>> create_unique(
+    client::session zk, std::string prefix, bytes data, client::create_options how, layout names
+);
 
 /// Removes it, and strays.
 asio::awaitable<error_code> remove_unique(client::session zk, unique_node which);

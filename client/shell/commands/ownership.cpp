@@ -1,11 +1,15 @@
 /// Running a program while something is owned.
+#include "client/recipes/src/contest.hpp"
 #include "client/recipes/src/supervision.hpp"
 #include "client/shell/arguments.hpp"
+#include "client/shell/ignored_signals.hpp"
 #include "client/shell/job/job.hpp"
+#include "client/shell/job/process_tree.hpp"
 #include "client/shell/keys/contender.hpp"
 #include "client/shell/shell.hpp"
 #include "client/shell/signal_reader.hpp"
 
+#include <conclave/lock_names.hpp>
 #include <conclave/recipes/lock.hpp>
 #include <conclave/text.hpp>
 
@@ -26,6 +30,7 @@ namespace asio = boost::asio;
 
 namespace {
 
+using recipes::detail::contest_rules;
 using recipes::detail::supervision;
 using wait_limit_ms = std::optional<std::chrono::milliseconds>;
 
@@ -47,31 +52,48 @@ unexpected<failure> ended_by(int signal) {
     return failed_as(static_cast<exit_code>(signal_base + signal), {});
 }
 
-/// Returns the name of the owner for a message, or an empty text if no server tells it in time.
-std::string owner_of(shell& in, const recipes::lock& wanted) {
+/// Names the recipe of a contender for a message, unless it is the recipe of this command.
+std::string recipe_remark(std::string_view node, const contest_rules& own) {
+    const auto other = lock_names::parse(node);
+    const auto same = lock_names::parse(fmt::format("{}0000000000", own.marker));
+    return !other || !same || other->kind == same->kind
+               ? ""
+               : fmt::format(" with {}", lock_names::describe(other->kind));
+}
+
+/// Describes the owner for a message. The text is empty if no server tells it in time.
+std::string owner_of(shell& in, const std::shared_ptr<const recipes::detail::contest>& wanted) {
     const auto name = std::make_shared<std::optional<std::string>>();
     if (in.server().state() == client::session_state::connected) {
-        wanted.async_contenders([name](boost::system::error_code, const auto& queue) {
-            *name = queue.empty() ? "" : queue.front().identifier;
-        });
+        recipes::detail::list_contenders(
+            wanted,
+            [name, own = wanted->rules](boost::system::error_code, const auto& queue) {
+                *name = queue.empty() ? ""
+                                      : keys::owner_remark(queue.front().identifier) +
+                                            recipe_remark(queue.front().node, own);
+            }
+        );
         static_cast<void>(in.loop().run_for(std::chrono::seconds{1}, [&] {
             return name->has_value();
         }));
     }
-    return keys::owner_remark(name->value_or(""));
+    return name->value_or("");
 }
 
-/// Waits until this session holds the lock, and the leader of the ensemble has confirmed the
-/// session.
+/// Waits until this session holds the lock, and a job would have its whole grace period.
 outcome<std::shared_ptr<supervision>> acquire(
-    shell& in, const std::string& path, const recipes::contest_options& options, wait_limit_ms limit
+    shell& in,
+    const std::string& path,
+    const contest_rules& rules,
+    const recipes::contest_options& options,
+    wait_limit_ms limit
 ) {
     const client::session& zk = in.server().session();
-    const auto early_failover = zk.fail_over_early();
-    const recipes::lock wanted{zk, path, options};
+    const auto wanted = recipes::detail::make_contest(zk, path, rules, options);
     const auto asked = std::make_shared<acquisition>();
-    wanted.async_acquire_within(
-        limit.value_or(std::chrono::milliseconds::max()),
+    recipes::detail::acquire(
+        wanted,
+        {true, limit},
         asio::bind_cancellation_slot(
             asked->cancel.slot(),
             [asked, zk](boost::system::error_code failed, recipes::ownership gained) {
@@ -81,7 +103,12 @@ outcome<std::shared_ptr<supervision>> acquire(
         )
     );
     // Whoever waits takes its node out of the queue before it goes.
-    asio::signal_set endings{in.loop().context(), SIGTERM, SIGHUP};
+    asio::signal_set endings{in.loop().context()};
+    for (const int number : {SIGTERM, SIGHUP}) {
+        if (!was_ignored_at_start(number)) {
+            endings.add(number);
+        }
+    }
     endings.async_wait([weak =
                             std::weak_ptr{asked}](boost::system::error_code cancelled, int signal) {
         if (const auto waiting = weak.lock(); waiting && !cancelled) {
@@ -106,6 +133,17 @@ outcome<std::shared_ptr<supervision>> acquire(
             fmt::format("{}: somebody else holds it{}", path, owner_of(in, wanted));
         return unexpected{failure{exit_code::conflict, text, failed, path}};
     }
+    if (failed == recipes::error::other_recipe) {
+        const std::string text = fmt::format(
+            "{}: a program holds it with {}, which does not wait for this command; use another "
+            "path",
+            path,
+            asked->gained ? "another recipe"
+                          : "a semaphore (Curator's InterProcessSemaphoreV2 or "
+                            "InterProcessSemaphoreMutex, or kazoo's Semaphore)"
+        );
+        return unexpected{failure{exit_code::conflict, text, failed, path}};
+    }
     if (failed) {
         return failed_with(failed, path);
     }
@@ -114,12 +152,16 @@ outcome<std::shared_ptr<supervision>> acquire(
 
 /// A contender that loses its place before the job has begun goes to the end of the queue.
 outcome<std::shared_ptr<supervision>> acquire_across_sessions(
-    shell& in, const std::string& path, const recipes::contest_options& options, wait_limit_ms limit
+    shell& in,
+    const std::string& path,
+    const contest_rules& rules,
+    const recipes::contest_options& options,
+    wait_limit_ms limit
 ) {
     using std::chrono::steady_clock;
     const steady_clock::time_point began = steady_clock::now();
     for (wait_limit_ms rest = limit;;) {
-        auto held = acquire(in, path, options, rest);
+        auto held = acquire(in, path, rules, options, rest);
         const std::error_code failed = held ? std::error_code{} : held.error().error;
         if (limit) {
             rest =
@@ -173,9 +215,17 @@ outcome<> run_as_owner(
 }
 
 outcome<> check_program(const arguments& given) {
-    const bool has_program = given.count() > 1 && (given.word(1) != "--" || given.count() > 2);
-    return has_program ? outcome<>{}
-                       : misused("specify a program after the path: -- program [argument...]");
+    if (given.count() <= (given.count() > 1 && given.word(1) == "--" ? 2U : 1U)) {
+        return misused("specify a program after the path: -- program [argument...]");
+    }
+    if (const std::string_view obstacle = obstacle_to_supervision(); !obstacle.empty()) {
+        return failed_because(fmt::format(
+            "{}: the program was not run, because its processes could outlive the lock: {}",
+            given.word(0),
+            obstacle
+        ));
+    }
+    return {};
 }
 
 std::string identifier_of(const arguments& given) {
@@ -187,8 +237,9 @@ std::string identifier_of(const arguments& given) {
     return fmt::format("{}:{}", is_known ? host.data() : "unknown", getpid());
 }
 
-recipes::layout layout_of(const arguments& given) {
-    return given.has("kazoo") ? recipes::layout::kazoo : recipes::layout::curator;
+contest_rules rules_of(const arguments& given) {
+    const auto names = given.has("kazoo") ? recipes::layout::kazoo : recipes::layout::curator;
+    return given.has("latch") ? recipes::detail::latch_rules() : recipes::detail::lock_rules(names);
 }
 
 /// Signals end the wait but not the shell, so that it can leave the queue.
@@ -230,11 +281,15 @@ outcome<> run_while_key_owned(shell& in, const arguments& given, wait_limit_ms l
 
 /// A lock and an election use the same nodes or keys.
 outcome<> run_while_owned(shell& in, const arguments& given, wait_limit_ms limit) {
+    if (given.has("latch") && (given.has("kazoo") || given.has("kv"))) {
+        return misused("-latch, -kazoo and -kv choose different elections: use one of them");
+    }
     if (given.has("kv")) {
         return run_while_key_owned(in, given, limit);
     }
-    const recipes::contest_options options{layout_of(given), identifier_of(given), {}};
-    const auto held = acquire_across_sessions(in, given.word(0), options, limit);
+    const contest_rules rules = rules_of(given);
+    const recipes::contest_options options{rules.names, identifier_of(given), {}};
+    const auto held = acquire_across_sessions(in, given.word(0), rules, options, limit);
     if (!held) {
         return unexpected{held.error()};
     }
@@ -242,6 +297,14 @@ outcome<> run_while_owned(shell& in, const arguments& given, wait_limit_ms limit
     auto ran = run_as_owner(in, given, owner.held().fencing_token().value, [&] {
         return job_deadlines{owner.stop_at(), owner.deadline()};
     });
+    if (!ran && owner.loss() == recipes::error::other_recipe) {
+        in.output().remark(fmt::format(
+            "a program has joined {}{}, which does not wait for this command; choose that recipe "
+            "with -kazoo or elect -latch, or use another path",
+            given.word(0),
+            recipe_remark(owner.rival(), rules)
+        ));
+    }
     release(in, owner.held());
     return ran;
 }

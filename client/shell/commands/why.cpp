@@ -231,13 +231,22 @@ void print_lock(shell& in, const json& told) {
     if (!holders.is_array() || holders.empty()) {
         return print_sentences(in, told);
     }
+    const bool are_readers = std::all_of(holders.begin(), holders.end(), [](const json& each) {
+        return member_of(each, "shares") == true;
+    });
     in.print(answer::named_text{
         "answer",
         fmt::format(
             "lock {} is held by {}{}; waiting: {}",
             text_of(told, "path"),
             identifier_of(holders[0]),
-            holders.size() == 1 ? "" : fmt::format(" and {} more readers", holders.size() - 1),
+            holders.size() == 1
+                ? ""
+                : fmt::format(
+                      " and {} more{}",
+                      holders.size() - 1,
+                      are_readers ? " readers" : ", because their recipes ignore each other"
+                  ),
             member_of(told, "waiters").size()
         ),
         {}});

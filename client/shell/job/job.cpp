@@ -168,7 +168,7 @@ outcome<job_end> supervise_job(
         if (report && report->what == keeper_report::kind::lingering) {
             in.output().remark(fmt::format(
                 "{} has ended, but its process {} still runs and keeps the lock; Ctrl-C or SIGTERM "
-                "stops it. Start daemons with setsid",
+                "stops it. Start daemons with setsid, in their foreground mode",
                 words.front(),
                 report->value
             ));

@@ -1,6 +1,7 @@
 #include "client/shell/job/keeper.hpp"
 
 #include "client/shell/child_process.hpp"
+#include "client/shell/ignored_signals.hpp"
 #include "client/shell/job/process_tree.hpp"
 
 #include <algorithm>
@@ -60,7 +61,6 @@ public:
         if (clock::now() >= deadlines_.stop_at) { // The shell was paused after the acquisition.
             return {keeper_report::kind::ended, 0, true};
         }
-        std::signal(SIGCHLD, SIG_DFL);
         const auto started = start_program(words, mask);
         if (!started) {
             return {keeper_report::kind::cannot_run, started.error()};
@@ -109,12 +109,11 @@ private:
         return has_children;
     }
 
-    /// Recognizes `setsid` and `nohup`. A process that has only inherited an ignored SIGHUP from
-    /// the program is no daemon.
+    /// Recognizes `setsid` and `nohup`. What a process has only inherited makes it no daemon: an
+    /// ignored SIGHUP, or a session such as the one that `su -c` starts.
     [[nodiscard]] bool is_daemon(pid_t id) const {
-        const pid_t session = getsid(id);
-        return (session >= 0 && session != session_) ||
-               (!program_ignored_hangup_ && ignores_hangup(id));
+        const bool may_have_inherited = program_ignored_hangup_ || was_ignored_at_start(SIGHUP);
+        return getsid(id) == id || (!may_have_inherited && ignores_hangup(id));
     }
 
     /// A job that ends by itself may leave a daemon, such as a service that it has deployed.
@@ -130,7 +129,7 @@ private:
             !std::exchange(has_reported_lingering_, true)) {
             send_report(channel_, {keeper_report::kind::lingering, worker->id});
         }
-        return worker == left.end() && !left.empty(); // Without /proc, nothing is known of them.
+        return worker == left.end() && !left.empty();
     }
 
     void enforce() {
@@ -238,7 +237,6 @@ private:
     int signals_ = -1;
     int timer_ = -1;
     pid_t shell_ = getppid();
-    pid_t session_ = getsid(0); ///< of the shell and the job
     bool has_shell_ = true;
     job_deadlines deadlines_;
     pid_t program_ = 0;

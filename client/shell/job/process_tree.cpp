@@ -4,11 +4,14 @@
 
 #include <fmt/format.h>
 
+#include <cerrno>
 #include <csignal>
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <map>
 #include <sstream>
+#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -29,13 +32,18 @@ pid_t parent_of_process(pid_t id) {
     return parent;
 }
 
+/// The /proc of another PID namespace would name the wrong processes.
+bool is_own_proc() {
+    std::error_code failed;
+    return std::filesystem::read_symlink("/proc/self", failed) == std::to_string(getpid());
+}
+
 } // namespace
 
 std::vector<process> descendants(const std::set<pid_t>& excluded) {
     namespace fs = std::filesystem;
     std::error_code failed;
-    // The /proc of another PID namespace would name the wrong processes.
-    if (fs::read_symlink("/proc/self", failed) != std::to_string(getpid())) {
+    if (!is_own_proc()) {
         return {};
     }
     std::multimap<pid_t, pid_t> children;
@@ -56,6 +64,37 @@ std::vector<process> descendants(const std::set<pid_t>& excluded) {
     }
     found.erase(found.begin());
     return found;
+}
+
+std::string_view obstacle_to_supervision() {
+    if (!is_own_proc()) {
+        return "/proc is missing or belongs to another PID namespace; mount this namespace's own, "
+               "as `unshare --mount-proc` does";
+    }
+    // hidepid conceals each process that cannot be traced, such as ssh-agent or a setuid program.
+    // Groups and capabilities lift it, so a trial is more reliable than the mount options.
+    const pid_t self = getpid();
+    const pid_t probe = fork();
+    if (probe == 0) {
+        prctl(PR_SET_DUMPABLE, 0);
+        prctl(PR_SET_PDEATHSIG, SIGKILL);
+        if (getppid() == self) {
+            raise(SIGSTOP);
+        }
+        _exit(EXIT_SUCCESS);
+    }
+    if (probe < 0) {
+        return "no process can be created; check the limits on processes and memory";
+    }
+    while (waitpid(probe, nullptr, WUNTRACED) < 0 && errno == EINTR) {
+    }
+    const bool is_visible = parent_of_process(probe) == self;
+    kill(probe, SIGKILL);
+    while (waitpid(probe, nullptr, 0) < 0 && errno == EINTR) {
+    }
+    return is_visible ? ""
+                      : "/proc is mounted with hidepid; add this user to the group in its option "
+                        "gid=, or set ProtectProc=default in the systemd unit";
 }
 
 bool ignores_hangup(pid_t id) {

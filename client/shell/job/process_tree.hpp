@@ -2,6 +2,7 @@
 #pragma once
 
 #include <set>
+#include <string_view>
 #include <sys/types.h>
 #include <vector>
 
@@ -15,6 +16,10 @@ struct process {
 /// Returns the living descendants of this process, parents before their children. It leaves out the
 /// processes in `excluded` with their descendants, and finds nothing without a usable /proc.
 [[nodiscard]] std::vector<process> descendants(const std::set<pid_t>& excluded = {});
+
+/// Returns why `descendants` would miss processes, and what to do about it. Returns an empty text
+/// if it finds all.
+[[nodiscard]] std::string_view obstacle_to_supervision();
 
 /// Also works for a child that has ended, until it is reaped.
 [[nodiscard]] bool ignores_hangup(pid_t id);

@@ -1,4 +1,5 @@
 /// The command `conclave`; docs/shell.md.
+#include "client/shell/ignored_signals.hpp"
 #include "client/shell/program.hpp"
 
 #include <clocale>
@@ -6,6 +7,7 @@
 #include <exception>
 
 int main(int argc, char** argv) {
+    conclave::shell::note_ignored_signals();
     // Only what characters are: names of months stay English, as scripts expect them.
     std::setlocale(LC_CTYPE, "");
     try {

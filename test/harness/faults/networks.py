@@ -4,6 +4,7 @@ Nothing is ever lost or changed within a connection, as TCP has it: a direction 
 is let go, or the connection is reset.
 """
 
+import contextlib
 import selectors
 import socket
 import struct
@@ -79,6 +80,16 @@ class Network:
                 if set(passage.ends) == {one, other}:
                     self.end(passage, reset=True)
         self.wake()
+
+    def abandon(self, server):
+        """The others see their connections to this server reset, while the server itself only hears nothing more."""
+        with self.lock:
+            self.isolate(server)
+            self.refused.update(frozenset((server, other)) for other in range(len(self.ports)))
+            for passage in self.passages:
+                for other in set(passage.ends) - {server} if server in passage.ends else ():
+                    with contextlib.suppress(OSError):
+                        passage.ends[other].shutdown(socket.SHUT_RDWR)
 
     def heal(self, reset=False):
         """Everything passes again: first what was held, unless `reset`, which ends connections that were held up."""

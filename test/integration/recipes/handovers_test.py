@@ -16,6 +16,7 @@ from concurrent.futures import ThreadPoolExecutor
 from harness import programs, testbed
 from harness.ensembles import Ensemble, pause, resume
 from harness.etcd.key_clients import open_port
+from harness.faults.networks import Network
 from passage import Passage
 
 TIMEOUT_MS = 4000
@@ -128,18 +129,23 @@ class Handovers(unittest.TestCase):
         self.assertEqual([each.kind for each in owners if each.process.poll() is not None], [])
 
     def test_an_owner_is_cut_off_together_with_its_server(self):
-        if not self.has_keys:
-            self.skipTest("the links between ZooKeeper's servers are not redirected")
+        self.check_cut_off(lambda ensemble: ensemble.followers()[0], Network.isolate)
+
+    def test_an_owner_stays_with_a_deposed_leader(self):
+        """ZooKeeper's old leader answers `sync` until `syncLimit` has passed."""
+        self.check_cut_off(Ensemble.leader, Network.abandon)
+
+    def check_cut_off(self, choose, cut_off):
         ensemble = self.ensemble()
         ensemble.divide(self)
-        leader = ensemble.start().leader()
-        follower = ensemble.followers(leader)[0]
-        kinds = "nodes", "library", "keys"
-        owners = [self.contender(kind, follower, kind, stop_s=1000) for kind in kinds]
+        victim = choose(ensemble.start())
+        kinds = ["nodes", "library", *["keys"] * self.has_keys]
+        owners = [self.contender(kind, victim, kind, stop_s=1000) for kind in kinds]
         for each in owners:
             self.addCleanup(each.end)
             self.assertEqual(each.state(), "running")
-        ensemble.network.isolate(ensemble.index(follower))
+        cut_off(ensemble.network, ensemble.index(victim))
+        leader = ensemble.leader(besides=[victim])
         successors = [self.contender(kind, leader, kind) for kind in kinds]
         for each in successors:
             self.addCleanup(each.end)

@@ -8,11 +8,13 @@ on.
 
 import itertools
 import os
+import select
+import subprocess
 import unittest
 
 from harness import programs
 from harness.servers import KAZOO_RETRY
-from harness.testbed import await_that
+from harness.testbed import WAIT_S, await_that
 from partners import CuratorPartner, KazooClient, KazooPartner, OurPartner
 
 
@@ -94,6 +96,33 @@ class Layouts:
 
     def test_lock(self):
         self.check_exclusion(["lock", "{}"], ["lock", "{}"])
+
+    def start_job(self, *words):
+        """Runs a job under the shell. It prints a line, and ends when its input does."""
+        process = subprocess.Popen(
+            [programs.program_path("conclave"), "-s", self.server.connect_string, *words, self.path, "--", "sh", "-c", "echo; exec cat"],
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+        self.enterContext(process)
+        self.addCleanup(process.kill)
+        return process
+
+    def check_the_shell_beside(self, verb, recipe, *words):
+        """`words` choose another recipe than `verb`. Whoever comes first, the job does not go on beside its owner."""
+        held = self.theirs.begin(verb, self.path)
+        held.result()
+        refused = self.start_job("lock", "-t", "0", *words)
+        self.assertIn(recipe, refused.stderr.read())
+        self.assertEqual((refused.wait(), refused.stdout.read()), (5, ""))
+        self.theirs.call("release", held.id)
+        self.await_children(self.path, 0)
+
+        stopped = self.start_job("lock", *words)
+        self.assertEqual(stopped.stdout.readline(), "\n")
+        held = self.theirs.begin(verb, self.path)
+        self.assertEqual(stopped.wait(WAIT_S), 1)
+        self.assertIn(recipe, stopped.stderr.read())
+        held.result()
+        self.theirs.call("release", held.id)
 
     def test_many_turns(self):
         """A step is lost unless all take turns."""
@@ -230,6 +259,9 @@ class BesideKazoo(Layouts, programs.ProgramTest):
     def taken(self):
         return f"{self.path}/taken"
 
+    def test_the_shell_with_curators_names(self):
+        self.check_the_shell_beside("lock", "kazoo's Lock")
+
     def test_counter_as_text(self):
         self.check_counter("text")
 
@@ -273,6 +305,31 @@ class BesideCurator(Layouts, programs.ProgramTest):
 
     def test_latch(self):
         self.check_exclusion(["latch", "{}"], ["latch", "{}"])
+
+    def test_the_shell_joins_a_latch(self):
+        earlier = self.theirs.begin("latch", self.path)
+        earlier.result()
+        job = self.start_job("elect", "-latch")
+        self.await_children(self.path, 2)
+        later = self.theirs.begin("latch", self.path)
+        self.check_waits(self.path, 3, later)
+        self.assertEqual(select.select([job.stdout], [], [], 0)[0], [])
+        self.theirs.call("release", earlier.id)
+        self.assertEqual(job.stdout.readline(), "\n")
+        self.check_waits(self.path, 2, later)
+        job.stdin.close()
+        self.assertEqual(job.wait(WAIT_S), 0)
+        later.result()
+        self.theirs.call("release", later.id)
+
+    def test_the_shell_beside_a_latch(self):
+        self.check_the_shell_beside("latch", "LeaderLatch")
+
+    def test_the_shell_beside_a_writer(self):
+        self.check_the_shell_beside("write", "InterProcessReadWriteLock")
+
+    def test_the_shell_with_kazoos_names(self):
+        self.check_the_shell_beside("lock", "InterProcessMutex", "-kazoo")
 
     def test_a_writer_waits_for_a_downgraded_lock(self):
         if "CONCLAVE_CURRENT_CURATOR" not in os.environ:

@@ -61,6 +61,18 @@ TEST_CASE("lock queue: readers in front hold together", "[admin][locks]") {
     CHECK(written.holders.size() == 1);
 }
 
+TEST_CASE("lock queue: a recipe that ignores the holder holds too", "[admin][locks]") {
+    const lock_queue queue = queue_of(children(
+        {"_c_2719f9ec-0000-4000-8000-00000000000a-lock-0000000001",
+         "_c_2719f9ec-0000-4000-8000-00000000000b-latch-0000000002",
+         "_c_2719f9ec-0000-4000-8000-00000000000c-latch-0000000003",
+         "_c_2719f9ec-0000-4000-8000-0000c0c1a7e0-__WRIT__0000000004"}
+    ));
+    REQUIRE(queue.holders.size() == 2);
+    CHECK(queue.holders.back().number == 2);
+    CHECK(queue.waiters.size() == 2);
+}
+
 TEST_CASE("lock queue: locks are told apart from groups by their names", "[admin][locks]") {
     CHECK(looks_like_lock("/a", "_c_2719f9ec-0000-4000-8000-00000000000a-lock-0000000000"));
     CHECK(looks_like_lock("/a", "0123456789abcdef__lock__0000000000"));

@@ -6,7 +6,9 @@
 
 #include <algorithm>
 #include <condition_variable>
+#include <csignal>
 #include <future>
+#include <sys/resource.h>
 #include <sys/wait.h>
 #include <thread>
 #include <unistd.h>
@@ -131,18 +133,55 @@ TEST_CASE(
     testing::server server;
     program one{server, 3s};
     std::size_t session_count = 0;
-    const auto outcome = one.zk.run_with_lock("/lock", [&](const std::stop_token& stop, auto) {
-        server.partition();
-        sleep_for(stop, 1min);
-        one.await(event_kind::stop_overdue);
-        session_count = server.session_count();
-        server.heal();
-    });
+    const auto outcome = one.zk.run_with_lock(
+        "/lock",
+        [&](const std::stop_token& stop, auto) {
+            server.partition();
+            sleep_for(stop, 1min);
+            one.await(event_kind::stop_overdue);
+            session_count = server.session_count();
+            server.heal();
+        },
+        {.aborts_if_overdue = false}
+    );
     CHECK(outcome == lock_outcome::interrupted);
     CHECK(session_count == 1);
     const auto events = one.events.all();
     CHECK(std::ranges::count(events, event_kind::stop_requested, &coordinator_event::what) == 1);
     CHECK(std::ranges::count(events, event_kind::acquired, &coordinator_event::what) == 1);
+}
+
+TEST_CASE("coordinator: a function that outlasts its lock ends the process", "[coordinator]") {
+    const pid_t child = fork();
+    if (child == 0) {
+        const rlimit no_core{};
+        setrlimit(RLIMIT_CORE, &no_core);
+        std::signal(SIGABRT, SIG_DFL); // Catch would report it.
+        testing::server server;
+        program one{server, 3s};
+        static_cast<void>(one.zk.run_with_lock("/lock", [&](const auto&, auto) {
+            server.partition();
+            sleep_for({}, 1min);
+        }));
+        _exit(0);
+    }
+    int status = 0;
+    waitpid(child, &status, 0);
+    CHECK((WIFSIGNALED(status) && WTERMSIG(status) == SIGABRT));
+}
+
+TEST_CASE("coordinator: an outage blocks a read only until the stop", "[coordinator]") {
+    testing::server server;
+    program one{server, 6s};
+    const auto outcome = one.zk.run_with_lock("/lock", [&](const auto& stop, auto) {
+        server.partition();
+        CHECK(code_of([&] { one.zk.get("/"); }) == errc::operation_timeout);
+        sleep_for(stop, 1min);
+        server.heal();
+    });
+    CHECK(outcome == lock_outcome::interrupted);
+    const auto events = one.events.all();
+    CHECK(std::ranges::count(events, event_kind::stop_overdue, &coordinator_event::what) == 0);
 }
 
 TEST_CASE("coordinator: a reconnect does not stop the function", "[coordinator]") {

@@ -5,6 +5,7 @@
 #include <conclave/recipes.hpp>
 #include <conclave/recipes/blocking.hpp>
 
+#include <boost/asio/this_coro.hpp>
 #include <catch2/catch.hpp>
 
 #include <sys/wait.h>
@@ -134,6 +135,140 @@ asio::awaitable<void> only_contenders_delete_a_lock() {
     CHECK(std::get<0>(co_await stranger.async_remove(held.node(), as_result)) == errc::no_auth);
     co_await stranger.async_create("/locks/of-another-team", "", throwing);
     co_await held.async_release(throwing);
+}
+
+asio::awaitable<std::string> join_as_curator_latch(client::session zk, std::string path) {
+    const std::string prefix = path + "/_c_3f2b7c1e-5a90-4d1c-8e77-0123456789ab-latch-";
+    const auto made =
+        co_await zk.async_create(prefix, "", create_mode::ephemeral_sequential, throwing);
+    co_return made.path;
+}
+
+asio::awaitable<void> unknown_contenders_count() {
+    const testing::server server;
+    const client::session zk = co_await connected(server);
+    co_await zk.async_create("/door", "", throwing);
+    co_await zk.async_create("/door/report-", "", create_mode::persistent_sequential, throwing);
+    const auto other =
+        co_await zk.async_create("/door/n_", "", create_mode::ephemeral_sequential, throwing);
+    const lock door{zk, "/door"};
+    const auto [refused, none] = co_await door.async_try_acquire(as_result);
+    CHECK(refused == error::not_acquired);
+    const auto queue = co_await door.async_contenders(throwing);
+    CHECK(queue.size() == 1);
+    co_await zk.async_remove(other.path, throwing);
+    const ownership held = co_await door.async_try_acquire(throwing);
+    CHECK(held.is_held());
+}
+
+asio::awaitable<void> owner_and_waiter_yield_to_a_rival() {
+    const testing::server server;
+    const client::session zk = co_await connected(server);
+    const lock door{zk, "/door"};
+    const ownership first = co_await door.async_acquire(throwing);
+    CHECK(first.is_held());
+    const pending second;
+    door.async_acquire(second.handler());
+    co_await await_children(zk, "/door", 2);
+    const std::string rival = co_await join_as_curator_latch(zk, "/door");
+    const auto [why] = co_await first.async_lost(as_result);
+    CHECK(why == error::other_recipe);
+    CHECK_FALSE(first.is_held());
+    co_await await_children(zk, "/door", 2);
+    co_await let_them_react(zk);
+    CHECK_FALSE(second.held->has_value());
+    co_await zk.async_remove(rival, throwing);
+    co_await await_condition([&] { return second.is_held(); });
+}
+
+asio::awaitable<void> leases_are_not_overlooked(layout names) {
+    const testing::server server;
+    const client::session zk = co_await connected(server);
+    contest_options own;
+    own.names = names;
+    contest_options other;
+    other.names = names == layout::kazoo ? layout::curator : layout::kazoo;
+    const semaphore slots{zk, "/slots", 1, own};
+    const semaphore other_slots{zk, "/slots", 1, other};
+    const lock door{zk, "/slots"};
+    ownership lease = co_await slots.async_acquire(throwing);
+    const auto [lock_refused, no_lock] = co_await door.async_acquire(as_result);
+    CHECK(lock_refused == error::other_recipe);
+    const auto [lease_refused, no_lease] = co_await other_slots.async_acquire(as_result);
+    CHECK(lease_refused == error::other_recipe);
+    co_await lease.async_release(throwing);
+    const ownership held = co_await door.async_acquire(throwing);
+    CHECK(held.is_held());
+}
+
+asio::awaitable<void> kazoo_paths_stay() {
+    testing::server server;
+    const client::session zk = co_await connected(server);
+    contest_options options;
+    options.names = layout::kazoo;
+    const lock door{zk, "/a/door", options};
+    const semaphore slots{zk, "/b/slots", 1, options};
+    const lock swept{zk, "/swept"};
+    ownership held = co_await door.async_acquire(throwing);
+    co_await held.async_release(throwing);
+    held = co_await slots.async_acquire(throwing);
+    co_await held.async_release(throwing);
+    held = co_await swept.async_acquire(throwing);
+    co_await held.async_release(throwing);
+    co_await zk.async_close(throwing);
+    server.advance(10min);
+    const client::session later = co_await connected(server);
+    co_await await_children(later, "/", 3); // a, b and zookeeper
+    const auto locks = co_await children(later, "/a");
+    const auto semaphores = co_await children(later, "/b");
+    CHECK(locks.size() == 1);
+    CHECK(semaphores.size() == 2);
+
+    co_await later.async_set("/b/slots", "2", throwing); // as kazoo stores its number of leases
+    const semaphore fewer{later, "/b/slots", 1, options};
+    const auto [refused, none] = co_await fewer.async_acquire(as_result);
+    CHECK(refused == error::other_recipe);
+}
+
+asio::awaitable<void> ownership_lasts_by_heartbeats() {
+    testing::server server;
+    client::settings chosen = settings_for(server);
+    chosen.session_timeout = 6s;
+    client::session zk{co_await asio::this_coro::executor, chosen};
+    co_await zk.async_connect(throwing);
+    const lock door{zk, "/door"};
+    const ownership held = co_await door.async_acquire(throwing);
+    const auto first_limit = held.held_until();
+    CHECK(first_limit <= client::session_clock::now() + 4500ms); // before a follower's last report
+    co_await await_condition([&] { return held.held_until() > first_limit; });
+    server.partition();
+    const auto [why] = co_await held.async_lost(as_result);
+    CHECK(why == client::condition::session_lost);
+    server.heal();
+    const client::session other = co_await connected(server);
+    co_await await_children(other, "/door", 0);
+    CHECK_FALSE(held.is_held());
+}
+
+TEST_CASE("ownership: it ends for good when no quorum confirms the session", "[recipes]") {
+    run(ownership_lasts_by_heartbeats);
+}
+
+TEST_CASE("other writers: an unknown node contends if it is ephemeral", "[recipes]") {
+    run(unknown_contenders_count);
+}
+
+TEST_CASE("other writers: a lock yields to a recipe that ignores it", "[recipes]") {
+    run(owner_and_waiter_yield_to_a_rival);
+}
+
+TEST_CASE("other writers: the leases of another semaphore refuse an acquisition", "[recipes]") {
+    const layout names = GENERATE(layout::curator, layout::kazoo);
+    run([names] { return leases_are_not_overlooked(names); });
+}
+
+TEST_CASE("other writers: the paths of kazoo's layout are persistent", "[recipes]") {
+    run(kazoo_paths_stay);
 }
 
 TEST_CASE("other writers: a waiter enters a deleted queue again", "[recipes]") {

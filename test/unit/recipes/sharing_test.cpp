@@ -6,6 +6,7 @@
 #include <boost/asio/bind_cancellation_slot.hpp>
 #include <boost/asio/cancellation_signal.hpp>
 #include <boost/asio/error.hpp>
+#include <boost/asio/this_coro.hpp>
 #include <catch2/catch.hpp>
 
 using namespace conclave;
@@ -324,7 +325,11 @@ public:
     asio::awaitable<void>
     join(const testing::server& server, std::size_t session_count, std::size_t count) {
         for (std::size_t index = 0; index < session_count; ++index) {
-            sessions_.push_back(co_await connected(server));
+            client::settings chosen = settings_for(server);
+            chosen.session_timeout = 1h; // No heartbeat falls between the counted requests.
+            const client::session zk{co_await asio::this_coro::executor, chosen};
+            sessions_.push_back(zk);
+            co_await sessions_.back().async_connect(throwing);
         }
         for (std::size_t index = 0; index < count; ++index) {
             const recipes::lock door{sessions_[index % session_count], "/door"};
@@ -362,7 +367,9 @@ asio::awaitable<void> wakes_one_of_many() {
     constexpr std::size_t contender_count = 1000;
     constexpr std::size_t session_count = 10;
     constexpr std::size_t release_count = 50;
-    testing::server server;
+    testing::server_settings patient;
+    patient.session_timeout_max = 1h;
+    testing::server server{patient};
     queue_of_contenders contenders;
     co_await contenders.join(server, session_count, contender_count);
     const client::session observer = co_await connected(server);
@@ -374,7 +381,7 @@ asio::awaitable<void> wakes_one_of_many() {
         const std::size_t requests = server.request_count();
         const std::size_t notifications = server.notification_count();
         co_await contenders.hand_over();
-        // The removal, and a look at the queue by the one that it has woken, unless that one knows.
+        // The removal, and a look at the queue by the one that it has woken.
         CHECK(server.request_count() <= requests + 2);
         CHECK(server.notification_count() == notifications + 1);
     }

@@ -24,8 +24,10 @@ struct ownership_options {
     /// The time that the function has for returning after a stop request. The default is a quarter
     /// of the session timeout, and the maximum is a third.
     std::optional<std::chrono::milliseconds> grace{};
-    /// Aborts the process if the function is still running at the end of the grace period.
-    bool aborts_if_overdue = false;
+    /// Aborts the process if the function is still running at the end of the grace period, because
+    /// another program may then own the lock. Turn it off only if all effects of the function are
+    /// fenced.
+    bool aborts_if_overdue = true;
     /// Makes the call leave the queue, or stop the function, and return.
     std::stop_token stop{};
     /// For `run_with_lock`: the longest wait for the lock. With 0, it takes only a free lock.

@@ -1,9 +1,11 @@
 #include "server/ports/admin/api/lock_queue.hpp"
 
+#include <conclave/lock_names.hpp>
 #include <conclave/path.hpp>
 #include <conclave/text.hpp>
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 namespace conclave::admin {
@@ -75,11 +77,26 @@ lock_queue queue_of(std::vector<zookeeper::child_copy> children) {
         }
     }
     std::ranges::stable_sort(all, {}, &contender::number);
+    const auto entry_of = [](const contender& each) {
+        return lock_names::parse(each.name).value_or(lock_names::entry{});
+    };
+    const auto is_known = [&](const contender& each) {
+        return entry_of(each).kind != lock_names::family::unknown;
+    };
+    if (std::ranges::any_of(all, is_known)) { // The recipes pass over other persistent nodes.
+        std::erase_if(all, [&](const contender& each) {
+            return !is_known(each) && each.node && each.node->about.ephemeral_owner == session_id{};
+        });
+    }
     lock_queue queue;
+    std::map<lock_names::family, bool> has_writer; // of each family that stands further ahead
     for (contender& each : all) {
-        const bool holds = queue.waiters.empty() &&
-                           (queue.holders.empty() || (queue.holders.back().shares && each.shares));
-        (holds ? queue.holders : queue.waiters).push_back(std::move(each));
+        const lock_names::entry own = entry_of(each);
+        const bool waits = std::ranges::any_of(has_writer, [&](const auto& ahead) {
+            return (ahead.second || !each.shares) && (!own.is_selective || ahead.first == own.kind);
+        });
+        has_writer[own.kind] = has_writer[own.kind] || !each.shares;
+        (waits ? queue.waiters : queue.holders).push_back(std::move(each));
     }
     return queue;
 }

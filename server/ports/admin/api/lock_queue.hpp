@@ -37,7 +37,8 @@ struct contender {
 
 /// In the order in which they get the lock.
 struct lock_queue {
-    std::vector<contender> holders; ///< one, or several that share
+    /// One, or several that share, or several whose recipes do not recognize each other.
+    std::vector<contender> holders;
     std::vector<contender> waiters;
 };
 

@@ -233,7 +233,13 @@ bytes answer_of(const lock_facts& facts) {
         facts.path,
         who,
         queue.holders.size() == 1 ? bytes{}
-                                  : fmt::format(" and {} more readers", queue.holders.size() - 1),
+                                  : fmt::format(
+                                        " and {} more{}",
+                                        queue.holders.size() - 1,
+                                        std::ranges::all_of(queue.holders, &contender::shares)
+                                            ? " readers"
+                                            : ", because their recipes ignore each other"
+                                    ),
         queue.waiters.size()
     );
 }

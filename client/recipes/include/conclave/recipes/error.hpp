@@ -24,6 +24,9 @@ enum class error {
     /// More changes were pending than the cache stores, and some were dropped. Read the whole cache
     /// again.
     changes_lost,
+    /// Another program uses the same path with an incompatible recipe, or with another number of
+    /// leases. An acquisition has failed, or an ownership has ended.
+    other_recipe,
 };
 
 /// Returns the category of `error`, named "conclave.recipes".

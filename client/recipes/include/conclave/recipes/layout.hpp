@@ -5,10 +5,9 @@
 
 namespace conclave::recipes {
 
-/// The client library whose node names a recipe uses. All programs that use the same path must use
-/// the same names. This library recognizes the nodes of both, whichever it creates itself; Curator
-/// and kazoo recognize only their own. So choose the library that the other programs on this path
-/// use.
+/// The client library whose node names a recipe uses. This library waits for the nodes of all
+/// recipes, but Curator and kazoo recognize only their own. So choose the library that the other
+/// programs on this path use.
 enum class layout : std::uint8_t {
     curator, ///< Apache Curator: `_c_<uuid>-lock-0000000000`
     kazoo,   ///< kazoo: `<hex>__lock__0000000000`

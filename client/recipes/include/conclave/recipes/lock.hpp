@@ -80,6 +80,7 @@ struct contest_options {
 ///
 /// **Errors** of acquisitions:
 /// - `error::not_acquired`;
+/// - `error::other_recipe`: a semaphore uses the path;
 /// - `asio::error::operation_aborted`: the call was cancelled. It gives up its place in the queue
 ///   in the background;
 /// - errors that match `condition::session_lost`;
@@ -87,7 +88,8 @@ struct contest_options {
 ///
 /// The lock is **not reentrant**: a second acquisition waits for the first one, even in the same
 /// session. Different objects with the same path are the same lock. If the path does not exist, it
-/// is created as container nodes, which the server deletes when they are empty.
+/// is created as container nodes, which the server deletes when they are empty. With
+/// `layout::kazoo`, the nodes are persistent.
 ///
 /// Compatible with Curator's InterProcessMutex or kazoo's Lock on the same path
 /// (`contest_options::names`). **Threads**: the rules of `client::session` apply.

@@ -13,6 +13,7 @@ namespace conclave::recipes {
 namespace detail {
 
 struct claim;
+class supervision;
 
 using plain_handler = boost::asio::any_completion_handler<void(boost::system::error_code)>;
 using commit_handler = boost::asio::any_completion_handler<
@@ -34,9 +35,9 @@ void commit_guarded(
 /// **Guarantee**: while `is_held()` returns true, no other program that uses the same recipe is the
 /// owner. `is_held()` uses the clock of this process and returns false no later than a server can
 /// expire the session, with or without a connection. Even a process that was suspended for an hour
-/// gets false from its first call. There is one exception: a server that is cut off from its
-/// leader, together with this process, continues to answer it for a while.
-/// `settings::deadline_margin` compensates for that.
+/// gets false from its first call. While a program owns a lock, a leadership or a lease, its
+/// session commits an empty transaction twelve times per session timeout. So a server that is cut
+/// off from the quorum cannot prolong the ownership.
 ///
 /// **Limit**: time passes between a call of `is_held()` and the next action, and the process may be
 /// suspended in between. Actions that two programs must never do at the same time need one of
@@ -62,10 +63,10 @@ public:
     ~ownership();
 
     /// Returns whether this program is the owner. It returns false after a release, after the
-    /// session was lost or could have expired, and after another program has deleted the node. The
-    /// watch for such a deletion is set by the first call, or one second after the acquisition. It
-    /// returns true while the session is suspended: the node still exists, and no other program can
-    /// become the owner before the deadline of the session.
+    /// session was lost or could have expired, and for the other reasons of `async_lost`. The
+    /// watches for other programs are set by the first call, or one second after the acquisition.
+    /// It returns true while the session is suspended: the node still exists, and no other program
+    /// can become the owner before the deadline of the session.
     [[nodiscard]] bool is_held() const;
 
     /// Returns the time until which the ownership is guaranteed if no server answers any more, or
@@ -117,6 +118,7 @@ public:
     /// Waits until the ownership is lost: `void(error_code)`. Several calls may be pending. The
     /// error tells why:
     /// - `error::not_owner`: another program has deleted the node;
+    /// - `error::other_recipe`: a program whose recipe ignores this owner has joined the queue;
     /// - errors that match `condition::session_lost`: the session has ended or could have expired;
     /// - `asio::error::operation_aborted`: it was released, or the call was cancelled.
     template <class Token = client::default_token>
@@ -131,6 +133,8 @@ public:
     }
 
 private:
+    friend class detail::supervision;
+
     std::shared_ptr<detail::claim> claim_;
 };
 

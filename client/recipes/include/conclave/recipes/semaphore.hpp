@@ -21,8 +21,8 @@ void acquire_lease(std::shared_ptr<const lease_pool> from, patience how, ownersh
 /// and the deadline. Its fencing token is unique, but because several programs own a lease at the
 /// same time, another system cannot reject the lower token.
 ///
-/// Acquiring takes four round trips (queue, count, lease, leaving the queue), and releasing takes
-/// one. The errors and thread rules are those of `lock`. Compatible with Curator's
+/// Acquiring takes five round trips (queue, layout, count, lease, leaving the queue), and releasing
+/// takes one. The errors and thread rules are those of `lock`. Compatible with Curator's
 /// InterProcessSemaphoreV2 or kazoo's Semaphore on the same path (`contest_options::names`).
 class semaphore {
 public:

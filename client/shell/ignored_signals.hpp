@@ -1,0 +1,15 @@
+/// Signals that the caller has made the shell ignore, as `nohup` does. They stay ignored in the
+/// shell and in the programs that it runs.
+#pragma once
+
+namespace conclave::shell {
+
+/// Must run before any signal handler is installed.
+void note_ignored_signals();
+
+[[nodiscard]] bool was_ignored_at_start(int signal);
+
+/// Makes a new process ignore these signals again, before it runs a program.
+void restore_ignored_signals();
+
+} // namespace conclave::shell
