@@ -82,7 +82,7 @@ MODULES = {
         "fmt json xxhash os threads"),
     "server/tools/remote": ("remote", "common sockets certificates tls maintenance", "fmt openssl os"),
     "server/tools/from_etcd": ("from-etcd",
-                               "common replica kv core log archive sockets maintenance remote zookeeper-import preflight",
+                               "common zab replica kv core log archive sockets maintenance remote zookeeper-import preflight",
                                "fmt json crypt nghttp2 os threads"),
     "server/tools/zookeeper_scripts": ("zookeeper-scripts", "common maintenance zookeeper-import", "fmt json zlib os"),
     "server/tools/commands": (

@@ -24,6 +24,9 @@ applied_state::apply(const zab::entry& next, tree::change_listener& listener) {
     if (!history_.advance_to(next)) {
         return unexpected{misfit{"its EpochStart cannot be decoded"}};
     }
+    if (history_.has_just_jumped()) {
+        keys_.jump_after_restore(history_.restore_epoch());
+    }
     if (!what) {
         bytes text = history_.text_of_members_since(known);
         return text.empty() ? write_result{}

@@ -24,9 +24,6 @@ public:
     [[nodiscard]] result<zookeeper::write_result, zookeeper::misfit>
     apply(const zab::entry& next, tree::change_listener& listener);
 
-    /// See `kv::state::skip_revisions`.
-    void skip_revisions(std::int64_t count) { keys_.skip_revisions(count); }
-
     /// Writes what is kept outside of the rows into them, and hands all changes since the last
     /// checkpoint over to a new one.
     [[nodiscard]] std::shared_ptr<const rows::change_set> freeze();

@@ -2,6 +2,7 @@
 
 #include "server/core/etcd/kv/messages/call_shares.hpp"
 #include "server/daemon/snapshot_messages.hpp"
+#include "server/ports/admin/api/backup_coverage.hpp"
 
 #include <boost/asio/post.hpp>
 
@@ -38,7 +39,10 @@ void etcd_snapshots::after_batch(std::vector<kv::call_output>& answers) {
             start_timer();
         }
         const auto now = std::chrono::steady_clock::now();
-        transfers_.emplace(each, transfer{server_.last_applied(), now, now});
+        // A server with a leader admits the call only after a barrier.
+        const bool counts =
+            admin::counts_as_backup(server_, admin::backup_content::keys, server_.is_serving());
+        transfers_.emplace(each, transfer{server_.last_applied(), now, now, counts});
     }
     std::move(output_.begin(), output_.end(), std::back_inserter(answers));
     output_.clear();
@@ -146,8 +150,10 @@ void etcd_snapshots::finish_if_sent(kv::call_id id, transfer& which) {
     if (which.unsent_size > 0 || std::exchange(which.is_reading, true)) {
         return;
     }
-    boost::asio::post(*reader_, [this, id] {
-        last_backup_.record();
+    boost::asio::post(*reader_, [this, id, counts = which.counts_as_backup] {
+        if (counts) {
+            last_backup_.record();
+        }
         boost::asio::post(core_, [this, id] {
             if (auto ended = transfers_.extract(id)) {
                 output_.push_back(*std::move(ended.mapped().last_message));

@@ -48,6 +48,7 @@ private:
         zxid needed; ///< the checkpoint must reach so far
         std::chrono::steady_clock::time_point begun;
         std::chrono::steady_clock::time_point last_progress;
+        bool counts_as_backup = false;
         std::shared_ptr<snapshot_messages> source{}; ///< null while it waits for the checkpoint
         bool is_reading = false;                     ///< the thread uses `source`
         std::size_t unsent_size = 0;

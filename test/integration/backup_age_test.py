@@ -12,8 +12,9 @@ from pathlib import Path
 
 import monitoring
 from harness import testbed
+from harness.etcd.key_clients import keys_of, open_port
 from harness.etcd.named_members import MemberCase
-from harness.testbed import LOOPBACK, WAIT_S, free_port, main
+from harness.testbed import LOOPBACK, WAIT_S, await_that, free_port, main
 
 
 def recorded(url):
@@ -22,7 +23,9 @@ def recorded(url):
 
 class BackupAge(MemberCase):
     def server(self):
-        node = self.node({"admin.enableServer": "true", "admin.serverPort": free_port()}).start()
+        node = self.node({"admin.enableServer": "true", "admin.serverPort": free_port()})
+        open_port(node)
+        node.start()
         node.url = f"http://{LOOPBACK}:{node.settings['admin.serverPort']}"
         self.session(node).must("create", path="/a")
         return node
@@ -79,6 +82,7 @@ class BackupAge(MemberCase):
         self.restart_with_record(node, "damaged")
         self.ask(node, "HEAD", "/v1/backup")
         self.ask(node, "GET", "/commands/snapshot")
+        self.ask(node, "GET", "/v1/backup/log?from=0x100000001")
         with self.assertRaisesRegex(urllib.error.HTTPError, "403"):
             self.ask(node, "POST", "/v1/backup/confirmation", "digest any:body")
         self.assertEqual(recorded(node.url), {})
@@ -101,6 +105,28 @@ class BackupAge(MemberCase):
             self.assertEqual(recorded(member.url), {})
             answer.read()
         self.assert_recent_and_durable(member)
+
+    def download_etcd_snapshot(self, url):
+        with urllib.request.urlopen(url + "/v3/maintenance/snapshot", b"{}", WAIT_S) as answer:
+            self.assertNotIn(b'"error"', answer.read())
+
+    def test_a_snapshot_in_the_format_of_either_protocol_counts_only_without_data_of_the_other(self):
+        node = self.server()
+        keys, url = keys_of(self, node), f"http://{LOOPBACK}:{node.settings['etcd.clientPort']}"
+        keys.call("auth/role/add", name="only-a-role")
+        self.ask(node, "GET", "/commands/snapshot?streaming=true")
+        self.download_etcd_snapshot(url)
+        self.assertEqual(recorded(node.url), {})
+        self.session(node).must("delete", path="/a")
+        self.download_etcd_snapshot(url)
+        self.assert_recent_and_durable(node)
+
+    def test_an_etcd_snapshot_of_a_member_without_a_leader_does_not_count(self):
+        survivor, lost = self.start_all(self.founders(2))
+        lost.kill()
+        await_that(lambda: "leader" not in survivor.call("maintenance/status"), "the survivor has no leader")
+        self.download_etcd_snapshot(survivor.url)
+        self.assertEqual(recorded(survivor.url), {})
 
     @unittest.skipUnless(shutil.which("etcdctl"), "there is no etcdctl")
     def test_etcdctl_snapshot_save_counts(self):

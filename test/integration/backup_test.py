@@ -16,11 +16,12 @@ import shells
 from backups import TOKEN, BackupTest, conclaved
 from harness import testbed
 from harness.certificates import Authority
-from harness.ensembles import Ensemble, Writer, names
+from harness.ensembles import Ensemble, Writer, compiled, names, preload
 from harness.testbed import LOOPBACK, await_that, free_port, main
 from harness.zookeeper.trees import tree_of
 
 EPHEMERAL, SEQUENTIAL = 1, 2
+START_OF_2025 = 1735689600
 
 
 def digest_lines(node):
@@ -59,8 +60,8 @@ class OfOneServer(BackupTest):
         # that of what was restored.
         self.assertIn(kept["checkpoint"]["digest"], text)
         self.assertTrue(kept["usable"], kept)
-        self.assertGreater(kept["checkpoint"]["epoch"], live["epoch"] + 1000)
         other.start()
+        self.assertGreater(Ensemble.zxid(other) >> 32, live["epoch"] + 1000)
         self.assertEqual(tree_of(self.session(other)), expected)
 
     def test_the_digest_is_that_of_the_server_while_nobody_writes(self):
@@ -143,42 +144,68 @@ class OfOneServer(BackupTest):
         client.send_handshake(timeout_ms=10000, last_zxid=seen)
         self.assertNotEqual(client.receive().fields["sessionId"], 0)
         self.assertGreater(self.session(second).must("create", path="/c")["zxid"], seen)
-        # The same moment again, into the same place.
-        second.terminate()
-        kept = json.loads(conclaved("doctor", "--json", second.data_directory)[1])["checkpoint"]["epoch"]
-        shutil.rmtree(second.own_directory)
-        code, text = conclaved("restore", self.backup, second.data_directory, "--to-zxid", hex(early))
-        self.assertEqual(code, 0, text)
-        self.assertGreater(json.loads(conclaved("doctor", "--json", second.data_directory)[1])["checkpoint"]["epoch"], kept)
 
-    def test_a_place_that_clients_have_seen_is_refused(self):
+    def test_no_zxid_repeats_however_fast_restores_and_restarts_follow_each_other(self):
         node = self.server()
         self.session(node).must("create", path="/a")
         self.take(node)
-        node.terminate()
+        node.kill()
+        offsite, seen = shutil.copytree(self.backup, os.path.join(self.scratch, "offsite")), []
+        for backs_up_again in (False, False, True, False):
+            shutil.rmtree(self.backup)
+            shutil.copytree(offsite, self.backup)
+            other, _ = self.restored()
+            self.assertEqual(sorted(os.listdir(self.backup)), sorted(os.listdir(offsite)))
+            for _ in range(2):
+                seen.append(self.session(other.start()).must("setData", path="/a")["zxid"])
+                other.kill()
+            if backs_up_again:
+                self.take(other.start())
+                other.kill()
+                other, _ = self.restored()
+                seen.append(self.session(other.start()).must("setData", path="/a")["zxid"])
+                other.kill()
+        self.assertEqual(seen, sorted(set(seen)))
+        self.assertLessEqual(seen[-1] >> 32, time.time() - START_OF_2025)
+
+    def test_the_option_epochs_adds_to_the_jump(self):
+        node = self.server()
+        self.take(node)
         into = os.path.join(self.scratch, "into")
         self.assertEqual(conclaved("restore", self.backup, into, "--epochs", "0")[0], 2)
-        self.restored("--epochs", "1000")
-        code, text = conclaved("restore", self.backup, into, "--epochs", "1001")
-        self.assertEqual(code, 0, text)
-        code, text = conclaved("restore", self.backup, os.path.join(self.scratch, "other"), "--epochs", "1000")
-        self.assertEqual(code, 1, text)
-        self.assert_says(text, "more than 1001")
+        self.assert_says(conclaved("restore", self.backup, into, "--epochs", 1 << 31)[1], "too few epochs")
+        for count in (1000, 1 << 30):
+            before = int(time.time()) - START_OF_2025
+            other, _ = self.restored("--epochs", count)
+            self.assertGreater(Ensemble.zxid(other.start()) >> 32, max(count, before))
 
-    def test_a_record_that_cannot_be_kept_takes_a_word_of_the_operator(self):
-        node = self.server()
-        self.session(node).must("create", path="/a")
-        self.take(node)
-        node.terminate()
-        os.mkdir(os.path.join(self.backup, "restores.lock"))
+    def test_a_clock_that_is_behind_the_backup_is_refused(self):
+        node = self.node(self.settings())
+        preload(node, {"LD_PRELOAD": compiled("shifted_clock.c", self.scratch), "CONCLAVE_CLOCK_SHIFT_S": 86400})
+        self.take(node.start())
         into = os.path.join(self.scratch, "into")
         code, text = conclaved("restore", self.backup, into)
         self.assertEqual(code, 1, text)
-        self.assert_says(text, "say --epochs")
+        self.assert_says(text, "Set the clock")
         self.assertFalse(os.path.exists(os.path.join(into, "conclave")))
-        code, text = conclaved("restore", self.backup, into, "--epochs", "5000")
-        self.assertEqual(code, 0, text)
-        self.assert_says(text, "does not remember this restore")
+        self.restored("--epochs", 1048576)
+
+    def test_a_client_from_before_the_restore_loses_its_session(self):
+        node = self.server()
+        session = self.session(node)
+        self.take(node)
+        seen = session.must("create", path="/lock", flags=EPHEMERAL)["zxid"]
+        node.kill()
+        other, _ = self.restored()
+        client = self.connect(other.start())
+        client.send_handshake(timeout_ms=10000, last_zxid=seen, session_id=session.session_id, password=session.password)
+        self.assertEqual(client.receive().fields["sessionId"], 0)
+        later = self.session(other)
+        seen = later.must("create", path="/lock", flags=EPHEMERAL)["zxid"]
+        other.kill()
+        client = self.connect(other.start())
+        client.send_handshake(timeout_ms=10000, last_zxid=seen, session_id=later.session_id, password=later.password)
+        self.assertEqual(client.receive().fields["sessionId"], later.session_id)
 
     def test_a_target_behind_the_end_is_told(self):
         node = self.server()
@@ -647,8 +674,13 @@ class OfAnEnsemble(BackupTest):
         ensemble.leader().kill()
         other.kill()
         await_that(lambda: self.ask(survivor, "/readyz")[0] != 200, "the survivor has no leader")
+        record = pathlib.Path(survivor.data_directory, "last-backup")
+        record.unlink()
         for options in ([], ["--full"]):
             self.assertIn("has no leader", self.take(survivor, *options))
+        for target in ("/v1/backup", "/commands/snapshot?streaming=true"):
+            self.assertEqual(self.ask(survivor, target)[0], 200)
+        self.assertFalse(record.exists(), "a backup that may be stale has reset the backup age")
 
     def test_one_restored_server_does_not_erase_the_writes_of_a_stopped_majority(self):
         ensemble = Ensemble(self, self.settings())
@@ -681,16 +713,34 @@ class OfAnEnsemble(BackupTest):
         for node in first.nodes:
             self.session(node).must("sync", path="/")
         first.kill()
-        for node in first.nodes[:2]:
-            shutil.rmtree(node.own_directory)
-            code, text = conclaved("restore", self.backup, node.data_directory)
-            self.assertEqual(code, 0, text)
-        for node in first.nodes:
-            node.launch()
-        for node in first.nodes:
-            node.await_serving()
-        for node in first.nodes:
-            self.assertEqual(names(self.session(node), "/"), {"zookeeper", "kept"})
+        for _ in range(2):  # the second time, the forgotten server has the higher epoch of the first restore
+            for node in first.nodes[:2]:
+                shutil.rmtree(node.own_directory)
+                code, text = conclaved("restore", self.backup, node.data_directory)
+                self.assertEqual(code, 0, text)
+            for node in first.nodes:
+                node.launch()
+            for node in first.nodes:
+                node.await_serving()
+            for node in first.nodes:
+                self.assertEqual(names(self.session(node), "/"), {"zookeeper", "kept"})
+            self.session(first.nodes[2]).must("create", path="/taken-back")
+            first.kill()
+
+    def test_servers_that_were_restored_to_different_zxids_agree_on_the_data_of_the_majority(self):
+        node = self.server()
+        session = self.session(node)
+        early = session.must("create", path="/kept")["zxid"]
+        self.take(node)
+        session.must("create", path="/later")
+        self.take(node)
+        ensemble = Ensemble(self, self.settings(**{"admin.serverPort": 0}))
+        for each, options in zip(ensemble.nodes, ([], [], ["--to-zxid", hex(early)])):
+            each.settings["admin.serverPort"] = free_port()
+            self.assertEqual(conclaved("restore", self.backup, each.data_directory, *options)[0], 0)
+            each.launch()
+        for each in ensemble.nodes:
+            self.assertEqual(names(self.session(each.await_serving()), "/"), {"zookeeper", "kept", "later"})
 
 
 class OfASubtree(BackupTest):

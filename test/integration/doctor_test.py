@@ -6,6 +6,7 @@ import re
 import shutil
 import struct
 import subprocess
+import unittest
 from pathlib import Path
 
 import log_files
@@ -52,6 +53,51 @@ class DoctorTest(testbed.TestCase):
 
     def worst(self, report, level="damage"):
         return " / ".join(each["what"] for each in report["findings"] if each["severity"] == level)
+
+    @staticmethod
+    def limit_address_space(node, size):
+        node.command = lambda configuration: ["prlimit", f"--as={size}", *testbed.Node.command(node, configuration)]
+
+    def test_the_map_fits_a_limit_on_the_address_space_and_grows(self):
+        if testbed.is_instrumented():
+            self.skipTest("sanitizers reserve terabytes of address space")
+        node = self.node({"checkpointSizeInKb": 4096, "ioThreads": 0})
+        self.limit_address_space(node, 1536 << 20)
+        session = self.session(node.start())
+        for number in range(250):
+            session.must("create", path=f"/{number}", data=b"x" * 1_000_000)
+        self.assertEqual(node.terminate(), 0)
+        self.assertGreater(os.path.getsize(Path(node.own_directory, "checkpoint/data.mdb")), (1536 << 20) // 8)
+        self.session(node.start()).must("exists", path="/249")
+        node.terminate()
+
+        def examine(size):
+            done = subprocess.run(["prlimit", f"--as={size}", testbed.PROGRAM, "doctor", node.data_directory],
+                                  capture_output=True, text=True, check=False)
+            return done.returncode, done.stdout
+
+        self.assertEqual(examine(1536 << 20)[0], WHOLE)
+        code, text = examine(200 << 20)
+        self.assertEqual((code, text.splitlines()[-1]), (1, "not verified"))
+        self.assertIn("limited to 200 MiB", text)
+        self.assertNotRegex(text, "(?m)^damage|backup")
+        self.limit_address_space(node, 200 << 20)
+        self.assertIn("limited to 200 MiB", node.refuses_to_start())
+        self.assertFalse(Path(node.own_directory, "checkpoint/damaged").exists())
+
+    @unittest.skipUnless(os.geteuid() == 0, "only root can become another user")
+    def test_a_file_that_it_may_not_read_is_not_damage(self):
+        node = self.stopped_server()
+        subprocess.run(["chmod", "-R", "a+rX", self.scratch], check=True)
+        for path in ("identity", "checkpoint/data.mdb", "log"):
+            with self.subTest(path):
+                denied = Path(node.own_directory, path)
+                denied.chmod(0o700)
+                done = subprocess.run(["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups", testbed.PROGRAM, "doctor",
+                                       node.data_directory], capture_output=True, text=True, check=False)
+                denied.chmod(0o755)
+                self.assertEqual((done.returncode, done.stdout.splitlines()[-1:]), (1, ["not verified"]), done)
+                self.assertIn("as the user of the server", done.stdout)
 
     def test_a_short_checkpoint_is_examined_without_temporary_files(self):
         node = self.stopped_server()

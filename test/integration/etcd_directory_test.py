@@ -320,6 +320,16 @@ class Terms(DirectoryCase):
         self.restore()
         self.assert_continues(before)
 
+    def test_no_revision_repeats_however_often_a_snapshot_is_restored(self):
+        self.back_up_and_spoil()
+        seen = []
+        for _ in range(3):
+            self.one.start().put(b"state", b"later")
+            seen.append(int(self.one.header()["revision"]))
+            self.one.kill()
+            self.restore()
+        self.assertEqual(seen, sorted(set(seen)))
+
     def test_a_client_that_runs_through_a_move_and_a_restore_sees_no_term_fall(self):
         terms, ended = [], threading.Event()
 

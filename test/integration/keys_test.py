@@ -8,6 +8,7 @@ import json
 import os
 import random
 import shutil
+import socket
 import unittest
 
 import log_files
@@ -15,8 +16,8 @@ from backups import BackupTest, conclaved
 from event_streams import Stream
 from harness import testbed
 from harness.ensembles import Ensemble
-from harness.etcd.key_clients import KeyWriter, Refused, keys_of, open_port
-from harness.testbed import await_that, main
+from harness.etcd.key_clients import Keys, KeyWriter, Refused, keys_of, open_port
+from harness.testbed import LOOPBACK, await_that, main
 
 try:
     import lmdb
@@ -31,9 +32,13 @@ except ImportError:
 # Small enough that segments are filled, checkpoints are written and old segments are purged all the time.
 BUSY_STORAGE = {"preAllocSize": 1, "checkpointSizeInKb": 256, "checkpointIntervalMs": 200, "logRetentionInKb": 0}
 
-RESTORE_DISTANCE = 1_000_000_000
 DIGEST_INTERVAL = 128
 LARGE = b"x" * 20_000
+
+
+def is_listening(port):
+    with socket.socket() as probe:
+        return probe.connect_ex((LOOPBACK, port)) == 0
 
 
 class OfOneServer(testbed.TestCase):
@@ -323,7 +328,7 @@ class Backups(BackupTest):
         other, _ = self.start_restored()
         client = keys_of(self, other)
         self.assertEqual(client.values(), {b"a": b"2"})
-        self.assertGreater(client.revision(), lost + RESTORE_DISTANCE // 2)
+        self.assertGreater(client.revision(), lost)
         with self.assertRaisesRegex(Refused, "required revision has been compacted"):
             client.read(revision=lost)
         self.assertEqual(client.put(b"new", b"4"), client.revision())
@@ -331,16 +336,51 @@ class Backups(BackupTest):
         client.call("lease/revoke", ID=lease)
         self.assertEqual(client.values(), {b"new": b"4"})
 
-    def test_a_second_restore_passes_the_revisions_of_the_first_although_the_backup_has_a_later_epoch(self):
+    def watch_from(self, node, revision):
+        """Returns a function that gives the next message of the new watch."""
+        client = Keys(node)
+        self.addCleanup(client.close)
+        client.connection.request("POST", "/v3/watch", json.dumps({"create_request": {"key": "YQ==", "start_revision": revision}}))
+        stream = client.connection.getresponse()
+        self.assertTrue(json.loads(stream.readline())["result"]["created"])
+        return lambda: json.loads(stream.readline())["result"]
+
+    def test_no_revision_repeats_and_watchers_read_again_also_if_the_backup_has_no_keys(self):
         node = self.server()
-        for restore_count in (1, 2):
-            keys_of(self, node).put(b"a", b"1")
+        for _ in ("without keys", "with keys"):
             self.take(node)
-            node.terminate()
-            other, _ = self.start_restored()
-            self.assertEqual(keys_of(self, other).revision() // RESTORE_DISTANCE, restore_count)
-            other.terminate()
-            node.start()
+            seen = [keys_of(self, node).put(b"a", b"lost") for _ in range(3)]
+            for _ in range(2):
+                other, _ = self.start_restored()
+                next_message = self.watch_from(other, seen[-1] + 1)
+                seen.append(keys_of(self, other).put(b"a", b"new"))
+                self.assertIn("compact_revision", next_message())
+                other.kill()
+                self.assertEqual(keys_of(self, other.start()).revision(), seen[-1])
+                other.kill()
+            self.assertEqual(seen, sorted(set(seen)))
+            self.assertLess(seen[-1], 1 << 53)
+
+    def test_restored_servers_agree_on_the_revision_and_tell_a_watcher_that_came_before_the_leader(self):
+        node = self.server()
+        keys_of(self, node).put(b"a", b"saved")
+        self.take(node)
+        lost = keys_of(self, node).put(b"a", b"lost")
+        ensemble = Ensemble(self)
+        open_port(*ensemble.nodes)
+        for each in ensemble.nodes[:2]:  # the third one copies the data
+            self.assertEqual(conclaved("restore", self.backup, each.data_directory)[0], 0)
+        first = ensemble.nodes[0]
+        first.launch()
+        await_that(lambda: is_listening(first.settings["etcd.clientPort"]), "the etcd port is open")
+        next_message = self.watch_from(first, lost + 1)
+        for each in ensemble.nodes[1:]:
+            each.launch()
+        self.assertIn("compact_revision", next_message())
+        revision = keys_of(self, first).put(b"a", b"new")
+        self.assertGreater(revision, lost)
+        for each in ensemble.nodes:
+            self.assertEqual(keys_of(self, each.await_serving()).read()[b"a"].mod, revision)
 
     def test_keys_as_of_a_zxid(self):
         node = self.server()

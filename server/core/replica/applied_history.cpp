@@ -1,6 +1,7 @@
 #include "server/core/replica/applied_history.hpp"
 
 #include "server/core/replica/membership_text.hpp"
+#include "server/core/replica/peer_message.hpp"
 #include "server/core/rows/corrupt_state.hpp"
 #include "server/core/zab/history.hpp"
 
@@ -29,7 +30,7 @@ history_row read_history(const rows::write_buffer& rows) {
 /// Earlier releases and tools end the row before the parts that follow the history.
 template <class Part>
 Part read_if_present(jute::reader& in) {
-    Part read;
+    Part read{};
     in(read);
     return in.ok() ? read : Part{};
 }
@@ -50,8 +51,11 @@ bytes encode(const epoch_start& from) {
     jute::writer{out}(
         bytes_view{from.password_key.data(), from.password_key.size()}, from.boot, from.leader
     );
-    if (from.peer_version != 0) {
+    if (from.peer_version != 0 || from.jumps) {
         jute::writer{out}(from.peer_version);
+    }
+    if (from.jumps) {
+        jute::writer{out}(from.jumps);
     }
     return out;
 }
@@ -67,6 +71,9 @@ std::optional<epoch_start> decode_epoch_start(bytes_view body) {
     std::copy(key.begin(), key.end(), read.password_key.begin());
     if (in.rest().size() >= sizeof read.peer_version) {
         in(read.peer_version);
+    }
+    if (!in.rest().empty()) {
+        in(read.jumps);
     }
     return read;
 }
@@ -86,6 +93,8 @@ applied_history::applied_history(rows::write_buffer& rows)
     read_if_present<history_row>(in);
     versions_ = read_if_present<member_versions>(in);
     began_ = read_if_present<beginning>(in);
+    history_.awaits_jump = read_if_present<bool>(in);
+    restore_epoch_ = read_if_present<epoch>(in);
 }
 
 /// The key in the first EpochStart that an ensemble ever commits becomes its secret.
@@ -106,6 +115,11 @@ bool applied_history::advance_to(const zab::entry& next) {
         if (begin->founds) {
             versions_.note_founder(start->peer_version);
             began_ = {next.time_ms, next.at.in_epoch(), next.previous != zxid{}};
+            history_.awaits_jump = false;
+        }
+        if (begin->founds && start->jumps) {
+            restore_epoch_ = next.at.in_epoch();
+            versions_.require(peer_version_of_restores);
         }
         if (history_.password_key.empty()) {
             history_.password_key.assign(start->password_key.begin(), start->password_key.end());
@@ -132,13 +146,18 @@ std::optional<secret> applied_history::password_key() const {
 
 void applied_history::save() {
     bytes encoded;
-    jute::writer{encoded}(history_, versions_, began_);
+    jute::writer{encoded}(history_, versions_, began_, history_.awaits_jump, restore_epoch_);
     rows_.put(rows::table::meta, history_key, encoded);
 }
 
 void applied_history::save(const history_row& row) {
     bytes encoded;
     jute::writer{encoded}(row);
+    if (row.awaits_jump) {
+        member_versions versions;
+        versions.require(peer_version_of_restores);
+        jute::writer{encoded}(versions, beginning{}, row.awaits_jump, epoch{});
+    }
     rows_.put(rows::table::meta, history_key, encoded);
 }
 

@@ -20,6 +20,7 @@ struct epoch_start {
     std::uint64_t boot{};
     server_id leader;
     std::uint16_t peer_version{}; ///< the highest that the leader speaks; 0: not said
+    bool jumps = false; ///< the leader has restored data; counts only if the entry bootstraps
 
     friend bool operator==(const epoch_start&, const epoch_start&) = default;
 };
@@ -56,6 +57,14 @@ public:
 
     [[nodiscard]] const beginning& began() const { return began_; }
 
+    /// The first epoch after the newest restore; 0 if there was none.
+    [[nodiscard]] epoch restore_epoch() const { return restore_epoch_; }
+
+    /// True if the last entry that was applied is the first one after a restore.
+    [[nodiscard]] bool has_just_jumped() const {
+        return restore_epoch_ != epoch{} && last_applied().at == zxid{restore_epoch_, 0};
+    }
+
     /// True if the last EpochStart that was applied since the start is of a release up to 0.2.0.
     [[nodiscard]] bool is_epoch_of_early_release() const { return is_epoch_of_early_release_; }
 
@@ -80,6 +89,7 @@ private:
     history_row history_;
     member_versions versions_;
     beginning began_;
+    epoch restore_epoch_;
     bool is_epoch_of_early_release_ = false;
 };
 

@@ -105,6 +105,11 @@ void replica::apply(const zab::entry& committed) {
     if (!history_.advance_to(committed)) {
         diverged(committed.at, "its EpochStart cannot be decoded");
     }
+    if (history_.has_just_jumped() && !is_witness()) {
+        for (service* each : services_) {
+            each->on_restored(history_.restore_epoch());
+        }
+    }
     if (committed.kind != zab::entry_kind::application) {
         const bool is_asked_here =
             committed.kind == zab::entry_kind::membership && is_own(committed);

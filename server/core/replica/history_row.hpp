@@ -16,6 +16,9 @@ struct history_row {
     zab::base_state applied;
     std::int64_t time_ms{};
     bytes password_key; ///< empty before the first epoch
+    /// Clients may have seen a later history, so the first leader must jump beyond it (decision 6).
+    /// `applied_history` stores this at the end of the row.
+    bool awaits_jump = false;
 
     static void fields(auto& archive, auto& record) {
         archive(record.applied, record.time_ms, record.password_key);

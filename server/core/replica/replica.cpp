@@ -1,6 +1,7 @@
 #include "server/core/replica/replica.hpp"
 
 #include "server/core/rows/missing_row.hpp"
+#include "server/core/zab/clock_epoch.hpp"
 
 #include <conclave/assert.hpp>
 
@@ -115,7 +116,6 @@ void replica::start(instant now) {
     core.has_met_data = settings_.has_met_data;
     core.needs_all_members = settings_.needs_all_members;
     core.has_all_data = settings_.has_all_data;
-    core.epoch_floor = settings_.epoch_floor;
     core.damage = settings_.damage;
     core.limits.counter_max = settings_.zxid_counter_max;
     core.times.bootstrap = settings_.bootstraps_at_once ? time_point{} : settings_.bootstrap_wait;
@@ -125,10 +125,16 @@ void replica::start(instant now) {
         std::min<time_point>(settings_.heartbeat_max, settings_.election_timeout / 10);
     core.times.gather = std::min<time_point>(core.times.gather, settings_.election_timeout / 8);
     take_over_lone_data();
+    const history_row& data = history_.row();
+    core.epoch_floor =
+        data.awaits_jump
+            ? zab::epoch_after_restore(last_applied().in_epoch(), data.time_ms, now.wall_ms)
+            : settings_.epoch_floor;
     core_ = std::make_unique<zab::core>(std::move(core), std::move(*recovery_).finish());
     recovery_.reset();
     check_storage();
     epoch_start own{settings_.fresh_password_key, settings_.boot, settings_.self};
+    own.jumps = data.awaits_jump;
     if (settings_.tells_version) {
         own.peer_version = peer_version_max;
         history_.versions().note_link(self(), peer_version_max); // for receivers of a snapshot

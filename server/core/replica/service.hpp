@@ -92,6 +92,9 @@ public:
     /// `own`: the write of this server that the entry answers; null if there is none.
     virtual void apply(const zab::entry& committed, own_write* own) = 0;
 
+    /// The entry is the first one after a restore, and begins that epoch.
+    virtual void on_restored(epoch /*first*/) {}
+
     /// The entry has put other members in force; `text` lists them.
     virtual void show_members(const zab::entry& /*committed*/, bytes_view /*text*/) {}
 

@@ -1,6 +1,7 @@
 /// A server without a leader exchanges statuses with the others, then follows the leader that they
 /// know, or campaigns when it is its turn (zab 2.4). None of this binds a server: only votes do
 /// (core_election.cpp).
+#include "server/core/zab/clock_epoch.hpp"
 #include "server/core/zab/core.hpp"
 
 #include <algorithm>
@@ -198,6 +199,10 @@ bool core::should_campaign() {
             "quorum is looking for a leader last=0x{:x} impaired={}",
             history_.last().at.value,
             is_impaired_);
+    }
+    if (is_just_ahead_of_clock(epoch{std::max(promised_.to, highest_seen_).value + 1}, wall_ms_)) {
+        looking_.quorum_seen = now_; // the candidates must still take turns after the wait
+        return false;
     }
     return !leaves_it_to_others() && is_own_turn() && !waits_for_candidate();
 }

@@ -1,6 +1,7 @@
 #include "server/disk/store/store_error.hpp"
 
 #include "server/disk/store/pages/checked_pages.hpp"
+#include "server/disk/store/system/address_space.hpp"
 
 #include <fmt/format.h>
 
@@ -45,7 +46,9 @@ catching_damage(const std::filesystem::path& file, function_ref<void()> work) {
     } catch (const rows::corrupt_state& problem) {
         return damaged(file, problem.what());
     } catch (const std::system_error& problem) {
-        return unexpected{store_error{store_errc::io, problem.what()}};
+        const bool lacks_memory = problem.code() == std::errc::not_enough_memory;
+        return unexpected{store_error{
+            store_errc::io, problem.what() + (lacks_memory ? address_space_advice() : "")}};
     }
 }
 

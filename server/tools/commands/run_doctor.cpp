@@ -32,7 +32,7 @@ int run_doctor(int count, char** values) {
         "  conclaved doctor /var/lib/conclave\n"
         "  conclaved doctor /etc/conclave/conclave.cfg\n\n"
         "Exit codes: 0 a server can start with this data, 1 the data is corrupt or incomplete,\n"
-        "2 there is no data directory, or an argument is wrong."
+        "or could not be verified, 2 there is no data directory, or an argument is wrong."
     );
     if (const auto done = parse(command, "[OPTIONS] DIRECTORY", count, values)) {
         return *done;

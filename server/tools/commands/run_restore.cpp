@@ -44,9 +44,7 @@ int restore_keys(const restore_order& order) {
     const std::string report = [&] {
         const progress_display display;
         return migration::restore_key_snapshot(
-            order.backup,
-            order.into,
-            order.skipped_revision_count.value_or(maintenance::revisions_per_restore)
+            order.backup, order.into, order.skipped_revision_count
         );
     }();
     fmt::print("{}", report);
@@ -116,9 +114,8 @@ void add_target_options(CLI::App& to, restore_order& order) {
         "--epochs",
         "COUNT",
         order.target.epochs_passed_over,
-        "Advance the epoch of the restored zxid by COUNT, so that no client sees a zxid twice. "
-        "COUNT must exceed the number of leader elections and standalone server starts since the "
-        "backup. Default: 1048576 above the highest epoch recorded in the backup"
+        "Advance the epoch by at least COUNT, and accept a clock that is behind the backup. "
+        "Default: the new epoch follows from the clock alone"
     )
         ->check(CLI::PositiveNumber);
     add_option(
@@ -126,9 +123,9 @@ void add_target_options(CLI::App& to, restore_order& order) {
         "--bump-revision",
         "COUNT",
         order.skipped_revision_count,
-        "For a file from etcdctl snapshot save: raise the revision by COUNT and compact all "
-        "earlier revisions, so that no client sees a revision twice. 0 keeps the revision and the "
-        "history. Default: 1000000000"
+        "For a file from etcdctl snapshot save: raise the revision by at least COUNT. 0 keeps the "
+        "revision and the history, so revisions may repeat. Default: the new revision follows from "
+        "the clock alone"
     )
         ->check(CLI::Range(std::int64_t{0}, std::int64_t{1} << 59U));
 }

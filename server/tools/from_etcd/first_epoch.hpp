@@ -3,6 +3,8 @@
 /// The term is the epoch here, and the index is the zxid.
 #pragma once
 
+#include "server/core/zab/clock_epoch.hpp"
+
 #include <conclave/types.hpp>
 
 #include <algorithm>
@@ -11,7 +13,7 @@
 
 namespace conclave::migration {
 
-/// Half of all epochs remain for elections, whatever a file or a clock says.
+/// Half of all epochs remain for elections, whatever a file says.
 inline constexpr std::int64_t skipped_epochs_max = std::int64_t{1} << 30U;
 
 /// Returns an epoch whose successors have a higher term and index than etcd's log.
@@ -20,14 +22,12 @@ inline constexpr std::int64_t skipped_epochs_max = std::int64_t{1} << 30U;
     return epoch{static_cast<std::uint32_t>(std::min<std::uint64_t>(needed, skipped_epochs_max))};
 }
 
-/// Returns the seconds since 2025. No file tells how far a cluster has come after its snapshot, or
-/// whether the snapshot was restored before. But no cluster has an election every second.
+/// No file tells how far a cluster has come after its snapshot, or whether the snapshot was
+/// restored before.
 [[nodiscard]] inline epoch epoch_by_clock() {
     using namespace std::chrono;
-    constexpr std::int64_t with_unset_clock = std::int64_t{1} << 20U;
-    const std::int64_t count = (system_clock::now() - sys_days{2025y / January / 1}) / 1s;
-    return epoch{
-        static_cast<std::uint32_t>(std::clamp(count, with_unset_clock, skipped_epochs_max))};
+    constexpr epoch with_unset_clock{std::uint32_t{1} << 20U};
+    return std::max(zab::epoch_at(system_clock::now().time_since_epoch() / 1ms), with_unset_clock);
 }
 
 } // namespace conclave::migration

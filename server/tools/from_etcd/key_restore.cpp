@@ -49,7 +49,7 @@ bool is_key_snapshot(const std::filesystem::path& file) {
 std::string restore_key_snapshot(
     const std::filesystem::path& file,
     const maintenance::data_place& into,
-    std::int64_t skipped_count
+    std::optional<std::int64_t> skipped_count
 ) {
     const mapped_file mapped{file};
     new_directory directory{into};
@@ -60,8 +60,11 @@ std::string restore_key_snapshot(
     }
     key_copy& copy = directory.keys();
     const std::int64_t revision = copy.state().revision();
-    if (skipped_count > 0) {
-        copy.compact(revision + skipped_count);
+    if (skipped_count.value_or(0) > 0) {
+        copy.compact(revision + *skipped_count);
+    }
+    if (skipped_count != 0) {
+        directory.mark_as_restored();
     }
     copy.note(fmt::format("the snapshot is of revision {}, and holds no znodes", revision));
     return "restored " + directory.finish(secret_origin::content, epoch_by_clock());

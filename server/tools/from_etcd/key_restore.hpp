@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <optional>
 #include <string>
 
 namespace conclave::migration {
@@ -13,14 +14,14 @@ namespace conclave::migration {
 [[nodiscard]] bool is_key_snapshot(const std::filesystem::path& file);
 
 /// Reads both formats.
-/// @param skipped_count  raises the revision by so much, and compacts there, so that clients that
-///   have seen later revisions read their keys again. 0 keeps the revision and the history.
+/// @param skipped_count  revisions to skip besides the jump of the first leader. 0 prevents that
+///   jump, and so keeps the revision and the history.
 /// @return the report for the operator
 /// @throws refusal; nothing is left in the data directory then
 [[nodiscard]] std::string restore_key_snapshot(
     const std::filesystem::path& file,
     const maintenance::data_place& into,
-    std::int64_t skipped_count
+    std::optional<std::int64_t> skipped_count
 );
 
 } // namespace conclave::migration

@@ -107,9 +107,14 @@ std::string new_directory::finish(secret_origin origin, epoch used) {
         if (origin != secret_origin::first_leader) {
             history.password_key = make_secret(origin, checkpoint_->rows(), whole.digest());
         }
+        history.awaits_jump = is_restored_;
         whole.save(history);
         last = history.applied.at.at;
         report = content_text(whole);
+    }
+    if (is_restored_) {
+        report += "the first leader skips all revisions that clients may have seen, and compacts "
+                  "the history\n";
     }
     for (const std::string& each : keys().notes()) {
         report += fmt::format("note: {}\n", each);

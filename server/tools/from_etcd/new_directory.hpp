@@ -35,6 +35,9 @@ public:
     /// etcd.
     void keep_space_free() { keeps_space_free_ = true; }
 
+    /// Clients may have seen later revisions than the data have, so the first leader skips them.
+    void mark_as_restored() { is_restored_ = true; }
+
     /// Adds a row of a snapshot. Precondition: `keys` has not been called.
     void put(rows::table in, bytes_view key, bytes_view value);
 
@@ -57,6 +60,7 @@ private:
     std::unique_ptr<maintenance::checkpoint_builder> checkpoint_;
     std::optional<key_copy> keys_;
     bool keeps_space_free_ = false;
+    bool is_restored_ = false;
 };
 
 } // namespace conclave::migration

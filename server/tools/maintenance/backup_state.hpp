@@ -46,9 +46,6 @@ public:
 
     [[nodiscard]] const core::applied_state& state() const { return replaying_.state(); }
 
-    /// See `kv::state::skip_revisions`.
-    void skip_revisions(std::int64_t count) { replaying_.skip_revisions(count); }
-
     [[nodiscard]] const std::string& snapshot_file() const { return snapshot_file_; }
 
     [[nodiscard]] std::int64_t replayed_count() const { return replayed_count_; }

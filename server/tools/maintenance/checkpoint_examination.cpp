@@ -3,9 +3,12 @@
 #include "server/core/replica/history_row.hpp"
 #include "server/core/state_check.hpp"
 #include "server/disk/store/reading/idle_checkpoint.hpp"
+#include "server/disk/store/system/address_space.hpp"
 #include "server/tools/maintenance/child_process.hpp"
 
+#include <new>
 #include <stdexcept>
+#include <system_error>
 
 namespace conclave::maintenance {
 
@@ -33,37 +36,60 @@ checkpoint_facts look_at(store::idle_checkpoint& in) {
                 keys->lease_count,
                 keys->change_count};
         }
+    } catch (const std::system_error& problem) {
+        if (problem.code() != std::errc::io_error) {
+            throw; // it says nothing about the data
+        }
+        found.damage = problem.what();
     } catch (const std::runtime_error& problem) { // rows::corrupt_state is one
         found.damage = problem.what();
     }
     return found;
 }
 
+/// Returns the damage that prevents opening, followed by the facts.
+bytes encoded_findings(const std::filesystem::path& directory) {
+    auto opened = store::idle_checkpoint::open(directory);
+    bytes damage_at_opening;
+    checkpoint_facts found;
+    if (opened) {
+        found = look_at(**opened);
+    } else if (opened.error().code == store::store_errc::newer_format) {
+        found.later_version = opened.error().text;
+    } else if (opened.error().code == store::store_errc::damaged) {
+        damage_at_opening = opened.error().text;
+    } else {
+        throw std::runtime_error{opened.error().text};
+    }
+    bytes encoded;
+    jute::writer{encoded}(damage_at_opening, found);
+    return encoded;
+}
+
 } // namespace
 
-result<checkpoint_facts, std::string> examine_checkpoint(const std::filesystem::path& directory) {
+result<checkpoint_facts, examination_failure>
+examine_checkpoint(const std::filesystem::path& directory) {
     const auto answer = run_in_child([&] {
-        auto opened = store::idle_checkpoint::open(directory);
-        checkpoint_facts found;
-        if (opened) {
-            found = look_at(**opened);
-        } else if (opened.error().code == store::store_errc::newer_format) {
-            found.later_version = opened.error().text;
-        } else {
-            throw std::runtime_error{opened.error().text};
+        try {
+            return encoded_findings(directory);
+        } catch (const std::bad_alloc&) {
+            throw std::runtime_error{"there is not enough memory" + store::address_space_advice()};
         }
-        bytes encoded;
-        jute::writer{encoded}(found);
-        return encoded;
     });
     if (!answer) {
-        return unexpected{answer.error()};
+        return unexpected{examination_failure{answer.error().text, answer.error().has_crashed}};
     }
+    bytes damage_at_opening;
     checkpoint_facts found;
     jute::reader in{*answer};
-    in(found);
+    in(damage_at_opening, found);
     if (!in.ok()) {
-        return unexpected{std::string{"the process that examined it gave no complete result"}};
+        return unexpected{
+            examination_failure{"the process that examined it gave no complete result"}};
+    }
+    if (!damage_at_opening.empty()) {
+        return unexpected{examination_failure{damage_at_opening, true}};
     }
     return found;
 }

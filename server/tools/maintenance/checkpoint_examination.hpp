@@ -64,10 +64,15 @@ struct checkpoint_facts {
     }
 };
 
+struct examination_failure {
+    std::string text;
+    bool is_damage = false; ///< false: a limit, a permission or a signal has prevented the check
+};
+
 /// Verifies all pages, and then the rows (`core::check_state`). Runs in a child process, so that
 /// rows without checksums cannot crash its caller.
-/// @return an error message if the checkpoint cannot be opened
-[[nodiscard]] result<checkpoint_facts, std::string>
+/// @return an error if the checkpoint cannot be opened, or the check did not finish
+[[nodiscard]] result<checkpoint_facts, examination_failure>
 examine_checkpoint(const std::filesystem::path& directory);
 
 } // namespace conclave::maintenance

@@ -68,10 +68,11 @@ bytes read_all(int from) {
 
 } // namespace
 
-result<bytes, std::string> run_in_child(const std::function<bytes()>& work) {
+result<bytes, child_failure> run_in_child(const std::function<bytes()>& work) {
     std::array<int, 2> ends{};
     if (::pipe(ends.data()) != 0) {
-        return unexpected{fmt::format("cannot create a pipe: {}", std::strerror(errno))};
+        return unexpected{
+            child_failure{fmt::format("cannot create a pipe: {}", std::strerror(errno))}};
     }
     const pid_t child = ::fork();
     if (child == 0) {
@@ -82,7 +83,8 @@ result<bytes, std::string> run_in_child(const std::function<bytes()>& work) {
     ::close(ends[1]);
     if (child < 0) {
         ::close(ends[0]);
-        return unexpected{fmt::format("cannot create a process: {}", std::strerror(failed))};
+        return unexpected{
+            child_failure{fmt::format("cannot create a process: {}", std::strerror(failed))}};
     }
     await_answer(child, ends[0]);
     bytes answer = read_all(ends[0]);
@@ -92,11 +94,14 @@ result<bytes, std::string> run_in_child(const std::function<bytes()>& work) {
     }
     progress::current().stop_if_interrupted();
     if (WIFSIGNALED(status)) {
-        return unexpected{
-            fmt::format("the process that read it was killed by signal {}", WTERMSIG(status))};
+        const int cause = WTERMSIG(status);
+        return unexpected{child_failure{
+            fmt::format("the process that read it was killed by signal {}", cause),
+            cause == SIGSEGV || cause == SIGBUS || cause == SIGABRT || cause == SIGFPE ||
+                cause == SIGILL}};
     }
     if (WEXITSTATUS(status) != EXIT_SUCCESS) {
-        return unexpected{std::string{answer}};
+        return unexpected{child_failure{answer}};
     }
     return answer;
 }

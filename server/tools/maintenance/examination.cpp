@@ -35,6 +35,12 @@ std::optional<bytes> read_small(txnlog::file_system& files, const std::string& p
     return read ? std::optional{bytes{*read}} : std::nullopt;
 }
 
+/// Only a failed read of the device says something about the data.
+bool is_of_environment(std::error_code error) {
+    return error && error != std::errc::io_error && error != std::errc::no_such_file_or_directory &&
+           error != std::errc::is_a_directory && error != std::errc::not_a_directory;
+}
+
 std::string first_line(const bytes& text) {
     return text.substr(0, text.find('\n'));
 }
@@ -144,6 +150,11 @@ private:
                 is_new ? "" : "restore that file from a copy: no server starts here without it"
             );
         }
+        if (const auto opened =
+                files_.open(txnlog::join_path(report_.path, "identity"), txnlog::open_mode::read);
+            !opened && is_of_environment(opened.error())) {
+            return add_unverified("the file identity", opened.error().message());
+        }
         if (!decoded) {
             return report_.add(
                 severity::damage,
@@ -195,15 +206,26 @@ private:
         const auto facts = examine_checkpoint(directory);
         if (!facts) {
             report_.checkpoint_path = directory.string();
-            const bool is_denied = facts.error().ends_with(std::generic_category().message(EACCES));
+            if (!facts.error().is_damage) {
+                return add_unverified("the checkpoint", facts.error().text);
+            }
             return report_.add(
                 severity::damage,
-                "the checkpoint cannot be used: " + facts.error(),
-                is_denied ? "run this command as the user of the server, who must own that file"
-                          : bytes{restore_advice}
+                "the checkpoint cannot be used: " + facts.error().text,
+                bytes{restore_advice}
             );
         }
         take_checkpoint(directory, *facts);
+    }
+
+    void add_unverified(std::string_view part, const std::string& reason) {
+        const bool is_denied = reason.find(std::generic_category().message(EACCES)) != bytes::npos;
+        report_.add(
+            severity::unverified,
+            fmt::format("{} could not be examined: {}", part, reason),
+            is_denied ? "run this command as the user of the server, who must own that file"
+                      : "this is no sign of damage: remove the cause, and run this command again"
+        );
     }
 
     void add_later_version(std::string what) {
@@ -266,6 +288,8 @@ private:
             );
         } else if (needed == verdict::newer_format) {
             add_later_version(found.wanted.explanation);
+        } else if (is_of_environment(found.wanted.error)) {
+            add_unverified("the log", found.wanted.explanation);
         } else if (needed == verdict::foreign) {
             report_.add(severity::damage, found.wanted.explanation);
         } else if (needed != verdict::clean) {
@@ -279,7 +303,8 @@ private:
         }
         const bool only_old = needed == verdict::clean || needed == verdict::torn_tail;
         const verdict all = found.whole.outcome;
-        if (only_old && all != verdict::clean && all != verdict::torn_tail) {
+        if (only_old && all != verdict::clean && all != verdict::torn_tail &&
+            !is_of_environment(found.whole.error)) {
             // The advice at the end of the explanation is for damage that prevents a start.
             const std::string& explanation = found.whole.explanation;
             report_.add(
@@ -296,7 +321,8 @@ private:
 
     /// Looks for missing parts: the log, the checkpoint, or the end of the log.
     void judge_completeness() {
-        if (!identity_ || report_.log->wanted.outcome == verdict::foreign) {
+        if (!identity_ || report_.log->wanted.outcome == verdict::foreign ||
+            is_of_environment(report_.log->wanted.error)) {
             return;
         }
         const bool has_log = report_.log && !report_.log->whole.segments.empty();
@@ -367,6 +393,8 @@ std::string_view name(severity of) {
         return "note";
     case severity::warning:
         return "warning";
+    case severity::unverified:
+        return "not verified";
     case severity::damage:
         return "damage";
     }
@@ -377,10 +405,8 @@ void directory_report::add(severity level, std::string what, std::string advice)
     findings.push_back({level, std::move(what), std::move(advice)});
 }
 
-bool directory_report::is_usable() const {
-    return std::none_of(findings.begin(), findings.end(), [](const finding& each) {
-        return each.level == severity::damage;
-    });
+bool directory_report::has(severity level) const {
+    return std::ranges::count(findings, level, &finding::level) != 0;
 }
 
 std::optional<directory_report> examine(txnlog::file_system& files, const data_place& where) {

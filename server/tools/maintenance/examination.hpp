@@ -14,9 +14,10 @@
 namespace conclave::maintenance {
 
 enum class severity {
-    note,    ///< for information; no action is needed
-    warning, ///< the server starts; the operator should check it
-    damage,  ///< the server does not start with this data, or sets it aside
+    note,       ///< for information; no action is needed
+    warning,    ///< the server starts; the operator should check it
+    unverified, ///< the environment has prevented a check, which says nothing about the data
+    damage,     ///< the server does not start with this data, or sets it aside
 };
 
 [[nodiscard]] std::string_view name(severity of);
@@ -52,8 +53,12 @@ struct directory_report {
 
     void add(severity level, std::string what, std::string advice = {});
 
-    /// No finding is damage.
-    [[nodiscard]] bool is_usable() const;
+    [[nodiscard]] bool has(severity level) const;
+
+    /// The checks found no damage, and none of them has failed.
+    [[nodiscard]] bool is_usable() const {
+        return !has(severity::damage) && !has(severity::unverified);
+    }
 };
 
 /// Examines everything in a data directory.

@@ -164,8 +164,9 @@ std::string to_text(const directory_report& report) {
         text += fmt::format("{}: {}\n", name(each.level), each.what);
         text += each.advice.empty() ? std::string{} : fmt::format("    {}\n", each.advice);
     }
-    const char* const without_damage = report.is_in_use ? "not verified\n" : "whole\n";
-    text += report.is_usable() ? without_damage : "not usable as it is\n";
+    const char* const without_damage =
+        report.is_in_use || report.has(severity::unverified) ? "not verified\n" : "whole\n";
+    text += report.has(severity::damage) ? "not usable as it is\n" : without_damage;
     return text;
 }
 

@@ -27,9 +27,6 @@ public:
 
     [[nodiscard]] const core::applied_state& state() const { return state_; }
 
-    /// See `kv::state::skip_revisions`.
-    void skip_revisions(std::int64_t count) { state_.skip_revisions(count); }
-
     /// Saves what was applied, as reaching as far as `row` says.
     [[nodiscard]] result<void, std::string> save(const replica::history_row& row);
 

@@ -15,13 +15,8 @@
 
 namespace conclave::maintenance {
 
-/// A restore skips so many revisions, because etcd clients may have seen them.
-inline constexpr std::int64_t revisions_per_restore = 1'000'000'000;
-
 struct restore_target : backup_target {
-    /// The number of epochs to skip, so that clients never see a lower zxid than before. It must
-    /// exceed the epochs since the backup: one for each election, and for each start of a
-    /// standalone server. Default: enough of them, also after earlier restores (`next_epoch`).
+    /// Epochs to skip besides the jump to the clock. With it, the clock need not be plausible.
     std::optional<std::uint32_t> epochs_passed_over;
 };
 
@@ -38,10 +33,9 @@ struct restore_report {
 };
 
 /// The same backup and target give the same state on every machine, so each server of an ensemble
-/// restores by itself. The backup records where each restore continues (`restore_record`). The data
-/// directory must hold no data of Conclave.
-/// @param backup  a directory, or a file with a snapshot stream; the record of a file is in the
-///   directory FILE.restores
+/// restores by itself. The first leader then jumps beyond all zxids and revisions that clients may
+/// have seen (decision 6). The data directory must hold no data of Conclave.
+/// @param backup  a directory, or a file with a snapshot stream
 /// @return on failure a sentence that says what is wrong and what to do
 [[nodiscard]] result<restore_report, std::string> restore_backup(
     txnlog::file_system& files,

@@ -58,7 +58,7 @@ result<snapshot_facts, verification_failure> prove_checkpoint(const fs::path& di
     progress::current().begin("verifying every node and the digest");
     const auto examined = examine_checkpoint(directory);
     if (!examined) {
-        return unexpected{verification_failure{examined.error(), false}};
+        return unexpected{verification_failure{examined.error().text, false}};
     }
     if (!examined->later_version.empty()) {
         return unexpected{verification_failure{examined->later_version, false}};

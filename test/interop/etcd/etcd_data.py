@@ -110,18 +110,33 @@ def write_users(server):
     return root
 
 
-def observe(client, compacted):
-    """Keys at several revisions, all events after the compaction, leases, users and roles."""
-    revision = client.revision()
-    ranges = [client.call("kv/range", **ALL_KEYS, revision=at) for at in (compacted - 1, compacted, compacted + 2, 0)]
+def observe_newest(client):
     leases = [client.must("lease/timetolive", ID=each["ID"], keys=True) for each in client.must("lease/leases")["leases"]]
     users, roles = client.must("auth/user/list").get("users", []), client.must("auth/role/list").get("roles", [])
     return {
-        "revision": revision,
-        "compacted": compacted,
-        "keys": [each.get("message") or each["kvs"] for each in ranges],
-        "events": client.events(compacted + 1, revision),
+        "keys": client.must("kv/range", **ALL_KEYS)["kvs"],
         "leases": {each["ID"]: [each["grantedTTL"], sorted(each.get("keys", []))] for each in leases},
         "users": {name: client.must("auth/user/get", name=name).get("roles") for name in users},
         "roles": {name: client.must("auth/role/get", role=name).get("perm") for name in roles},
     }
+
+
+def observe(client, compacted):
+    """Keys at several revisions, all events after the compaction, leases, users and roles."""
+    revision = client.revision()
+    ranges = [client.call("kv/range", **ALL_KEYS, revision=at) for at in (compacted - 1, compacted, compacted + 2, 0)]
+    return {
+        **observe_newest(client),
+        "revision": revision,
+        "compacted": compacted,
+        "keys": [each.get("message") or each["kvs"] for each in ranges],
+        "events": client.events(compacted + 1, revision),
+    }
+
+
+def assert_restored(test, client, seen):
+    """The keys, leases, users and roles are those of `observe`, at a later revision whose history is compacted."""
+    found = observe_newest(client)
+    test.assertEqual(found, {**{part: seen[part] for part in found}, "keys": seen["keys"][-1]})
+    test.assertGreater(client.revision(), seen["revision"] + 1_000_000)
+    test.assertIn("compacted", client.call("kv/range", **ALL_KEYS, revision=seen["revision"] + 1)["message"])

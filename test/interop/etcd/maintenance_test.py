@@ -9,7 +9,7 @@ import re
 import tarfile
 from pathlib import Path
 
-from etcd_data import ALL_KEYS, TIMEOUT_S, Client, etcdctl, observe, run, write_keys, write_users
+from etcd_data import ALL_KEYS, TIMEOUT_S, Client, assert_restored, etcdctl, observe, run, write_keys, write_users
 from harness.ensembles import enrol
 from harness.etcd.etcd_servers import LOOPBACK, await_that, free_port, make_etcd_cluster
 from server_case import ServerCase, main
@@ -44,10 +44,7 @@ class Snapshots(ServerCase):
 
         later, restoring = self.restore(file)
         self.succeeds(restoring)
-        root = Client(later.start(), "root")
-        self.assertEqual(root.revision(), seen["revision"] + 1_000_000_000)
-        self.assertEqual(root.must("kv/range", **ALL_KEYS)["kvs"], seen["keys"][-1])
-        self.assertIn("compacted", root.call("kv/range", key=b"/old", revision=seen["revision"])["message"])
+        assert_restored(self, Client(later.start(), "root"), seen)
 
     def test_a_large_snapshot_counts_down_to_its_checksum_and_has_no_znodes(self):
         client = Client(self.make_conclave().start())
@@ -97,7 +94,7 @@ class Snapshots(ServerCase):
         for server in (self.make_conclave().start(), self.start_etcd()):
             Client(server).put(b"/key")
             self.succeeds(etcdctl(server, "snapshot", "save", file))
-            self.assertIn("as of revision 1000000002", self.succeeds(self.restore(file)[1]))
+            self.assertIn("as of revision 2", self.succeeds(self.restore(file)[1]))
             importing = run(self.conclaved, "import", file, self.make_conclave().data_directory)
             self.assertIn("as of revision 2", self.succeeds(importing))
 

@@ -6,7 +6,7 @@ import json
 import shutil
 from pathlib import Path
 
-from etcd_data import ALL_KEYS, Client, etcdctl, hashes_of, observe, run, write_keys, write_users
+from etcd_data import ALL_KEYS, Client, assert_restored, etcdctl, hashes_of, observe, run, write_keys, write_users
 from harness.etcd.etcd_programs import etcd_program
 from harness.etcd.etcd_servers import LOOPBACK, Cluster, Etcd, free_port, make_etcd_cluster
 from server_case import QUICK_ETCD, ServerCase, main
@@ -55,14 +55,13 @@ class RestoredDirectories(SnapshotCase):
     def test_all_members_give_the_same_state_and_keep_their_files(self):
         for version in PROGRAMS:
             with self.subTest(version):
-                root, seen = self.import_members(version)
-                self.assertEqual(observe(root, seen["compacted"]), seen)
+                assert_restored(self, *self.import_members(version))
 
     def test_a_bumped_revision_is_imported_as_compacted(self):
-        root, seen = self.import_members("3.7", "--bump-revision=1000", "--mark-compacted")
-        self.assertEqual(root.revision(), seen["revision"] + 1000)
-        self.assertEqual(root.must("kv/range", **ALL_KEYS)["kvs"], seen["keys"][-1])
-        self.assertIn("compacted", root.call("kv/range", key=b"/old", revision=seen["revision"] + 999)["message"])
+        bump = 1 << 52  # beyond the revision of the clock
+        root, seen = self.import_members("3.7", f"--bump-revision={bump}", "--mark-compacted")
+        assert_restored(self, root, seen)
+        self.assertIn("compacted", root.call("kv/range", key=b"/old", revision=seen["revision"] + bump)["message"])
 
 
 class TheWayBack(SnapshotCase):
@@ -95,7 +94,7 @@ class TheWayBack(SnapshotCase):
 
         conclave = self.own(make_etcd_cluster(self.conclaved, self.scratch))
         for each in conclave.nodes:
-            self.succeeds(run(self.conclaved, "import", file, each.data_directory))
+            self.succeeds(run(self.conclaved, "restore", "--bump-revision=0", file, each.data_directory))
         conclave.start()
         self.assertEqual(observe(Client(conclave.leader(), "root"), compacted), seen)
         self.assertEqual(self.ask_etcdutl("hashkv", file=self.save(conclave.leader(), as_root)), hashed)
@@ -133,7 +132,7 @@ class TheWayBack(SnapshotCase):
         client.must("kv/deleterange", key=b"/gone")
         client.must("kv/compaction", revision=4, physical=True)
         self.succeeds(run(self.conclaved, "restore", "--bump-revision=100", self.save(server), later.data_directory))
-        for source, revision in ((server, 4), (later.start(), 104)):
+        for source, revision in ((server, 4), (later.start(), Client(later).revision())):
             file = self.save(source)
             status = self.ask_etcdutl("snapshot", "status", file=file)
             self.assertEqual((status["revision"], status["totalKey"]), (revision, 1))

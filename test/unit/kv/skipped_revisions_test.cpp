@@ -1,4 +1,5 @@
 /// The jump of revisions after a restore.
+#include "server/core/etcd/kv/state/revision_jump.hpp"
 #include "test/unit/kv/key_store.hpp"
 
 #include <catch2/catch.hpp>
@@ -30,6 +31,12 @@ TEST_CASE("kv state: without a write of an etcd client no revisions are skipped"
     store->skip_revisions(1000);
     CHECK(store->revision() == 1);
     CHECK(store->digest() == rows::digest{});
+}
+
+TEST_CASE("kv state: the revision after a restore is exact in JavaScript", "[kv][restore]") {
+    CHECK(7 + revisions_to_skip(7, epoch{60'000'000}) == 60'000'000'000'000);
+    CHECK(revisions_to_skip(0, epoch{0x7fffffff}) < std::int64_t{1} << 53U);
+    CHECK(revisions_to_skip(std::int64_t{1} << 59U, epoch{60'000'000}) == 1'000'000'000);
 }
 
 } // namespace conclave::kv

@@ -22,7 +22,7 @@ public:
 
     checkpoint_facts examine() {
         const auto facts = examine_checkpoint(directory_);
-        INFO((facts ? "" : facts.error()));
+        INFO((facts ? "" : facts.error().text));
         REQUIRE(facts);
         return *facts;
     }

@@ -21,8 +21,6 @@ using test::written_history;
 
 namespace {
 
-constexpr std::int64_t restore_distance = 1'000'000'000;
-
 /// A server with a backup, from which other servers are restored.
 class backed_up_server {
 public:
@@ -84,7 +82,7 @@ std::vector<bytes> keys_of(const kv::state& from, std::int64_t lease) {
 
 } // namespace
 
-TEST_CASE("restore: keys and leases stay and revisions move on", "[restore][kv]") {
+TEST_CASE("restore: keys and leases stay", "[restore][kv]") {
     backed_up_server server;
     server.history().order(method::begin, {});
     server.history().order(method::lease_grant, kv::lease_grant_request{60, 5});
@@ -95,8 +93,7 @@ TEST_CASE("restore: keys and leases stay and revisions move on", "[restore][kv]"
     CHECK(report.key_count == 2);
     CHECK_THAT(to_text(report), Contains("nodes and 2 keys as of zxid 0x100000004"));
     server.visit("one", [](const kv::state& keys) {
-        CHECK(keys.revision() == 3 + restore_distance);
-        CHECK(keys.compacted() == 3 + restore_distance);
+        CHECK(keys.revision() == 3);
         CHECK(keys.key_count() == 2);
         CHECK(keys.find_lease(kv::lease_id{5}) == kv::granted_lease{kv::lease_id{5}, 60});
         CHECK(keys_of(keys, 5) == std::vector<bytes>{"b"});
@@ -113,7 +110,6 @@ TEST_CASE("restore: a snapshot file gives the same state as its backup", "[resto
     const restore_report of_file = server.restore("two");
     CHECK(of_file.digest == of_directory.digest);
     CHECK(of_file.goes_on_behind == of_directory.goes_on_behind);
-    CHECK(std::filesystem::exists(server.backup_path().string() + ".restores/restores.json"));
 }
 
 TEST_CASE("restore: all servers come to the same state", "[restore][kv]") {
@@ -130,25 +126,6 @@ TEST_CASE("restore: all servers come to the same state", "[restore][kv]") {
 }
 
 TEST_CASE(
-    "restore: a further restore continues after the revisions of the one before", "[restore][kv]"
-) {
-    backed_up_server server;
-    server.history().order(method::begin, {});
-    server.history().order(method::put, kv::put_request{"a", "first"});
-    server.back_up_whole();
-    server.restore("one");
-    server.restore("one-again");
-    restore_target other;
-    other.epochs_passed_over = 3U << 20U;
-    server.restore("two", other);
-    CHECK(server.examine("one").keys.revision == 2 + restore_distance);
-    CHECK(
-        server.examine("one-again").keys.revision == 2 + restore_distance
-    ); // of the same ensemble
-    CHECK(server.examine("two").keys.revision == 2 + 3 * restore_distance);
-}
-
-TEST_CASE(
     "restore: writes of etcd clients since the snapshot are applied up to the target",
     "[restore][kv]"
 ) {
@@ -162,11 +139,11 @@ TEST_CASE(
     server.history().order(method::delete_range, kv::delete_range_request{"a"});
     server.back_up_changes();
     CHECK(server.restore("newest").key_count == 1);
-    CHECK(server.examine("newest").keys.revision == 4 + restore_distance);
+    CHECK(server.examine("newest").keys.revision == 4);
     restore_target early;
     early.at = target;
     CHECK(server.restore("early", early).key_count == 1);
-    CHECK(server.examine("early").keys.revision == 2 + 2 * restore_distance); // the second restore
+    CHECK(server.examine("early").keys.revision == 2);
 }
 
 TEST_CASE("restore: a state without keys has none afterwards", "[restore][kv]") {

@@ -26,7 +26,7 @@ if [ -e "$data/conclave" ]; then
     echo "$NAME has been restored already; remove restore.claim"
     exit 0
 fi
-# Restored data gets a higher epoch, so it would replace the newer data of the other servers.
+# Restored data could replace the newer data of the other servers.
 for ordinal in {1..8}; do
     until page=$(metrics_of_pod "$NAME-$ordinal"); do
         ((SECONDS < 120)) || refuse "the pod $NAME-$ordinal may have data, because it or the name server does not answer"
@@ -40,13 +40,8 @@ if [ ! -e "/backups/$BACKUP" ]; then
     ls /backups >&2
     exit 1
 fi
-# All backups of the claim share one record of restores, so each restore continues after the zxids and revisions of the others.
-record=/backups/$BACKUP/restores.json
-shared=/backups/.restores.json
-[ ! -d "/backups/$BACKUP" ] || [ ! -e "$shared" ] || cp "$shared" "$record"
 echo "$CLAIM/$BACKUP" >"$data/restoring"
 conclaved restore "/backups/$BACKUP" "$data"
-[ ! -e "$record" ] || cp "$record" "$shared"
 # A snapshot file or a copied directory may bring a cluster id that the claim does not know. The next backup accepts it.
 [[ $(realpath "/backups/$BACKUP") == /backups/2???????T??????Z ]] || touch "/backups/.restored-$NAME" ||
     echo "warning: cannot record the restore in the claim, so the backups of $NAME may need another backup.claim" >&2

@@ -10,8 +10,6 @@ template:
     {{- $affinity := dict "podAffinity" (dict "preferredDuringSchedulingIgnoredDuringExecution" (list $term)) }}
     {{- merge (include "conclave.hookPod" . | fromYaml) (dict "affinity" $affinity) | toYaml | nindent 4 }}
     restartPolicy: Never
-    # Restores from different hosts would count as one restore of several servers.
-    hostname: restore
     containers:
       - name: restore
         {{- include "conclave.script" (list . "ask.sh" "restore.sh") | nindent 8 }}

@@ -264,6 +264,7 @@ std::size_t key_calls::on_finished_order(finished_order what, time_point now) {
         end_unchecked_streams();
     }
     if (what.what == method::begin) {
+        watches_.end_skipped_watches();
         publish_client_urls();
     }
     const std::size_t steps = watches_.on_finished_order(now);

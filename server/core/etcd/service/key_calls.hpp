@@ -99,6 +99,8 @@ public:
     /// The server has not started yet, and reads its log.
     void on_replayed_order(const kv::outcome& result, time_point now);
 
+    void on_skipped_revisions() { watches_.end_skipped_watches(); }
+
     /// To be called after each order. @return the steps that its watches have taken
     std::size_t on_finished_order(finished_order what, time_point now);
 

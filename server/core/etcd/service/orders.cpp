@@ -4,6 +4,7 @@
 #include "server/core/etcd/kv/messages/kv_messages.hpp"
 #include "server/core/etcd/kv/messages/lease_messages.hpp"
 #include "server/core/etcd/kv/state/call_summary.hpp"
+#include "server/core/etcd/kv/state/revision_jump.hpp"
 #include "server/core/etcd/kv/state/rights.hpp"
 #include "server/core/etcd/service/member_change.hpp"
 #include "server/core/etcd/service/service.hpp"
@@ -342,7 +343,7 @@ bool service::has_begun_keys() const {
 
 void service::propose_beginning_of_keys() {
     keys_begun_in_ = host_.place().current;
-    propose_order(method::begin, {});
+    propose_order(method::begin, kv::begin_request(host_.history().restore_epoch()));
 }
 
 /// An order of the server itself. No call waits for it, so it needs no place among the own writes.

@@ -200,6 +200,11 @@ void service::after_resending(replica::new_contact why) {
     }
 }
 
+void service::on_restored(epoch first) {
+    keys_.jump_after_restore(first);
+    calls_.on_skipped_revisions();
+}
+
 void service::on_applied() {
     calls_.on_applied(now_.monotonic);
 }

@@ -171,6 +171,7 @@ private:
     [[nodiscard]] bool on_message(server_id from, bytes_view frame) override;
     void before_resending(replica::new_contact why) override;
     void after_resending(replica::new_contact why) override;
+    void on_restored(epoch first) override;
     void on_applied() override;
     void on_barrier(std::uint64_t token, std::uint64_t subject, bool is_confirmed) override;
     void on_barrier_confirmed(std::uint64_t token, std::uint64_t subject) override;

@@ -155,6 +155,11 @@ void session_keeper::resume_session_for(
     if (!knows_password(request)) {
         return refuse_session(from);
     }
+    // No watch event would tell this client that a restore has undone its locks and cached data.
+    if (request.last_zxid_seen != zxid{} &&
+        request.last_zxid_seen.in_epoch() < history_.restore_epoch()) {
+        return refuse_session(from);
+    }
     from.timeout_ms = timeout_ms;
     // Only the leader knows which sessions live: one that was opened a moment ago may not be
     // applied here.

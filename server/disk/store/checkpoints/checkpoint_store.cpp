@@ -8,6 +8,7 @@
 #include "server/disk/store/reading/checkpoint_reader.hpp"
 #include "server/disk/store/runs/run_merge.hpp"
 #include "server/disk/store/runs/run_writer.hpp"
+#include "server/disk/store/system/address_space.hpp"
 
 #include <conclave/assert.hpp>
 #include <conclave/log_line.hpp>
@@ -360,8 +361,18 @@ std::uint64_t checkpoint_store::occupied_size() const {
 result<void, store_error> checkpoint_store::grow_map() {
     CONCLAVE_ASSERT(!environment_->use().is_writing);
     const std::size_t before = environment_->map_size();
+    const std::size_t added = fit_address_space(before, 2);
+    if (added == 0) {
+        return unexpected{store_error{
+            store_errc::map_full,
+            fmt::format(
+                "checkpoint {} has no room to grow{}",
+                settings_.directory.string(),
+                address_space_advice()
+            )}};
+    }
     reader_->end();
-    auto grown = environment_->reopen(before * 2);
+    auto grown = environment_->reopen(before + added);
     const bool is_refused = !grown && (grown.error().code == store_errc::in_use ||
                                        grown.error().code == store_errc::damaged);
     if (!grown && !is_refused) {

@@ -3,6 +3,7 @@
 #include "server/disk/store/database/lock_table.hpp"
 #include "server/disk/store/database/pinned_commit.hpp"
 #include "server/disk/store/pages/page_size.hpp"
+#include "server/disk/store/system/address_space.hpp"
 #include "server/disk/store/system/file_room.hpp"
 #include "server/disk/store/system/memory_limit.hpp"
 #include "server/system/ownership/inherited_owner.hpp"
@@ -99,6 +100,16 @@ void on_broken_invariant(MDB_env* env, const char* what) {
     throw broken_invariant{};
 }
 
+/// Under a limit, a map that can grow begins small, because a second one must fit beside it while
+/// the file is copied or a snapshot is received. The map of such a new file cannot grow.
+std::size_t fitting_map_size(const fs::path& directory, std::size_t wanted, bool can_grow) {
+    constexpr std::size_t spare_size_min = std::size_t{16} << 20U;
+    std::error_code failed;
+    const std::size_t file_size = fs::file_size(data_file(directory), failed);
+    const std::size_t needed = (failed ? 0 : file_size) + spare_size_min;
+    return std::max(fit_address_space(wanted, can_grow ? 8 : 2), std::min(wanted, needed));
+}
+
 } // namespace
 
 environment::environment(fs::path directory, std::size_t map_size, unsigned int flags)
@@ -125,6 +136,7 @@ result<std::unique_ptr<environment>, store_error> environment::open_existing(
     using enum checked_file::access;
     const bool writes = mode == write || mode == build;
     const unsigned int flags = !writes ? MDB_RDONLY | MDB_NOLOCK : mode == build ? MDB_NOSYNC : 0;
+    map_size = fitting_map_size(directory, map_size, mode != build);
     auto file = checked_file::open(directory, map_size, mode);
     if (!file) {
         return unexpected{file.error()};
@@ -171,7 +183,8 @@ environment::create(const fs::path& directory, std::size_t map_size, syncing mod
         const plain_file made{ownership::open_or_create(file.string(), O_RDWR, file_mode)};
     }
     {
-        environment empty{directory, map_size, common_flags | flags};
+        environment empty{
+            directory, fitting_map_size(directory, map_size, true), common_flags | flags};
         int code = empty.create_handle();
         code = code == MDB_SUCCESS ? empty.create_databases() : code;
         if (code != MDB_SUCCESS) {
@@ -459,7 +472,9 @@ store_error environment::explain(const char* action, int code) const {
         fmt::format("cannot {} checkpoint {}: {}", action, directory_.string(), mdb_strerror(code));
     switch (code) {
     case MDB_MAP_FULL:
-        return {store_errc::map_full, sentence};
+        return {store_errc::map_full, sentence + address_space_advice()};
+    case ENOMEM:
+        return {store_errc::io, sentence + address_space_advice()};
     case ENOSPC:
     case EDQUOT:
         return {store_errc::disk_full, sentence};

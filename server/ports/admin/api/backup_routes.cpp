@@ -1,4 +1,5 @@
 /// Backups: the routes of /v1/backup, and ZooKeeper's /commands/snapshot and /commands/restore.
+#include "server/ports/admin/api/backup_coverage.hpp"
 #include "server/ports/admin/api/backup_port.hpp"
 #include "server/ports/admin/commands/command_json.hpp"
 #include "server/ports/admin/commands/commands.hpp"
@@ -50,6 +51,7 @@ struct permission_facts {
     bool has_keys = false; ///< an etcd client has written
     bytes cluster;         ///< the id of the ensemble, hexadecimal
     replica::time_point now{};
+    bool counts = false; ///< see `counts_as_backup`
 };
 
 bytes text_of(const std::optional<cluster_id>& of) {
@@ -59,8 +61,8 @@ bytes text_of(const std::optional<cluster_id>& of) {
 /// One backup on its way to one reader. Kept by the functions that wait for something of it.
 class backup_transfer : public std::enable_shared_from_this<backup_transfer> {
 public:
-    backup_transfer(backup_desk& desk, routed_request asked)
-        : desk_(desk), asked_(std::move(asked)) {
+    backup_transfer(backup_desk& desk, routed_request asked, backup_content content)
+        : desk_(desk), asked_(std::move(asked)), content_(content) {
         ++desk_.transfer_count;
     }
 
@@ -74,7 +76,12 @@ public:
     void when_permitted(backup_format format, Then then) {
         desk_.context.core.ask(
             [by = asked_.by,
-             access = desk_.context.access](server_view& view, replica::instant now) {
+             access = desk_.context.access,
+             // A client that confirms an increment has checked that it continues a full backup.
+             content = content_ == backup_content::transactions && will_confirm()
+                           ? backup_content::everything
+                           : content_,
+             has_leader = has_leader_](server_view& view, replica::instant now) {
                 const auto root = view.server().zookeeper().nodes().find("/");
                 return permission_facts{
                     root && may_back_up(by, root->acl, access),
@@ -84,7 +91,8 @@ public:
                     view.server().last_applied(),
                     view.server().etcd().keys().is_active(),
                     text_of(view.server().cluster()),
-                    now.monotonic};
+                    now.monotonic,
+                    counts_as_backup(view.server(), content, has_leader)};
             },
             [self = shared_from_this(), format, then](const permission_facts& facts) {
                 if (format == backup_format::conclave && !facts.may_have_keys) {
@@ -96,6 +104,7 @@ public:
                 self->cluster_ = facts.cluster;
                 self->has_keys_ = facts.has_keys;
                 self->permitted_at_ = facts.now;
+                self->counts_ = facts.counts;
                 facts.is_allowed ? then(facts.applied)
                                  : self->asked_.exchange->respond(refusal_of_backup());
             }
@@ -181,14 +190,10 @@ public:
         );
     }
 
-    /// @param has_all_data  false for an export that must not count as a backup
-    void send(std::shared_ptr<backup_source> source, http_response head, bool has_all_data = true) {
-        // Only the client knows whether it could store and verify what it has received.
-        const bool will_confirm = asked_.asked().field("conclave-confirmation") == "follows";
-        if (will_confirm) {
+    void send(std::shared_ptr<backup_source> source, http_response head) {
+        if (counts_ && will_confirm()) {
             head.fields.emplace_back("Conclave-Confirmation", "expected");
         }
-        counts_when_sent_ = has_all_data && !will_confirm && asked_.asked().method == "GET";
         source_ = std::move(source);
         asked_.exchange->begin_stream(std::move(head), [self = shared_from_this()] {
             self->source_.reset(); // its reader is gone
@@ -197,6 +202,11 @@ public:
     }
 
 private:
+    /// Only the client knows whether it could store and verify what it has received.
+    [[nodiscard]] bool will_confirm() const {
+        return asked_.asked().field("conclave-confirmation") == "follows";
+    }
+
     void await_barrier(const barrier_poll& poll, const std::function<void()>& then) {
         desk_.context.core.command(
             [poll](server_view&, replica::instant now) { return poll(now); },
@@ -254,7 +264,8 @@ private:
             const auto end = [exchange = asked_.exchange] {
                 exchange->end_stream();
             };
-            return counts_when_sent_ ? record_completion(end) : end();
+            const bool is_recorded = counts_ && !will_confirm() && asked_.asked().method == "GET";
+            return is_recorded ? record_completion(end) : end();
         }
         send_more();
     }
@@ -267,18 +278,20 @@ private:
 
     backup_desk& desk_;
     routed_request asked_;
+    backup_content content_;
     std::shared_ptr<backup_source> source_; ///< none once it is over
     bytes piece_;
     bytes cluster_;
     bool has_leader_ = false;
     bool has_keys_ = false;
-    bool counts_when_sent_ = false;
+    bool counts_ = false;
     replica::time_point permitted_at_{};
     std::chrono::milliseconds waited_{};
 };
 
 /// A transfer, unless there are too many; then that is the answer.
-std::shared_ptr<backup_transfer> admit(backup_desk& desk, const routed_request& asked) {
+std::shared_ptr<backup_transfer>
+admit(backup_desk& desk, const routed_request& asked, backup_content content) {
     if (!desk.port.open) {
         asked.exchange->respond(problem(503, "this server has no data on disk to back up"));
         return nullptr;
@@ -291,11 +304,11 @@ std::shared_ptr<backup_transfer> admit(backup_desk& desk, const routed_request& 
         asked.exchange->respond(std::move(refusal));
         return nullptr;
     }
-    return std::make_shared<backup_transfer>(desk, asked);
+    return std::make_shared<backup_transfer>(desk, asked, content);
 }
 
 void answer_backup(backup_desk& desk, const routed_request& asked) {
-    const auto transfer = admit(desk, asked);
+    const auto transfer = admit(desk, asked, backup_content::everything);
     if (transfer == nullptr) {
         return;
     }
@@ -313,7 +326,7 @@ void answer_log(backup_desk& desk, const routed_request& asked) {
             problem(400, "the parameter from must be a zxid, such as 0x100000001")
         );
     }
-    const auto transfer = admit(desk, asked);
+    const auto transfer = admit(desk, asked, backup_content::transactions);
     if (transfer == nullptr) {
         return;
     }
@@ -338,7 +351,8 @@ void answer_log(backup_desk& desk, const routed_request& asked) {
 
 /// It needs the permissions of a backup, but is not subject to the limit on transfers.
 void answer_confirmation(backup_desk& desk, const routed_request& asked) {
-    const auto transfer = std::make_shared<backup_transfer>(desk, asked);
+    const auto transfer =
+        std::make_shared<backup_transfer>(desk, asked, backup_content::everything);
     transfer->when_permitted(backup_format::conclave, [transfer, exchange = asked.exchange](zxid) {
         transfer->record_completion([exchange] { exchange->respond({204, "", "", {}}); });
     });
@@ -378,7 +392,7 @@ std::optional<http_response> refuse_snapshot(backup_desk& desk, replica::time_po
 
 /// As ZooKeeper 3.9 has it: what it tells about the snapshot stands in the fields.
 void answer_snapshot(backup_desk& desk, const routed_request& asked) {
-    const auto transfer = admit(desk, asked);
+    const auto transfer = admit(desk, asked, backup_content::znodes);
     if (transfer == nullptr) {
         return;
     }
@@ -401,9 +415,7 @@ void answer_snapshot(backup_desk& desk, const routed_request& asked) {
                     }
                     if (is_streaming) {
                         return transfer->send(
-                            std::move(opened.source),
-                            {200, "application/octet-stream", "", fields},
-                            opened.omitted_key_count == 0
+                            std::move(opened.source), {200, "application/octet-stream", "", fields}
                         );
                     }
                     const nlohmann::ordered_json told{{"command", "snapshot"}, {"error", nullptr}};

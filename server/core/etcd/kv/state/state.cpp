@@ -1,5 +1,6 @@
 #include "server/core/etcd/kv/state/state.hpp"
 
+#include "server/core/etcd/kv/state/revision_jump.hpp"
 #include "server/core/etcd/kv/state/rights.hpp"
 #include "server/core/etcd/kv/state/space_needed.hpp"
 #include "server/core/etcd/kv/state/state_content.hpp"
@@ -204,6 +205,10 @@ bool state::has_to_sweep_for(std::int64_t revision) const {
 
 std::size_t state::swept_page_size() const {
     return content_->history_removal().unsaved_page_size();
+}
+
+void state::jump_after_restore(epoch first) {
+    skip_revisions(revisions_to_skip(revision(), first));
 }
 
 // ---- offline checks ----

@@ -180,6 +180,11 @@ public:
     /// Estimates the bytes of the pages that sweeping has changed since the last `save`.
     [[nodiscard]] std::size_t swept_page_size() const;
 
+    /// Skips to a revision that follows from the first epoch after a restore, and so exceeds those
+    /// of the history that was lost (decision 6). See `skip_revisions`. A state that is not active
+    /// gets the epoch as the request of `begin` instead.
+    void jump_after_restore(epoch first);
+
     // ---- offline work ----
 
     /// Raises the revision by `count` and counts everything before as compacted. Clients that have

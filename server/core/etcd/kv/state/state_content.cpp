@@ -3,6 +3,7 @@
 #include "server/core/etcd/kv/messages/lease_messages.hpp"
 #include "server/core/etcd/kv/state/access_changes.hpp"
 #include "server/core/etcd/kv/state/call_summary.hpp"
+#include "server/core/etcd/kv/state/revision_jump.hpp"
 #include "server/core/etcd/kv/state/rights.hpp"
 #include "server/core/etcd/kv/state/steps.hpp"
 #include "server/core/rows/checked_row.hpp"
@@ -222,7 +223,10 @@ std::optional<outcome> state::content::carry_out(const order& what, bool wants_a
     }
     switch (what.what) {
     case method::begin:
-        is_active_ = true;
+        if (const epoch first = restore_epoch_in(what.request);
+            !std::exchange(is_active_, true) && first != epoch{}) {
+            skip_revisions(revisions_to_skip(finished().revision, first));
+        }
         return outcome{};
     case method::put:
         return put(what.request, wants_answer);

@@ -365,6 +365,18 @@ std::size_t watch_streams::on_finished_order(time_point /*now*/) {
     return settings_.reading.steps_per_turn - steps;
 }
 
+void watch_streams::end_skipped_watches() {
+    for (auto& [id, stream] : streams_) {
+        for (auto next = stream.watches.begin(); next != stream.watches.end();) {
+            watch& each = (next++)->second;
+            if (each.group == nullptr && each.next.revision < keys_.compacted()) {
+                detach(each);
+                place(each);
+            }
+        }
+    }
+}
+
 void watch_streams::work(std::size_t& steps, time_point /*now*/) {
     drop_closed(steps); // with steps of its own, so that it never delays the events of others
     continue_count(steps);

@@ -81,6 +81,10 @@ public:
     /// @return the steps that it has taken
     std::size_t on_finished_order(time_point now);
 
+    /// The revision may have jumped after a restore. Watches that wait for a skipped revision end
+    /// as compacted, because their clients have seen writes that are lost.
+    void end_skipped_watches();
+
     /// So many bytes of a stream's messages are sent, of those that `take_output` has given.
     void on_sent(call_id stream, std::size_t size);
 
