@@ -26,13 +26,6 @@ namespace conclave::configuration {
 /// What a read promises: order within the session, or the newest committed state.
 enum class read_mode : std::uint8_t { sequential, linearizable };
 
-/// What to make of a damaged newest batch of the log, which may be torn or rotten (zab.md 6.3, case
-/// T4).
-enum class torn_tail : std::uint8_t {
-    standard, ///< torn: cut it off and start
-    strict,   ///< perhaps acknowledged: refuse to start
-};
-
 using tls::client_auth;
 
 /// How one kind of connections, those of clients or those between servers, is protected.
@@ -123,7 +116,6 @@ struct settings {
     std::uint64_t log_preallocation_kib = 65'536;
     bool force_sync = true;
     std::chrono::milliseconds fsync_warning_threshold{1'000};
-    torn_tail tail_policy = torn_tail::standard;
     std::uint64_t log_retention_kib = 524'288; ///< log kept behind the newest checkpoint
     scrub_options scrub;
 

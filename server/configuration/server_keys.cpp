@@ -12,9 +12,6 @@ namespace {
 /// A segment of the log, and the changes between two checkpoints, stay within 64 GiB.
 constexpr std::int64_t size_kib_max = std::int64_t{64} << 20;
 
-constexpr named<torn_tail> torn_tails[] = {
-    {"standard", torn_tail::standard}, {"strict", torn_tail::strict}};
-
 template <std::uint16_t DefaultPort>
 parsed<std::vector<endpoint>> parse_addresses(std::string_view value) {
     return parse_endpoints(value, DefaultPort);
@@ -83,12 +80,6 @@ key_topic storage_keys(draft& into) {
         {java_number("fsync.warningthresholdms", values.fsync_warning_threshold, 0),
          "The server logs a warning when an fsync of the transaction log takes longer than this "
          "many milliseconds."},
-        {choice("tornTail", values.tail_policy, torn_tails),
-         "Action that the server takes at startup if the last write in the transaction log is "
-         "corrupt. With standard, the server assumes that a power failure interrupted the write, "
-         "and truncates it. With strict, the server refuses to start, even in an ensemble, because "
-         "the write may have been acknowledged. Use strict if you want to examine the files "
-         "first."},
         {number("logRetentionInKb", values.log_retention_kib, 0, size_kib_max),
          "Amount of transaction log in KiB that the server keeps after a checkpoint. A server that "
          "was offline catches up from this log, and needs a full snapshot if it is further behind. "

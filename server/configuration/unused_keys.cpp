@@ -102,6 +102,9 @@ std::vector<key_row> unused_keys() {
         ignored("localSessionsEnabled", local_sessions, "false"),
         ignored("localSessionsUpgradingEnabled", local_sessions, "false"),
 
+        // Settings of earlier releases.
+        ignored("tornTail", "the server truncates only a write that evidently was never completed"),
+
         // Authentication.
         ignored("enableEagerACLCheck", "the ACL of every write is checked before it is proposed"),
         missing("X509AuthenticationProvider.*", "it has no such setting"),

@@ -455,17 +455,17 @@ daemon::daemon(configuration::loaded read, startup::facts found)
 
 daemon::~daemon() = default;
 
-/// What is damaged is set aside, so the next attempt begins with nothing. The number of attempts is
-/// bounded by what may be set aside.
+/// Ends with parts, or with the reason why the data cannot be used.
 void daemon::open() {
-    while (true) {
+    while (unusable_.empty()) {
+        examined_log_ = list_log(configured_);
         try {
             const checkpoint_condition found = checkpoint_;
             checkpoint_.has_repair = false;
             parts_ = std::make_unique<parts>(read_, configured_, found_, found, findings_);
             return;
         } catch (const damaged_state& problem) {
-            set_aside(problem.what());
+            unusable_ = give_up_data(problem.what());
         } catch (const rows::corrupt_state& problem) {
             report_damage(problem.what());
             on_damaged_checkpoint(problem.what());
@@ -499,7 +499,8 @@ void daemon::report_damage(const std::string& problem) {
 /// other copy to wait for, so it examines its own one at once.
 void daemon::on_damaged_checkpoint(const std::string& problem) {
     if (has_other_voters_ && !checkpoint_.damage.empty()) {
-        return set_aside(problem);
+        unusable_ = give_up_data(problem);
+        return;
     }
     findings_.note(problem);
     const auto directory =
@@ -514,13 +515,37 @@ void daemon::on_damaged_checkpoint(const std::string& problem) {
     }
 }
 
-void daemon::set_aside(const std::string& last_reason) {
+/// Returns the whole reason, or throws it if no other server can have a copy.
+std::string daemon::give_up_data(const std::string& last_reason) {
     const std::string damage = std::exchange(checkpoint_.damage, {});
-    const std::string reason =
+    std::string reason =
         damage.empty() || damage == last_reason ? last_reason : damage + "; and " + last_reason;
     if (!has_other_voters_) {
         throw std::runtime_error{reason};
     }
+    return reason;
+}
+
+/// The cause may pass, or be the same on all servers, so nothing is set aside before another server
+/// can replace it. The number of quarantines is bounded by what may be set aside.
+/// @return false if the server was stopped meanwhile
+bool daemon::await_usable_data() {
+    while (!parts_) {
+        const std::string reason = std::exchange(unusable_, {});
+        const wait_ending ended = await_replacement(configured_, reason, examined_log_);
+        if (ended == wait_ending::stopped) {
+            return false;
+        }
+        if (ended == wait_ending::leader_found) {
+            set_aside(reason);
+        }
+        update_facts();
+        open();
+    }
+    return true;
+}
+
+void daemon::set_aside(const std::string& reason) {
     log(log_level::error,
         "quarantine: {}. This server sets its data aside and gets a new copy from the other "
         "servers",
@@ -541,9 +566,6 @@ daemon::ending daemon::run_parts(const member_observer& observer) {
     using enum ending::cause;
     try {
         parts_->run(observer);
-    } catch (const damaged_state& problem) {
-        log_line(log_level::error, problem.what());
-        return {quarantine, problem.what()};
     } catch (const rows::corrupt_state& problem) {
         report_damage(problem.what());
         return {damaged_checkpoint, problem.what()};
@@ -570,7 +592,11 @@ daemon::ending daemon::run_parts(const member_observer& observer) {
 
 void daemon::run(const member_observer& observer) {
     using enum ending::cause;
-    for (ending ended = run_parts(observer); ended.why != stop; ended = run_parts(observer)) {
+    while (await_usable_data()) {
+        const ending ended = run_parts(observer);
+        if (ended.why == stop) {
+            return;
+        }
         if (ended.why != restart) {
             has_other_voters_ =
                 configuration::is_ensemble(configured_) && parts_->has_other_voters();
@@ -579,8 +605,8 @@ void daemon::run(const member_observer& observer) {
         close(); // the parts own the data directory and the ports
         if (ended.why == damaged_checkpoint) {
             on_damaged_checkpoint(ended.problem);
-        } else if (ended.why == quarantine) {
-            set_aside(ended.problem);
+        } else if (ended.why == quarantine) { // a quorum has just shown that it has the data
+            set_aside(give_up_data(ended.problem));
         }
         if (is_stopping) {
             return;

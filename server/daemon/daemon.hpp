@@ -4,6 +4,7 @@
 #include "server/configuration/load.hpp"
 #include "server/core/zab/membership.hpp"
 #include "server/daemon/damaged_state.hpp"
+#include "server/daemon/replacement_wait.hpp"
 #include "server/daemon/startup/facts.hpp"
 
 #include <chrono>
@@ -36,7 +37,8 @@ using member_observer = std::function<std::optional<std::chrono::milliseconds>(c
 
 class daemon {
 public:
-    /// Opens the disk, recovers the state, opens the listening sockets.
+    /// Opens the disk, recovers the state, opens the listening sockets. A member whose data cannot
+    /// be used does that in `run`, once there is a replacement.
     /// @param found  the facts after any import or takeover that their plan asked for
     /// @throws std::exception with a sentence for the operator
     daemon(configuration::loaded read, startup::facts found);
@@ -61,7 +63,9 @@ private:
     void update_facts();
     void close();
     void on_damaged_checkpoint(const std::string& problem);
-    void set_aside(const std::string& last_reason);
+    [[nodiscard]] std::string give_up_data(const std::string& last_reason);
+    [[nodiscard]] bool await_usable_data();
+    void set_aside(const std::string& reason);
 
     configuration::loaded read_; ///< its server lines change only while there are no parts
     const configuration::settings& configured_; ///< of `read_`
@@ -69,6 +73,8 @@ private:
     bool has_other_voters_; ///< as last known
     checkpoint_condition checkpoint_;
     damage_log findings_;
+    std::string unusable_; ///< why the data cannot be used; there are no parts then
+    log_listing examined_log_;
     std::unique_ptr<parts> parts_;
 };
 

@@ -5,9 +5,8 @@
 #include "server/disk/log/posix_file_system.hpp"
 #include "server/system/ownership/inherited_owner.hpp"
 
-#include <array>
 #include <fcntl.h>
-#include <fstream>
+#include <system_error>
 #include <unistd.h>
 
 namespace conclave {
@@ -30,10 +29,24 @@ void write_history_copy(const std::filesystem::path& checkpoint, bytes_view row)
 }
 
 std::optional<bytes> read_history_copy(const std::filesystem::path& checkpoint) {
-    std::ifstream file{checkpoint / "history", std::ios::binary};
+    txnlog::posix_file_system files;
+    const std::string path = checkpoint / "history";
+    const auto opened = files.open(path, txnlog::open_mode::read);
+    constexpr std::size_t part_size = 4096;
+    std::error_code error = opened ? std::error_code{} : opened.error();
     bytes content;
-    for (std::array<char, 4096> part{}; file.read(part.data(), part.size()).gcount() != 0;) {
-        content.append(part.data(), static_cast<std::size_t>(file.gcount()));
+    for (bytes buffer; !error;) {
+        const auto part = (*opened)->read_at(content.size(), part_size, buffer);
+        if (!part || part->empty()) {
+            error = part ? std::error_code{} : part.error();
+            break;
+        }
+        content += *part;
+    }
+    // Without the copy, a witness would give up its data, so only damage may count as its loss.
+    if (error && error != std::errc::no_such_file_or_directory &&
+        !(opened && txnlog::is_damage_on_disk(error))) {
+        throw std::system_error{error, path + " cannot be read"};
     }
     try {
         return rows::decode_checked<bytes>(rows::table::meta, {}, content);

@@ -20,6 +20,12 @@ namespace {
 
 namespace fs = std::filesystem;
 
+[[noreturn]] void refuse_snapshot(std::string_view cause) {
+    throw std::runtime_error{fmt::format(
+        "a received snapshot cannot be opened, and the log may depend on it: {}", cause
+    )};
+}
+
 /// The place in the history that the checkpoint in `directory` is of; nothing if it is damaged.
 /// @throws std::runtime_error if it may be whole, but cannot be read now
 std::optional<zab::position> place_of(const fs::path& directory) {
@@ -27,10 +33,7 @@ std::optional<zab::position> place_of(const fs::path& directory) {
     settings.directory = directory;
     auto opened = store::checkpoint_store::open(settings);
     if (!opened && opened.error().code != store::store_errc::damaged) {
-        throw std::runtime_error{fmt::format(
-            "a received snapshot cannot be opened, and the log may depend on it: {}",
-            opened.error().text
-        )};
+        refuse_snapshot(opened.error().text);
     }
     if (!opened) {
         log(log_level::warning, "{}", opened.error().text);
@@ -38,15 +41,18 @@ std::optional<zab::position> place_of(const fs::path& directory) {
     }
     std::optional<bytes_view> row;
     // Damage here says nothing about the checkpoint of this server.
-    static_cast<void>(store::catching_damage(directory, [&] {
+    const auto looked = store::catching_damage(directory, [&] {
         row = (*opened)->reader().get(rows::table::meta, replica::history_key);
-    }));
+    });
+    if (!looked && looked.error().code != store::store_errc::damaged) {
+        refuse_snapshot(looked.error().text);
+    }
     const auto read = row ? replica::decode_history_row(*row) : std::nullopt;
     return read ? std::optional{read->applied.at} : std::nullopt;
 }
 
 /// Whether the newest base record in the log, of those at `place` or later, is of it.
-/// @return nothing if the log cannot be read to its end
+/// @return nothing if the log is missing, or cannot be read to its end
 std::optional<bool> goes_on_behind(
     txnlog::file_system& files, const std::string& log_directory, const zab::position& place
 ) {
@@ -59,8 +65,10 @@ std::optional<bool> goes_on_behind(
             newest = read ? std::optional{read->at} : std::nullopt;
         }
     };
-    const txnlog::verdict end = txnlog::recover(files, log_directory, options, look_at).outcome;
-    const bool is_whole = end == txnlog::verdict::clean || end == txnlog::verdict::torn_tail;
+    const txnlog::recovery_report report = txnlog::recover(files, log_directory, options, look_at);
+    const bool is_whole =
+        !report.segments.empty() &&
+        (report.outcome == txnlog::verdict::clean || report.outcome == txnlog::verdict::torn_tail);
     return is_whole ? std::optional{newest == place} : std::nullopt;
 }
 
@@ -72,6 +80,9 @@ void settle_incoming_snapshot(
     store::remove_staging(paths.incoming);
     std::error_code failed;
     if (!fs::exists(paths.incoming, failed)) {
+        if (failed) {
+            refuse_snapshot(fmt::format("{}: {}", paths.incoming.string(), failed.message()));
+        }
         return;
     }
     const std::optional<zab::position> of = place_of(paths.incoming);

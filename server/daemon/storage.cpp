@@ -141,6 +141,11 @@ storage::storage(const configuration::settings& configured, const checkpoint_con
     : configured_(configured), has_initialize_file_(configured.initialize_file_present) {
     if (configured.data_directory_autocreate) {
         make_directory(configured.data_directory);
+    }
+    if (txnlog::is_log_missing(files_, directory_options(configured))) {
+        refuse_missing_log();
+    }
+    if (configured.data_directory_autocreate) {
         make_directory(configured.log_directory);
     }
     directory_ = std::make_unique<txnlog::data_directory>(

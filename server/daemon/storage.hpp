@@ -64,6 +64,7 @@ public:
     /// this.
     /// A witness gets tables in memory instead, which have only the row `history`.
     /// @throws rows::corrupt_state if the checkpoint cannot be used
+    /// @throws damaged_state if the log is missing, before any file is changed
     storage(const configuration::settings& configured, const checkpoint_condition& condition);
     ~storage() override;
     storage(const storage&) = delete;
@@ -232,6 +233,7 @@ private:
     );
     void prepare_upkeep();
     void allow_runs_for(const core::server& server);
+    [[noreturn]] void refuse_missing_log() const;
     void keep_newer_promise(bytes_view payload);
     void tell_room(std::uint64_t room);
     void

@@ -20,11 +20,10 @@ namespace conclave {
 namespace {
 
 /// True if the log is corrupt or a part of it is missing; false if the configuration leads to
-/// another log, or a later version wrote it.
+/// another log, a later version wrote it, or its files cannot be opened.
 bool is_damage(const txnlog::recovery_report& report) {
     return report.outcome == txnlog::verdict::corrupt ||
-           report.outcome == txnlog::verdict::missing_segment ||
-           (report.outcome == txnlog::verdict::unreadable && report.error == std::errc::io_error);
+           report.outcome == txnlog::verdict::missing_segment;
 }
 
 } // namespace
@@ -62,13 +61,12 @@ txnlog::recovery_report storage::replay_log(core::server& server) {
     const zxid checkpoint = server.last_applied();
     log_needed_from_ = checkpoint;
     txnlog::recovery_report report = read_log(server);
-    if (report.damage && report.damage->is_ambiguous) {
-        throw std::runtime_error{fmt::format(
-            "{}. The server does not start because of tornTail=strict: restore the file from a "
-            "copy; or start with tornTail=standard, which discards the batch; or, if the other "
-            "servers of an ensemble are serving, move the data directory away, and this server "
-            "gets its data from them",
-            report.explanation
+    if (report.outcome == txnlog::verdict::foreign &&
+        txnlog::holds_earlier_log(files_, directory_->log_path(), identity())) {
+        throw damaged_state{fmt::format(
+            "the transaction log in {} is from before this server was last rebuilt. If its volume "
+            "was not mounted then, the newer log lies below the mount point. Move that one here",
+            directory_->log_path()
         )};
     }
     if (is_damage(report)) {
@@ -161,7 +159,6 @@ void storage::use_fetcher(std::function<void()> on_progress) {
 txnlog::recovery_report storage::read_log(core::server& server) {
     txnlog::recovery_options options;
     options.above = server.last_applied();
-    options.strict = configured_.tail_policy == configuration::torn_tail::strict;
     options.storage = directory_->identity().storage;
     const zxid checkpoint = server.last_applied();
     std::string contradiction;
@@ -224,6 +221,15 @@ void storage::keep_newer_promise(bytes_view payload) {
     }
 }
 
+void storage::refuse_missing_log() const {
+    throw damaged_state{fmt::format(
+        "the transaction log in {} is missing, although {} had one. Put the log back, for example "
+        "by mounting its volume, or restore the data directory from a backup",
+        txnlog::join_path(configured_.log_directory, "conclave/log"),
+        txnlog::join_path(configured_.data_directory, "conclave")
+    )};
+}
+
 /// Refuses to start with a part of the data only: a file may be missing although no file is damaged
 /// (B37).
 void storage::check_completeness(const txnlog::recovery_report& report, const core::server& server)
@@ -245,20 +251,8 @@ void storage::check_completeness(const txnlog::recovery_report& report, const co
             elsewhere
         )};
     }
-    if (report.segments.empty() && has_state) {
-        throw damaged_state{fmt::format(
-            "the transaction log in {} is missing, although the checkpoint contains transactions. "
-            "Put the log back, or restore the data directory from a backup",
-            directory_->log_path()
-        )};
-    }
-    if (report.segments.empty() && directory_->has_begun_log()) {
-        throw damaged_state{fmt::format(
-            "the transaction log in {} is missing, although {} had one. Put the log back, or "
-            "restore the data directory from a backup",
-            directory_->log_path(),
-            directory_->path()
-        )};
+    if (report.segments.empty() && (has_state || directory_->has_begun_log())) {
+        refuse_missing_log();
     }
     if (report.segments.empty() && (is_witness() || store_->was_created()) &&
         !directory_->is_new()) {

@@ -109,19 +109,13 @@ struct outcome {
     friend bool operator==(const outcome&, const outcome&) = default;
 };
 
-outcome read(file_system& files, bool strict) {
+outcome read(file_system& files) {
     outcome result;
-    recovery_options options;
-    options.strict = strict;
-    result.report = recover(
-        files,
-        directory,
-        options,
-        [&](const record& item, const record_position& position) {
+    result.report =
+        recover(files, directory, {}, [&](const record& item, const record_position& position) {
             CONCLAVE_ASSERT(position.offset >= batches_offset);
             result.payloads.emplace_back(item.payload);
-        }
-    );
+        });
     CONCLAVE_ASSERT(result.report.record_count == result.payloads.size());
     return result;
 }
@@ -130,7 +124,7 @@ outcome read(file_system& files, bool strict) {
 void continue_log(test::memory_file_system& files, const outcome& found) {
     recovery_report report = found.report;
     CONCLAVE_ASSERT(!repair_tail(files, directory, report));
-    outcome again = read(files, true);
+    outcome again = read(files);
     CONCLAVE_ASSERT(again.report.outcome == verdict::clean);
     CONCLAVE_ASSERT(again.payloads == found.payloads);
     log_writer_options options;
@@ -143,7 +137,7 @@ void continue_log(test::memory_file_system& files, const outcome& found) {
     batch.add(record_type::entry, zxid{1}, "appended");
     CONCLAVE_ASSERT(writer->append(batch).has_value());
     CONCLAVE_ASSERT(!writer->sync());
-    again = read(files, true);
+    again = read(files);
     CONCLAVE_ASSERT(again.report.outcome == verdict::clean);
     CONCLAVE_ASSERT(again.payloads.size() == found.payloads.size() + 1);
     CONCLAVE_ASSERT(again.payloads.back() == "appended");
@@ -161,9 +155,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
         join_path(directory, segment_name(1)),
         data[0] == 0 ? bytes{rest} : compose(instructions{rest})
     );
-    const outcome first = read(files, false);
-    CONCLAVE_ASSERT(first == read(files, false));
-    static_cast<void>(read(files, true));
+    const outcome first = read(files);
+    CONCLAVE_ASSERT(first == read(files));
     if (first.report.outcome == verdict::clean || first.report.outcome == verdict::torn_tail) {
         continue_log(files, first);
     }

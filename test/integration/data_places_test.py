@@ -62,8 +62,11 @@ class LogDirectoryTest(testbed.TestCase):
     def test_a_lost_log_is_noticed(self):
         log_disk = os.path.join(self.scratch, "log-disk")
         node = self.used_server(dataLogDir=log_disk)
-        shutil.rmtree(os.path.join(log_disk, "conclave"))
-        self.assert_says(node.refuses_to_start(), "log in .*log-disk.* is missing")
+        os.rename(log_disk, log_disk + ".unmounted")
+        self.assert_says(node.refuses_to_start(), "log in .*log-disk.* is missing", "mounting its volume")
+        self.assertFalse(os.path.exists(log_disk))
+        os.rename(log_disk + ".unmounted", log_disk)
+        self.assert_has_data(node)
 
 
 @unittest.skipUnless(os.geteuid() == 0, "only root can work in a directory of somebody else")

@@ -150,6 +150,13 @@ class DoctorTest(testbed.TestCase):
         self.assertIn("never synced", self.worst(report, "note"))
         node.start()
 
+    def test_a_damaged_last_write_is_damage(self):
+        node = self.stopped_server("kill").start()
+        self.session(node).must("create", path="/last", data=b"acknowledged")
+        node.kill()
+        log_files.damage_newest_write(log_files.segments(node)[-1], b"acknowledged")
+        self.assertIn("may have been acknowledged", self.worst(self.look(node, DAMAGED)))
+
     def test_rot_in_the_log_behind_the_checkpoint_is_damage(self):
         node = self.stopped_server("kill")
         batches = log_files.batches(log_files.segments(node)[-1])

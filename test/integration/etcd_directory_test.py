@@ -115,6 +115,26 @@ class Scripts(DirectoryCase):
             shutil.rmtree(self.wal)
         self.assert_serves(None)
 
+    def test_a_start_without_the_volume_of_wal_dir_loses_nothing(self):
+        for count in 1, 3:
+            members = [self.one] if count == 1 else self.founders(3)
+            for each in members:
+                each.flags.update({"data-dir": f"{each.directory}-{count}", "wal-dir": f"{each.directory}-{count}-wal"})
+            self.start_all(members)[0].put(b"state", b"good")
+            for each in members:
+                each.stop()
+            for each in members:
+                volume = Path(each.flags["wal-dir"])
+                volume.rename(f"{volume}-unmounted")
+                volume.mkdir()
+                if count == 1:
+                    self.assert_refused(each, 1, "is missing", "mounting its volume")
+                else:
+                    each.launch().await_log("waiting for the log or for a leader")
+            for each in members:
+                Path(f"{each.flags['wal-dir']}-unmounted").rename(each.flags["wal-dir"])  # it must be empty
+            self.assertEqual([each.get(b"state") for each in self.start_all(members)], [b"good"] * count)
+
     def test_steps_on_parts_of_the_folder_end_the_start(self):
         self.back_up_and_spoil()
         restored = self.restored_folder()

@@ -7,6 +7,8 @@ small tmpfs, and is skipped without it.
 
 import os
 import random
+import re
+import shlex
 import shutil
 import subprocess
 import threading
@@ -361,7 +363,7 @@ class DamagedLog(TestCase):
             with self.subTest(name):
                 node, path = self.stopped_node(stop="kill")
                 end = log_files.end_of(path)
-                torn = log_files.torn_batch(path) if "header" in name.split()[1] else b"\xa5" * 700
+                torn = log_files.torn_batch(path) if "header" in name.split()[1] else bytes(512) + b"\xa5" * 700
                 log_files.overwrite(path, end, torn)
                 node.start()
                 self.assert_says(node.log(), rf"warning .*end of the log is cut off: {path} .*offset {end}\b")
@@ -373,12 +375,20 @@ class DamagedLog(TestCase):
                 self.assertNotIn("cut off", node.log())
                 self.session(node).must("exists", path="/after")
 
-    def test_a_strict_server_does_not_cut_what_may_have_been_acknowledged(self):
-        self.settings = dict(QUIET_STORAGE, tornTail="strict")
-        node, path = self.stopped_node(stop="kill")
-        end = log_files.end_of(path)
-        log_files.overwrite(path, end, log_files.torn_batch(path))
-        self.assert_says(self.refusal(node, path), rf"damaged at offset {end}\b")
+    def test_a_damaged_last_write_is_given_up_only_by_the_operator(self):
+        for name, value in ("text", b"x"), ("zeros", bytes(5000)):
+            with self.subTest(name):
+                node = self.node(dict(QUIET_STORAGE, tornTail="standard")).start()
+                session = self.session(node)
+                session.must("create", path="/owner", data=b"earlier")
+                session.must("setData", path="/owner", data=b"acknowledged" + value, version=-1)
+                node.kill()
+                path = log_files.segments(node)[-1]
+                batch = log_files.damage_newest_write(path, b"acknowledged")
+                text = self.refusal(node, path)
+                self.assert_says(text, rf"damaged at offset {batch.offset}\b", "may have been acknowledged")
+                subprocess.run(shlex.split(re.search("dd if=.*fsync", text)[0]), check=True, capture_output=True)
+                self.assertEqual(self.session(node.start()).must("getData", path="/owner")["data"], b"earlier")
 
     def test_a_record_of_another_directory_is_not_taken(self):
         node, path = self.stopped_node()

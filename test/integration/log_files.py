@@ -79,11 +79,22 @@ def torn_batch(path):
     with open(path, "rb") as file:
         file.seek(last.offset)
         header = bytearray(file.read(BATCH_HEADER_SIZE))
+    struct.pack_into("<I", header, 4, 6)  # it had six written sectors
     struct.pack_into("<QI", header, 16, last.sequence + 1, 3000)
     struct.pack_into("<I", header, 28, 1)
     struct.pack_into("<I", header, 64, 0x12345678)
     struct.pack_into("<I", header, 68, crc32c(header[:68]))
     return bytes(header) + b"half of a body".ljust(500, b"x")
+
+
+def damage_newest_write(path, text):
+    """Flips a bit of `text`, and removes the later batches, as if the server had crashed at once. Returns the batch."""
+    with open(path, "rb") as file:
+        at = file.read().rindex(text)
+    batch = [each for each in batches(path) if each.offset <= at][-1]
+    overwrite(path, batch.offset + batch.size, bytes(end_of(path) - batch.offset - batch.size))
+    flip(path, at)
+    return batch
 
 
 def make_newer(path, copies=1):

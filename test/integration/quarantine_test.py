@@ -1,6 +1,8 @@
 """Servers of an ensemble whose disk is damaged, or whose state is not that of the others: set aside and rebuilt."""
 
 import os
+import pathlib
+import shutil
 import unittest
 
 import log_files
@@ -19,16 +21,26 @@ QUIET_STORAGE = {"preAllocSize": 1, "checkpointSizeInKb": 1000000, "checkpointIn
                  "snapCount": 1000000000}
 DIGEST_INTERVAL = 128
 NODE_EXISTS = -110
+WAITS = "waiting for the log or for a leader"
+
+
+def stored_files(node):
+    """The lock file names the process."""
+    return {path: path.is_file() and path.read_bytes() for path in pathlib.Path(node.own_directory).rglob("*")
+            if path.name != "lock"}
 
 
 class QuarantineTestCase(testbed.TestCase):
 
     settings = QUIET_STORAGE
 
+    def make_ensemble(self):
+        return Ensemble(self, self.settings)
+
     def setUp(self):
         super().setUp()
         self.writer = None
-        self.ensemble = Ensemble(self, self.settings).start()
+        self.ensemble = self.make_ensemble().start()
         self.write(0, 100)
         for node in self.ensemble.nodes:  # whichever is damaged has it all
             names(self.session(node), "/")
@@ -151,25 +163,93 @@ class DamagedDisk(QuarantineTestCase):
         self.assert_says(text, r"holds 3 damaged states", r"the disk should be looked at")
 
 
-class StrictTail(QuarantineTestCase):
+class EndOfTheLog(QuarantineTestCase):
 
-    settings = dict(QUIET_STORAGE, tornTail="strict")
-
-    def test_what_may_have_been_acknowledged_is_for_the_operator_to_decide(self):
-        """After a power cut everywhere all have such an end, and nobody is left to fetch the state from."""
-        for node in self.ensemble.nodes:
-            node.kill()
+    def test_a_power_failure_everywhere_needs_no_operator(self):
+        self.ensemble.kill()
         for node in self.ensemble.nodes:
             path = log_files.segments(node)[-1]
-            end = log_files.end_of(path)
-            log_files.overwrite(path, end, log_files.torn_batch(path))
-            text = node.refuses_to_start()
-            self.assert_says(text, rf"damaged at offset {end}\b", r"tornTail=strict", r"tornTail=standard")
-            self.assertNotIn("quarantine", text)
-            self.assertEqual([name for name in os.listdir(node.own_directory) if ".damaged-" in name], [])
-            node.settings["tornTail"] = "standard"
+            log_files.overwrite(path, log_files.end_of(path), log_files.torn_batch(path))
         self.ensemble.start()
         self.assert_all_hold(100)
+        for node in self.ensemble.nodes:
+            self.assertNotIn("quarantine", node.log())
+
+    def test_a_member_with_a_damaged_last_write_elects_no_leader_without_it(self):
+        leader, (damaged, behind) = self.ensemble.leader(), self.ensemble.followers()
+        behind.kill()
+        self.write(100, 1)
+        self.ensemble.kill()
+        log_files.damage_newest_write(log_files.segments(damaged)[-1], b"/n0100")
+        behind.launch()
+        behind.await_log("startup plan")
+        damaged.launch()
+        damaged.await_log(WAITS)
+        self.assertEqual([name for name in os.listdir(damaged.own_directory) if ".damaged-" in name], [])
+        leader.launch()
+        self.assert_rebuilt(damaged, "quarantine: .*may have been acknowledged")
+        self.assert_all_hold(101)
+
+
+class LogVolume(QuarantineTestCase):
+
+    def make_ensemble(self):
+        ensemble = super().make_ensemble()
+        for node in ensemble.nodes:
+            node.settings["dataLogDir"] = os.path.join(node.directory, "volume")
+        return ensemble
+
+    @staticmethod
+    def unmount(node):
+        os.rename(node.settings["dataLogDir"], os.path.join(node.directory, "unmounted"))
+        os.mkdir(node.settings["dataLogDir"])
+
+    @staticmethod
+    def mount(node):
+        os.rename(node.settings["dataLogDir"], os.path.join(node.directory, "hidden"))
+        os.rename(os.path.join(node.directory, "unmounted"), node.settings["dataLogDir"])
+
+    def test_a_majority_without_its_logs_changes_nothing_and_resumes(self):
+        followers = self.ensemble.followers()
+        for node in followers:
+            node.stop()
+            self.unmount(node)
+        before = [stored_files(node) for node in followers]
+        for node in followers:
+            node.launch()
+            node.await_log(WAITS)
+        followers[0].stop()  # the other one notices its log while it runs
+        self.assertEqual(followers[0].process.returncode, 0)
+        self.assertTrue([stored_files(node) for node in followers] == before)
+        for node in followers:
+            self.assertEqual(os.listdir(node.settings["dataLogDir"]), [])
+            self.mount(node)
+        self.ensemble.start()
+        self.assert_all_hold(100)
+        for node in followers:
+            self.assertNotIn("quarantine", node.log())
+
+    def test_a_member_that_was_rebuilt_meanwhile_is_rebuilt_again_beside_its_old_log(self):
+        member = self.ensemble.followers()[0]
+        member.stop()
+        self.unmount(member)
+        member.start().await_log("quarantine: ")
+        self.write(100, 10)
+        member.stop()
+        self.mount(member)
+        member.start()
+        self.assert_says(member.log(), "quarantine: .*from before this server was last rebuilt")
+        self.assert_all_hold(110)
+
+    def test_a_received_snapshot_is_kept_while_the_log_cannot_tell_whether_it_counts(self):
+        self.ensemble.kill()
+        member = self.ensemble.nodes[0]
+        incoming = os.path.join(member.own_directory, "incoming")
+        shutil.copytree(os.path.join(member.own_directory, "checkpoint"), incoming)
+        self.unmount(member)
+        member.launch()
+        member.await_log(WAITS)
+        self.assertIn("data.mdb", os.listdir(incoming))
 
 
 @unittest.skipIf(lmdb is None, "needs python3-lmdb")

@@ -121,6 +121,10 @@ private:
 [[nodiscard]] bool
 was_log_begun(file_system& files, const std::string& folder, const unique_id& storage);
 
+/// True if the data directory has had a log, and no segment of it is to be found. It changes
+/// nothing, because the volume of the log may only be absent. False if `open` has to tell.
+[[nodiscard]] bool is_log_missing(file_system& files, const data_directory_options& options);
+
 /// True if the folder says that a server has made it, and has not begun its log yet.
 /// @throws data_directory_error
 [[nodiscard]] bool is_first_start_unfinished(file_system& files, const std::string& folder);

@@ -28,6 +28,13 @@ using io_result = result<Value, std::error_code>;
            error == std::error_code{EDQUOT, std::generic_category()};
 }
 
+/// True if a read has failed because of the stored bytes. Other errors, such as a lack of memory or
+/// a stale NFS handle, say nothing about them.
+[[nodiscard]] inline bool is_damage_on_disk(std::error_code error) {
+    return error == std::errc::io_error || error == std::errc::bad_message ||
+           error == std::error_code{EUCLEAN, std::generic_category()};
+}
+
 /// An open file; closed by its destructor. One thread at a time.
 ///
 /// Nothing here is durable before `sync_data` says so, and after a failed `sync_data` nothing is

@@ -45,7 +45,7 @@ private:
     std::uint64_t
     find_wanted(const segment_head& head, file_window& window, std::uint64_t offset) const;
     bool join_next(std::size_t index, file_window& window, std::uint64_t offset);
-    bool judge_tail(std::size_t index, file_window& window, std::uint64_t offset);
+    bool judge_tail(std::size_t index, file& source, file_window& window, std::uint64_t offset);
 
     bool unreadable(const std::string& path, std::error_code error);
     bool bad_head(std::size_t index);
@@ -57,7 +57,7 @@ private:
         const tail_evidence& evidence,
         std::error_code error
     );
-    bool ambiguous(std::size_t index, std::uint64_t offset, const tail_evidence& evidence);
+    bool damaged_end(std::size_t index, std::uint64_t offset, const tail_evidence& evidence);
     bool torn(std::size_t index, std::uint64_t offset, const tail_evidence& evidence);
 
     [[nodiscard]] std::uint64_t expected() const { return report_.last_sequence + 1; }
@@ -128,7 +128,8 @@ bool log_scan::read_segments() {
         file_window window{**source, std::min(report_.segments[index].size, head.segment_size)};
         const std::uint64_t offset = read_batches(index, window);
         const bool is_last = index + 1 == heads_.size();
-        if (is_last ? !judge_tail(index, window, offset) : !join_next(index, window, offset)) {
+        if (is_last ? !judge_tail(index, **source, window, offset)
+                    : !join_next(index, window, offset)) {
             return false;
         }
     }
@@ -213,7 +214,7 @@ bool log_scan::join_next(std::size_t index, file_window& window, std::uint64_t o
     if (next_head && next_head->previous_first_sequence != report_.segments[index].first_sequence) {
         return gap_before(index + 1, report_.highest_zxid, expected());
     }
-    tail_evidence evidence = gather_evidence(*heads_[index], window, offset, expected());
+    tail_evidence evidence = gather_evidence(*heads_[index], {}, window, offset, expected());
     if (evidence.next_sequence == 0) {
         evidence.next_sequence = next.first_sequence;
     }
@@ -224,9 +225,16 @@ bool log_scan::join_next(std::size_t index, file_window& window, std::uint64_t o
 }
 
 /// Tells a clean end, a torn tail and a damaged one apart: cases T1 to T4 of zab.md 6.3.
-bool log_scan::judge_tail(std::size_t index, file_window& window, std::uint64_t offset) {
+bool log_scan::judge_tail(
+    std::size_t index, file& source, file_window& window, std::uint64_t offset
+) {
     const segment_head& head = *heads_[index];
-    const tail_evidence evidence = gather_evidence(head, window, offset, expected());
+    const io_result<prior_content> prior =
+        prior_content::load(source, report_.segments[index].size, head.segment_size);
+    if (!prior) {
+        return corrupt(index, offset, {}, prior.error());
+    }
+    const tail_evidence evidence = gather_evidence(head, *prior, window, offset, expected());
     report_.end.segment = head.segment;
     report_.end.segment_size = head.segment_size;
     report_.end.block_size = head.block_size;
@@ -246,9 +254,8 @@ bool log_scan::judge_tail(std::size_t index, file_window& window, std::uint64_t 
     if (evidence.dirty_end == 0) {
         return true;
     }
-    const bool is_ambiguous = evidence.own_header && evidence.next_sequence == 0;
-    return is_ambiguous && options_.strict ? ambiguous(index, offset, evidence)
-                                           : torn(index, offset, evidence);
+    return evidence.is_unfinished ? torn(index, offset, evidence)
+                                  : damaged_end(index, offset, evidence);
 }
 
 bool log_scan::unreadable(const std::string& path, std::error_code error) {
@@ -309,6 +316,9 @@ bool log_scan::gap_behind(std::uint64_t first_missing) {
 bool log_scan::corrupt(
     std::size_t index, std::uint64_t offset, const tail_evidence& evidence, std::error_code error
 ) {
+    if (error && !is_damage_on_disk(error)) {
+        return unreadable(join_path(directory_, report_.segments[index].file), error);
+    }
     log_damage damage;
     damage.file = report_.segments[index].file;
     damage.offset = offset;
@@ -328,11 +338,10 @@ bool log_scan::corrupt(
     return false;
 }
 
-/// Case T4, for who would rather look than cut it off.
-bool log_scan::ambiguous(std::size_t index, std::uint64_t offset, const tail_evidence& evidence) {
+/// Case T4: the batch was written completely, so it may have been acknowledged.
+bool log_scan::damaged_end(std::size_t index, std::uint64_t offset, const tail_evidence& evidence) {
     corrupt(index, offset, evidence, {});
-    report_.damage->is_ambiguous = true;
-    report_.explanation = explain_ambiguous(directory_, *report_.damage);
+    report_.explanation = explain_damaged_end(directory_, *report_.damage);
     return false;
 }
 

@@ -6,6 +6,8 @@
 
 #include <conclave/log_line.hpp>
 
+#include <algorithm>
+
 namespace conclave::txnlog {
 
 namespace {
@@ -90,6 +92,13 @@ void finish_log_move(file_system& files, const std::string& folder) {
         }
     }
     must(files.sync_directory(to), to);
+    if (!holds_log(files, to, std::nullopt)) {
+        throw data_directory_error{fmt::format(
+            "the transaction log was being moved to {}, but it is not there; nothing was changed; "
+            "mount the volume of that directory, then start again",
+            to
+        )};
+    }
     write_small_file(files, folder, place_note_name, to + "\n");
     const std::string from = join_path(folder, log_folder);
     for (const std::string& name : must(files.list(from), from)) {
@@ -144,6 +153,15 @@ void note_log_place(file_system& files, const log_places& where) {
     } else {
         write_small_file(files, where.folder, place_note_name, place + "\n");
     }
+}
+
+bool holds_earlier_log(
+    file_system& files, const std::string& directory, const data_identity& identity
+) {
+    const auto is_earlier = [&](const std::optional<segment_head>& head) {
+        return head && head->cluster == identity.cluster && head->storage != identity.storage;
+    };
+    return std::ranges::any_of(list_segments(files, directory, std::nullopt).heads, is_earlier);
 }
 
 std::string find_log_elsewhere(file_system& files, const log_places& where) {

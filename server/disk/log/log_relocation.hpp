@@ -39,6 +39,11 @@ void finish_log_move(file_system& files, const std::string& folder);
 /// Notes durably in dataDir where the log is. @throws data_directory_error
 void note_log_place(file_system& files, const log_places& where);
 
+/// True if `directory` has a log that this data directory wrote before a quarantine, which keeps
+/// the cluster id.
+[[nodiscard]] bool
+holds_earlier_log(file_system& files, const std::string& directory, const data_identity& identity);
+
 /// The directory in a dataLogDir where the log was at the last start, if it still is there and the
 /// configuration wants it in another one. Else empty.
 [[nodiscard]] std::string find_log_elsewhere(file_system& files, const log_places& where);

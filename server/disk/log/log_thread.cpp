@@ -307,7 +307,8 @@ void log_thread::complete(std::vector<submission>& group, std::error_code error)
     }
 }
 
-/// The last words of a clean stop: a durable floor, so that the next start finds nothing ambiguous.
+/// A clean stop ends with a durable floor, so that the next start takes no damage for a
+/// torn write.
 void log_thread::finish() {
     if (writer_.failed()) {
         return;

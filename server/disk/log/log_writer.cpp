@@ -82,6 +82,15 @@ std::error_code log_writer::continue_log(const recovery_report& report) {
     segment_mark_ = segment_mark(report.end.segment);
     is_recycled_ = report.end.is_recycled;
     offset_ = report.end.offset;
+    io_result<prior_content> prior =
+        prior_content::load(*file_, segments_.back().size, segment_size_);
+    if (!prior) {
+        return fail(prior.error(), "last segment could not be read");
+    }
+    prior_ = *std::move(prior);
+    if (is_recycled_ && !prior_.has_table()) { // as release 0.5.0 has recycled it
+        leftover_end_ = segment_size_;
+    }
     last_sequence_ = report.last_sequence;
     highest_ = report.highest_zxid;
     last_is_unconfirmed_ = report.floor_sequence != last_sequence_;
@@ -221,13 +230,13 @@ std::error_code log_writer::write_floor() {
     if (failure_) {
         return failure_;
     }
-    // A floor below the last batch would leave that one as ambiguous as it was.
+    // A floor below the last batch would tell nothing about that one.
     const bool nothing_to_tell = !last_is_unconfirmed_ || durable_sequence_ != last_sequence_;
     if (nothing_to_tell || unsealed_ || padded_batch_size(0, block_size_) > room()) {
         return {};
     }
     floor_batch_.clear();
-    last_is_unconfirmed_ = write(floor_batch_) == std::errc::no_space_on_device;
+    last_is_unconfirmed_ = clear_leftover() || write(floor_batch_);
     lacks_room_ = false; // nothing waits for a floor
     return failure_;
 }
@@ -348,6 +357,13 @@ std::error_code log_writer::start_segment() {
     if (const std::error_code error = files_->sync_directory(directory_)) {
         return fail(error, "segment could not be started");
     }
+    const std::uint64_t file_size =
+        head.is_recycled ? prior_content::file_size_for(head.segment_size) : head.segment_size;
+    io_result<prior_content> prior = prior_content::load(**next, file_size, head.segment_size);
+    if (!prior) {
+        return fail(prior.error(), "segment could not be started");
+    }
+    prior_ = *std::move(prior);
     if (file_) {
         unsealed_ = {std::move(file_), {segment_mark_, head.first_sequence}};
     }
@@ -359,7 +375,6 @@ std::error_code log_writer::start_segment() {
     segment_mark_ = segment_mark(head.segment);
     is_recycled_ = head.is_recycled;
     offset_ = batches_offset;
-    leftover_end_ = 0;
     next_is_ready_ = false;
     reserved_size_ = 0;
     needed_size_ = 0;
@@ -410,7 +425,7 @@ std::error_code log_writer::catch_up() {
         }
         unsealed_.reset();
     }
-    return {};
+    return clear_leftover();
 }
 
 std::error_code log_writer::sync_file() {
@@ -431,33 +446,33 @@ std::error_code log_writer::write(record_batch& batch) {
     const std::uint64_t end = offset_ + padded_batch_size(batch.body_size(), block_size_);
     // The kernel would read a page of old content from the disk before it changes a part of it.
     const std::uint64_t rest_of_page = (block_size_max - end % block_size_max) % block_size_max;
-    const bytes_view octets = batch.seal(header, block_size_, is_recycled_ ? rest_of_page : 0);
-    if (const std::error_code error = write_over_leftover(octets)) {
+    const bytes_view octets =
+        batch.seal(header, block_size_, prior_, offset_, is_recycled_ ? rest_of_page : 0);
+    if (const std::error_code error = file_->write_at(offset_, octets)) {
+        if (is_out_of_room(error)) {
+            leftover_end_ = end;
+            // A restart must not find the refused batch, if the disk allows this much.
+            static_cast<void>(write_zeros(*file_, offset_, offset_ + block_size_));
+        }
         return refuse_or_fail(error, "log could not be written");
     }
     offset_ = end;
-    leftover_end_ = 0;
     last_sequence_ = header.sequence;
     return {};
 }
 
-/// Writes at `offset_`. A write that was refused there may have left a part of a longer batch,
-/// which zeros replace.
-std::error_code log_writer::write_over_leftover(bytes_view octets) {
-    bytes longer;
-    if (offset_ + octets.size() < leftover_end_) {
-        longer = octets;
-        longer.resize(leftover_end_ - offset_, '\0');
-        octets = longer;
+/// The zeros are synced before the next batch is written. Otherwise a power failure could leave a
+/// mixture of that batch and the leftover, which would look like damage.
+std::error_code log_writer::clear_leftover() {
+    if (leftover_end_ <= offset_) {
+        leftover_end_ = 0;
+        return {};
     }
-    const std::error_code error = file_->write_at(offset_, octets);
-    if (is_out_of_room(error)) {
-        leftover_end_ = offset_ + octets.size();
-        // Without its header, what was written is a torn write to any reader, however strict. If
-        // this is refused as well, a strict one asks the operator.
-        static_cast<void>(file_->write_at(offset_, bytes(block_size_, '\0')));
+    if (const std::error_code error = write_zeros(*file_, offset_, leftover_end_)) {
+        return refuse_or_fail(error, "log could not be written");
     }
-    return error;
+    leftover_end_ = 0;
+    return sync_file();
 }
 
 bool log_writer::segment_is_wanted() const {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "server/disk/log/file_system.hpp"
+#include "server/disk/log/prior_content.hpp"
 #include "server/disk/log/record_batch.hpp"
 #include "server/disk/log/recovery.hpp"
 #include "server/disk/log/segment_files.hpp"
@@ -79,7 +80,7 @@ public:
     std::error_code sync();
 
     /// Writes, without sync, a batch without records that tells the current floor: from then on
-    /// damage to the last synced batch is known to be no torn write (T4). For idle moments. Does
+    /// even a lost sector of the last synced batch is known to be damage. For idle moments. Does
     /// nothing if nothing would be gained, or if the segment is full.
     std::error_code write_floor();
 
@@ -189,7 +190,7 @@ private:
     std::error_code catch_up();
     std::error_code sync_file();
     std::error_code write(record_batch& batch);
-    std::error_code write_over_leftover(bytes_view octets);
+    std::error_code clear_leftover();
     bool give_up_next();
     [[nodiscard]] bool segment_is_wanted() const;
 
@@ -209,9 +210,10 @@ private:
     std::uint32_t block_size_ = 0;
     std::uint64_t segment_mark_ = 0;
     bool is_recycled_ = false;
+    prior_content prior_;
     std::uint64_t offset_ = 0; ///< where the next batch goes
     std::uint64_t leftover_end_ =
-        0; ///< up to here a refused write may have left octets at `offset_`
+        0; ///< from `offset_` up to here, unwritten sectors may look written
 
     // What a full disk has put off, to be done before the next batch.
     std::optional<log_end> unwritten_;

@@ -1,5 +1,7 @@
 #include "server/disk/log/record_batch.hpp"
 
+#include "server/disk/log/prior_content.hpp"
+
 #include <conclave/assert.hpp>
 #include <conclave/checksum.hpp>
 
@@ -42,16 +44,28 @@ void record_batch::clear() {
     head_payload_.reset();
 }
 
-bytes_view
-record_batch::seal(batch_header header, std::uint32_t block_size, std::size_t extra_size) {
+bytes_view record_batch::seal(const batch_header& header, std::uint32_t block_size) {
+    return seal(header, block_size, prior_content{}, 0, 0);
+}
+
+bytes_view record_batch::seal(
+    batch_header header,
+    std::uint32_t block_size,
+    const prior_content& prior,
+    std::uint64_t offset,
+    std::size_t extra_size
+) {
     const bytes_view body = bytes_view{buffer_}.substr(batch_header_size, body_size_);
     header.body_size = static_cast<std::uint32_t>(body_size_);
     header.record_count = record_count_;
     header.lowest = empty() ? header.floor_zxid : lowest_;
     header.highest = empty() ? header.floor_zxid : highest_;
     header.body_checksum = crc32c(body);
-    encode(header, buffer_.data());
     buffer_.resize(padded_batch_size(body_size_, block_size) + extra_size, '\0');
+    header.sector_summary = prior.summarize(
+        offset, bytes_view{buffer_}.substr(0, padded_batch_size(body_size_, sector_size))
+    );
+    encode(header, buffer_.data());
     return buffer_;
 }
 

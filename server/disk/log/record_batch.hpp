@@ -8,6 +8,8 @@
 
 namespace conclave::txnlog {
 
+class prior_content;
+
 /// An ordered group of records, already in the form in which they are written: adding one costs a
 /// copy of its octets into one buffer and no other allocation, and writing the group costs none at
 /// all. Cleared, it keeps its memory.
@@ -52,10 +54,18 @@ public:
     [[nodiscard]] const std::optional<bytes>& head_payload() const { return head_payload_; }
 
     /// Completes `header` with what the records decide, writes it in front of them and pads to
-    /// whole blocks, and then by `extra_size` more zeros. The view is the bytes for the file; it
-    /// lives until the next change of this batch. May be called again.
-    [[nodiscard]] bytes_view
-    seal(batch_header header, std::uint32_t block_size, std::size_t extra_size = 0);
+    /// whole blocks, and then by `extra_size` more zeros. The view is the bytes for `offset` of the
+    /// file; it lives until the next change of this batch. May be called again.
+    [[nodiscard]] bytes_view seal(
+        batch_header header,
+        std::uint32_t block_size,
+        const prior_content& prior,
+        std::uint64_t offset,
+        std::size_t extra_size
+    );
+
+    /// The same for a file that has only zeros.
+    [[nodiscard]] bytes_view seal(const batch_header& header, std::uint32_t block_size);
 
 private:
     void include(zxid lowest, zxid highest);

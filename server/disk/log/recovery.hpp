@@ -33,18 +33,14 @@ struct recovery_options {
     /// Batches from this sequence number on are wanted. Use it to read on behind a damaged range.
     std::optional<std::uint64_t> from_sequence;
 
-    /// True: an ambiguous last batch is reported as corruption instead of being cut (case T4).
-    bool strict = false;
-
     /// The storage that must have written the log; another one makes the verdict `foreign`.
     std::optional<unique_id> storage;
 };
 
 enum class verdict {
     clean,
-    torn_tail, ///< the end was written but never became durable (T1, T3, T4): `cut` says from where
-    corrupt,   ///< what was durable, or may have been, cannot be read (T2, T5, T4 if strict):
-               ///< `damage`
+    torn_tail, ///< the end was written but never became durable (T1, T3): `cut` says from where
+    corrupt,   ///< a batch that may have been durable cannot be read (T2, T4, T5): `damage`
     missing_segment, ///< a whole file that was durable is not there: see `damage`
     newer_format,    ///< written by a later version; nothing was delivered
     foreign,         ///< written by another storage; nothing was delivered
@@ -57,7 +53,7 @@ enum class verdict {
 struct tail_cut {
     std::string file;             ///< name within the directory
     std::uint64_t offset = 0;     ///< first octet to clear
-    std::uint64_t end = 0;        ///< behind the last octet that is not zero
+    std::uint64_t end = 0;        ///< behind the last block that was written
     std::uint64_t sequence = 0;   ///< of the first batch that is discarded
     std::uint32_t block_size = 0; ///< of the segment
 
@@ -71,8 +67,7 @@ struct log_damage {
     std::uint64_t first_sequence = 0; ///< of the unreadable batches
     std::uint64_t next_sequence = 0;  ///< of the next readable batch; 0: none is known
     zxid above;                       ///< the unreadable records are above this zxid ...
-    zxid bound;                ///< ... and at most this one: B of zab.md 6.3, INT64_MAX if unknown
-    bool is_ambiguous = false; ///< T4: as likely a write that a power cut tore; only if strict
+    zxid bound; ///< ... and at most this one: B of zab.md 6.3, INT64_MAX if unknown
 
     friend bool operator==(const log_damage&, const log_damage&) = default;
 };
@@ -130,7 +125,7 @@ struct recovery_report {
 /// segments, or none at all, is a clean, empty log.
 ///
 /// The log of a running writer may be read as well; what is just being written then looks like a
-/// torn tail.
+/// torn tail, or like damage.
 [[nodiscard]] recovery_report recover(
     file_system& files,
     const std::string& directory,

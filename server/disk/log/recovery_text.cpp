@@ -1,5 +1,9 @@
 #include "server/disk/log/recovery_text.hpp"
 
+#include "server/disk/log/prior_content.hpp"
+
+#include <conclave/shell_word.hpp>
+
 #include <fmt/format.h>
 
 #include <limits>
@@ -65,7 +69,11 @@ std::string explain_foreign(const std::string& path) {
 }
 
 std::string explain_unreadable(const std::string& path, std::error_code error) {
-    return fmt::format("{} cannot be read: {}", path, error.message());
+    return fmt::format(
+        "{} cannot be read: {}; nothing was changed; remove the cause, then start again",
+        path,
+        error.message()
+    );
 }
 
 std::string explain_bad_head(const std::string& directory, const log_damage& damage) {
@@ -114,14 +122,20 @@ explain_corruption(const std::string& directory, const log_damage& damage, std::
     );
 }
 
-std::string explain_ambiguous(const std::string& directory, const log_damage& damage) {
+std::string explain_damaged_end(const std::string& directory, const log_damage& damage) {
+    const std::string path = join_path(directory, damage.file);
     return fmt::format(
-        "{} is damaged at offset {}: the newest batch cannot be read ({}). Either a power failure "
-        "interrupted its write, or it was durable and acknowledged and was damaged later; the log "
-        "does not show which, and was not changed",
-        join_path(directory, damage.file),
+        "{} is damaged at offset {}: batch {} at the end of the log may have been acknowledged, "
+        "and cannot be read ({}); the log was not changed; restore the file from a copy. If no "
+        "copy and no other server has these writes, stop the server and give them up with: dd "
+        "if=/dev/zero of={} bs={} seek={} count=1 conv=notrunc,fsync",
+        path,
         damage.offset,
-        zxids(damage)
+        damage.first_sequence,
+        zxids(damage),
+        shell_word(path),
+        sector_size,
+        damage.offset / sector_size
     );
 }
 

@@ -1,5 +1,6 @@
 #include "server/disk/log/segment_files.hpp"
 
+#include "server/disk/log/prior_content.hpp"
 #include "server/disk/log/segment_format.hpp"
 
 #include <algorithm>
@@ -92,21 +93,47 @@ prepare_segment(file_system& files, const std::string& directory, std::uint64_t 
 }
 
 bool recycle_segment(
-    file_system& files, const std::string& directory, const std::string& name, std::uint64_t size
+    file_system& files,
+    const std::string& directory,
+    const std::string& name,
+    std::uint64_t size,
+    function_ref<void()> on_reserved,
+    function_ref<void(std::uint64_t)> on_read
 ) {
     const std::string path = join_path(directory, name);
     const io_result<std::unique_ptr<file>> old = files.open(path, open_mode::read_write);
     if (!old || (*old)->has_other_names() || (*old)->try_lock()) {
         return false;
     }
+    const std::uint64_t file_size = prior_content::file_size_for(size);
     // A copy of the data directory may have holes, which hold no disk space.
     if (const io_result<std::uint64_t> found = (*old)->size();
-        !found || *found != size || (*old)->reserve(size)) {
+        !found || (*found != size && *found != file_size) || (*old)->reserve(file_size)) {
         return false;
     }
     // The old name must be gone for good before the file gets new heads.
-    return !files.rename(path, join_path(directory, std::string{prepared_segment_name})) &&
-           !files.sync_directory(directory);
+    const std::string next = join_path(directory, std::string{prepared_segment_name});
+    if (files.rename(path, next) || files.sync_directory(directory)) {
+        return false;
+    }
+    on_reserved();
+    if (prior_content::record(**old, size, on_read)) {
+        static_cast<void>(files.remove(next)); // otherwise the next preparation replaces it
+        return false;
+    }
+    files.release_cache(next);
+    return true;
+}
+
+std::error_code write_zeros(file& target, std::uint64_t from, std::uint64_t end) {
+    const bytes zeros(static_cast<std::size_t>(std::min(sync_size, end - from)), '\0');
+    for (std::uint64_t offset = from; offset < end; offset += zeros.size()) {
+        if (const std::error_code error =
+                target.write_at(offset, bytes_view{zeros}.substr(0, end - offset))) {
+            return error;
+        }
+    }
+    return {};
 }
 
 std::error_code remove_prepared_segment(file_system& files, const std::string& directory) {

@@ -41,12 +41,21 @@ std::error_code
 prepare_segment(file_system& files, const std::string& directory, std::uint64_t size);
 
 /// Renames the oldest segment to "log.next", which spares the disk a whole file of zeros. The old
-/// content stays: no batch in it has the mark of the new segment.
-/// @return false unless the file has exactly `size` bytes, has no reader, and is now ready. The
+/// content stays, and is read once for its `prior_content`. The callbacks are those of
+/// `prepare_segment`.
+/// @return false unless the segment has exactly `size` bytes, has no reader, and is now ready. The
 /// caller then removes the segment as usual.
 [[nodiscard]] bool recycle_segment(
-    file_system& files, const std::string& directory, const std::string& name, std::uint64_t size
+    file_system& files,
+    const std::string& directory,
+    const std::string& name,
+    std::uint64_t size,
+    function_ref<void()> on_reserved = [] {},
+    function_ref<void(std::uint64_t size)> on_read = [](std::uint64_t) {}
 );
+
+/// Does not sync.
+[[nodiscard]] std::error_code write_zeros(file& target, std::uint64_t from, std::uint64_t end);
 
 /// Removes "log.next", if there is one, and with it the room that it holds.
 std::error_code remove_prepared_segment(file_system& files, const std::string& directory);

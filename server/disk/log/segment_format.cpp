@@ -59,7 +59,7 @@ constexpr std::size_t checksum = 24;
 
 namespace batch_at {
 constexpr std::size_t magic = 0;
-constexpr std::size_t reserved = 4;
+constexpr std::size_t sector_summary = 4;
 constexpr std::size_t segment_mark = 8;
 constexpr std::size_t sequence = 16;
 constexpr std::size_t body_size = 24;
@@ -212,7 +212,7 @@ std::optional<segment_seal> decode_segment_seal(bytes_view data, std::uint64_t s
 
 void encode(const batch_header& header, char* at) {
     std::copy(batch_magic.begin(), batch_magic.end(), at + batch_at::magic);
-    store_little_endian(at + batch_at::reserved, std::uint32_t{0});
+    store_little_endian(at + batch_at::sector_summary, header.sector_summary);
     store_little_endian(at + batch_at::segment_mark, header.segment_mark);
     store_little_endian(at + batch_at::sequence, header.sequence);
     store_little_endian(at + batch_at::body_size, header.body_size);
@@ -243,6 +243,7 @@ std::optional<batch_header> decode_batch_header(bytes_view data) {
     header.floor_sequence = load_little_endian<std::uint64_t>(data, batch_at::floor_sequence);
     header.floor_zxid = zxid{load_little_endian<std::int64_t>(data, batch_at::floor_zxid)};
     header.body_checksum = load_little_endian<std::uint32_t>(data, batch_at::body_checksum);
+    header.sector_summary = load_little_endian<std::uint32_t>(data, batch_at::sector_summary);
     return header;
 }
 

@@ -98,6 +98,7 @@ struct batch_header {
         0;           ///< known to be durable, with everything before, when this was written
     zxid floor_zxid; ///< highest zxid of any record up to `floor_sequence`
     std::uint32_t body_checksum = 0;
+    std::uint32_t sector_summary = 0; ///< see `prior_content::summarize`
 
     friend bool operator==(const batch_header&, const batch_header&) = default;
 };

@@ -6,6 +6,18 @@ namespace conclave::txnlog {
 
 namespace {
 
+head_state decode_head_of(std::uint64_t first_sequence, bytes_view copy, segment_head& head) {
+    segment_head read;
+    const head_state state = decode_segment_head(copy, read);
+    if (state == head_state::valid && read.first_sequence != first_sequence) {
+        return head_state::damaged;
+    }
+    if (state == head_state::valid) {
+        head = std::move(read);
+    }
+    return state;
+}
+
 /// Fills a list; each step returns false once the outcome is settled.
 class segment_listing {
 public:
@@ -69,7 +81,13 @@ private:
         }
         info.size = *size;
         for (std::uint64_t copy = 0; copy < segment_head_copies && !found; ++copy) {
-            if (!read_copy(**source, copy, info, found)) {
+            bytes buffer;
+            const io_result<bytes_view> octets =
+                (*source)->read_at(copy * segment_head_size, segment_head_size, buffer);
+            if (!octets && !is_damage_on_disk(octets.error())) {
+                return unreadable(path, octets.error());
+            }
+            if (octets && !take_copy(*octets, info, found)) {
                 list_.explanation = list_.outcome == verdict::newer_format
                                         ? explain_newer_format(path)
                                         : explain_foreign(path);
@@ -94,11 +112,9 @@ private:
         }
     }
 
-    bool read_copy(
-        file& source, std::uint64_t copy, segment_info& info, std::optional<segment_head>& found
-    ) {
+    bool take_copy(bytes_view copy, segment_info& info, std::optional<segment_head>& found) {
         segment_head head;
-        const head_state state = read_head_copy(source, copy, info.first_sequence, head);
+        const head_state state = decode_head_of(info.first_sequence, copy, head);
         if (state == head_state::newer_format) {
             list_.outcome = verdict::newer_format;
             return false;
@@ -138,15 +154,7 @@ read_head_copy(file& source, std::uint64_t copy, std::uint64_t first_sequence, s
     bytes buffer;
     const io_result<bytes_view> octets =
         source.read_at(copy * segment_head_size, segment_head_size, buffer);
-    segment_head read;
-    const head_state state = octets ? decode_segment_head(*octets, read) : head_state::damaged;
-    if (state == head_state::valid && read.first_sequence != first_sequence) {
-        return head_state::damaged;
-    }
-    if (state == head_state::valid) {
-        head = std::move(read);
-    }
-    return state;
+    return octets ? decode_head_of(first_sequence, *octets, head) : head_state::damaged;
 }
 
 segment_list list_segments(

@@ -192,15 +192,23 @@ bool segment_worker::recycle_next(std::unique_lock<std::mutex>& lock) {
     }
     const std::string name = garbage_.front();
     lock.unlock();
-    const bool is_recycled =
-        files_.free_size(directory_) / 4 >= size && recycle_segment(files_, directory_, name, size);
+    const auto on_reserved = [this, size] {
+        segment_size_ = size;
+        has_reserved_ = true;
+        on_news_();
+    };
+    const auto on_read = [this](std::uint64_t read_size) {
+        pacer_.yield(read_size);
+    };
+    const bool is_recycled = files_.free_size(directory_) / 4 >= size &&
+                             recycle_segment(files_, directory_, name, size, on_reserved, on_read);
     lock.lock();
     if (!is_recycled) {
+        has_reserved_ = false;
         return false;
     }
     garbage_.pop_front();
     removal_is_due_ = !garbage_.empty();
-    segment_size_ = size;
     offer_segment(true);
     lock.unlock();
     on_news_();

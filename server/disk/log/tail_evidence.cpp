@@ -1,21 +1,52 @@
 #include "server/disk/log/tail_evidence.hpp"
 
 #include <algorithm>
-#include <cstring>
 
 namespace conclave::txnlog {
 
 namespace {
 
-bool is_zero(bytes_view data) {
-    return data.empty() ||
-           (data[0] == '\0' && std::memcmp(data.data(), data.data() + 1, data.size() - 1) == 0);
+/// Release 0.5.0 recycled files without a table, so only a header shows what was written there.
+bool has_unknown_content(const segment_head& head, const prior_content& prior) {
+    return head.is_recycled && !prior.has_table();
+}
+
+/// True if a sector of the batch at `offset` was never written, or if the batch had no records and
+/// nothing follows it.
+bool is_unfinished(
+    const segment_head& head,
+    const prior_content& prior,
+    file_window& window,
+    std::uint64_t offset,
+    std::uint64_t expected,
+    std::uint64_t dirty_end
+) {
+    const std::uint64_t mark = segment_mark(head.segment);
+    const bytes_view first = window.at(offset, sector_size);
+    if (const std::optional<batch_header> header = decode_batch_header(first)) {
+        if (header->segment_mark != mark || header->sequence != expected) {
+            return header->segment_mark != mark || header->sequence < expected; // old content
+        }
+        const std::uint64_t size = padded_batch_size(header->body_size, sector_size);
+        return prior.lacks_sector(offset, window.at(offset, size), header->sector_summary);
+    }
+    if (prior.looks_unwritten(offset, first)) {
+        return true;
+    }
+    if (!resembles_batch_header(first, mark, expected)) {
+        return has_unknown_content(head, prior);
+    }
+    return is_zero(first.substr(batch_header_size)) && dirty_end <= offset + head.block_size;
 }
 
 } // namespace
 
 tail_evidence gather_evidence(
-    const segment_head& head, file_window& window, std::uint64_t offset, std::uint64_t expected
+    const segment_head& head,
+    const prior_content& prior,
+    file_window& window,
+    std::uint64_t offset,
+    std::uint64_t expected
 ) {
     tail_evidence evidence;
     const std::uint64_t mark = segment_mark(head.segment);
@@ -23,14 +54,14 @@ tail_evidence gather_evidence(
     std::uint64_t own_end = offset;
     for (; offset < window.end(); offset += head.block_size) {
         const bytes_view block = window.at(offset, head.block_size);
-        if (is_zero(block)) {
+        if (prior.looks_unwritten(offset, block)) {
             continue;
         }
         const std::optional<batch_header> header = decode_batch_header(block);
         const bool has_mark = header && header->segment_mark == mark;
         const bool is_own = offset < own_end ||
                             (offset == own_offset && resembles_batch_header(block, mark, expected));
-        if (has_mark || is_own || !head.is_recycled) {
+        if (has_mark || is_own || !has_unknown_content(head, prior)) {
             evidence.dirty_end = offset + block.size();
         }
         if (!has_mark || offset < own_end) {
@@ -54,6 +85,8 @@ tail_evidence gather_evidence(
             evidence.bound = std::min(evidence.bound, header->floor_zxid);
         }
     }
+    evidence.is_unfinished =
+        is_unfinished(head, prior, window, own_offset, expected, evidence.dirty_end);
     return evidence;
 }
 

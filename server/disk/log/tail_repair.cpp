@@ -1,4 +1,5 @@
 #include "server/disk/log/recovery.hpp"
+#include "server/disk/log/segment_files.hpp"
 
 #include <conclave/assert.hpp>
 
@@ -8,19 +9,9 @@ namespace conclave::txnlog {
 
 namespace {
 
-constexpr std::uint64_t zeros_at_once = std::uint64_t{256} << 10;
-
 std::error_code clear(file& target, std::uint64_t from, std::uint64_t end) {
-    const bytes zeros(static_cast<std::size_t>(std::min(zeros_at_once, end - from)), '\0');
-    for (std::uint64_t offset = from; offset < end;) {
-        const std::uint64_t part = std::min<std::uint64_t>(zeros.size(), end - offset);
-        if (const std::error_code error =
-                target.write_at(offset, bytes_view{zeros}.substr(0, part))) {
-            return error;
-        }
-        offset += part;
-    }
-    return target.sync_data();
+    const std::error_code error = write_zeros(target, from, end);
+    return error ? error : target.sync_data();
 }
 
 } // namespace

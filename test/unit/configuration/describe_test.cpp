@@ -47,7 +47,7 @@ TEST_CASE("describe: members are shown", "[describe]") {
 TEST_CASE("describe: what is shown reads back as the same configuration", "[describe]") {
     const loaded original = parse(
         "dataDir=/d\ndataLogDir=/l\nclientPort=9\nclientPortAddress=*\ntickTime=7\nforceSync=no\n"
-        "tornTail=strict\nreadMode=sequential\nlogLevel=error\nioThreads=2\nskipACL=yes\n"
+        "readMode=sequential\nlogLevel=error\nioThreads=2\nskipACL=yes\n"
         "4lw.commands.whitelist=ruok,stat\nenforce.auth.schemes=ip,digest\nmaxCnxns=5\n"
         "connection_throttle_decrease_ratio=0.125\nautopurge.purgeInterval=24\n"
         "znode.container.maxNeverUsedIntervalMs=9\nsnapSizeLimitInKb=-1\njute.maxbuffer=4096\n"

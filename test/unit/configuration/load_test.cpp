@@ -455,10 +455,9 @@ TEST_CASE("load: the whitelist knows every four-letter word of the table", "[loa
 }
 
 TEST_CASE("load: words of Conclave's own keys are read", "[load]") {
-    const settings values = values_of("tornTail=strict\nreadMode=sequential\nlogLevel=DEBUG\n"
+    const settings values = values_of("readMode=sequential\nlogLevel=DEBUG\n"
                                       "ioThreads=0\nioUring=false\ncheckpointSizeInKb=1024\n"
                                       "checkpointIntervalMs=500\nlogRetentionInKb=0\n");
-    CHECK(values.tail_policy == torn_tail::strict);
     CHECK(values.reads == read_mode::sequential);
     CHECK(values.log_level_lowest == conclave::log_level::debug);
     CHECK(values.network.io_threads == 0);
@@ -467,8 +466,9 @@ TEST_CASE("load: words of Conclave's own keys are read", "[load]") {
     CHECK(values.core.checkpoint.interval == 500ms);
     CHECK(values.log_retention_kib == 0);
     CHECK(says(
-        parse_more("tornTail=lax\n"),
-        "zoo.cfg:4: error: tornTail: \"lax\" is not one of: standard, strict"
+        parse_more("tornTail=strict\n"),
+        "zoo.cfg:4: note: tornTail has no effect: the server truncates only a write that evidently "
+        "was never completed"
     ));
 }
 

@@ -49,12 +49,6 @@ void erase_batch(log_files& files, std::uint64_t sequence) {
     files.damage(first_segment, block_offset(sequence), bytes(512, '\0'));
 }
 
-recovery_options strictly() {
-    recovery_options options;
-    options.strict = true;
-    return options;
-}
-
 } // namespace
 
 TEST_CASE("log reader: nothing is a clean and empty log", "[log][reader]") {
@@ -97,12 +91,14 @@ TEST_CASE("log reader: reading changes nothing and gives the same twice", "[log]
 
 // T1: nothing readable behind.
 
-TEST_CASE("log reader: T1 a tail without any header behind it is torn", "[log][reader]") {
+TEST_CASE(
+    "log reader: T1 a batch of which only the beginning was written is torn", "[log][reader]"
+) {
     log_files files;
-    fill(files, 5);
-    spoil_header(files, 5);
-    const recovery_options options = GENERATE(recovery_options{}, strictly());
-    const read_back back = read_log(files, options);
+    fill(files, 4);
+    REQUIRE_FALSE(append_synced(*open_log(files), 5, bytes(600, 'x')));
+    erase_batch(files, 6);
+    const read_back back = read_log(files);
     CHECK(back.report.outcome == verdict::torn_tail);
     CHECK(back.zxids() == numbers(1, 4));
     REQUIRE(back.report.cut.has_value());
@@ -155,9 +151,6 @@ TEST_CASE("log reader: T1 old octets in the tail are recognised as such", "[log]
     SECTION("of this segment but of the past") {
         header.sequence = 20;
     }
-    SECTION("claiming to be durable before it is written") {
-        header.floor_sequence = 21;
-    }
     record_batch batch = entry(21, "old");
     files.damage(segment_path(17), batches_offset + 4 * 512, batch.seal(header, 512));
     const read_back back = read_log(files);
@@ -166,7 +159,20 @@ TEST_CASE("log reader: T1 old octets in the tail are recognised as such", "[log]
     CHECK(back.zxids() == numbers(1, 20));
 }
 
-TEST_CASE("log reader: T1 a batch that reaches beyond its segment is none", "[log][reader]") {
+TEST_CASE("log reader: a batch that claims to be durable already is none", "[log][reader]") {
+    log_files files;
+    fill(files, 5);
+    batch_header header =
+        *decode_batch_header(files.content(first_segment).substr(block_offset(5)));
+    header.floor_sequence = 5;
+    record_batch batch = entry(5, "payload");
+    files.damage(first_segment, block_offset(5), batch.seal(header, 512));
+    const read_back back = read_log(files);
+    CHECK(back.report.outcome == verdict::corrupt);
+    CHECK(back.zxids() == numbers(1, 4));
+}
+
+TEST_CASE("log reader: a batch that reaches beyond its segment is none", "[log][reader]") {
     log_files files;
     segment_head head;
     head.first_sequence = 1;
@@ -178,7 +184,7 @@ TEST_CASE("log reader: T1 a batch that reaches beyond its segment is none", "[lo
     files.put(first_segment, encode(head) + encode(head) + bytes{octets});
     const read_back back = read_log(files);
     CHECK(back.records.empty());
-    CHECK(back.report.outcome == verdict::torn_tail);
+    CHECK(back.report.outcome == verdict::corrupt);
 }
 
 // T2: a later batch proves that the bad one was durable.
@@ -191,8 +197,7 @@ TEST_CASE(
     fill(files, 10);
     const bool header = GENERATE(true, false);
     header ? spoil_header(files, 4) : spoil_body(files, 4);
-    const recovery_options options = GENERATE(recovery_options{}, strictly());
-    const read_back back = read_log(files, options);
+    const read_back back = read_log(files);
     CHECK(back.report.outcome == verdict::corrupt);
     CHECK(back.zxids() == numbers(1, 3));
     REQUIRE(back.report.damage.has_value());
@@ -259,13 +264,11 @@ TEST_CASE(
     CHECK(back.report.damage->bound == zxid{16});
 }
 
-TEST_CASE(
-    "log reader: T2 damage is found wherever a bit flips before the last batch", "[log][reader]"
-) {
+TEST_CASE("log reader: T2 damage is found wherever a bit flips", "[log][reader]") {
     log_files intact;
     fill(intact, 6);
     const std::uint64_t used = batch_header_size + record_header_size + 7; // "payload"
-    for (std::uint64_t sequence = 1; sequence <= 5; ++sequence) {
+    for (std::uint64_t sequence = 1; sequence <= 6; ++sequence) {
         for (std::uint64_t octet = 0; octet < used; ++octet) {
             const auto files = intact.clone();
             files->flip_bit(first_segment, block_offset(sequence) + octet, octet % 8);
@@ -283,7 +286,6 @@ TEST_CASE(
 TEST_CASE(
     "log reader: T3 batches behind a lost one that were never synced go with it", "[log][reader]"
 ) {
-    const recovery_options options = GENERATE(recovery_options{}, strictly());
     log_files files;
     {
         log_writer log = std::move(*open_log(files));
@@ -292,43 +294,67 @@ TEST_CASE(
             REQUIRE_FALSE(append_entry(log, id));
         }
     }
-    SECTION("lost") {
-        erase_batch(files, 3);
-    }
-    SECTION("header torn") {
-        spoil_header(files, 3);
-    }
-    SECTION("body torn") {
-        spoil_body(files, 3);
-    }
-    const read_back back = read_log(files, options);
+    // One sync may have made all of them durable.
+    GENERATE(true, false) ? spoil_header(files, 3) : spoil_body(files, 3);
+    CHECK(read_log(files).report.outcome == verdict::corrupt);
+    erase_batch(files, 3);
+    const read_back back = read_log(files);
     CHECK(back.report.outcome == verdict::torn_tail);
     CHECK(back.zxids() == numbers(1, 2));
     CHECK(back.report.cut->offset == block_offset(3));
     CHECK(back.report.cut->end == block_offset(6));
 }
 
-// T4: only the last body is bad.
+// T4: all sectors of the bad batch were written.
 
-TEST_CASE(
-    "log reader: T4 a bad last body is torn by default and corruption if strict", "[log][reader]"
-) {
+TEST_CASE("log reader: T4 a damaged last batch is corruption", "[log][reader]") {
     log_files files;
     fill(files, 5);
-    spoil_body(files, 5);
-    const read_back standard = read_log(files);
-    CHECK(standard.report.outcome == verdict::torn_tail);
-    CHECK(standard.report.cut->sequence == 5);
-    const read_back strict = read_log(files, strictly());
-    CHECK(strict.report.outcome == verdict::corrupt);
-    CHECK(strict.report.damage->first_sequence == 5);
-    CHECK(strict.report.damage->next_sequence == 0);
-    CHECK(strict.report.damage->bound == zxid{5});
-    CHECK(strict.report.damage->is_ambiguous);
-    CHECK(strict.zxids() == standard.zxids());
+    SECTION("in its records") {
+        spoil_body(files, 5);
+    }
+    SECTION("overwritten with its header") {
+        files.damage(first_segment, block_offset(5), bytes(512, '\xa5'));
+    }
+    const read_back back = read_log(files);
+    REQUIRE(back.report.outcome == verdict::corrupt);
+    CHECK(back.zxids() == numbers(1, 4));
+    CHECK(back.report.damage->first_sequence == 5);
+    CHECK(back.report.damage->next_sequence == 0);
+    CHECK_THAT(
+        back.report.explanation, Contains("may have been acknowledged") && Contains("seek=20 ")
+    );
 }
 
-TEST_CASE("log reader: T4 what looks like a header inside a body is no evidence", "[log][reader]") {
+TEST_CASE("log reader: T4 a damaged floor at the end has lost no record", "[log][reader]") {
+    log_files files;
+    log_writer log = std::move(*open_log(files));
+    REQUIRE_FALSE(append_synced(log, 1));
+    REQUIRE_FALSE(log.write_floor());
+    const bool is_followed = GENERATE(false, true);
+    if (is_followed) {
+        REQUIRE_FALSE(append_synced(log, 2));
+    }
+    spoil_header(files, 2);
+    CHECK(read_log(files).report.outcome == (is_followed ? verdict::corrupt : verdict::torn_tail));
+}
+
+TEST_CASE("log reader: T4 a batch of an earlier release has no summary", "[log][reader]") {
+    log_files files;
+    REQUIRE_FALSE(append_synced(*open_log(files), 1, bytes(2000, 'x')));
+    bytes first = files.content(first_segment).substr(block_offset(1), batch_header_size);
+    batch_header header = *decode_batch_header(first);
+    header.sector_summary = 0;
+    encode(header, first.data());
+    files.damage(first_segment, block_offset(1), first);
+    CHECK(read_log(files).zxids() == numbers(1, 1));
+    files.flip_bit(first_segment, block_offset(3));
+    CHECK(read_log(files).report.outcome == verdict::corrupt);
+    erase_batch(files, 3);
+    CHECK(read_log(files).report.outcome == verdict::torn_tail);
+}
+
+TEST_CASE("log reader: what looks like a header inside a body is no evidence", "[log][reader]") {
     log_files files;
     {
         log_writer log = std::move(*open_log(files));
@@ -345,7 +371,7 @@ TEST_CASE("log reader: T4 what looks like a header inside a body is no evidence"
         encode(forged, payload.data() + 512 - batch_header_size - record_header_size);
         REQUIRE_FALSE(append_synced(log, 2, payload));
     }
-    files.flip_bit(first_segment, block_offset(2) + 100);
+    erase_batch(files, 4);
     CHECK(read_log(files).report.outcome == verdict::torn_tail);
 }
 
@@ -615,6 +641,21 @@ TEST_CASE("log reader: unreadable octets in the last segment are corruption", "[
     CHECK(back.report.outcome == verdict::corrupt);
     CHECK(back.report.error == std::errc::io_error);
     CHECK_THAT(back.report.explanation, Contains("Input/output error"));
+}
+
+TEST_CASE("log reader: an error of the environment is no damage", "[log][reader]") {
+    log_files files;
+    fill(files, 20);
+    const std::size_t good_count = GENERATE(0U, 4U, 5U); // a head and a seal in each segment
+    std::size_t count = 0;
+    files.set_fault([&](const operation_view& operation) {
+        return operation.kind == file_operation::read && ++count > good_count
+                   ? std::make_error_code(std::errc::not_enough_memory)
+                   : std::error_code{};
+    });
+    const read_back back = read_log(files);
+    CHECK(back.report.outcome == verdict::unreadable);
+    CHECK_FALSE(back.report.damage.has_value());
 }
 
 TEST_CASE("log reader: a file that may not be opened makes the log unreadable", "[log][reader]") {

@@ -91,6 +91,14 @@ TEST_CASE("log relocation: a crash anywhere in the move loses nothing", "[log][r
     CHECK(crash_count > 50); // the loop reaches the copies and the removal
 }
 
+TEST_CASE("log relocation: a move is not finished without its volume", "[log][relocation]") {
+    used_files files;
+    files.put(outer_log + "/unrelated", "");
+    files.put("/data/conclave/log-moved", outer_log + "\n");
+    CHECK_THROWS_WITH(start(files, "/disk"), Catch::Contains("mount the volume"));
+    CHECK(read_log(files, {}, inner_log).records == files.written);
+}
+
 TEST_CASE("log relocation: an error leaves the log where it was", "[log][relocation]") {
     used_files files;
     files.set_fault([](const operation_view& next) {

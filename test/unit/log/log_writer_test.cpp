@@ -421,6 +421,21 @@ TEST_CASE(
     CHECK_FALSE(log.has_met_full_disk());
 }
 
+TEST_CASE("log writer: a power loss mixes no refused batch with the next", "[log][writer]") {
+    log_files files;
+    log_writer log = std::move(*open_log(files));
+    REQUIRE_FALSE(append_synced(log, 1));
+    files.fail_every(file_operation::write, std::errc::no_space_on_device);
+    REQUIRE(append_entry(log, 2, bytes(2000, 'x')) == std::errc::no_space_on_device);
+    files.clear_fault();
+    record_batch batch = entry(2, bytes(1000, 'y'));
+    REQUIRE(log.append(batch).has_value());
+
+    files.power_loss({survival::kind::by_chance, GENERATE(range<std::uint64_t>(1, 60))});
+
+    CHECK(open_log(files, small_log(2)).has_value());
+}
+
 TEST_CASE("log writer: a log is opened on a disk that refuses every write", "[log][writer]") {
     log_files files;
     {

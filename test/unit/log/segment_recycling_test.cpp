@@ -26,6 +26,7 @@ struct recycled_log {
         }
         stale_reader.emplace(*history_reader::open(files, log_directory, zxid{}, 16));
         REQUIRE(stale_reader->read(zxid{}, 1, [](const record& /*entry*/) {}));
+        stale = files.content(segment_path(1));
         const std::vector<std::string> names = log.take_purgeable(zxid{16}, 0);
         REQUIRE(recycle_segment(files, log_directory, names.at(0), log.recyclable_size()));
         log.adopt_prepared(small_segment_size, true);
@@ -34,9 +35,13 @@ struct recycled_log {
         }
     }
 
+    /// As release 0.5.0 has recycled files.
+    void remove_table() { files.put(third, files.content(third).substr(0, small_segment_size)); }
+
     log_files files;
     log_writer log = *open_log(files);
     std::optional<history_reader> stale_reader;
+    bytes stale;
     const std::string third = segment_path(33);
 };
 
@@ -51,6 +56,7 @@ TEST_CASE_METHOD(recycled_log, "recycling: old batches are no torn tail", "[log]
 }
 
 TEST_CASE_METHOD(recycled_log, "recycling: a reader without the flag clears them", "[log]") {
+    remove_table();
     for (const std::uint64_t head : {std::uint64_t{0}, std::uint64_t{segment_head_size}}) {
         files.damage(third, head + 3580, bytes(4, '\0'));
     }
@@ -65,13 +71,66 @@ TEST_CASE_METHOD(recycled_log, "recycling: damage is still told from a torn writ
         REQUIRE_FALSE(log.write_floor());
     }
     files.flip_bit(third, block_offset(1) + batch_header_size);
-    CHECK(read_log(files).report.outcome == (is_confirmed ? verdict::corrupt : verdict::torn_tail));
+    CHECK(read_log(files).report.outcome == verdict::corrupt);
+}
+
+TEST_CASE_METHOD(recycled_log, "recycling: only an unwritten sector makes a batch torn", "[log]") {
+    // The batch begins in a page that is padded with zeros, and ends over old batches. Its value
+    // has sectors of zeros, and sectors that equal the old content.
+    for (std::int64_t id = 34; id <= 37; ++id) {
+        REQUIRE_FALSE(append_synced(log, id));
+    }
+    const std::uint64_t offset = block_offset(6);
+    const bytes padded = files.content(third);
+    const std::string looks = GENERATE("zzzzzz", "oooooo", "wwwwww", "ozzowz", "zowzow");
+    bytes value(512 - batch_header_size - record_header_size, 'v');
+    for (std::size_t index = 0; index < looks.size(); ++index) {
+        const bytes old = stale.substr(offset + (index + 1) * 512, 512);
+        value += looks[index] == 'o' ? old : bytes(512, looks[index] == 'z' ? '\0' : 'w');
+    }
+    REQUIRE_FALSE(append_synced(log, 38, value));
+    const bytes whole = files.content(third);
+    const std::size_t sector_count = looks.size() + 1;
+    CAPTURE(looks);
+
+    for (std::size_t index = 0; index < sector_count; ++index) {
+        const auto damaged = files.clone();
+        damaged->flip_bit(third, offset + index * 512 + 100);
+        CAPTURE(index);
+        REQUIRE(read_log(*damaged).report.outcome == verdict::corrupt);
+    }
+    for (const bytes& before : {padded, stale}) {
+        for (unsigned lost = 1; lost < 1U << sector_count; ++lost) {
+            const auto torn = files.clone();
+            for (std::size_t index = 0; index < sector_count; ++index) {
+                const std::uint64_t at = offset + index * 512;
+                torn->damage(
+                    third, at, ((lost >> index & 1U) != 0 ? before : whole).substr(at, 512)
+                );
+            }
+            CAPTURE(lost);
+            const read_back back = read_log(*torn);
+            REQUIRE(back.zxids().back() == (torn->content(third) == whole ? 38 : 37));
+            REQUIRE(open_log(*torn, small_log(0x50)));
+            REQUIRE(read_log(*torn).report.outcome == verdict::clean);
+        }
+    }
+}
+
+TEST_CASE_METHOD(recycled_log, "recycling: a file without a table is zeroed first", "[log]") {
+    remove_table();
+    CHECK(read_log(files).report.outcome == verdict::clean);
+    REQUIRE_FALSE(append_entry(*open_log(files, small_log(0x50)), 34, bytes(7000, 'x')));
+    files.power_loss({survival::kind::by_chance, GENERATE(range<std::uint64_t>(1, 20))});
+    CHECK(read_log(files).report.outcome == verdict::torn_tail);
 }
 
 TEST_CASE_METHOD(recycled_log, "recycling: a damaged last header is no clean end", "[log]") {
     const auto place = GENERATE(range<std::uint64_t>(0, batch_header_size));
     files.flip_bit(third, block_offset(1) + place);
-    CHECK(read_log(files).report.outcome == verdict::torn_tail);
+    CHECK(read_log(files).report.outcome == verdict::corrupt);
+    remove_table();
+    CHECK(read_log(files).report.outcome == verdict::corrupt);
 }
 
 TEST_CASE_METHOD(recycled_log, "recycling: each write fills its last page", "[log]") {

@@ -1,4 +1,7 @@
+#include "server/disk/log/little_endian.hpp"
 #include "test/unit/log/log_fixture.hpp"
+
+#include <conclave/checksum.hpp>
 
 #include <catch2/catch.hpp>
 
@@ -8,7 +11,7 @@ using namespace conclave::txnlog;
 
 namespace {
 
-/// Two durable batches and a torn tail: batch 3 is damaged, batches 4 and 5 are whole but were
+/// Two durable batches and a torn tail: batch 3 is lost, batches 4 and 5 are whole but were
 /// never synced.
 void make_torn_log(log_files& files) {
     {
@@ -19,9 +22,8 @@ void make_torn_log(log_files& files) {
             REQUIRE_FALSE(append_entry(log, id));
         }
     }
-    files.flip_bit(segment_path(1), block_offset(3) + 90);
     files.power_loss({survival::kind::everything, 0});
-    files.flip_bit(segment_path(1), block_offset(3) + 91);
+    files.damage(segment_path(1), block_offset(3), bytes(512, '\0'));
 }
 
 } // namespace
@@ -94,9 +96,13 @@ TEST_CASE("tail repair: a crash inside it cannot make the cut batch whole again"
                 REQUIRE_FALSE(append_synced(log, 1));
                 REQUIRE_FALSE(append_synced(log, 2, bytes(2000, '\0')));
             }
-            // The only wrong octet is one that should be zero: clearing it first would heal the
-            // batch.
-            files.flip_bit(segment_path(1), block_offset(2) + 1200);
+            // The only wrong sector has old content, and should be zero: clearing it first would
+            // heal the batch.
+            const bytes old(512, 'o');
+            files.damage(segment_path(1), block_offset(4), old);
+            bytes table(small_segment_size / 512 * 4, '\0');
+            store_little_endian(table.data() + block_offset(4) / 512 * 4, crc32c(old));
+            files.put(segment_path(1), files.content(segment_path(1)) + table);
             recovery_report report = read_log(files).report;
             REQUIRE(report.outcome == verdict::torn_tail);
             files.crash_at(files.operation_count() + step);

@@ -308,4 +308,9 @@ TEST_CASE("peer handshake: an inquiry gets the roster and no link", "[net][peer]
     CHECK(acceptor.result == outcome::answered);
     REQUIRE(replies.size() == 1);
     CHECK(net::decode_peer_message(net::encode(replies.front())) == net::peer_message{roster});
+    for (const bool is_serving : {false, true}) {
+        two.links.set_serving([is_serving] { return is_serving; });
+        const auto read = net::decode_peer_message(net::encode(two.links.roster()));
+        CHECK(std::get<net::peer_roster>(read.value()).is_serving == is_serving);
+    }
 }

@@ -2,6 +2,7 @@
 
 #include "server/ports/net/peers/provisional_cluster.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace conclave::net {
@@ -13,6 +14,22 @@ namespace {
 zab::link_loss meaning_of(link_loss how) {
     const bool is_gone = how == link_loss::closed || how == link_loss::reset;
     return is_gone ? zab::link_loss::refused : zab::link_loss::silent;
+}
+
+/// A leader outlasts its quorum for a moment, and the server that asks may have been part of it.
+bool serves_with_quorum(const core::server& server) {
+    if (!server.is_serving()) {
+        return false;
+    }
+    const zab::election_view seen = server.election();
+    const server_id self = server.current_ensemble_status().self;
+    return server.members().is_quorum([&](const zab::member& voter) {
+        return voter.id == self
+                   ? !seen.is_disk_new
+                   : std::ranges::any_of(seen.peers, [&](const zab::peer_view& each) {
+                         return each.id == voter.id && each.is_linked && !each.is_disk_new;
+                     });
+    });
 }
 
 } // namespace
@@ -32,6 +49,7 @@ ensemble_links::ensemble_links(
     , network_(context, std::move(configured), *this, std::move(make_stream)) {}
 
 void ensemble_links::start() {
+    network_.set_serving([this] { return serves_with_quorum(replica_); });
     adopt_cluster();
     use_addresses();
 }

@@ -47,6 +47,14 @@ peer_hello peer_links::introduction_to(server_id addressee) const {
     return own;
 }
 
+peer_roster peer_links::roster() const {
+    peer_roster own = roster_;
+    if (is_serving_) {
+        own.is_serving = is_serving_();
+    }
+    return own;
+}
+
 /// A copy that is late for the first election of its cluster is older than all that the cluster has
 /// written. It cannot win an election, so it may join.
 std::optional<peer_refusal> peer_links::objection_to_data(const peer_hello& from) const {

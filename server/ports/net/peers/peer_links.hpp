@@ -52,6 +52,9 @@ public:
     /// Its mark is that of this server.
     void set_roster(peer_roster own) { roster_ = std::move(own); }
 
+    /// `source` is asked at each inquiry.
+    void set_serving(std::function<bool()> source) { is_serving_ = std::move(source); }
+
     /// The servers that are no strangers, and where they may be found.
     void set_known(std::map<server_id, std::vector<std::string>> known) {
         known_ = std::move(known);
@@ -62,7 +65,7 @@ public:
     [[nodiscard]] std::vector<std::string> hosts_of(server_id peer) const override;
     [[nodiscard]] std::uint64_t draw_link_number() override;
 
-    [[nodiscard]] peer_roster roster() const override { return roster_; }
+    [[nodiscard]] peer_roster roster() const override;
 
     /// Gives the link its generation. Precondition: there is none with that peer.
     peer_link&
@@ -93,6 +96,7 @@ private:
     std::optional<epoch> origin_;
     standing_source standing_;
     peer_roster roster_;
+    std::function<bool()> is_serving_;
     std::uint16_t version_min_ = peer_version_min;
     std::map<server_id, std::vector<std::string>> known_; ///< and their hosts
     std::map<server_id, peer_link> links_;

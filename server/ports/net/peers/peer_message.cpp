@@ -116,6 +116,9 @@ std::optional<peer_message> decode_refusal(jute::reader in) {
 std::optional<peer_message> decode_roster(jute::reader in) {
     peer_roster roster;
     in(roster.mark, roster.version, roster.lines);
+    if (in.ok() && !in.rest().empty()) {
+        roster.is_serving = in.rest().starts_with('\1');
+    }
     return in.ok() ? std::optional<peer_message>{std::move(roster)} : std::nullopt;
 }
 
@@ -147,6 +150,9 @@ public:
     void operator()(const peer_roster& roster) {
         begin(message_type::roster);
         archive_(roster.mark, roster.version, roster.lines);
+        if (roster.is_serving.has_value()) {
+            archive_(*roster.is_serving);
+        }
     }
 
     void operator()(const peer_ready&) { begin(message_type::ready); }

@@ -71,7 +71,7 @@ struct peer_refusal {
 };
 
 /// Sent instead of a hello by a member that starts, and does not know its id yet or whether it was
-/// removed.
+/// removed, or needs a new copy of the data.
 struct peer_inquiry {
     friend bool operator==(const peer_inquiry&, const peer_inquiry&) = default;
 };
@@ -82,6 +82,8 @@ struct peer_roster {
     cluster_mark mark;
     zxid version; ///< of the membership; 0 before the first election
     bytes lines;  ///< as in /zookeeper/config; empty without a mark
+    /// The sender serves under a leader, and is linked to a quorum. Release 0.5.0 does not tell.
+    std::optional<bool> is_serving{};
 
     friend bool operator==(const peer_roster&, const peer_roster&) = default;
 };

@@ -73,6 +73,8 @@ public:
         links_.set_standing(std::move(source));
     }
 
+    void set_serving(std::function<bool()> source) { links_.set_serving(std::move(source)); }
+
     /// Queues a frame, whose pieces may be shared with other links; it leaves together with what
     /// else is sent before the executor comes round. False, and nothing is sent, if the link is
     /// gone, or is dropped now because the peer is too slow or the frame larger than
