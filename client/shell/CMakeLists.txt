@@ -1,7 +1,7 @@
 # The command `conclave`. The library holds everything but `main`, so that tests can reach it.
 
 file(GLOB command_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/commands/*.cpp
-    ${CMAKE_CURRENT_SOURCE_DIR}/job/*.cpp ${CMAKE_CURRENT_SOURCE_DIR}/keys/*.cpp)
+    ${CMAKE_CURRENT_SOURCE_DIR}/copy/*.cpp ${CMAKE_CURRENT_SOURCE_DIR}/job/*.cpp ${CMAKE_CURRENT_SOURCE_DIR}/keys/*.cpp)
 
 conclave_library(conclave-shell
     USES Conclave::client Conclave::recipes conclave-znode-json fmt::fmt

@@ -1,5 +1,7 @@
 #include "client/shell/connection.hpp"
 
+#include "client/protocol/raw_operation.hpp"
+
 #include <boost/asio/bind_cancellation_slot.hpp>
 #include <boost/asio/cancellation_signal.hpp>
 
@@ -253,6 +255,7 @@ CONCLAVE_INSTANTIATE_ASK(reconfig);
 CONCLAVE_INSTANTIATE_ASK(who_am_i);
 CONCLAVE_INSTANTIATE_ASK(get_ephemerals);
 CONCLAVE_INSTANTIATE_ASK(get_all_children_number);
+CONCLAVE_INSTANTIATE_ASK(raw);
 
 #undef CONCLAVE_INSTANTIATE_ASK
 

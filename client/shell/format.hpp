@@ -31,6 +31,8 @@ struct page {
 
 /// The sentence for a person, without the end of the line.
 [[nodiscard]] std::string describe(const failure& what);
+/// The same failure, with one more sentence after its own.
+[[nodiscard]] unexpected<failure> with_sequel(failure what, std::string_view sentence);
 /// What zkCli.sh would say.
 [[nodiscard]] std::string describe_as_zkcli(const failure& what);
 /// One line of JSON: {"error": {...}}.

@@ -1,5 +1,7 @@
 #include "client/shell/node_mode.hpp"
 
+#include "common/znode_json/znode_json.hpp"
+
 #include <array>
 
 namespace conclave::shell {
@@ -21,17 +23,7 @@ node_mode mode_of(const client::node_stat& stat) {
 }
 
 std::string_view name(node_mode::kind kind) {
-    switch (kind) {
-    case node_mode::kind::persistent:
-        return "persistent";
-    case node_mode::kind::ephemeral:
-        return "ephemeral";
-    case node_mode::kind::container:
-        return "container";
-    case node_mode::kind::ttl:
-        return "ttl";
-    }
-    return "unknown";
+    return mode_name(lifetime_of({kind, {}}).mode);
 }
 
 std::optional<node_mode::kind> parse_mode(std::string_view text) {
@@ -43,18 +35,31 @@ std::optional<node_mode::kind> parse_mode(std::string_view text) {
     return std::nullopt;
 }
 
-client::create_options create_options_for(const node_mode& mode) {
+node_mode mode_of(const lifetime& life) {
+    switch (life.mode) {
+    case create_mode::ephemeral:
+        return {node_mode::kind::ephemeral, {}};
+    case create_mode::container:
+        return {node_mode::kind::container, {}};
+    case create_mode::persistent_ttl:
+        return {node_mode::kind::ttl, std::chrono::milliseconds{life.ttl_ms}};
+    default:
+        return {};
+    }
+}
+
+lifetime lifetime_of(const node_mode& mode) {
     switch (mode.what) {
     case node_mode::kind::ephemeral:
-        return create_mode::ephemeral;
+        return {create_mode::ephemeral, 0};
     case node_mode::kind::container:
-        return create_mode::container;
+        return {create_mode::container, 0};
     case node_mode::kind::ttl:
-        return client::create_options{create_mode::persistent_ttl}.with_ttl(mode.ttl);
+        return {create_mode::persistent_ttl, mode.ttl.count()};
     case node_mode::kind::persistent:
         break;
     }
-    return create_mode::persistent;
+    return {};
 }
 
 } // namespace conclave::shell

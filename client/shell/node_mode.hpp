@@ -1,7 +1,8 @@
-/// What kind of node a node is, as far as its `Stat` tells.
+/// What kind of node a node is.
 #pragma once
 
 #include <conclave/client/node.hpp>
+#include <conclave/extensions.hpp>
 
 #include <optional>
 #include <string_view>
@@ -17,15 +18,15 @@ struct node_mode {
     friend bool operator==(const node_mode&, const node_mode&) = default;
 };
 
-/// `ephemeral` or `persistent`: servers do not tell clients which of the others are containers or
-/// have a time to live.
+/// `ephemeral` or `persistent`: a `Stat` does not tell which of the others are containers or have a
+/// time to live.
 [[nodiscard]] node_mode mode_of(const client::node_stat& stat);
 
 /// "persistent" and so on.
 [[nodiscard]] std::string_view name(node_mode::kind kind);
 [[nodiscard]] std::optional<node_mode::kind> parse_mode(std::string_view name);
 
-/// How to create such a node again.
-[[nodiscard]] client::create_options create_options_for(const node_mode& mode);
+[[nodiscard]] node_mode mode_of(const lifetime& life);
+[[nodiscard]] lifetime lifetime_of(const node_mode& mode);
 
 } // namespace conclave::shell

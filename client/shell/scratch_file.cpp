@@ -49,8 +49,7 @@ outcome<> rewind_scratch_file(std::iostream& file) {
 }
 
 void node_list::add(const listed_node& node) {
-    *file_ << node.depth << ' ' << node.stat.version.value << ' ' << node.stat.data_length << ' '
-           << node.path << '\0';
+    *file_ << node.depth << ' ' << node.path << '\0';
     ++count_;
 }
 
@@ -60,7 +59,7 @@ outcome<> node_list::rewind() {
 
 outcome<std::optional<listed_node>> node_list::next() {
     listed_node node;
-    *file_ >> node.depth >> node.stat.version.value >> node.stat.data_length;
+    *file_ >> node.depth;
     file_->ignore();
     if (!std::getline(*file_, node.path, '\0')) {
         return std::optional<listed_node>{};

@@ -15,7 +15,7 @@ namespace conclave::shell {
 /// Goes to the beginning of what was written. The failure says that it does not fit there.
 [[nodiscard]] outcome<> rewind_scratch_file(std::iostream& file);
 
-/// A listing that is read again: paths, depths, versions and sizes of nodes.
+/// A listing that is read again: the paths and depths of nodes.
 class node_list {
 public:
     void add(const listed_node& node);

@@ -13,13 +13,6 @@ namespace {
 constexpr std::size_t contents_batch_count = 512;
 constexpr std::size_t contents_batch_size = std::size_t{8} << 20U; // bytes of data
 
-/// Servers put "x" in place of a hash that the reader may not see.
-bool hides_a_hash(const client::acl& entries) {
-    return std::any_of(entries.begin(), entries.end(), [](const client::acl_entry& entry) {
-        return entry.who.scheme == "digest" && entry.who.id.ends_with(":x");
-    });
-}
-
 outcome<node_contents> contents_of(const std::string& path, reply_to<operation::get>& read) {
     if (!read) {
         return failed_with(read.error(), path);
@@ -36,33 +29,50 @@ add_access(node_contents& to, const std::string& path, reply_to<operation::get_a
     if (!read) {
         return failed_with(read.error(), path);
     }
-    if (hides_a_hash(read->entries)) {
-        return failed_as(
-            exit_code::not_permitted,
-            fmt::format(
-                "{}: the ACL contains password hashes that are visible only with the ADMIN "
-                "permission; authenticate with addauth or --auth",
-                path
-            )
-        );
-    }
     to.access = std::move(read->entries);
-    return {};
-}
-
-std::optional<bytes> data_of(const node_contents& contents) {
-    return contents.is_null ? std::nullopt : std::optional{contents.data};
-}
-
-operation::create creation_of(const std::string& path, const node_contents& contents) {
-    client::create_options options = create_options_for(contents.mode);
-    if (!contents.access.empty()) {
-        options.with_acl(contents.access);
-    }
-    return {path, data_of(contents), options};
+    return check_is_whole(to.access, path);
 }
 
 } // namespace
+
+std::vector<acl_record> records_of(const client::acl& entries) {
+    std::vector<acl_record> records;
+    records.reserve(entries.size());
+    for (const client::acl_entry& each : entries) {
+        records.push_back({each.permissions, each.who.scheme, each.who.id});
+    }
+    return records;
+}
+
+client::acl entries_of(const std::vector<acl_record>& records) {
+    client::acl entries;
+    for (const acl_record& each : records) {
+        entries.emplace_back(
+            each.permissions, bytes{each.scheme.value_or("")}, bytes{each.id.value_or("")}
+        );
+    }
+    return entries;
+}
+
+bool hides_a_hash(const client::acl& entries) {
+    return std::any_of(entries.begin(), entries.end(), [](const client::acl_entry& entry) {
+        return entry.who.scheme == "digest" && entry.who.id.ends_with(":x");
+    });
+}
+
+outcome<> check_is_whole(const client::acl& entries, const std::string& path) {
+    if (!hides_a_hash(entries)) {
+        return {};
+    }
+    return failed_as(
+        exit_code::not_permitted,
+        fmt::format(
+            "{}: the ACL contains password hashes that are visible only with the ADMIN "
+            "permission; authenticate with addauth or --auth",
+            path
+        )
+    );
+}
 
 void contents_batch::add(listed_node node) {
     size_ += static_cast<std::size_t>(node.stat.data_length);
@@ -129,9 +139,8 @@ outcome<> hand_over(
 } // namespace
 
 outcome<> read_contents(
-    connection& from,
+    function_ref<std::vector<outcome<node_contents>>(const contents_batch&)> read,
     const node_source& nodes,
-    bool with_access,
     const contents_callback& take,
     unreadable forbidden
 ) {
@@ -147,71 +156,10 @@ outcome<> read_contents(
                 batch.add(**std::move(node));
             }
         }
-        if (auto done = hand_over(batch, batch.read(from, with_access), take, forbidden); !done) {
+        if (auto done = hand_over(batch, read(batch), take, forbidden); !done) {
             return done;
         }
     }
-    return {};
-}
-
-outcome<> subtree_writer::add(std::string path, node_contents contents) {
-    waiting_size_ += contents.data.size();
-    waiting_.push_back({std::move(path), std::move(contents)});
-    return waiting_.size() < contents_batch_count && waiting_size_ < contents_batch_size
-               ? outcome<>{}
-               : finish();
-}
-
-outcome<> subtree_writer::finish() {
-    std::vector<operation::create> batch;
-    for (const waiting_node& each : waiting_) {
-        batch.push_back(creation_of(each.path, each.contents));
-    }
-    const auto replies = to_.ask_all(std::move(batch));
-    std::vector<std::size_t> existing;
-    for (std::size_t at = 0; at < replies.size(); ++at) {
-        if (replies[at]) {
-            ++written_count_;
-        } else if (replies[at].error() == errc::node_exists && overwrites_) {
-            existing.push_back(at);
-        } else {
-            return failed_with(replies[at].error(), waiting_[at].path);
-        }
-    }
-    auto overwritten = overwrite(existing);
-    waiting_.clear();
-    waiting_size_ = 0;
-    return overwritten;
-}
-
-outcome<> subtree_writer::overwrite(const std::vector<std::size_t>& existing) {
-    std::vector<operation::set> writes;
-    std::vector<operation::set_acl> lists;
-    std::vector<std::size_t> listed;
-    for (const std::size_t at : existing) {
-        const waiting_node& node = waiting_[at];
-        writes.push_back({node.path, data_of(node.contents), client::any_version});
-        if (!node.contents.access.empty()) {
-            lists.push_back({node.path, node.contents.access, client::any_acl_version});
-            listed.push_back(at);
-        }
-    }
-    const auto check =
-        [this](const auto& replies, const std::vector<std::size_t>& of) -> outcome<> {
-        for (std::size_t at = 0; at < replies.size(); ++at) {
-            if (!replies[at]) {
-                return failed_with(replies[at].error(), waiting_[of[at]].path);
-            }
-        }
-        return {};
-    };
-    if (auto set = check(to_.ask_all(std::move(writes)), existing); !set) {
-        return set;
-    }
-    if (auto set = check(to_.ask_all(std::move(lists)), listed); !set) {
-        return set;
-    }
-    written_count_ += existing.size();
     return {};
 }
 

@@ -1,18 +1,36 @@
-/// What is in the nodes of a subtree: read from servers, written to them.
+/// What is in the nodes of a subtree: read from servers in batches.
 #pragma once
 
 #include "client/shell/node_mode.hpp"
 #include "client/shell/subtree_walk.hpp"
 
+#include <conclave/function_ref.hpp>
+
 namespace conclave::shell {
 
-/// All that makes a node what it is, but for its name and its versions.
+/// All that makes a node what it is, but for its name.
 struct node_contents {
     bytes data;
     bool is_null = false;
     client::acl access; ///< empty where it was not asked for
     node_mode mode;
+    std::optional<std::uint32_t> next_sequence; ///< nothing where it is not known
+    client::node_stat stat;                     ///< only of a node that a copy has read
+
+    [[nodiscard]] client::data_view data_view() const {
+        return is_null ? std::nullopt : client::data_view{data};
+    }
 };
+
+/// The records are views of `entries`.
+[[nodiscard]] std::vector<acl_record> records_of(const client::acl& entries);
+[[nodiscard]] client::acl entries_of(const std::vector<acl_record>& records);
+
+/// Servers put "x" in place of a hash that the reader may not see.
+[[nodiscard]] bool hides_a_hash(const client::acl& entries);
+
+/// Refuses the ACL of `path` if it hides a hash.
+[[nodiscard]] outcome<> check_is_whole(const client::acl& entries, const std::string& path);
 
 /// What to do about nodes that may not be read.
 enum class unreadable : std::uint8_t { fails, has_no_contents };
@@ -31,8 +49,8 @@ public:
 
     [[nodiscard]] const std::vector<listed_node>& nodes() const { return nodes_; }
 
-    /// The contents of the nodes, in their order. NoAuth if data or an access control list may not be
-    /// read: `with_access` needs ADMIN where hashes of passwords are in a list.
+    /// The contents of the nodes, in their order. NoAuth if data or an access control list may not
+    /// be read: `with_access` needs ADMIN where hashes of passwords are in a list.
     [[nodiscard]] std::vector<outcome<node_contents>>
     read(connection& from, bool with_access) const;
 
@@ -46,40 +64,10 @@ private:
 /// Reads the contents of all nodes of `nodes`, in their order. Nodes that have gone meanwhile are
 /// left out.
 [[nodiscard]] outcome<> read_contents(
-    connection& from,
+    function_ref<std::vector<outcome<node_contents>>(const contents_batch&)> read,
     const node_source& nodes,
-    bool with_access,
     const contents_callback& take,
     unreadable forbidden = unreadable::fails
 );
-
-/// Creates nodes, many in one round trip. Parents must be added before their children.
-class subtree_writer {
-public:
-    /// @param overwrites  nodes that exist get the data and the list; else they are a failure
-    subtree_writer(connection& to, bool overwrites) : to_(to), overwrites_(overwrites) {}
-
-    /// Writes now and then; a failure may be that of an earlier node.
-    [[nodiscard]] outcome<> add(std::string path, node_contents contents);
-
-    /// Writes the rest.
-    [[nodiscard]] outcome<> finish();
-
-    [[nodiscard]] std::size_t written_count() const { return written_count_; }
-
-private:
-    struct waiting_node {
-        std::string path;
-        node_contents contents;
-    };
-
-    outcome<> overwrite(const std::vector<std::size_t>& existing);
-
-    connection& to_;
-    bool overwrites_;
-    std::vector<waiting_node> waiting_;
-    std::size_t waiting_size_ = 0;
-    std::size_t written_count_ = 0;
-};
 
 } // namespace conclave::shell

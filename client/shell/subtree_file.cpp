@@ -64,6 +64,13 @@ outcome<filed_node> parse_node(const json& written) {
         return unexpected{mode.error()};
     }
     node.contents.mode = *mode;
+    if (const json& counter = member_of(written, "next_sequence"); !counter.is_null()) {
+        if (!counter.is_number_unsigned() ||
+            !std::in_range<std::uint32_t>(counter.get<std::uint64_t>())) {
+            return failed_because("next_sequence is not a number between 0 and 4294967295");
+        }
+        node.contents.next_sequence = counter.get<std::uint32_t>();
+    }
     auto entries = parse_acl_json(written["acl"]);
     if (!entries) {
         return unexpected{entries.error()};
@@ -95,11 +102,7 @@ outcome<> write_node(subtree_file_writer& to, const filed_node& node) {
     }
     const node_contents& all = node.contents;
     to.add(
-        node.path,
-        name(all.mode.what),
-        all.mode.ttl.count(),
-        acl_json(all.access),
-        all.is_null ? std::nullopt : std::optional<bytes_view>{all.data}
+        node.path, lifetime_of(all.mode), all.next_sequence, acl_json(all.access), all.data_view()
     );
     return {};
 }

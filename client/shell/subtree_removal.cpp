@@ -1,5 +1,11 @@
 #include "client/shell/subtree_removal.hpp"
 
+#include "client/shell/copy/permission_check.hpp"
+
+#include <conclave/path.hpp>
+
+#include <fmt/format.h>
+
 #include <algorithm>
 
 namespace conclave::shell {
@@ -105,13 +111,46 @@ outcome<> remove_nodes(
     }
 }
 
-outcome<> remove_subtree(connection& at, const std::string& root, std::size_t batch_count) {
-    subtree_walk nodes{at, root};
-    children_first deletable{[&nodes] {
-        return nodes.next();
+outcome<node_list>
+plan_removal(node_server& at, const std::string& root, const progress_callback& progress) {
+    if (is_reserved(at.to_server(root))) {
+        return misused(fmt::format("{} cannot be deleted; specify nodes below it", root));
+    }
+    subtree_walk walk{at.session(), root};
+    children_first nodes{[&walk] {
+        return walk.next();
     }};
+    permission_check rights{at};
+    node_list listed;
+    outcome<> done;
+    for (auto next = nodes.next(); done && (!next || *next); next = nodes.next()) {
+        if (!next) {
+            return unexpected{next.error()};
+        }
+        const std::string path = at.to_server((*next)->path);
+        rights.require(std::string{path::parent_of(path)}, permission::remove, path);
+        if ((*next)->is_closed) {
+            rights.require_leaf(path);
+        }
+        listed.add(**next);
+        if (progress) {
+            progress(listed.count());
+        }
+        done = rights.advance();
+    }
+    done = done ? rights.finish() : done;
+    done = done ? listed.rewind() : done;
+    return done ? outcome<node_list>{std::move(listed)} : unexpected{done.error()};
+}
+
+outcome<> remove_subtree(shell& in, const std::string& root, std::size_t batch_count) {
+    node_server at{in};
+    auto listed = plan_removal(at, root);
+    if (!listed) {
+        return unexpected{listed.error()};
+    }
     return remove_nodes(
-        at, [&deletable] { return deletable.next(); }, batch_count
+        in.server(), [&listed] { return listed->next(); }, batch_count
     );
 }
 

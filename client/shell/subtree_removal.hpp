@@ -1,6 +1,8 @@
 /// Deletes whole subtrees.
 #pragma once
 
+#include "client/shell/copy/node_server.hpp"
+#include "client/shell/scratch_file.hpp"
 #include "client/shell/subtree_walk.hpp"
 
 namespace conclave::shell {
@@ -19,8 +21,12 @@ inline constexpr std::size_t removal_batch_count = 1000;
     const progress_callback& progress = {}
 );
 
-/// The same for `root` and all that is below it. NoNode if there is no root.
-[[nodiscard]] outcome<>
-remove_subtree(connection& at, const std::string& root, std::size_t batch_count);
+/// Lists `root` and all nodes below it, children first, and changes nothing. It fails if the server
+/// would refuse to delete one of them, and with NoNode if there is no root.
+[[nodiscard]] outcome<node_list>
+plan_removal(node_server& at, const std::string& root, const progress_callback& progress = {});
+
+/// `plan_removal`, then `remove_nodes`.
+[[nodiscard]] outcome<> remove_subtree(shell& in, const std::string& root, std::size_t batch_count);
 
 } // namespace conclave::shell

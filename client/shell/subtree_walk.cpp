@@ -2,6 +2,8 @@
 
 #include <conclave/path.hpp>
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -148,6 +150,20 @@ void subtree_walk::take(const unlisted& asked, reply_to<operation::get_children>
         ahead_.emplace_back(unlisted{below, 0});
     }
     ahead_.emplace_back(std::move(node));
+}
+
+outcome<> check_is_alone(connection& at, const std::string& path) {
+    subtree_walk nodes{at, path};
+    auto counted = nodes.for_each([](const listed_node&) { return outcome<>{}; });
+    if (counted && nodes.count() > 1) {
+        return misused(fmt::format(
+            "{} has {} {}; -r takes them along",
+            path,
+            nodes.count() - 1,
+            nodes.count() == 2 ? "descendant" : "descendants"
+        ));
+    }
+    return counted;
 }
 
 std::string relative_path(const std::string& path, const std::string& root) {

@@ -87,6 +87,9 @@ private:
     std::size_t count_ = 0;
 };
 
+/// Without -r, a command refuses a node with others below it.
+[[nodiscard]] outcome<> check_is_alone(connection& at, const std::string& path);
+
 /// The path below `root`: "" for the root itself, "a/b" for what is below it.
 [[nodiscard]] std::string relative_path(const std::string& path, const std::string& root);
 

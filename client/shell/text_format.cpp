@@ -348,4 +348,9 @@ std::string describe(const failure& what) {
     return what.path.empty() ? sentence : fmt::format("{}: {}", what.path, sentence);
 }
 
+unexpected<failure> with_sequel(failure what, std::string_view sentence) {
+    what.text = fmt::format("{}. {}", describe(what), sentence);
+    return unexpected{std::move(what)};
+}
+
 } // namespace conclave::shell

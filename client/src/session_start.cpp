@@ -1,4 +1,5 @@
 /// Starting operations, for each type of operation there is.
+#include "client/protocol/raw_operation.hpp"
 #include "client/src/session_core.hpp"
 
 namespace conclave::client {
@@ -111,6 +112,7 @@ CONCLAVE_INSTANTIATE_START(reconfig);
 CONCLAVE_INSTANTIATE_START(who_am_i);
 CONCLAVE_INSTANTIATE_START(get_ephemerals);
 CONCLAVE_INSTANTIATE_START(get_all_children_number);
+CONCLAVE_INSTANTIATE_START(raw);
 
 #undef CONCLAVE_INSTANTIATE_START
 

@@ -47,12 +47,14 @@ constexpr request_info request_table[] = {
     {opcode::auth, "auth", "NA", neither, no_path},
     {opcode::sasl, "sasl", "NA", neither, no_path},
     {opcode::who_am_i, "whoAmI", "HOMI", reads, no_path},
+    {opcode::get_node, "getNode", "NA", reads, path_first},
+    {opcode::get_limits, "getLimits", "NA", reads, path_first},
 };
 
 /// The row of each opcode, from `opcode_min` on: a request is looked up several times on its way.
-constexpr std::int32_t opcode_min = -16;
+constexpr std::int32_t opcode_min = -128;
 constexpr auto row_by_opcode = [] {
-    std::array<std::uint8_t, 128> rows{};
+    std::array<std::uint8_t, 256> rows{};
     for (std::size_t row = 1; row < std::size(request_table); ++row) {
         const std::int32_t type = static_cast<std::int32_t>(request_table[row].type);
         rows.at(static_cast<std::size_t>(type - opcode_min)) = static_cast<std::uint8_t>(row);

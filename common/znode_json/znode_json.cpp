@@ -34,6 +34,29 @@ json acl_entry_json(bytes_view scheme, bytes_view id, std::int32_t permissions) 
     return {{"scheme", scheme}, {"id", id}, {"permissions", permissions_text(permissions)}};
 }
 
+bytes_view mode_name(create_mode mode) {
+    switch (mode) {
+    case create_mode::ephemeral:
+        return "ephemeral";
+    case create_mode::container:
+        return "container";
+    case create_mode::persistent_ttl:
+        return "ttl";
+    default:
+        return "persistent";
+    }
+}
+
+void add_metadata(json& to, const lifetime& life, std::optional<std::uint32_t> next_sequence) {
+    to["mode"] = mode_name(life.mode);
+    if (life.mode == create_mode::persistent_ttl) {
+        to["ttl_ms"] = life.ttl_ms;
+    }
+    if (next_sequence) {
+        to["next_sequence"] = *next_sequence;
+    }
+}
+
 subtree_file_writer::subtree_file_writer(std::ostream& to, bytes_view root) : to_(to) {
     to_ << R"({"format": ")" << format_name << R"(", "version": )" << format_version
         << R"(, "root": )" << json(root).dump() << ", \"nodes\": [\n";
@@ -41,15 +64,13 @@ subtree_file_writer::subtree_file_writer(std::ostream& to, bytes_view root) : to
 
 void subtree_file_writer::add(
     bytes_view path,
-    bytes_view mode,
-    std::int64_t ttl_ms,
+    const lifetime& life,
+    std::optional<std::uint32_t> next_sequence,
     const json& acl,
     std::optional<bytes_view> data
 ) {
-    json line{{"path", path}, {"mode", mode}};
-    if (mode == "ttl") {
-        line["ttl_ms"] = ttl_ms;
-    }
+    json line{{"path", path}};
+    add_metadata(line, life, next_sequence);
     line["acl"] = acl;
     line["data"] = data_json(data);
     to_ << (is_first_ ? "" : ",\n") << line.dump();

@@ -1,6 +1,7 @@
 /// Writes znodes as JSON, for the admin API, the shell and files of subtrees.
 #pragma once
 
+#include <conclave/extensions.hpp>
 #include <conclave/protocol.hpp>
 
 #include <nlohmann/json_fwd.hpp>
@@ -20,6 +21,14 @@ data_json(std::optional<bytes_view> data, bool prefers_base64 = false);
 [[nodiscard]] nlohmann::ordered_json
 acl_entry_json(bytes_view scheme, bytes_view id, std::int32_t permissions);
 
+/// Returns "persistent", "ephemeral", "container" or "ttl".
+[[nodiscard]] bytes_view mode_name(create_mode mode);
+
+/// Adds the members "mode", "ttl_ms" (only for the mode "ttl") and "next_sequence" to a node.
+void add_metadata(
+    nlohmann::ordered_json& to, const lifetime& life, std::optional<std::uint32_t> next_sequence
+);
+
 /// Writes the file of `conclave export` and `conclaved restore --subtree`, one node per line.
 class subtree_file_writer {
 public:
@@ -30,11 +39,10 @@ public:
     subtree_file_writer(std::ostream& to, bytes_view root);
 
     /// @param path  relative to the root
-    /// @param ttl_ms  written only for the mode "ttl"
     void
     add(bytes_view path,
-        bytes_view mode,
-        std::int64_t ttl_ms,
+        const lifetime& life,
+        std::optional<std::uint32_t> next_sequence,
         const nlohmann::ordered_json& acl,
         std::optional<bytes_view> data);
 

@@ -113,6 +113,7 @@ core::settings make_replica_settings(
     made.keys.sweep_pause = std::chrono::milliseconds{1};
     made.keys.watches.reading.hash_seed = random_number();
     made.limits.touch_interval = std::min(made.limits.touch_interval, made.tick / 2);
+    made.limits.request_size_max = configured.network.limits.frame_size_max;
     made.limits.transaction_size_max = transaction_size_max(configured);
     made.limits.multi_read_size_max =
         std::max(made.limits.multi_read_size_max, made.limits.transaction_size_max);

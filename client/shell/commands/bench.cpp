@@ -205,7 +205,7 @@ outcome<> bench(shell& in, const arguments& given) {
     benchmark all{in, *chosen};
     const auto done = measure_all(all, *chosen, root->path);
     in.loop().forget_interrupt(); // what was made goes also when it was interrupted
-    const auto removed = remove_subtree(in.server(), root->path, removal_batch_count);
+    const auto removed = remove_subtree(in, root->path, removal_batch_count);
     in.print(all.table);
     return done ? removed : done;
 }

@@ -1,5 +1,6 @@
 /// The data of a node in an editor.
 #include "client/shell/arguments.hpp"
+#include "client/shell/copy/node_server.hpp"
 #include "client/shell/ensemble_file.hpp"
 #include "client/shell/shell.hpp"
 
@@ -7,11 +8,13 @@
 
 #include <fmt/format.h>
 
+#include <array>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <sstream>
 #include <unistd.h>
+#include <utility>
 
 namespace conclave::shell::commands {
 
@@ -93,6 +96,36 @@ failure with_text_kept(failure why, const std::string& name, bytes_view original
     return why;
 }
 
+/// Fails with BadVersion if the node is no longer the one that was read. A node that was deleted
+/// and created again may have the same version, but not the same czxid.
+outcome<>
+write_if_unchanged(shell& in, const std::string& path, const client::node_stat& read, bytes data) {
+    node_server server{in};
+    const std::string server_path = server.to_server(path);
+    if (auto learned = server.learn_limits(server_path); !learned) {
+        return learned;
+    }
+    if (!server.takes_extensions()) { // ZooKeeper cannot compare the czxid within the write
+        const auto now = in.server().ask(operation::exists{path});
+        if (!now || (*now && (*now)->czxid != read.czxid)) {
+            return failed_with(now ? errc::bad_version : now.error(), path);
+        }
+        const auto written = in.server().ask(operation::set{path, std::move(data), read.version});
+        return written ? outcome<>{} : failed_with(written.error(), path);
+    }
+    node_contents contents;
+    contents.data = std::move(data);
+    const std::array steps{
+        check_step(check_node_request{server_path, read.czxid}),
+        set_data_step(server_path, contents, read.version.value)};
+    const std::size_t size = multi_overhead + steps.front().size() + steps.back().size();
+    if (std::cmp_greater(size, server.limits().value().request_size_max)) {
+        return failed_because("the data is larger than a server accepts (jute.maxbuffer)");
+    }
+    const std::error_code error = server.commit(steps).error;
+    return error ? failed_with(error, path) : outcome<>{};
+}
+
 } // namespace
 
 outcome<> edit(shell& in, const arguments& given) {
@@ -118,18 +151,13 @@ outcome<> edit(shell& in, const arguments& given) {
         in.print(answer::done{"nothing was changed"});
         return {};
     }
-    const auto written = in.server().ask(operation::set{path, *data, node->stat.version});
-    if (!written) {
-        return unexpected{failure{
-            exit_code_of(written.error()),
-            fmt::format(
-                "{}: {}. Your text is saved in {}", path, describe_error(written.error()), *name
-            ),
-            written.error(),
-            path}};
+    if (const auto written = write_if_unchanged(in, path, node->stat, *std::move(data)); !written) {
+        return with_sequel(written.error(), fmt::format("Your text is saved in {}", *name));
     }
     remove_file(*name);
-    in.print(answer::done{fmt::format("wrote version {}", written->version.value)});
+    in.print(answer::done{fmt::format(
+        "wrote version {}", static_cast<std::int32_t>(std::int64_t{node->stat.version.value} + 1)
+    )});
     return {};
 }
 

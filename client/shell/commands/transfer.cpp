@@ -1,10 +1,11 @@
 /// Subtrees that go to files and come from them.
 #include "client/shell/arguments.hpp"
+#include "client/shell/commands/planned_copy.hpp"
 #include "client/shell/commands/progress.hpp"
+#include "client/shell/copy/subtree_reading.hpp"
 #include "client/shell/script_reader.hpp"
 #include "client/shell/shell.hpp"
 #include "client/shell/subtree_file.hpp"
-#include "client/shell/subtree_import.hpp"
 #include "common/files/replacement.hpp"
 
 #include <fmt/format.h>
@@ -17,6 +18,7 @@
 #include <fstream>
 #include <iostream>
 #include <memory>
+#include <optional>
 #include <sys/stat.h>
 #include <unistd.h>
 #include <utility>
@@ -26,56 +28,29 @@ namespace conclave::shell::commands {
 
 namespace {
 
-/// The nodes of a subtree whose root is known to be there.
-class exported_nodes {
-public:
-    exported_nodes(shell& in, const std::string& root)
-        : in_(in), root_(root), walk_(in.server(), root) {}
+struct exported_nodes {
+    shell& in;
+    node_server& server;
+    std::string root;
 
-    /// Looks for the root, so that nothing is written if there is none.
-    outcome<> begin() {
-        auto found = walk_.next();
-        if (!found) {
-            return unexpected{found.error()};
-        }
-        first_ = *std::move(found);
-        return {};
-    }
-
-    /// @return how many nodes were written
-    outcome<std::size_t> write(std::ostream& to) {
-        subtree_file_writer file{to, root_};
-        progress exported{in_, "exported", expected_count(in_, root_)};
+    /// Writes nothing if there is no root. @return how many nodes were written
+    outcome<std::size_t> write(std::ostream& to) const {
+        std::optional<subtree_file_writer> file;
+        progress exported{in, "exported", expected_count(in, root)};
         std::size_t count = 0;
-        auto read = read_contents(
-            in_.server(),
-            [this] { return next(); },
-            true,
-            [&](const listed_node& node, std::optional<node_contents> contents) -> outcome<> {
-                auto added =
-                    write_node(file, {relative_path(node.path, root_), *std::move(contents)});
+        const auto read =
+            read_subtree(server, root, [&](const std::string& path, const node_contents& contents) {
                 exported.show(++count);
-                return added;
-            }
-        );
+                return write_node(file ? *file : file.emplace(to, root), {path, contents});
+            });
         if (!read) {
             return unexpected{read.error()};
         }
-        file.finish();
+        file.value().finish();
         to.flush();
         return to ? outcome<std::size_t>{count}
                   : outcome<std::size_t>{failed_because("cannot write the file")};
     }
-
-private:
-    outcome<std::optional<listed_node>> next() {
-        return first_ ? std::exchange(first_, std::nullopt) : walk_.next();
-    }
-
-    shell& in_;
-    std::string root_;
-    subtree_walk walk_;
-    std::optional<listed_node> first_;
 };
 
 unexpected<failure> not_written(const std::string& name, int why) {
@@ -84,7 +59,8 @@ unexpected<failure> not_written(const std::string& name, int why) {
 
 /// Takes the place of an earlier file once it is whole, so that a server that is gone or a disk
 /// that is full does not cost the earlier one.
-outcome<std::size_t> export_to_new_file(exported_nodes& nodes, const std::filesystem::path& name) {
+outcome<std::size_t>
+export_to_new_file(const exported_nodes& nodes, const std::filesystem::path& name) {
     const auto create = [](const std::string& fresh) { // private: lists hold hashes of passwords
         return ::open(fresh.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     };
@@ -101,7 +77,8 @@ outcome<std::size_t> export_to_new_file(exported_nodes& nodes, const std::filesy
     return count;
 }
 
-outcome<std::size_t> export_to_file(exported_nodes& nodes, const std::filesystem::path& name) {
+outcome<std::size_t>
+export_to_file(const exported_nodes& nodes, const std::filesystem::path& name) {
     std::error_code failed;
     const std::filesystem::file_status there = std::filesystem::status(name, failed);
     if (!std::filesystem::exists(there)) {
@@ -156,28 +133,26 @@ outcome<std::unique_ptr<std::istream>> open_input(shell& in, const std::string& 
     return std::unique_ptr<std::istream>{std::make_unique<std::ifstream>(name, std::ios::binary)};
 }
 
-/// What was left out, and why.
-void remark_on(shell& in, const import_plan& plan) {
-    if (plan.ephemeral_count > 0) {
-        in.output().remark(fmt::format(
-            "skipped {} ephemeral nodes: they belonged to other sessions", plan.ephemeral_count
-        ));
-    }
-    if (plan.kept_count > 0) {
-        in.output().remark(fmt::format(
-            "kept {} nodes that are not in the file: ephemeral nodes of active sessions, ancestors "
-            "of these or of nodes in the file, and nodes that cannot be listed",
-            plan.kept_count
-        ));
-    }
+outcome<> read_file(shell& in, std::istream& file, const copy_order& into) {
+    constexpr std::size_t nodes_per_poll = 256;
+    progress read{in, "read"};
+    const auto done = read_subtree_file(file, into.source_name, [&](const filed_node& node) {
+        into.nodes.add(node.path, node.contents);
+        read.show(into.nodes.count());
+        return into.nodes.count() % nodes_per_poll == 0 ? into.server.poll() : outcome<>{};
+    });
+    return done ? into.nodes.finish() : done;
 }
 
 } // namespace
 
 outcome<> export_subtree(shell& in, const arguments& given) {
-    exported_nodes nodes{in, given.word(0)};
-    if (auto found = nodes.begin(); !found) {
-        return found;
+    node_server server{in};
+    const exported_nodes nodes{in, server, given.word(0)};
+    auto possible = server.learn_limits(server.to_server(nodes.root));
+    possible = possible ? check_modes_are_known(server, given.has("persistent")) : possible;
+    if (!possible) {
+        return possible;
     }
     if (given.count() == 1 || given.word(1) == "-") {
         const auto count = nodes.write(std::cout);
@@ -196,39 +171,51 @@ outcome<> import_subtree(shell& in, const arguments& given) {
     if (!file) {
         return unexpected{file.error()};
     }
-    const import_order order{
-        **file,
+    const std::string& root = given.word(0);
+    node_server server{in};
+    node_spool nodes;
+    const copy_order order{
+        server,
+        nodes,
         given.word(1) == "-" ? "the input" : given.word(1),
-        given.word(0),
-        given.has("r")   ? import_mode::replace
-        : given.has("f") ? import_mode::write_over
-                         : import_mode::refuse};
-    progress checked{in, "checked"};
-    auto plan =
-        plan_import(in.server(), order, [&checked](std::size_t count) { checked.show(count); });
+        server.to_server(root),
+        given.has("r")   ? existing_nodes::replace
+        : given.has("f") ? existing_nodes::overwrite
+                         : existing_nodes::refuse};
+    auto done = read_file(in, **file, order);
+    done = done ? server.learn_limits(order.root) : done;
+    auto plan = done ? check_copy(in, order) : unexpected{done.error()};
     if (!plan) {
-        return unexpected{plan.error()};
+        failure refusal = plan.error();
+        if (refusal.error == errc::node_exists) {
+            refusal.text = fmt::format(
+                "{} is there already: nothing was written. Use -f to overwrite existing nodes, "
+                "or -r to also delete nodes that are not in the file",
+                refusal.path
+            );
+        }
+        return unexpected{std::move(refusal)};
     }
-    remark_on(in, *plan);
-    const std::string& root = order.root;
+    const std::size_t count = plan->node_count;
     const std::size_t surplus_count = plan->surplus.count();
     const std::string deleted =
         surplus_count == 0 ? "" : fmt::format(", {} deleted", surplus_count);
     if (given.has("n")) {
         in.print(answer::done{
-            fmt::format("{} nodes would be imported to {}{}", plan->node_count, root, deleted)});
+            fmt::format("{} nodes would be imported to {}{}", count, root, deleted)});
         return {};
     }
-    progress imported{in, "imported", plan->node_count};
-    const auto written =
-        carry_out(in.server(), order, *std::move(plan), [&imported](std::size_t count) {
-            imported.show(count);
-        });
-    if (!written) {
-        return unexpected{written.error()};
+    done = write_copy(
+        in,
+        order,
+        *plan,
+        given.has("r") ? "To finish it, run the command again"
+                       : "To finish it, run the command again with -f"
+    );
+    if (done) {
+        in.print(answer::done{fmt::format("imported {} nodes to {}{}", count, root, deleted)});
     }
-    in.print(answer::done{fmt::format("imported {} nodes to {}{}", *written, root, deleted)});
-    return {};
+    return done;
 }
 
 } // namespace conclave::shell::commands

@@ -73,7 +73,10 @@ look_at(shell& in, subtree_walk& nodes, bool with_contents, const contents_callb
     const auto next = [&nodes] {
         return nodes.next();
     };
-    return read_contents(in.server(), next, false, take, unreadable::has_no_contents);
+    const auto read = [&in](const contents_batch& batch) {
+        return batch.read(in.server(), false);
+    };
+    return read_contents(read, next, take, unreadable::has_no_contents);
 }
 
 /// What `find` looks for. Everything that is given must hold.

@@ -172,6 +172,17 @@ public:
     [[nodiscard]] bool lacks_version(server_id member, std::uint16_t version) const {
         return version_of(member).value_or(version) < version;
     }
+
+    /// A member that is away counts with the version that it has shown last. If it returns with an
+    /// earlier one than the state needs, the others refuse its link (`require_version`).
+    [[nodiscard]] std::optional<server_id> find_member_before(std::uint16_t version) const {
+        for (const server_id each : members().servers()) {
+            if (version_of(each).value_or(history().versions().of(each)) < version) {
+                return each;
+            }
+        }
+        return std::nullopt;
+    }
 };
 
 } // namespace conclave::replica

@@ -37,13 +37,6 @@ json acl_json(bytes_view encoded) {
     return told;
 }
 
-bytes_view mode_of(const tree::node_view& node) {
-    const tree::node_kind kind = node.head.kind();
-    return kind == tree::node_kind::container ? "container"
-           : kind == tree::node_kind::ttl     ? "ttl"
-                                              : "persistent";
-}
-
 /// Writes nodes, parents before their children. Holds the names of one family for each level.
 class subtree_walk {
 public:
@@ -79,9 +72,8 @@ private:
             return; // it has no children
         }
         const bytes_view relative = bytes_view{path}.substr(std::min(relative_begin_, path.size()));
-        const std::int64_t ttl_ms =
-            node->head.kind() == tree::node_kind::ttl ? node->head.ttl_ms() : 0;
-        to_.add(relative, mode_of(*node), ttl_ms, acl_json(node->acl), node->data);
+        const tree::node_head& head = node->head;
+        to_.add(relative, head.life(), head.next_sequence(), acl_json(node->acl), node->data);
         ++report_.node_count;
         family entered{std::move(path), {}};
         nodes_.for_each_child(entered.path, [&](bytes_view name) {

@@ -1,10 +1,8 @@
 #include "client/shell/difference_list.hpp"
-#include "client/shell/path_set.hpp"
 #include "client/shell/scratch_file.hpp"
 #include "client/shell/subtree_walk.hpp"
 
 #include <catch2/catch.hpp>
-#include <fmt/format.h>
 
 using namespace conclave;
 using namespace conclave::shell;
@@ -15,8 +13,6 @@ listed_node node_at(std::string path, std::size_t depth) {
     listed_node node;
     node.path = std::move(path);
     node.depth = depth;
-    node.stat.version = client::data_version{static_cast<std::int32_t>(depth) + 3};
-    node.stat.data_length = 100;
     return node;
 }
 
@@ -42,8 +38,6 @@ TEST_CASE("subtree walk: a list of nodes is read as often as it is rewound", "[s
         const auto first = listed.next();
         REQUIRE((first && *first));
         CHECK((*first)->path == "/a");
-        CHECK((*first)->stat.version.value == 3);
-        CHECK((*first)->stat.data_length == 100);
         CHECK(paths_of([&] {
                   return listed.next();
               }) == std::vector<std::string>{"/a/b", "/a/b/c d", "/a/x"});
@@ -84,19 +78,6 @@ TEST_CASE("subtree walk: paths are relative to any root", "[shell][walk]") {
     CHECK(relative_path("/a/b", "/") == "a/b");
     CHECK(relative_path("/a", "/a").empty());
     CHECK(relative_path("/a/b", "/a") == "b");
-}
-
-TEST_CASE("path set: holds what was inserted and nothing else", "[shell][walk]") {
-    path_set paths;
-    CHECK_FALSE(paths.contains("/a"));
-    for (int number = 0; number < 10000; ++number) {
-        paths.insert(fmt::format("/a/{}", number));
-        paths.insert(fmt::format("/a/{}", number));
-    }
-    for (int number = 0; number < 10000; ++number) {
-        REQUIRE(paths.contains(fmt::format("/a/{}", number)));
-        REQUIRE_FALSE(paths.contains(fmt::format("/b/{}", number)));
-    }
 }
 
 TEST_CASE(

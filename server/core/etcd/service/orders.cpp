@@ -287,14 +287,12 @@ result<zab::membership, verdict> service::plan_members(const replica::write_requ
     return unexpected{verdict::no_quorum};
 }
 
-/// A member that is away counts with the version that it has shown last. If it returns with an
-/// earlier one than the state needs, the others refuse its link (`peer_version_needed`).
 std::optional<server_id> service::find_member_before(std::uint16_t version) const {
+    if (!settings_.has_no_earlier_members) {
+        return host_.find_member_before(version);
+    }
     for (const server_id each : host_.members().servers()) {
-        const std::uint16_t assumed = settings_.has_no_earlier_members
-                                          ? replica::peer_version_max
-                                          : host_.history().versions().of(each);
-        if (host_.version_of(each).value_or(assumed) < version) {
+        if (host_.lacks_version(each, version)) {
             return each;
         }
     }

@@ -140,6 +140,9 @@ void service::apply(const zab::entry& committed, replica::own_write* own) {
             sequences_.note(each);
         }
     }
+    if (sets_metadata(applied.what.what)) {
+        host_.require_version(peer_version_of_extensions);
+    }
     keeper_.follow_sessions(applied.what.what);
     proposer_.release_pending();
     if (const auto* close = std::get_if<close_session>(&applied.what.what)) {

@@ -76,7 +76,8 @@ std::optional<audit_event> read_event(opcode type, jute::reader& in) {
         return event_of("delete", read<delete_request>(in).path);
     case write_type::set_data:
         return event_of("setData", read<set_data_request>(in).path);
-    case write_type::set_acl: {
+    case write_type::set_acl:
+    case write_type::multi_set_acl: {
         const auto request = read<set_acl_request>(in);
         audit_event made = event_of("setAcl", request.path);
         made.acl = text_of(request.acl);
@@ -88,6 +89,11 @@ std::optional<audit_event> read_event(opcode type, jute::reader& in) {
         static_cast<void>(read<check_request>(in));
         return event_of({}, {}); // has its place in a multi, and is not told
     }
+    case write_type::check_node:
+        static_cast<void>(read<check_node_request>(in));
+        return event_of({}, {});
+    case write_type::set_metadata:
+        return event_of("setMetadata", read<set_metadata_request>(in).path);
     case write_type::other:
         break;
     }

@@ -62,8 +62,11 @@ void budget_delays::follow_quota(bytes_view prefix) {
 
 /// False if the node is missing: an earlier operation may create it.
 bool budget_delays::is_denied(const connection& by, opcode type, bytes_view path) const {
-    const bool is_of_node = type == opcode::check || type == opcode::set_data;
-    const std::int32_t needed = type == opcode::check      ? permission::read
+    const bool is_check = type == opcode::check || type == opcode::check_node;
+    const bool needs_admin = type == opcode::set_metadata || type == opcode::multi_set_acl;
+    const bool is_of_node = is_check || needs_admin || type == opcode::set_data;
+    const std::int32_t needed = is_check                   ? permission::read
+                                : needs_admin              ? permission::admin
                                 : type == opcode::set_data ? permission::write
                                 : type == opcode::remove   ? permission::remove
                                                            : permission::create;

@@ -10,7 +10,7 @@ namespace conclave::zookeeper {
 namespace {
 
 node_copy copy_of(const tree::node_view& node, bool with_data) {
-    node_copy made{node.to_stat(), {}};
+    node_copy made{node.to_stat(), {}, node.head.life(), node.head.next_sequence()};
     if (with_data && node.data) {
         made.data.emplace(*node.data);
     }

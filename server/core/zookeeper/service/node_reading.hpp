@@ -18,6 +18,8 @@ struct node_reader {
 struct node_copy {
     stat about;
     std::optional<bytes> data; ///< null and empty are different
+    lifetime life{};
+    std::uint32_t next_sequence{};
 };
 
 /// Needs READ. @return  no_node, no_auth

@@ -107,8 +107,8 @@ public:
     [[nodiscard]] const std::deque<ended_session>& ended() const { return ended_; }
 
 private:
-    static constexpr std::int32_t opcode_min = -16;
-    static constexpr std::size_t opcode_count = 128; ///< those from opcode_min on
+    static constexpr std::int32_t opcode_min = -128;
+    static constexpr std::size_t opcode_count = 256; ///< those from opcode_min on
 
     struct counted {
         std::uint64_t count = 0;

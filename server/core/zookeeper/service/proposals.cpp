@@ -70,7 +70,8 @@ std::optional<prepared_write> proposer::prepare_transaction(const replica::write
         settings_.limits.transaction_size_max,
         settings_.limits.named_ephemerals_size_max,
         server_.flow.write_row_count_max,
-        held_bytes_per_row};
+        held_bytes_per_row,
+        type != opcode::multi || !host_.find_member_before(peer_version_of_extensions)};
     const tree::requester by{request.session, request.who};
     if (type == opcode::close_session) {
         keeper_.mark_closing(request.session);
@@ -110,6 +111,9 @@ void proposer::propose(const replica::write_request& asked, prepared_write prepa
     transaction made{asked.request.session, std::move(prepared.what)};
     if (asked.own != nullptr) {
         made.session = notes_of(*asked.own).forced_as.value_or(made.session);
+    }
+    if (sets_metadata(made.what)) {
+        host_.require_version(peer_version_of_extensions);
     }
     preparation_.accept(host_.propose(asked, encode(made)));
     if (asked.own != nullptr) {

@@ -41,6 +41,24 @@ errc get_acl(reading& read, const path_request& request) {
     return errc::ok;
 }
 
+/// Writes a `get_node_response`.
+errc get_node(reading& read, const get_node_request& request) {
+    const result<tree::node_view> node = read.node_at(
+        request.path, request.wants_data ? permission::read : permission::read | permission::admin
+    );
+    if (!node) {
+        return node.error();
+    }
+    tree::append_acl(read.out, node->acl, !read.may(*node, permission::admin));
+    read.to(
+        request.wants_data ? node->data : std::nullopt,
+        node->to_stat(),
+        node->head.life(),
+        node->head.next_sequence()
+    );
+    return errc::ok;
+}
+
 errc who_am_i(reading& read) {
     read.to(static_cast<std::int32_t>(read.from.who.size()));
     for (const identity& each : read.from.who) {
@@ -161,7 +179,15 @@ errc execute_read(reading& read, opcode type, bytes_view body) {
         return with<read_request>(body, [&](const auto& request) { return exists(read, request); });
     case opcode::get_data:
         return with<read_request>(body, [&](const auto& request) {
+            if (request.path == extensions_path) {
+                read.to(bytes_view{}, stat{});
+                return errc::ok;
+            }
             return get_data(read, request);
+        });
+    case opcode::get_node:
+        return with<get_node_request>(body, [&](const auto& request) {
+            return get_node(read, request);
         });
     case opcode::get_acl:
         return with<path_request>(body, [&](const auto& request) {

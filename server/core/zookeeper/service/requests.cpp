@@ -2,6 +2,7 @@
 #include "server/core/replica/containment.hpp"
 #include "server/core/zookeeper/service/audit.hpp"
 #include "server/core/zookeeper/service/budget_delays.hpp"
+#include "server/core/zookeeper/service/limit_reading.hpp"
 #include "server/core/zookeeper/service/logins.hpp"
 #include "server/core/zookeeper/service/request_flow.hpp"
 #include "server/core/zookeeper/service/request_path.hpp"
@@ -161,7 +162,9 @@ void request_flow::reply_to_read(
     const bool has_run = contain("reading nodes", [&] {
         const jute::frame_scope frame{out};
         read.to(reply_header{answered_as, last_applied(), errc::ok});
-        outcome = found != nullptr ? found->finish(read) : execute_read(read, header.type, body);
+        outcome = found != nullptr                    ? found->finish(read)
+                  : header.type == opcode::get_limits ? get_limits(read, body, settings_, host_)
+                                                      : execute_read(read, header.type, body);
     });
     if (!has_run) { // the protocol has no error code for this that all clients know
         out.resize(start);

@@ -44,6 +44,7 @@ struct limit_settings {
     std::chrono::milliseconds parking_time{3000};
     /// How often a follower tells its leader which sessions live.
     std::chrono::milliseconds touch_interval{500};
+    std::size_t request_size_max = 0xfffff; ///< jute.maxbuffer, which the port enforces
     /// Octets of what one request may make of itself. Requests are smaller, but an ACL entry `auth`
     /// stands for all that its client has proved to be. A record must fit in a frame between
     /// servers, and in what the log keeps free for it.

@@ -16,6 +16,9 @@ enum class write_type : std::uint8_t {
     set_data,
     set_acl,
     check,
+    check_node,
+    set_metadata,
+    multi_set_acl,
     reconfig,
     other
 };
@@ -38,6 +41,12 @@ enum class write_type : std::uint8_t {
         return write_type::set_acl;
     case opcode::check:
         return write_type::check;
+    case opcode::check_node:
+        return write_type::check_node;
+    case opcode::set_metadata:
+        return write_type::set_metadata;
+    case opcode::multi_set_acl:
+        return write_type::multi_set_acl;
     case opcode::reconfig:
         return write_type::reconfig;
     case opcode::create_session:
@@ -64,6 +73,8 @@ enum class write_type : std::uint8_t {
     case opcode::set_watches2:
     case opcode::add_watch:
     case opcode::who_am_i:
+    case opcode::get_node:
+    case opcode::get_limits:
         break;
     }
     return write_type::other;

@@ -38,6 +38,12 @@ public:
             return skip_as<set_data_request>();
         case write_type::check:
             return skip_as<check_request>();
+        case write_type::check_node:
+            return skip_as<check_node_request>();
+        case write_type::set_metadata:
+            return skip_as<set_metadata_request>();
+        case write_type::multi_set_acl:
+            return skip_as<set_acl_request>();
         case write_type::set_acl:
         case write_type::reconfig:
         case write_type::other:
@@ -88,12 +94,21 @@ public:
                 return preparation_.set(request, by_);
             });
         case write_type::set_acl:
+        case write_type::multi_set_acl:
             return prepare_as<set_acl_request>([&](const set_acl_request& request) {
                 return preparation_.set_access(request, by_);
             });
         case write_type::check:
             return prepare_as<check_request>([&](const check_request& request) {
                 return preparation_.check(request, by_);
+            });
+        case write_type::check_node:
+            return prepare_as<check_node_request>([&](const check_node_request& request) {
+                return preparation_.check(request, by_);
+            });
+        case write_type::set_metadata:
+            return prepare_as<set_metadata_request>([&](const set_metadata_request& request) {
+                return preparation_.set(request, by_);
             });
         case write_type::reconfig:
         case write_type::other:
@@ -244,6 +259,9 @@ bool is_whole_write(opcode type, bytes_view body) {
     case write_type::reconfig:
         return decodes_as<reconfig_request>(body);
     case write_type::check:
+    case write_type::check_node:
+    case write_type::set_metadata:
+    case write_type::multi_set_acl:
     case write_type::other:
         break;
     }
@@ -256,8 +274,15 @@ bool adds_data(opcode type, bytes_view body) {
     }
     const std::optional<std::vector<opcode>> operations = operations_of(operation_scanner{body});
     return !operations || std::ranges::any_of(*operations, [](opcode each) {
-        return each != opcode::remove && each != opcode::check;
+        return each != opcode::remove && each != opcode::check && each != opcode::check_node;
     });
+}
+
+bool sets_metadata(const action& what) {
+    const auto* const all = std::get_if<tree_changes>(&what);
+    return all != nullptr && std::ranges::any_of(all->changes, [](const tree::change& each) {
+               return std::holds_alternative<tree::set_metadata>(each);
+           });
 }
 
 bytes_view first_path_of(const action& what) {
@@ -402,6 +427,10 @@ bool long_preparation::try_operations(
         if (prepared && counts_again(*prepared)) {
             prepared = unexpected{errc::bad_arguments};
         }
+        if (prepared && std::holds_alternative<tree::set_metadata>(*prepared) &&
+            !rules.is_upgraded) {
+            prepared = unexpected{errc::unimplemented};
+        }
         size_ += prepared ? record_size(*prepared) : 0;
         if (!prepared) {
             failed_ = failure{errc::ok, failure_codes(operations_.size(), index, prepared.error())};
@@ -462,6 +491,9 @@ void append_multi_results(
         case write_type::remove:
         case write_type::set_acl:
         case write_type::check:
+        case write_type::check_node:
+        case write_type::set_metadata:
+        case write_type::multi_set_acl:
         case write_type::reconfig:
         case write_type::other:
             break;
@@ -486,6 +518,9 @@ void append_single_result(jute::writer& to, opcode type, const tree::change_resu
         break;
     case write_type::remove:
     case write_type::check:
+    case write_type::check_node:
+    case write_type::set_metadata:
+    case write_type::multi_set_acl:
     case write_type::reconfig:
     case write_type::other:
         break;

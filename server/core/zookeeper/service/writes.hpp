@@ -33,7 +33,15 @@ struct write_rules {
     std::size_t named_ephemerals_size_max = std::numeric_limits<std::size_t>::max();
     std::size_t row_count_max = std::numeric_limits<std::size_t>::max(); ///< of a multi
     std::size_t held_bytes_per_row = 1; ///< bytes of rewritten nodes that count as one row
+    bool is_upgraded = true;            ///< all members have `peer_version_of_extensions`
 };
+
+/// The first version of the protocol between servers whose releases know the requests of
+/// extensions.hpp, and read `tree::set_metadata`.
+inline constexpr std::uint16_t peer_version_of_extensions = 10;
+
+/// True if the action needs `peer_version_of_extensions`.
+[[nodiscard]] bool sets_metadata(const action& what);
 
 /// The path of the first change, or of the first named ephemeral; empty if there is none.
 [[nodiscard]] bytes_view first_path_of(const action& what);

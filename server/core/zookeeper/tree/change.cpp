@@ -11,6 +11,7 @@ enum class change_kind : std::uint8_t {
     set_data = 3,
     set_acl = 4,
     checked = 5,
+    set_metadata = 6,
 };
 
 change_kind kind_of(const create_node&) {
@@ -33,6 +34,10 @@ change_kind kind_of(const checked&) {
     return change_kind::checked;
 }
 
+change_kind kind_of(const set_metadata&) {
+    return change_kind::set_metadata;
+}
+
 std::size_t texts_of(const create_node& what) {
     return what.path.size() + (what.data ? what.data->size() : 0) + what.acl.size();
 }
@@ -51,6 +56,10 @@ std::size_t texts_of(const set_acl& what) {
 
 std::size_t texts_of(const checked&) {
     return 0;
+}
+
+std::size_t texts_of(const set_metadata& what) {
+    return what.path.size();
 }
 
 template <class Change>
@@ -84,6 +93,8 @@ std::optional<change> decode_change(jute::reader& in) {
         return decode_as<set_acl>(in);
     case change_kind::checked:
         return decode_as<checked>(in);
+    case change_kind::set_metadata:
+        return decode_as<set_metadata>(in);
     }
     in.fail();
     return std::nullopt;

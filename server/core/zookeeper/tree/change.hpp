@@ -57,6 +57,20 @@ struct set_acl {
     friend bool operator==(const set_acl&, const set_acl&) = default;
 };
 
+/// Changes the sequence counter or the mode. Releases before 0.6.0 cannot read it.
+struct set_metadata {
+    bytes path;
+    std::int64_t owner{}; ///< encoded as in node_head::owner
+    std::int32_t child_counter{};
+    std::int32_t aversion{}; ///< it counts a change of the mode, so that a check notices that
+
+    static void fields(auto& archive, auto& record) {
+        archive(record.path, record.owner, record.child_counter, record.aversion);
+    }
+
+    friend bool operator==(const set_metadata&, const set_metadata&) = default;
+};
+
 /// A passed version check of a multi: changes nothing, but has its place among the results.
 struct checked {
     static void fields(auto&, auto&) {}
@@ -64,7 +78,7 @@ struct checked {
     friend bool operator==(const checked&, const checked&) = default;
 };
 
-using change = std::variant<create_node, delete_node, set_data, set_acl, checked>;
+using change = std::variant<create_node, delete_node, set_data, set_acl, checked, set_metadata>;
 
 /// Octets of the path, the data and the ACL that a change carries.
 [[nodiscard]] std::size_t size_of_texts(const change& what);

@@ -63,6 +63,20 @@ std::int64_t node_head::ttl_ms() const {
     return owner & ttl_max_ms;
 }
 
+lifetime node_head::life() const {
+    switch (kind()) {
+    case node_kind::ephemeral:
+        return {create_mode::ephemeral, 0};
+    case node_kind::container:
+        return {create_mode::container, 0};
+    case node_kind::ttl:
+        return {create_mode::persistent_ttl, ttl_ms()};
+    case node_kind::persistent:
+        break;
+    }
+    return {};
+}
+
 stat node_view::to_stat() const {
     // Counted modulo 2^32, as the reference does after 2^31 creates.
     const std::uint32_t cversion = 2 * static_cast<std::uint32_t>(head.child_counter) -

@@ -4,6 +4,7 @@
 
 #include "server/core/rows/tables.hpp"
 
+#include <conclave/extensions.hpp>
 #include <conclave/protocol.hpp>
 
 #include <limits>
@@ -51,6 +52,11 @@ struct node_head {
 
     [[nodiscard]] node_kind kind() const;
     [[nodiscard]] std::int64_t ttl_ms() const; ///< precondition: kind() == ttl
+    [[nodiscard]] lifetime life() const;
+
+    [[nodiscard]] std::uint32_t next_sequence() const {
+        return static_cast<std::uint32_t>(child_counter);
+    }
 
     friend bool operator==(const node_head&, const node_head&) = default;
 };

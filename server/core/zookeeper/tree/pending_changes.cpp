@@ -37,6 +37,10 @@ void pending_changes::put(bytes_view path, pending_node after) {
 
 void pending_changes::accept(zxid at) {
     CONCLAVE_ASSERT(accepted_.empty() || accepted_.back().at < at);
+    for (std::size_t index = claims_.size() - tried_count_; index < claims_.size(); ++index) {
+        zxid& czxid = claims_[index]->second.node.head.czxid;
+        czxid = czxid == undecided_czxid ? at : czxid;
+    }
     if (tried_count_ != 0) {
         accepted_.push_back({at, std::exchange(tried_count_, 0)});
     }

@@ -10,8 +10,11 @@
 
 namespace conclave::tree {
 
-/// What validation must know of a node. Times and zxids in `head` are those of the applied state:
-/// those of changes in flight are not decided yet.
+/// The czxid of a node that the transaction being tried creates.
+inline constexpr zxid undecided_czxid{-1};
+
+/// What validation must know of a node. Apart from the czxid, times and zxids in `head` are those
+/// of the applied state.
 struct pending_node {
     bool exists = false;
     bool is_young = false; ///< created or written in flight: certainly younger than `head` says

@@ -54,6 +54,10 @@ public:
     [[nodiscard]] result<set_data> set(const set_data_request& request, const requester& by);
     [[nodiscard]] result<set_acl> set_access(const set_acl_request& request, const requester& by);
     [[nodiscard]] result<checked> check(const check_request& request, const requester& by);
+    [[nodiscard]] result<checked> check(const check_node_request& request, const requester& by);
+
+    /// @return `checked` if the node has that state already
+    [[nodiscard]] result<change> set(const set_metadata_request& request, const requester& by);
 
     /// Whether the requester may set the data of a node that is there.
     [[nodiscard]] bool may_write(bytes_view path, const requester& by) const;

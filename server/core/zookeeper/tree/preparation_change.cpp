@@ -1,4 +1,4 @@
-/// Preparing delete, setData, setACL and check.
+/// Preparing delete, setData, setACL, setMetadata and the checks.
 #include "server/core/zookeeper/tree/preparation.hpp"
 #include "server/core/zookeeper/tree/reserved.hpp"
 
@@ -17,6 +17,27 @@ bool is_version(std::int32_t expected, std::int32_t actual) {
 /// Versions wrap like Java's.
 std::int32_t next_version(std::int32_t version) {
     return static_cast<std::int32_t>(static_cast<std::uint32_t>(version) + 1);
+}
+
+/// A small operation that rewrites the data of a node, and that a multi may repeat.
+std::size_t steps_of_rewriting(const pending_node& node) {
+    return static_cast<std::size_t>(node.data_size) / rows::bytes_per_step;
+}
+
+result<std::int64_t> owner_for(const lifetime& life, bool extended_types) {
+    if (life == lifetime{}) {
+        return std::int64_t{0};
+    }
+    if (life == lifetime{create_mode::container, 0}) {
+        return container_owner;
+    }
+    if (life.mode != create_mode::persistent_ttl || life.ttl_ms <= 0 || life.ttl_ms > ttl_max_ms) {
+        return unexpected{errc::bad_arguments};
+    }
+    if (!extended_types) {
+        return unexpected{errc::unimplemented};
+    }
+    return ttl_owner(life.ttl_ms);
 }
 
 } // namespace
@@ -101,6 +122,7 @@ result<set_acl> preparation::set_access(const set_acl_request& request, const re
     if (!is_version(request.version, node.head.aversion)) {
         return unexpected{errc::bad_version};
     }
+    extra_steps_ += steps_of_rewriting(node);
     set_acl what;
     what.path = request.path;
     what.acl = *std::move(acl);
@@ -137,6 +159,70 @@ result<checked> preparation::check(const check_request& request, const requester
         checked_versions_.emplace(request.path, node.head.version);
     }
     return checked{};
+}
+
+result<checked> preparation::check(const check_node_request& request, const requester& by) {
+    if (!path::is_valid(request.path)) {
+        return unexpected{errc::bad_arguments};
+    }
+    const pending_node node = look(request.path);
+    if (!node.exists) {
+        return unexpected{errc::no_node};
+    }
+    if (!allows(node, permission::read, by)) {
+        return unexpected{errc::no_auth};
+    }
+    const node_head& head = node.head;
+    const bool is_same =
+        head.czxid == request.czxid && is_version(request.version, head.version) &&
+        is_version(request.aversion, head.aversion) &&
+        (request.next_sequence == any_version || request.next_sequence == head.next_sequence());
+    return is_same ? result<checked>{checked{}} : unexpected{errc::bad_version};
+}
+
+result<change> preparation::set(const set_metadata_request& request, const requester& by) {
+    using parts = set_metadata_request;
+    if (!path::is_valid(request.path) ||
+        (request.parts & ~(parts::has_sequence | parts::has_lifetime)) != 0) {
+        return unexpected{errc::bad_arguments};
+    }
+    pending_node node = look(request.path);
+    if (!node.exists) {
+        return unexpected{errc::no_node};
+    }
+    // The creator of a node chooses its first state, whatever ACL it gives the node.
+    if (node.head.czxid != undecided_czxid && !allows(node, permission::admin, by)) {
+        return unexpected{errc::no_auth};
+    }
+    const result<std::int64_t> owner = (request.parts & parts::has_lifetime) != 0
+                                           ? owner_for(request.life, settings_.extended_types)
+                                           : node.head.owner;
+    if (!owner) {
+        return unexpected{owner.error()};
+    }
+    const bool changes_mode = *owner != node.head.owner;
+    if (node.head.kind() == node_kind::ephemeral || (changes_mode && is_reserved(request.path))) {
+        return unexpected{errc::bad_arguments};
+    }
+    // The mode decides when the node is deleted, which is a right of its parent's ACL.
+    if (changes_mode && !allows(look(path::parent_of(request.path)), permission::remove, by)) {
+        return unexpected{errc::no_auth};
+    }
+    const bool raises_counter = (request.parts & parts::has_sequence) != 0 &&
+                                request.next_sequence > node.head.next_sequence();
+    if (!changes_mode && !raises_counter) {
+        return change{checked{}};
+    }
+    extra_steps_ += changes_mode ? steps_of_rewriting(node) : 0;
+    node_head& head = node.head;
+    head.owner = *owner;
+    head.aversion = changes_mode ? next_version(head.aversion) : head.aversion;
+    head.child_counter =
+        raises_counter ? static_cast<std::int32_t>(request.next_sequence) : head.child_counter;
+    set_metadata what{bytes{request.path}, head.owner, head.child_counter, head.aversion};
+    node.is_young = true;
+    pending_.put(request.path, std::move(node));
+    return change{std::move(what)};
 }
 
 } // namespace conclave::tree

@@ -124,6 +124,7 @@ void preparation::put_created(const create_node& what, pending_node parent) {
     pending_node node;
     node.exists = true;
     node.is_young = true;
+    node.head.czxid = undecided_czxid;
     node.head.owner = what.owner;
     node.acl = what.acl;
     node.data_size = what.data ? static_cast<std::int64_t>(what.data->size()) : 0;

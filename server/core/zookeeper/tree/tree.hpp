@@ -250,6 +250,7 @@ private:
     outcome apply_one(const set_data& what, const apply_context&, change_listener&);
     outcome apply_one(const set_acl& what, const apply_context&, change_listener&);
     outcome apply_one(const checked& what, const apply_context&, change_listener&);
+    outcome apply_one(const set_metadata& what, const apply_context&, change_listener&);
     outcome remove(bytes_view path, const apply_context&, change_listener&);
 
     // Quotas (tree_quota.cpp). Called when the node has been written.

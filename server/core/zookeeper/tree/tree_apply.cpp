@@ -139,6 +139,27 @@ tree::outcome tree::apply_one(const checked&, const apply_context&, change_liste
     return change_result{};
 }
 
+tree::outcome tree::apply_one(const set_metadata& what, const apply_context&, change_listener&) {
+    const node_key key{hash_seed_, what.path};
+    const std::optional<loaded> node = load(key, what.path);
+    if (!node) {
+        return unexpected{errc::no_node};
+    }
+    node_head head = node->node.head;
+    head.owner = what.owner;
+    head.child_counter = what.child_counter;
+    head.aversion = what.aversion;
+    if (head.owner == node->node.head.owner) {
+        update_head(key, what.path, *node, head);
+    } else { // only these two primitives move a node between the indexes
+        const bytes acl{node->node.acl};
+        const std::optional<bytes> data{node->node.data};
+        erase_node(key, what.path, *node);
+        insert_node(key, what.path, head, acl, data);
+    }
+    return change_result{};
+}
+
 void tree::remove_ephemeral(
     bytes_view path, const apply_context& context, change_listener& listener
 ) {

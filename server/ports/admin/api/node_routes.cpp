@@ -61,13 +61,13 @@ void get_node(const route_context& context, const routed_request& asked) {
                     {200, "application/octet-stream", read->data.value_or(bytes{}), {}}
                 );
             }
-            respond_json(
-                asked,
-                {{"path", path},
-                 {"data", data_json(read->data)},
-                 {"stat", stat_json(read->about)},
-                 {"quota", facts.quota ? quota_json(*facts.quota) : json(nullptr)}}
-            );
+            json told{
+                {"path", path},
+                {"data", data_json(read->data)},
+                {"stat", stat_json(read->about)},
+                {"quota", facts.quota ? quota_json(*facts.quota) : json(nullptr)}};
+            add_metadata(told, read->life, read->next_sequence);
+            respond_json(asked, told);
         }
     );
 }

@@ -1,10 +1,12 @@
 /// Of /v1, what changes nodes: through the replica, as a client with a session of its own.
+#include "server/ports/admin/facts/values.hpp"
 #include "server/ports/admin/http/http_message.hpp"
 #include "server/ports/admin/routing/api_json.hpp"
 #include "server/ports/admin/routing/local_clients.hpp"
 #include "server/ports/admin/routing/route_context.hpp"
 #include "server/ports/admin/routing/write_log.hpp"
 
+#include <conclave/extensions.hpp>
 #include <conclave/identity.hpp>
 #include <conclave/znode_text.hpp>
 
@@ -145,6 +147,52 @@ std::optional<node_write> creation(const routed_request& asked, const bytes& pat
     return std::nullopt;
 }
 
+/// Takes the reply to a multi of a check and `what`, and answers as if `what` had been sent alone.
+void tell_guarded(const routed_request& asked, const node_write& what, bytes_view reply) {
+    jute::reader in{reply};
+    for (int index = 0; index < 2; ++index) {
+        multi_header header;
+        in(header);
+        std::int32_t code = 0;
+        if (header.type == static_cast<std::int32_t>(opcode::error)) {
+            in(code);
+        }
+        if (code != 0) {
+            return respond_error(asked, static_cast<errc>(code), what.path);
+        }
+    }
+    local_clients::reply alone;
+    alone.body = in.rest();
+    what.tell(asked, alone);
+}
+
+/// With the parameter czxid, the write fails if the node was deleted and created again.
+void perform_guarded(local_clients& clients, const routed_request& asked, node_write what) {
+    const std::optional<bytes_view> text = asked.asked().parameter("czxid");
+    if (!text) {
+        return perform(clients, asked, std::move(what));
+    }
+    const std::optional<zxid> czxid = parse_zxid(*text);
+    if (!czxid) {
+        return asked.exchange->respond(
+            problem(400, "the parameter czxid must be a zxid, such as 0x100000002")
+        );
+    }
+    const auto header = [](opcode type) {
+        return encoded(multi_header{static_cast<std::int32_t>(type), type == opcode::error, -1});
+    };
+    bytes record = header(opcode::check_node) + encoded(check_node_request{what.path, *czxid}) +
+                   header(what.type) + std::exchange(what.record, {}) + header(opcode::error);
+    const auto tell = [what](const routed_request& to, const local_clients::reply& answer) {
+        tell_guarded(to, what, answer.body);
+    };
+    perform(
+        clients,
+        asked,
+        {opcode::multi, std::move(record), what.path, tell, {describe_write(what.type, what.path)}}
+    );
+}
+
 void create_node(local_clients& clients, const routed_request& asked) {
     const bytes& path = asked.tail; // a sequential one may end with a slash: the replica judges it
     if (auto write = creation(asked, path)) {
@@ -157,7 +205,7 @@ void set_node(local_clients& clients, const routed_request& asked) {
     const auto version = path ? version_of(asked) : std::nullopt;
     if (version) {
         const bytes_view data = asked.asked().body;
-        perform(
+        perform_guarded(
             clients,
             asked,
             {opcode::set_data, encoded(set_data_request{*path, data, *version}), *path, tell_stat}
@@ -172,7 +220,7 @@ void delete_node(local_clients& clients, const routed_request& asked) {
         const auto tell = [](const routed_request& to, const local_clients::reply&) {
             to.exchange->respond({204, "", "", {}});
         };
-        perform(
+        perform_guarded(
             clients, asked, {opcode::remove, encoded(delete_request{*path, *version}), *path, tell}
         );
     }

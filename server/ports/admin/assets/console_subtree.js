@@ -106,7 +106,7 @@ async function exportedLine(root, node) {
     throw new Error('Nothing was exported: the password digests in the ACL of ' + node.path + ' are hidden from you. Sign in.');
   }
   return known && JSON.stringify({path: node.path.slice(root.length).replace(/^\//, ''),
-    mode: Number(node.stat.ephemeral_owner) ? 'ephemeral' : 'persistent', acl: known.acl, data: node.data});
+    mode: node.mode, ttl_ms: node.ttl_ms, next_sequence: node.next_sequence, acl: known.acl, data: node.data});
 }
 
 function exportSubtree(root) {

@@ -345,10 +345,15 @@ function jsonWarning(before, after) {
   }
 }
 
+/** The target of a write that fails unless the node is still the one that the page shows. */
+function unchanged(node) {
+  return '/v1/znodes' + encodePath(node.path) + '?' + new URLSearchParams({version: node.stat.version, czxid: node.stat.czxid});
+}
+
 async function editNode(node, text) {
   const data = textField('Data', text);
-  const save = () => ask('/v1/znodes' + encodePath(node.path) + '?version=' + node.stat.version, {method: 'PUT', body: data.text()}).catch(problem => {
-    if (problem.status === 412) problem.message += ' Copy your text, and open the editor again.';
+  const save = () => ask(unchanged(node), {method: 'PUT', body: data.text()}).catch(problem => {
+    if (problem.status === 412) problem.message = 'Not saved: another client has changed or replaced this node. Copy your text, and open the editor again.';
     throw problem;
   });
   if (await formDialog('Edit ' + node.path, data.node, 'Save', save, 'Saved.', () => jsonWarning(text, data.text()))) show();
@@ -366,7 +371,7 @@ async function createChild(parent) {
 async function deleteNode(node) {
   const detail = 'Version ' + node.stat.version + ', ' + size(node.stat.data_length_bytes) + ' of data. This cannot be undone.';
   if (!await confirmed('Delete ' + node.path + '?', detail, 'Delete')) return;
-  const isDone = await attempt(() => ask('/v1/znodes' + encodePath(node.path) + '?version=' + node.stat.version, {method: 'DELETE'}),
+  const isDone = await attempt(() => ask(unchanged(node), {method: 'DELETE'}),
     'Deleted.');
   if (isDone) location.hash = '#/tree' + encodePath(node.path.slice(0, node.path.lastIndexOf('/')) || '/');
 }

@@ -187,6 +187,7 @@ json children_json(const zookeeper::children_reading& reading) {
         }
         if (each.node && reading.with_stat) {
             told["stat"] = stat_json(each.node->about);
+            add_metadata(told, each.node->life, each.node->next_sequence);
         }
         if (each.node && reading.with_data) {
             told["data"] = data_json(each.node->data);

@@ -24,7 +24,7 @@ struct error_answer {
 constexpr error_answer error_answers[] = {
     {errc::no_node, 404, "no such node"},
     {errc::no_auth, 403, "permission denied by the ACL (try a name and password)"},
-    {errc::bad_version, 412, "version mismatch, the node has another one now: read it again"},
+    {errc::bad_version, 412, "the node was changed or replaced after it was read"},
     {errc::node_exists, 409, "the node already exists"},
     {errc::not_empty, 409, "the node has children, delete them first"},
     {errc::no_children_for_ephemerals, 409, "an ephemeral node cannot have children"},
@@ -35,6 +35,9 @@ constexpr error_answer error_answers[] = {
     {errc::reconfig_in_progress, 409, "another reconfiguration is in progress, retry later"},
     {errc::new_config_no_quorum, 409, "no quorum of the new members is connected"},
     {errc::unimplemented, 409, "TTL nodes are disabled (extendedTypesEnabled is not set)"},
+    {errc::marshalling_error,
+     503,
+     "the leader runs an earlier release, or finds the write too large"},
     {errc::not_read_only, 503, "writes are refused, see /readyz"},
     {errc::connection_loss,
      503,
