@@ -36,6 +36,15 @@ public:
     /// True if a change that the database contains has added that member, also if it is removed.
     [[nodiscard]] bool has_member(std::uint64_t id) const;
 
+    /// Upstream etcd stores the version of its cluster before it serves, and Conclave never does.
+    [[nodiscard]] bool is_snapshot_of_conclave() const {
+        return !file_.find("cluster", "clusterVersion") && file_.find("meta", "storageVersion");
+    }
+
+    /// True if the last row is the empty put of `etcdutl snapshot restore --bump-revision`. Reads
+    /// all rows.
+    [[nodiscard]] bool has_bumped_revision() const;
+
     [[nodiscard]] bool has_torn_commit() const { return file_.has_torn_commit(); }
 
     /// The last entry of the write-ahead log that the database contains.

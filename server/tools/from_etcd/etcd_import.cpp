@@ -78,15 +78,13 @@ std::string import_etcd(const etcd_files& from, const maintenance::data_place& i
                       "failure. Like etcd, the import has used the other one");
         }
         bytes logged_v2_key;
-        std::optional<epoch> used; // only the log of a member tells where its history has ended
+        epoch used = epoch_by_clock();
         bool are_values_checked = archive::has_checksum(file.content());
         if (!from.log.empty()) {
             const etcd_log log = read_log(from.log, database.applied_index());
             reading(from.log, [&] { replay(log, database, copy); });
             logged_v2_key = log.v2_key();
-            if (!log.is_fresh_from_restore()) {
-                used = epoch_after(log.term(), log.last_index());
-            }
+            used = log.is_fresh_from_restore() ? used : epoch_after(log.term(), log.last_index());
             are_values_checked = are_values_checked || log.is_fresh_from_restore(); // by etcdutl
         } else if (!archive::has_checksum(file.content())) {
             copy.note("the write-ahead log was not read: the last writes may be missing");
@@ -109,11 +107,12 @@ std::string import_etcd(const etcd_files& from, const maintenance::data_place& i
         if (!database.alarms().empty()) {
             copy.note("etcd had raised an alarm, which was not imported");
         }
-        if (!used) {
+        // etcd's own data are moving in, and its clients resume their watches. A snapshot of
+        // Conclave is a backup, unless the operator has chosen the next revision with etcdutl.
+        if (database.is_snapshot_of_conclave() && !database.has_bumped_revision()) {
             directory.mark_as_restored();
         }
-        return "imported " +
-               directory.finish(secret_origin::content, used.value_or(epoch_by_clock()));
+        return "imported " + directory.finish(secret_origin::content, used);
     });
 }
 

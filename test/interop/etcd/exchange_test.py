@@ -13,7 +13,7 @@ import subprocess
 import urllib.request
 from pathlib import Path
 
-from etcd_data import ALL_KEYS, Client, assert_restored, hashes_of, observe, run, write_keys, write_users
+from etcd_data import ALL_KEYS, Client, hashes_of, observe, run, write_keys, write_users
 from exchange_case import ETCD, ETCDCTL, ETCDUTL, ExchangeCase
 from harness.etcd.etcd_servers import LOOPBACK, START_TIMEOUT_S, Cluster, Etcd, await_that, free_port
 from server_case import QUICK_ETCD, main
@@ -40,9 +40,6 @@ class FlagsCase(ExchangeCase):
 
     def assert_serves(self, member, seen):
         self.assertEqual(observe(Client(member, "root"), seen["compacted"]), seen)
-
-    def assert_restored(self, member, seen):
-        assert_restored(self, Client(member, "root"), seen)
 
     def exchange(self, *members, program=None):
         for each in members:
@@ -128,10 +125,8 @@ class AfterTheImport(FlagsCase):
     def write_more(self):
         """Returns all that clients see afterwards."""
         root = Client(self.member.start(), "root")
-        first = root.revision()
-        for _ in range(2):
-            root.put(b"/after the import")
-        seen = observe(root, first)
+        root.put(b"/after the import")
+        seen = observe(root, self.seen["compacted"])
         self.member.stop()
         return seen
 
@@ -163,7 +158,7 @@ class AfterTheImport(FlagsCase):
         shutil.rmtree(self.directory / "member")
         self.succeeds(run(ETCDUTL, "snapshot", "restore", self.file, *self.member.restore_options(),
                           f"--data-dir={self.directory}"))
-        self.assert_restored(self.member.start(), self.seen)
+        self.assert_serves(self.member.start(), self.seen)
 
     def test_a_plain_copy_of_the_whole_directory_starts(self):
         seen = self.write_more()
@@ -179,7 +174,7 @@ class AfterTheImport(FlagsCase):
         record.write_text(text)
         for each in filter(Path.is_file, (self.directory / "member/conclave").rglob("*")):
             os.truncate(each, each.stat().st_size // 2)
-        self.assert_restored(self.member.start(), self.seen)
+        self.assert_serves(self.member.start(), self.seen)
         self.assertIn("\nstate=member\n", record.read_text())
 
 
@@ -251,46 +246,38 @@ class SeveralMembers(FlagsCase):
                 self.assert_refused(member, "--initial-cluster", "is a member of etcd", "restore a snapshot")
         self.assertEqual(Client(Cluster(others).leader()).put(b"/undisturbed"), 2)
 
-    def test_a_cluster_moves_to_conclave_and_back_where_its_watcher_resumes(self):
+    def test_a_cluster_moves_to_conclave_and_back_and_its_watcher_resumes(self):
         cluster = self.make_etcd(THREE)
         cluster.start()
         member = cluster.nodes[0]
+        seen = self.populate(member)
+        watcher, expected = Watcher(self, cluster.nodes[-1], seen["revision"]), [(b"/app/last", seen["revision"])]
+        self.assertEqual(watcher.events_until(seen["revision"]), expected)
 
-        def move_to(program):
+        def write(key, **options):
+            expected.append((key, Client(member, "app").put(key, **options)))
+            self.assertEqual(expected[-1][1], expected[-2][1] + 1)
+
+        for lease, program in enumerate((self.program, ETCD), 10):
+            Client(member, "root").must("lease/grant", ID=lease, TTL=900)
+            Client(member, "root").add_user(f"user{lease}", "app")
+            write(b"/app/before/%d" % lease, lease=lease)
+            self.assertEqual(watcher.events_until(expected[-1][1]), expected)
+            seen = observe(Client(member, "root"), seen["compacted"])
             file = self.save(member, AS_ROOT)
+
+            watcher.process.send_signal(signal.SIGSTOP)  # so that it misses a write
             cluster.kill()
             self.restore(file, cluster.nodes)
             self.exchange(*cluster.nodes, program=program)
             cluster.start()
-
-        seen = self.populate(member)
-        move_to(self.program)
-        for each in cluster.nodes:
-            self.assert_restored(each, seen)
-
-        first = Client(member, "root").revision()
-        watcher, expected = Watcher(self, cluster.nodes[-1], first + 1), []
-
-        def write(key, **options):
-            expected.append((key, Client(member, "app").put(key, **options)))
-            self.assertEqual(expected[-1][1], first + len(expected))
-
-        Client(member, "root").must("lease/grant", ID=10, TTL=900)
-        Client(member, "root").add_user("later", "app")
-        write(b"/app/first")
-        write(b"/app/leased", lease=10)
-        self.assertEqual(watcher.events_until(expected[-1][1]), expected)
-        seen = observe(Client(member, "root"), first)
-
-        watcher.process.send_signal(signal.SIGSTOP)  # so that it misses a write
-        move_to(ETCD)
-        for each in cluster.nodes:
-            self.assert_serves(each, seen)
-        write(b"/app/missed")
-        watcher.process.send_signal(signal.SIGCONT)
-        self.assertEqual(watcher.events_until(expected[-1][1]), expected)
-        write(b"/app/after")
-        self.assertEqual(watcher.events_until(expected[-1][1]), expected)
+            for each in cluster.nodes:
+                self.assert_serves(each, seen)
+            write(b"/app/missed/%d" % lease)
+            watcher.process.send_signal(signal.SIGCONT)
+            self.assertEqual(watcher.events_until(expected[-1][1]), expected)
+            write(b"/app/after/%d" % lease)
+            self.assertEqual(watcher.events_until(expected[-1][1]), expected)
 
 
 def read_variables(text):

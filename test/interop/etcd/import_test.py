@@ -8,7 +8,7 @@ import tarfile
 import urllib.request
 from pathlib import Path
 
-from etcd_data import Client, assert_restored, observe, run, write_keys
+from etcd_data import Client, observe, run, write_keys
 from harness.etcd.etcd_servers import Etcd, ask, await_that, make_etcd_cluster
 from server_case import ServerCase, main
 
@@ -28,9 +28,9 @@ class Import(ServerCase):
     def import_into(self, server, *source):
         return run(self.conclaved, "import", *source, server.data_directory)
 
-    def check_copy(self, version, *source, command=("import",)):
+    def check_copy(self, version, *source):
         server = self.make_conclave()
-        report = self.succeeds(run(self.conclaved, *command, *source, server.data_directory))
+        report = self.succeeds(self.import_into(server, *source))
         self.succeeds(run(self.conclaved, "doctor", server.data_directory))
         seen = json.loads((self.scratch / version / "seen.json").read_text())
         self.assertEqual(observe(Client(server.start(), "root"), seen["compacted"]), seen)
@@ -47,17 +47,7 @@ class Import(ServerCase):
     def test_clients_see_in_a_snapshot_what_they_saw_in_etcd(self):
         for version in VERSIONS:
             with self.subTest(version):
-                self.check_copy(version, self.scratch / version / "snapshot.db", command=("restore", "--bump-revision=0"))
-
-    def test_no_revision_repeats_however_often_a_snapshot_is_imported(self):
-        seen, revisions = json.loads((self.scratch / "3.6/seen.json").read_text()), []
-        for _ in range(2):
-            server = self.make_conclave()
-            self.succeeds(self.import_into(server, self.scratch / "3.6/snapshot.db"))
-            root = Client(server.start(), "root")
-            assert_restored(self, root, seen)
-            revisions += [root.put(b"/next"), root.put(b"/next")]
-        self.assertEqual(revisions, sorted(set(revisions)))
+                self.check_copy(version, self.scratch / version / "snapshot.db")
 
     def test_a_snapshot_that_is_imported_beside_other_files_of_etcd_names_them(self):
         data = self.scratch / VERSIONS[-1] / "data"
@@ -70,7 +60,7 @@ class Import(ServerCase):
         for version in VERSIONS:
             reports = [self.succeeds(self.import_into(self.make_conclave(), self.scratch / version / source))
                        for source in ("snapshot.db", "data", "data/member")]
-            self.assertEqual(len({tuple(report.splitlines()[:3]) for report in reports}), 1, reports)
+            self.assertEqual(len({report.split("note:")[0] for report in reports}), 1, reports)
 
     def test_the_log_is_replayed_without_the_writes_that_etcd_has_refused(self):
         for version in VERSIONS:
@@ -146,16 +136,13 @@ class Import(ServerCase):
 
     def test_an_ensemble_starts_with_an_import_on_one_server_or_on_all(self):
         seen = json.loads((self.scratch / "3.6/seen.json").read_text())
-        for sources in (["snapshot.db"], ["snapshot.db"] * 3, ["data"], ["data"] * 3):
+        for sources in (["snapshot.db"], ["snapshot.db", "snapshot.db", "data"]):
             cluster = self.own(make_etcd_cluster(self.conclaved, self.scratch))
             for server, source in zip(cluster.nodes, sources):
                 self.succeeds(self.import_into(server, self.scratch / "3.6" / source))
             cluster.start()
             for server in cluster.nodes:
-                if "data" in sources:
-                    self.assertEqual(observe(Client(server, "root"), seen["compacted"]), seen)
-                else:
-                    assert_restored(self, Client(server, "root"), seen)
+                self.assertEqual(observe(Client(server, "root"), seen["compacted"]), seen)
             cluster.kill()
 
     def test_an_import_on_one_server_does_not_replace_the_data_of_its_ensemble(self):

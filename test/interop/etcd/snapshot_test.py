@@ -6,7 +6,7 @@ import json
 import shutil
 from pathlib import Path
 
-from etcd_data import ALL_KEYS, Client, assert_restored, etcdctl, hashes_of, observe, run, write_keys, write_users
+from etcd_data import ALL_KEYS, Client, etcdctl, hashes_of, observe, run, write_keys, write_users
 from harness.etcd.etcd_programs import etcd_program
 from harness.etcd.etcd_servers import LOOPBACK, Cluster, Etcd, free_port, make_etcd_cluster
 from server_case import QUICK_ETCD, ServerCase, main
@@ -55,13 +55,29 @@ class RestoredDirectories(SnapshotCase):
     def test_all_members_give_the_same_state_and_keep_their_files(self):
         for version in PROGRAMS:
             with self.subTest(version):
-                assert_restored(self, *self.import_members(version))
+                root, seen = self.import_members(version)
+                self.assertEqual(observe(root, seen["compacted"]), seen)
 
     def test_a_bumped_revision_is_imported_as_compacted(self):
-        bump = 1 << 52  # beyond the revision of the clock
-        root, seen = self.import_members("3.7", f"--bump-revision={bump}", "--mark-compacted")
-        assert_restored(self, root, seen)
-        self.assertIn("compacted", root.call("kv/range", key=b"/old", revision=seen["revision"] + bump)["message"])
+        root, seen = self.import_members("3.7", "--bump-revision=1000", "--mark-compacted")
+        self.assertEqual(root.revision(), seen["revision"] + 1000)
+        self.assertEqual(root.must("kv/range", **ALL_KEYS)["kvs"], seen["keys"][-1])
+        self.assertIn("compacted", root.call("kv/range", key=b"/old", revision=seen["revision"] + 999)["message"])
+
+    def test_a_snapshot_of_conclave_repeats_no_revision_unless_the_operator_chooses_one(self):
+        source = self.make_conclave().start()
+        saved = Client(source).put(b"/saved")
+        file, revisions = self.save(source), [Client(source).put(b"/lost")]
+
+        def next_revision(version, *options):
+            directory = self.restore(version, file, *options).nodes[0].data_directory
+            server = self.make_conclave()
+            self.succeeds(run(self.conclaved, "import", directory, server.data_directory))
+            return Client(server.start()).put(b"/next")
+
+        revisions += [next_revision(version) for version in PROGRAMS]
+        self.assertEqual(revisions, sorted(set(revisions)))
+        self.assertEqual(next_revision("3.7", "--bump-revision=1000", "--mark-compacted"), saved + 1001)
 
 
 class TheWayBack(SnapshotCase):
@@ -94,7 +110,7 @@ class TheWayBack(SnapshotCase):
 
         conclave = self.own(make_etcd_cluster(self.conclaved, self.scratch))
         for each in conclave.nodes:
-            self.succeeds(run(self.conclaved, "restore", "--bump-revision=0", file, each.data_directory))
+            self.succeeds(run(self.conclaved, "import", file, each.data_directory))
         conclave.start()
         self.assertEqual(observe(Client(conclave.leader(), "root"), compacted), seen)
         self.assertEqual(self.ask_etcdutl("hashkv", file=self.save(conclave.leader(), as_root)), hashed)
