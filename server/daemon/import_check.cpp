@@ -6,50 +6,71 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <fstream>
+#include <optional>
 
 namespace conclave {
 
 namespace {
 
+using file_time = std::filesystem::file_time_type;
+
+/// Describes writes of the old server that the import lacks.
+struct missed_writes {
+    file_time last_at; ///< never before the end of the import
+    std::string text;
+};
+
+/// Returns the earliest possible time for a file that is gone.
+file_time changed_at(const std::filesystem::path& file) {
+    std::error_code ignored;
+    return std::filesystem::last_write_time(file, ignored);
+}
+
 /// ZooKeeper begins a new log at each start, and names it after its first transaction.
-bool has_log_after(const std::filesystem::path& folder, std::uint64_t newest) {
+std::optional<file_time>
+last_write_after(const std::filesystem::path& folder, std::uint64_t newest) {
     constexpr std::string_view prefix = "log.";
+    std::optional<file_time> last;
     std::error_code ignored; // ZooKeeper's files may be gone
     for (const auto& each : std::filesystem::directory_iterator{folder, ignored}) {
         const std::string name = each.path().filename();
         if (name.starts_with(prefix) &&
             text::to_number<std::uint64_t>(name.substr(prefix.size()), 16) > newest) {
-            return true;
+            last = std::max(last.value_or(file_time::min()), changed_at(each.path()));
         }
     }
-    return false;
+    return last;
 }
 
-std::string find_outdated_import(const configuration::settings& configured) {
+std::optional<missed_writes> find_outdated_import(const configuration::settings& configured) {
     const std::filesystem::path note = import_source_file(configured.data_directory);
     std::ifstream file{note};
     std::string line;
     std::getline(file, line);
     const auto newest = text::to_number<std::uint64_t>(line, 16);
     while (newest && std::getline(file, line)) {
-        if (!has_log_after(line, *newest)) {
+        const std::optional<file_time> written = last_write_after(line, *newest);
+        if (!written) {
             continue;
         }
-        return fmt::format(
-            "ZooKeeper has written to {} since the import, so this server lacks those writes. To "
-            "get them, stop ZooKeeper, remove {} on all servers and import again. That discards "
-            "every write that Conclave has accepted since the import. To keep the data of this "
-            "server instead, remove {}",
-            line,
-            note.parent_path().string(),
-            note.string()
-        );
+        return missed_writes{
+            std::max(*written, changed_at(note)),
+            fmt::format(
+                "ZooKeeper has written to {} since the import, so this server lacks those writes. "
+                "To get them, stop ZooKeeper, remove {} on all servers and import again. That "
+                "discards every write that Conclave has accepted since the import. To keep the "
+                "data of this server instead, remove {}",
+                line,
+                note.parent_path().string(),
+                note.string()
+            )};
     }
-    return {};
+    return std::nullopt;
 }
 
-std::string find_outdated_snapshot(const configuration::settings& configured) {
+std::optional<missed_writes> find_outdated_snapshot(const configuration::settings& configured) {
     const std::filesystem::path note = etcd_beside_file(configured.data_directory);
     std::ifstream file{note};
     std::string time;
@@ -57,17 +78,19 @@ std::string find_outdated_snapshot(const configuration::settings& configured) {
     std::getline(std::getline(file, time), database);
     if (std::error_code ignored; !std::filesystem::is_regular_file(database, ignored) ||
                                  etcd_beside_text(database, true).starts_with(time + '\n')) {
-        return {};
+        return std::nullopt;
     }
-    return fmt::format(
-        "the imported data is older than etcd's data in {}, or etcd has run since. To keep its "
-        "later writes, stop etcd, remove {} on all servers, and import etcd's directory. That "
-        "discards every write that Conclave has accepted since the import. To discard etcd's later "
-        "writes instead, remove {}",
-        database,
-        note.parent_path().string(),
-        note.string()
-    );
+    return missed_writes{
+        std::max(changed_at(database), changed_at(note)),
+        fmt::format(
+            "the imported data is older than etcd's data in {}, or etcd has run since. To keep its "
+            "later writes, stop etcd, remove {} on all servers, and import etcd's directory. That "
+            "discards every write that Conclave has accepted since the import. To discard etcd's "
+            "later writes instead, remove {}",
+            database,
+            note.parent_path().string(),
+            note.string()
+        )};
 }
 
 } // namespace
@@ -109,9 +132,11 @@ void read_import_facts(const configuration::settings& configured, startup::migra
         );
         return;
     }
-    into.bad_import = find_outdated_snapshot(configured);
-    if (into.bad_import.empty()) {
-        into.bad_import = find_outdated_import(configured);
+    for (const auto find : {find_outdated_import, find_outdated_snapshot}) {
+        if (const std::optional<missed_writes> missed = find(configured)) {
+            const bool has_moved_on = changed_at(folder / "checkpoint/data.mdb") > missed->last_at;
+            (has_moved_on ? into.stray_source : into.bad_import) = missed->text;
+        }
     }
 }
 

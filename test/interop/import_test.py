@@ -77,8 +77,8 @@ class ImportTest(testbed.TestCase):
         zookeeper.kill()
         node, text = self.imported(zookeeper)
         self.assert_says(text, "the tree has the digest that ZooKeeper wrote down", r"[0-9]+ transactions behind it")
-        zookeeper.start()
         node.start()
+        zookeeper.start()
         self.assert_same_tree(zookeeper, node)
         self.assertEqual(conclaved("doctor", node.data_directory)[0], 0)
 
@@ -105,6 +105,18 @@ class ImportTest(testbed.TestCase):
             self.assert_says(refusal, "not started: ZooKeeper has written to .* since the import.* discards every write")
             os.remove(os.path.join(directory, "conclave", "import-source"))
             self.session(node.start()).must("exists", path="/a")
+
+    def test_a_server_in_service_restarts_although_zookeeper_was_started_by_accident(self):
+        zookeeper = self.zookeeper()
+        self.session(zookeeper).must("create", path="/a", data=b"")
+        zookeeper.kill()
+        node = self.imported(zookeeper)[0].start()
+        self.session(zookeeper.start()).must("create", path="/stray", data=b"")
+        zookeeper.kill()
+        self.session(node).must("create", path="/own", data=b"")
+        node.stop()
+        self.session(node.start()).must("exists", path="/own")
+        self.assert_says(node.log(), "warning ZooKeeper has written to .* since the import")
 
     def test_a_client_goes_on_with_its_session_and_its_nodes(self):
         zookeeper = self.zookeeper()
@@ -163,8 +175,8 @@ class ImportTest(testbed.TestCase):
         zookeeper.kill()
         node, text = self.imported(zookeeper)
         self.assert_says(text, "the tree has the digest")
-        zookeeper.start()
         node.start()
+        zookeeper.start()
         self.assert_same_tree(zookeeper, node)
 
     def test_compressed_snapshots(self):
@@ -178,8 +190,8 @@ class ImportTest(testbed.TestCase):
                 zookeeper.stop()
                 node, text = self.imported(zookeeper)
                 self.assert_says(text, re.escape("." + method))
-                zookeeper.start()
                 node.start()
+                zookeeper.start()
                 self.assert_same_tree(zookeeper, node)
 
     def test_an_ensemble_goes_on_where_zookeeper_stood(self):
@@ -280,8 +292,8 @@ class ImportTest(testbed.TestCase):
             self.assertEqual(code, 0, text)
             self.assert_says(text, "the tree has the digest that ZooKeeper wrote down")
             self.assertFalse(os.path.exists(node.log_directory))
-        zookeeper.start()
         node.start()
+        zookeeper.start()
         self.assert_same_tree(zookeeper, node)
 
     def test_a_log_that_holds_everything_needs_no_snapshot(self):
@@ -295,8 +307,8 @@ class ImportTest(testbed.TestCase):
         node, text = self.imported(zookeeper)
         self.assert_says(text, r"transactions \(there is no snapshot", "the tree has the digest that ZooKeeper wrote down")
         shutil.move(os.path.join(self.scratch, "snapshot.0"), folder)
-        zookeeper.start()
         node.start()
+        zookeeper.start()
         self.assert_same_tree(zookeeper, node)
 
     def test_servers_of_one_ensemble_may_each_import_their_own_files(self):

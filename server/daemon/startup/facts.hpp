@@ -48,6 +48,7 @@ struct migration_facts {
     std::string minority_copy;      ///< the copy was finished with the logs of a minority
     std::string minority_objection; ///< and the listed servers cannot complete it
     std::string bad_import;         ///< it is unfinished, or older than its source
+    std::string stray_source;       ///< the source ran again while this server was in service
     std::string foreign_data;       ///< files of ZooKeeper or etcd lie in the data directory
 };
 

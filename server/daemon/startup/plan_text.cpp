@@ -121,7 +121,7 @@ std::string explain(const plan& chosen, const facts& found) {
 }
 
 std::vector<std::string> warnings(const plan& chosen, const facts& found) {
-    std::vector<std::string> all{found.migration.minority_copy};
+    std::vector<std::string> all{found.migration.stray_source, found.migration.minority_copy};
     if (chosen.what == action::wait && chosen.why != reason::existing_cluster) {
         all.push_back(explain(chosen, found));
     }
