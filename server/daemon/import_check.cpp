@@ -44,6 +44,16 @@ last_write_after(const std::filesystem::path& folder, std::uint64_t newest) {
     return last;
 }
 
+/// Checks a line of `open_log_text`. A ZooKeeper that was running has appended to that log.
+std::optional<file_time> last_write_to_open_log(const std::string& line) {
+    const std::filesystem::path log = line.substr(line.find(' ') + 1);
+    std::error_code ignored; // ZooKeeper's files may be gone
+    if (!std::filesystem::is_regular_file(log, ignored) || open_log_text(log) == line + '\n') {
+        return std::nullopt;
+    }
+    return changed_at(log);
+}
+
 std::optional<missed_writes> find_outdated_import(const configuration::settings& configured) {
     const std::filesystem::path note = import_source_file(configured.data_directory);
     std::ifstream file{note};
@@ -51,7 +61,9 @@ std::optional<missed_writes> find_outdated_import(const configuration::settings&
     std::getline(file, line);
     const auto newest = text::to_number<std::uint64_t>(line, 16);
     while (newest && std::getline(file, line)) {
-        const std::optional<file_time> written = last_write_after(line, *newest);
+        const bool is_folder = line.starts_with('/');
+        const std::optional<file_time> written =
+            is_folder ? last_write_after(line, *newest) : last_write_to_open_log(line);
         if (!written) {
             continue;
         }
@@ -62,7 +74,7 @@ std::optional<missed_writes> find_outdated_import(const configuration::settings&
                 "To get them, stop ZooKeeper, remove {} on all servers and import again. That "
                 "discards every write that Conclave has accepted since the import. To keep the "
                 "data of this server instead, remove {}",
-                line,
+                line.substr(is_folder ? 0 : line.find(' ') + 1),
                 note.parent_path().string(),
                 note.string()
             )};
@@ -119,6 +131,13 @@ std::string import_source_text(zxid newest, const std::vector<std::string>& fold
         text += std::filesystem::absolute(each).string() + '\n';
     }
     return text;
+}
+
+std::string open_log_text(const std::filesystem::path& log) {
+    const auto changed = std::chrono::file_clock::to_sys(std::filesystem::last_write_time(log));
+    return fmt::format(
+        "{} {}\n", changed.time_since_epoch().count(), std::filesystem::absolute(log).string()
+    );
 }
 
 void read_import_facts(const configuration::settings& configured, startup::migration_facts& into) {

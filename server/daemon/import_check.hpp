@@ -18,6 +18,9 @@ namespace conclave {
 /// Returns the content of that file. No log in `folders` began after `newest` during the import.
 [[nodiscard]] std::string import_source_text(zxid newest, const std::vector<std::string>& folders);
 
+/// Returns a further line of that file, for a log that ZooKeeper may still have open.
+[[nodiscard]] std::string open_log_text(const std::filesystem::path& log);
+
 /// Later writes of the source make an import bad, unless this server has written after them. Such a
 /// server is in service, and a refusal would only turn its next restart into an outage.
 void read_import_facts(const configuration::settings& configured, startup::migration_facts& into);

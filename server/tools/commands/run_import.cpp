@@ -44,13 +44,17 @@ int import_from_zookeeper(const import_order& order) {
     const maintenance::zookeeper_listing source =
         reads_log ? maintenance::list_zookeeper_files(from->data_directory, from->log_directory)
                   : maintenance::zookeeper_listing{};
-    if (takeover::is_log_in_use(source).value_or(false)) {
+    const std::optional<bool> is_running = takeover::is_log_in_use(source);
+    if (is_running.value_or(false)) {
         return failure(fmt::format(
             "ZooKeeper is running on {}, and the import would lack its further writes. Stop it "
             "first; for a rehearsal, import a copy of its files",
             from->data_directory
         ));
     }
+    // Only root and the owner of a log can tell whether it is open. Otherwise the server checks.
+    const std::string open_log =
+        is_running.has_value() ? "" : open_log_text(source.logs.back().path);
     txnlog::posix_file_system files;
     const auto report = [&] {
         const progress_display display;
@@ -72,7 +76,7 @@ int import_from_zookeeper(const import_order& order) {
     }
     const auto noted = maintenance::write_text_durably(
         import_source_file(order.into.data_directory),
-        import_source_text(std::max(report->last, source.logs.back().at), source.folders)
+        import_source_text(std::max(report->last, source.logs.back().at), source.folders) + open_log
     );
     return noted ? EXIT_SUCCESS : failure(noted.error());
 }

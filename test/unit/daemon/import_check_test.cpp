@@ -54,6 +54,12 @@ TEST_CASE("import check: a source that wrote last prevents the start", "[daemon]
         server.write(import_source_file(server.data), 3, import_source_text(zxid{9}, {source}));
         later_file = source + "/log.a";
     }
+    SECTION("a ZooKeeper that was running during the import") {
+        later_file = source + "/log.1";
+        server.write(later_file, 1);
+        const std::string note = import_source_text(zxid{9}, {source}) + open_log_text(later_file);
+        server.write(import_source_file(server.data), 3, note);
+    }
     CHECK(server.facts().bad_import.empty());
 
     server.write(server.checkpoint, 4);
