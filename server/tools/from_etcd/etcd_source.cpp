@@ -129,6 +129,17 @@ std::int64_t etcd_source::oldest_revision(std::int64_t low, std::int64_t high) {
     return low;
 }
 
+std::optional<std::uint64_t> etcd_source::auth_revision() {
+    try {
+        return call<kv::auth_status_response>("Auth/AuthStatus", kv::empty_request{}).revision;
+    } catch (const call_failure& failed) {
+        if (failed.code() != kv::grpc_code::unimplemented) {
+            throw;
+        }
+        return std::nullopt;
+    }
+}
+
 std::vector<std::int64_t> etcd_source::lease_ids() {
     std::vector<std::int64_t> all;
     const auto listed = call<kv::lease_leases_response>("Lease/LeaseLeases", kv::empty_request{});

@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -60,6 +61,9 @@ public:
 
     /// The oldest revision from `low` to `high` that is not compacted; `high` if all are.
     [[nodiscard]] std::int64_t oldest_revision(std::int64_t low, std::int64_t high);
+
+    /// Counts the changes of users and roles. Returns nothing for etcd 3.4, which lacks the call.
+    [[nodiscard]] std::optional<std::uint64_t> auth_revision();
 
     [[nodiscard]] std::vector<std::int64_t> lease_ids();
 

@@ -62,6 +62,7 @@ void mirror::wait_after(const call_failure& failed) {
 /// the last call, so that it can continue to follow if a call fails.
 std::string mirror::finish(finish_mode how) {
     print_("finishing: loading users and leases from a new snapshot");
+    const std::optional<std::uint64_t> auth_revision = source_.auth_revision();
     copy_.catch_up(); // the member has applied every acknowledged change then
     const mapped_file file = source_.download(snapshot_path(), [this] { copy_.receive({}); });
     const etcd_database database{file.content()};
@@ -76,6 +77,11 @@ std::string mirror::finish(finish_mode how) {
             source_.stop_writes();
             copy_.catch_up();
             leases = source_.leases(leases);
+            if (source_.auth_revision() != auth_revision) {
+                throw call_failure{
+                    kv::grpc_code::aborted,
+                    "etcd's users or roles were changed after the snapshot that has them"};
+            }
         } else { // a lease that has just ended may still have keys in the copy
             leases.merge(source_.leases(leases));
         }

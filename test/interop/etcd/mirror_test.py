@@ -5,6 +5,7 @@ import itertools
 import os
 import signal
 import subprocess
+import threading
 from concurrent.futures import ThreadPoolExecutor
 
 from etcd_data import TIMEOUT_S, Client, etcdctl, observe, run, write_keys, write_users
@@ -141,6 +142,33 @@ class Mirror(ServerCase):
         source.put(b"/followed", lease=8)
         self.assertEqual(observe(Client(self.finish()), compacted), observe(source, compacted))
         self.fails(self.run_mirror("--finish"), "holds complete data")
+
+    def test_a_role_that_is_added_during_the_switch_is_not_lost(self):
+        def add_roles():
+            """Returns the roles that were followed by a write, and so preceded the end of the copy."""
+            names = set()
+            for number in itertools.count():
+                source.must("auth/role/add", name=f"role-{number}")
+                if stop.is_set() or "message" in source.call("kv/put", key=b"/after"):
+                    return names
+                names.add(f"role-{number}")
+
+        server = self.make_conclave().start()  # etcd 3.4 does not count the changes of its roles for clients
+        source, stop = Client(server), threading.Event()
+        self.start_mirror(server.url)
+        with ThreadPoolExecutor() as pool:
+            adding = pool.submit(add_roles)
+            try:
+                first = self.run_mirror("--finish")
+            finally:
+                stop.set()
+        if first.returncode != 0:
+            self.fails(first, "users or roles were changed")
+            source.put(b"/writable")
+            await_that(lambda: "following" in self.output.read_text().partition("trying again")[2], "it follows", TIMEOUT_S)
+            self.succeeds(self.run_mirror("--finish"))
+        self.assertEqual(self.mirror.wait(TIMEOUT_S), 0)
+        self.assertLessEqual(adding.result(), set(Client(self.copy.start()).must("auth/role/list").get("roles", ())))
 
     def test_mistakes_are_explained(self):
         self.fails(self.run_mirror(f"{LOOPBACK}:{free_port()}"), "Check the client URL")
