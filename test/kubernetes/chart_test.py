@@ -21,6 +21,16 @@ CONCLAVED = None
 OF_OPERATORS = ("Certificate", "ServiceMonitor", "PrometheusRule")
 VARIANTS = ({}, EVERYTHING, {"replicas": 1, "zookeeper": {"enabled": False}, "configuration": {"forceSync": True}},
             {"etcd": {"enabled": False}, "tls": {"servers": {"mode": "accepted"}, "clients": {"secret": "keys"}}})
+# Replaces the surroundings of back-up.sh: no server is ready, and a backup gets $MANIFEST and the name $TAKEN.
+LEADERLESS_POD = """set -euo pipefail
+SECONDS=45
+ask() { false; }
+host_of() { :; }
+sync() { :; }
+cd() { builtin cd "$CLAIM"; }
+date() { echo "$TAKEN"; }
+conclaved() { mkdir -p "${@: -1}" && echo "$MANIFEST" >"${@: -1}/backup.json"; }
+"""
 
 
 def configuration(objects):
@@ -197,6 +207,26 @@ class ChartTest(unittest.TestCase):
         self.assertIn("another release", prepare("a-1", "a-servers.prod2"))
         self.assertIn("server 2, and this is server 1", prepare("a-0", "a-servers.prod"))
         self.assertEqual([(self.scratch / each).read_text() for each in ("myid", "release")], ["2\n", "a-servers.prod\n"])
+
+    def test_a_server_without_a_leader_does_not_replace_a_newer_backup(self):
+        def back_up(name, zxid):
+            manifest = json.dumps({"cluster": "ab", "series": [{"snapshot": {"zxid": zxid}}]}, indent=2)
+            variables = {**os.environ, "NAME": "shop", "REPLICAS": "1", "SCHEME": "", "DOMAIN": "test", "KEEP": "1",
+                         "CLAIM": str(self.scratch), "TAKEN": name, "MANIFEST": manifest}
+            script = LEADERLESS_POD + (CHART / "scripts/back-up.sh").read_text()
+            return run("bash", "-c", script, env=variables, check=False)
+
+        def backups():
+            return sorted(each.name for each in self.scratch.glob("2*")), os.readlink(self.scratch / "latest")
+
+        first, second = "20270101T000000Z", "20270102T000000Z"
+        self.assertEqual(back_up(first, "0x10000000f").returncode, 0)
+        refusal = back_up(second, "0x100000009")
+        self.assertEqual(refusal.returncode, 1)
+        self.assertIn(f"older data than the backup {first}", refusal.stderr)
+        self.assertEqual(backups(), ([first], first))
+        self.assertEqual(back_up(second, "0x10000000f").returncode, 0)
+        self.assertEqual(backups(), ([second], second))
 
 
 if __name__ == "__main__":

@@ -8,6 +8,10 @@ cluster_of() {
     sed -n 's/.*"cluster": *"\([0-9a-f]*\)".*/\1/p' "$1/backup.json" 2>/dev/null || true
 }
 
+zxid_of() {
+    sed -n 's/.*"zxid": *"\(0x[0-9a-f]*\)".*/\1/p' "$1/backup.json" | tail -n 1
+}
+
 # A restored copy has the cluster id of the original, so only the name tells these two apart.
 [ -s .release ] || echo "$NAME" >.release
 if [ "$(<.release)" != "$NAME" ]; then
@@ -53,6 +57,13 @@ if ((${#foreign[@]} > 0)); then
         exit 1
     fi
     echo "warning: these backups belong to other clusters, so they are never deleted: ${foreign[*]}" >&2
+fi
+
+# A server that was cut off can be behind the last backup, whose writes may have no other copy.
+if ((${#ready[@]} == 0 && ${#own[@]} > 0)) && [[ $(zxid_of "$unfinished") -lt $(zxid_of "${own[-1]}") ]]; then
+    echo "cannot back up $NAME: no server is ready, and the one that answered has older data than the backup ${own[-1]}." \
+        "No backup was changed. If the other servers have lost their data, restore that backup (docs/kubernetes.md#restore)." >&2
+    exit 1
 fi
 
 chmod -R g+rX "$unfinished" # for an uploader that runs as another user
