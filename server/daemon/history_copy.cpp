@@ -45,7 +45,7 @@ std::optional<bytes> read_history_copy(const std::filesystem::path& checkpoint) 
     }
     // Without the copy, a witness would give up its data, so only damage may count as its loss.
     if (error && error != std::errc::no_such_file_or_directory &&
-        !(opened && txnlog::is_damage_on_disk(error))) {
+        error != std::errc::is_a_directory && !(opened && txnlog::is_damage_on_disk(error))) {
         throw std::system_error{error, path + " cannot be read"};
     }
     try {

@@ -235,6 +235,7 @@ class LogVolume(QuarantineTestCase):
         self.unmount(member)
         member.start().await_log("quarantine: ")
         self.write(100, 10)
+        await_that(lambda: not os.path.exists(os.path.join(member.own_directory, "rebuild")), "the rebuild has ended")
         member.stop()
         self.mount(member)
         member.start()

@@ -121,21 +121,22 @@ bool was_log_begun(file_system& files, const std::string& folder, const unique_i
     return read_small_file(files, join_path(folder, log_begun_name)) == to_text(storage);
 }
 
-bool is_log_missing(file_system& files, const data_directory_options& options) try {
-    const std::string folder = join_path(options.data_directory, data_folder);
-    const std::optional<data_identity> identity = read_identity(files, folder);
-    if (!identity || !was_log_begun(files, folder, identity->storage) ||
-        read_small_file(files, join_path(folder, quarantine_note_name))) {
+bool is_log_missing(file_system& files, const data_directory_options& options) {
+    try {
+        const std::string folder = join_path(options.data_directory, data_folder);
+        const std::optional<data_identity> identity = read_identity(files, folder);
+        if (!identity || !was_log_begun(files, folder, identity->storage) ||
+            read_small_file(files, join_path(folder, quarantine_note_name))) {
+            return false;
+        }
+        const std::string path =
+            find_log(files, options.data_directory, options.log_data_directory);
+        const segment_list found = list_segments(files, path, std::nullopt);
+        return found.outcome == verdict::clean && found.segments.empty() &&
+               find_log_elsewhere(files, {folder, path, identity->storage}).empty();
+    } catch (const data_directory_error&) {
         return false;
     }
-    const std::string path = find_log(files, options.data_directory, options.log_data_directory);
-    const segment_list found = list_segments(files, path, std::nullopt);
-    return found.outcome == verdict::clean && found.segments.empty() &&
-           find_log_elsewhere(files, {folder, path, identity->storage}).empty();
-
-} catch (const data_directory_error&) {
-
-    return false;
 }
 
 bool is_first_start_unfinished(file_system& files, const std::string& folder) {

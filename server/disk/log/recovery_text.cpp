@@ -62,8 +62,8 @@ std::string explain_newer_format(const std::string& path) {
 
 std::string explain_foreign(const std::string& path) {
     return fmt::format(
-        "{} belongs to another data directory than the one configured; nothing was changed; check "
-        "dataDir and dataLogDir",
+        "{} belongs to another data directory than the one configured; the log was not changed; "
+        "check dataDir and dataLogDir, and that their volumes are mounted",
         path
     );
 }

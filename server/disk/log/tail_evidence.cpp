@@ -27,6 +27,9 @@ bool is_unfinished(
         if (header->segment_mark != mark || header->sequence != expected) {
             return header->segment_mark != mark || header->sequence < expected; // old content
         }
+        if (header->sector_summary == 0 && has_unknown_content(head, prior)) {
+            return true; // nothing can tell, and a power failure must need no operator
+        }
         const std::uint64_t size = padded_batch_size(header->body_size, sector_size);
         return prior.lacks_sector(offset, window.at(offset, size), header->sector_summary);
     }

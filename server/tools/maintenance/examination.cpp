@@ -342,16 +342,18 @@ private:
                 );
             }
         }
-        if (!has_log && applied > zxid{}) {
+        if (!has_log &&
+            (applied > zxid{} || txnlog::was_log_begun(files_, report_.path, identity_->storage))) {
             return report_.add(
                 severity::damage,
-                "the transaction log is missing, although the checkpoint holds transactions",
-                bytes{restore_advice}
-            );
-        }
-        if (!has_log && txnlog::was_log_begun(files_, report_.path, identity_->storage)) {
-            return report_.add(
-                severity::damage, "the transaction log is missing", bytes{restore_advice}
+                applied > zxid{}
+                    ? "the transaction log is missing, although the checkpoint holds transactions"
+                    : "the transaction log is missing",
+                fmt::format(
+                    "if {} is on a volume that is not mounted, mount it. Otherwise, {}",
+                    report_.log_path,
+                    restore_advice
+                )
             );
         }
         if (!has_log && report_.checkpoint_path.empty() && !report_.rebuild_note &&

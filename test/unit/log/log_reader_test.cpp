@@ -96,7 +96,10 @@ TEST_CASE(
 ) {
     log_files files;
     fill(files, 4);
-    REQUIRE_FALSE(append_synced(*open_log(files), 5, bytes(600, 'x')));
+    {
+        auto log = open_log(files);
+        REQUIRE_FALSE(append_synced(*log, 5, bytes(600, 'x')));
+    }
     erase_batch(files, 6);
     const read_back back = read_log(files);
     CHECK(back.report.outcome == verdict::torn_tail);
@@ -341,7 +344,10 @@ TEST_CASE("log reader: T4 a damaged floor at the end has lost no record", "[log]
 
 TEST_CASE("log reader: T4 a batch of an earlier release has no summary", "[log][reader]") {
     log_files files;
-    REQUIRE_FALSE(append_synced(*open_log(files), 1, bytes(2000, 'x')));
+    {
+        auto log = open_log(files);
+        REQUIRE_FALSE(append_synced(*log, 1, bytes(2000, 'x')));
+    }
     bytes first = files.content(first_segment).substr(block_offset(1), batch_header_size);
     batch_header header = *decode_batch_header(first);
     header.sector_summary = 0;

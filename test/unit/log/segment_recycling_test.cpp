@@ -120,8 +120,24 @@ TEST_CASE_METHOD(recycled_log, "recycling: only an unwritten sector makes a batc
 TEST_CASE_METHOD(recycled_log, "recycling: a file without a table is zeroed first", "[log]") {
     remove_table();
     CHECK(read_log(files).report.outcome == verdict::clean);
-    REQUIRE_FALSE(append_entry(*open_log(files, small_log(0x50)), 34, bytes(7000, 'x')));
+    auto reopened = open_log(files, small_log(0x50));
+    REQUIRE_FALSE(append_entry(*reopened, 34, bytes(7000, 'x')));
     files.power_loss({survival::kind::by_chance, GENERATE(range<std::uint64_t>(1, 20))});
+    const read_back back = read_log(files);
+    CHECK(back.report.outcome != verdict::corrupt);
+    CHECK(back.zxids().back() == 33);
+}
+
+TEST_CASE_METHOD(recycled_log, "recycling: a batch that 0.5.0 has torn is cut off", "[log]") {
+    const std::uint64_t offset = block_offset(2);
+    REQUIRE_FALSE(append_synced(log, 34, bytes(7000, 'x')));
+    remove_table();
+    bytes first = files.content(third).substr(offset, batch_header_size);
+    batch_header header = decode_batch_header(first).value();
+    header.sector_summary = 0;
+    encode(header, first.data());
+    files.damage(third, offset, first);
+    files.damage(third, offset + 512, bytes(512, 'o')); // the content of the old segment
     CHECK(read_log(files).report.outcome == verdict::torn_tail);
 }
 
