@@ -9,20 +9,21 @@
 
 namespace conclave::zab {
 
-/// Reached in 2076. A quarter of all epochs remains for elections, whatever a clock says.
+/// Reached in 2075. A quarter of all epochs remains for elections, whatever a clock says.
 inline constexpr std::int64_t clock_epoch_max = std::int64_t{3} << 29U;
 
-/// Returns the seconds since 2025. No ensemble has an election every second, so this exceeds the
-/// epochs that were used after any earlier jump to the clock.
+/// Returns the seconds since 2024. No ensemble has an election every second, so this exceeds the
+/// epochs that were used after any earlier jump to the clock. It also exceeds those of release
+/// 0.5.0, which counted from 2025 and added 2^20 for each restore.
 [[nodiscard]] constexpr epoch epoch_at(std::int64_t wall_ms) {
     using namespace std::chrono;
-    constexpr seconds start = sys_days{2025y / January / 1}.time_since_epoch();
+    constexpr seconds start = sys_days{2024y / January / 1}.time_since_epoch();
     const std::int64_t count = wall_ms / 1000 - start.count();
     return epoch{static_cast<std::uint32_t>(std::clamp<std::int64_t>(count, 0, clock_epoch_max))};
 }
 
 /// Returns the epoch above which restored data continue. The epoch of the data may be ahead of the
-/// clock, for example after `--epochs`. The jump then keeps that distance.
+/// clock, for example after a jump with a wrong one. The jump then keeps that distance.
 [[nodiscard]] constexpr epoch
 epoch_after_restore(epoch restored, std::int64_t restored_ms, std::int64_t wall_ms) {
     const std::int64_t then = epoch_at(restored_ms).value;

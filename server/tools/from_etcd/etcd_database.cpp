@@ -23,9 +23,8 @@ using archive::stored_user;
 
 /// The key of a row is the revision (8 bytes), '_', the number of the change in it (8 bytes), and
 /// 't' for a deletion.
-constexpr std::size_t put_size = 17;
-
 void copy_change(bytes_view place, bytes_view row, std::int64_t compacted, key_copy& to) {
+    constexpr std::size_t put_size = 17;
     const bool is_deletion = place.size() == put_size + 1 && place.ends_with('t');
     const auto revision = static_cast<std::int64_t>(big_endian(place));
     if (row.empty() && revision <= compacted) {
@@ -161,14 +160,6 @@ std::int64_t etcd_database::newest_revision() const {
         newest = row.empty() ? newest : std::max(newest, big_endian(place));
     });
     return static_cast<std::int64_t>(newest);
-}
-
-bool etcd_database::has_bumped_revision() const {
-    bool is_bump = false;
-    file_.for_each("key", [&](bytes_view place, bytes_view row) {
-        is_bump = place.size() == put_size && row.empty();
-    });
-    return is_bump;
 }
 
 lease_times etcd_database::leases() const {

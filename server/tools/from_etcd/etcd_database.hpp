@@ -41,10 +41,6 @@ public:
         return !file_.find("cluster", "clusterVersion") && file_.find("meta", "storageVersion");
     }
 
-    /// True if the last row is the empty put of `etcdutl snapshot restore --bump-revision`. Reads
-    /// all rows.
-    [[nodiscard]] bool has_bumped_revision() const;
-
     [[nodiscard]] bool has_torn_commit() const { return file_.has_torn_commit(); }
 
     /// The last entry of the write-ahead log that the database contains.

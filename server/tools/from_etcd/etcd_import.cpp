@@ -108,8 +108,8 @@ std::string import_etcd(const etcd_files& from, const maintenance::data_place& i
             copy.note("etcd had raised an alarm, which was not imported");
         }
         // etcd's own data are moving in, and its clients resume their watches. A snapshot of
-        // Conclave is a backup, unless the operator has chosen the next revision with etcdutl.
-        if (database.is_snapshot_of_conclave() && !database.has_bumped_revision()) {
+        // Conclave is a backup.
+        if (database.is_snapshot_of_conclave()) {
             directory.mark_as_restored();
         }
         return "imported " + directory.finish(secret_origin::content, used);

@@ -42,19 +42,19 @@ result<epoch, std::string>
 last_epoch(const replica::history_row& restored, std::optional<std::uint32_t> skipped_count) {
     using namespace std::chrono;
     const epoch reached = restored.applied.at.at.in_epoch();
-    if (skipped_count) {
-        const std::int64_t last = std::int64_t{reached.value} + *skipped_count;
-        if (last > zab::clock_epoch_max) {
-            return unexpected{fmt::format(
-                "--epochs {} leaves too few epochs for elections: use a smaller value, or omit it",
-                *skipped_count
-            )};
-        }
-        return epoch{static_cast<std::uint32_t>(last)};
-    }
     constexpr std::int64_t skew_ms_max = 60'000;
     const std::int64_t now_ms = system_clock::now().time_since_epoch() / 1ms;
-    if (now_ms + skew_ms_max < restored.time_ms || zab::epoch_at(now_ms) == epoch{}) {
+    const std::int64_t last = std::int64_t{reached.value} + skipped_count.value_or(0);
+    if (skipped_count && last > zab::clock_epoch_max) {
+        return unexpected{fmt::format(
+            "--epochs {} leaves too few epochs for elections: use a smaller value, or omit it",
+            *skipped_count
+        )};
+    }
+    if (now_ms + skew_ms_max >= restored.time_ms && zab::epoch_at(now_ms) != epoch{}) {
+        return reached; // an epoch ahead of the clock would make a later restore go back
+    }
+    if (!skipped_count) {
         return unexpected{fmt::format(
             "the clock of this machine shows {}, and the backup is of {}. New zxids and revisions "
             "follow from the clock, so they could repeat earlier ones. Set the clock. If the time "
@@ -63,7 +63,7 @@ last_epoch(const replica::history_row& restored, std::optional<std::uint32_t> sk
             iso_time(restored.time_ms)
         )};
     }
-    return reached;
+    return epoch{static_cast<std::uint32_t>(last)};
 }
 
 using state_builder = std::function<

@@ -16,7 +16,7 @@
 namespace conclave::maintenance {
 
 struct restore_target : backup_target {
-    /// Epochs to skip besides the jump to the clock. With it, the clock need not be plausible.
+    /// Epochs to skip if the clock is behind the backup, instead of refusing the restore.
     std::optional<std::uint32_t> epochs_passed_over;
 };
 

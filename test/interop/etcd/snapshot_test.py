@@ -64,9 +64,9 @@ class RestoredDirectories(SnapshotCase):
         self.assertEqual(root.must("kv/range", **ALL_KEYS)["kvs"], seen["keys"][-1])
         self.assertIn("compacted", root.call("kv/range", key=b"/old", revision=seen["revision"] + 999)["message"])
 
-    def test_a_snapshot_of_conclave_repeats_no_revision_unless_the_operator_chooses_one(self):
+    def test_a_snapshot_of_conclave_repeats_no_revision(self):
         source = self.make_conclave().start()
-        saved = Client(source).put(b"/saved")
+        Client(source).put(b"/saved")
         file, revisions = self.save(source), [Client(source).put(b"/lost")]
 
         def next_revision(version, *options):
@@ -76,8 +76,8 @@ class RestoredDirectories(SnapshotCase):
             return Client(server.start()).put(b"/next")
 
         revisions += [next_revision(version) for version in PROGRAMS]
+        revisions += [next_revision("3.7", "--bump-revision=1000", "--mark-compacted") for _ in range(2)]
         self.assertEqual(revisions, sorted(set(revisions)))
-        self.assertEqual(next_revision("3.7", "--bump-revision=1000", "--mark-compacted"), saved + 1001)
 
 
 class TheWayBack(SnapshotCase):

@@ -9,8 +9,8 @@ namespace conclave::zab {
 
 namespace {
 
-constexpr std::int64_t ms_at(std::int64_t seconds_since_2025) {
-    return (1'735'689'600 + seconds_since_2025) * 1000;
+constexpr std::int64_t ms_at(std::int64_t seconds_since_2024) {
+    return (1'704'067'200 + seconds_since_2024) * 1000;
 }
 
 } // namespace
