@@ -1,7 +1,5 @@
 #include "client/shell/event_loop.hpp"
 
-#include "client/shell/ignored_signals.hpp"
-
 #include <boost/asio/ip/tcp.hpp>
 
 #include <csignal>
@@ -30,10 +28,7 @@ void start_resolver_without_signals(boost::asio::io_context& context) {
 
 } // namespace
 
-event_loop::event_loop() : interrupts_(context_), resizes_(context_) {
-    if (!was_ignored_at_start(SIGINT)) {
-        interrupts_.add(SIGINT);
-    }
+event_loop::event_loop() : interrupts_(context_, SIGINT), resizes_(context_) {
     start_resolver_without_signals(context_);
     await_interrupt();
 }

@@ -1,5 +1,5 @@
 /// Signals that the caller has made the shell ignore, as `nohup` does. They stay ignored in the
-/// shell and in the programs that it runs.
+/// programs that the shell runs, and in `lock` and `elect`.
 #pragma once
 
 namespace conclave::shell {

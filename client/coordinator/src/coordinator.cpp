@@ -457,9 +457,10 @@ coordinator::commit(const client::transaction& steps, std::int64_t fencing_token
 }
 
 void coordinator::remove_subtree(const std::string& path) {
+    const std::thread::id caller = std::this_thread::get_id();
     translating(path, [&] {
         wait_for<void>(*state_->loop, [&](auto handler) {
-            recipes::async_remove_subtree(state_->keeper->session(), path, std::move(handler));
+            recipes::async_remove_subtree(state_->session_for(caller), path, std::move(handler));
         });
     });
 }

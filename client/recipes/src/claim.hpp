@@ -36,9 +36,10 @@ struct claim {
         beat = std::move(confirming);
     }
 
-    std::shared_ptr<heartbeat> beat; ///< null after the release, and for what excludes nobody
-    std::uint64_t lapse_count = 0;   ///< of `beat`, at the acquisition
-    bool is_in_queue = false;        ///< Its siblings are contenders, and one may be a rival.
+    std::shared_ptr<heartbeat>
+        beat; ///< null after the release, and for a claim that excludes no other
+    std::uint64_t lapse_count = 0; ///< of `beat`, at the acquisition
+    bool is_in_queue = false;      ///< Its siblings are contenders, and one may be a rival.
     bool are_threats_watched = false;
     client::watch arrivals;
     std::optional<asio::steady_timer> listing_pause;

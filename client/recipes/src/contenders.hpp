@@ -21,7 +21,7 @@ struct contest_rules {
 [[nodiscard]] contest_rules write_rules(layout names);
 [[nodiscard]] contest_rules latch_rules();
 
-/// What the name of a node begins with, without its number. `uuid` is a version 4 UUID.
+/// Returns a node's name without its number. `uuid` is a version 4 UUID.
 [[nodiscard]] std::string name_prefix(const contest_rules& rules, std::string_view uuid);
 
 /// The names that end with a sequence number, in their order.

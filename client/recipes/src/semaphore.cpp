@@ -6,6 +6,7 @@
 #include "client/recipes/src/nodes.hpp"
 #include "client/recipes/src/unique_node.hpp"
 
+#include <conclave/lock_names.hpp>
 #include <conclave/path.hpp>
 #include <conclave/text.hpp>
 
@@ -23,6 +24,11 @@ struct lease_pool {
 };
 
 namespace {
+
+bool is_lock_contender(std::string_view name) {
+    const auto parsed = lock_names::parse(name);
+    return parsed && parsed->kind != lock_names::family::unknown;
+}
 
 /// One acquisition, from the turn to the lease.
 class lessee {
@@ -85,8 +91,8 @@ private:
         co_return failed;
     }
 
-    /// The leases of the other layout are elsewhere, and would not be counted. kazoo stores its
-    /// number of leases as the data of the path.
+    /// The owner of a lock and the leases of the other layout would not be counted. kazoo stores
+    /// its number of leases as the data of the path.
     asio::awaitable<error_code> refuse_other_recipes() {
         const bool is_kazoo = options().names == layout::kazoo;
         while (true) {
@@ -101,7 +107,8 @@ private:
                 co_return failed == errc::no_node ? error_code{} : failed;
             }
             const auto stored = text::to_number<std::size_t>(node.data);
-            if (is_kazoo && stored && *stored != pool_->lease_count) {
+            if ((is_kazoo && stored && *stored != pool_->lease_count) ||
+                std::ranges::any_of(found.names, is_lock_contender)) {
                 co_return make_error_code(error::other_recipe);
             }
             const layout other = is_kazoo ? layout::curator : layout::kazoo;

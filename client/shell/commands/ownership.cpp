@@ -284,6 +284,9 @@ outcome<> run_while_owned(shell& in, const arguments& given, wait_limit_ms limit
     if (given.has("latch") && (given.has("kazoo") || given.has("kv"))) {
         return misused("-latch, -kazoo and -kv choose different elections: use one of them");
     }
+    if (was_ignored_at_start(SIGINT)) {
+        std::signal(SIGINT, SIG_IGN); // The event loop listens to it for all other commands.
+    }
     if (given.has("kv")) {
         return run_while_key_owned(in, given, limit);
     }
@@ -299,8 +302,8 @@ outcome<> run_while_owned(shell& in, const arguments& given, wait_limit_ms limit
     });
     if (!ran && owner.loss() == recipes::error::other_recipe) {
         in.output().remark(fmt::format(
-            "a program has joined {}{}, which does not wait for this command; choose that recipe "
-            "with -kazoo or elect -latch, or use another path",
+            "a program has joined {}{}, which does not wait for this command; use another path, or "
+            "the option for that recipe (-kazoo, elect -latch, or none for a mutex)",
             given.word(0),
             recipe_remark(owner.rival(), rules)
         ));

@@ -109,7 +109,7 @@ private:
         return has_children;
     }
 
-    /// Recognizes `setsid` and `nohup`. What a process has only inherited makes it no daemon: an
+    /// Recognizes `setsid` and `nohup`. Inherited state makes a process no daemon: an
     /// ignored SIGHUP, or a session such as the one that `su -c` starts.
     [[nodiscard]] bool is_daemon(pid_t id) const {
         const bool may_have_inherited = program_ignored_hangup_ || was_ignored_at_start(SIGHUP);

@@ -1,4 +1,4 @@
-/// What the name of a znode tells about its place in the queue of a lock or an election.
+/// Reads a znode's place in the queue of a lock or an election from its name.
 #pragma once
 
 #include <cstdint>

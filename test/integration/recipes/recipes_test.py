@@ -100,14 +100,15 @@ class Layouts:
     def start_job(self, *words):
         """Runs a job under the shell. It prints a line, and ends when its input does."""
         process = subprocess.Popen(
-            [programs.program_path("conclave"), "-s", self.server.connect_string, *words, self.path, "--", "sh", "-c", "echo; exec cat"],
+            [programs.program_path("conclave"), "-s", self.server.connect_string, *words, self.path,
+             "--", "sh", "-c", "echo; exec cat"],
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
         self.enterContext(process)
         self.addCleanup(process.kill)
         return process
 
     def check_the_shell_beside(self, verb, recipe, *words):
-        """`words` choose another recipe than `verb`. Whoever comes first, the job does not go on beside its owner."""
+        """`words` choose another recipe than `verb`. In either order, the job does not keep running beside its owner."""
         held = self.theirs.begin(verb, self.path)
         held.result()
         refused = self.start_job("lock", "-t", "0", *words)

@@ -175,7 +175,7 @@ TEST_CASE("coordinator: an outage blocks a read only until the stop", "[coordina
     program one{server, 6s};
     const auto outcome = one.zk.run_with_lock("/lock", [&](const auto& stop, auto) {
         server.partition();
-        CHECK(code_of([&] { one.zk.get("/"); }) == errc::operation_timeout);
+        CHECK(code_of([&] { one.zk.get("/"); }) == client::error::not_sent);
         sleep_for(stop, 1min);
         server.heal();
     });

@@ -198,6 +198,8 @@ asio::awaitable<void> leases_are_not_overlooked(layout names) {
     CHECK(lease_refused == error::other_recipe);
     co_await lease.async_release(throwing);
     const ownership held = co_await door.async_acquire(throwing);
+    const auto [refused_beside_lock, none] = co_await slots.async_acquire(as_result);
+    CHECK(refused_beside_lock == error::other_recipe);
     CHECK(held.is_held());
 }
 

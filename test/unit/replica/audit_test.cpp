@@ -124,6 +124,11 @@ TEST_CASE("audit: of a multi each operation or the failure of all", "[audit]") {
     CHECK(failed.operation == "multiOperation");
     CHECK(failed.path.empty());
     CHECK(!failed.succeeded);
+    const multi_header check{static_cast<std::int32_t>(opcode::check), false, -1};
+    const bytes heartbeat = request_frame(
+        1, opcode::multi, check, check_request{"/none", -1}, multi_header{-1, true, -1}
+    );
+    CHECK(server.give(heartbeat).empty());
     const std::vector<audit_event> done = server.give(multi("/m"));
     REQUIRE(done.size() == 2);
     CHECK(done[0].operation == "create");

@@ -145,7 +145,10 @@ TEST_CASE_METHOD(budgeted_server, "budgets: a large multi passes on credit", "[b
 
     SECTION("other sessions and other rates do not pay for it") {
         CHECK(is_served_after(client, get_frame("/a"), 0s));
-        CHECK(is_served_after(server->open(), checks_frame(1), 100ms));
+        CHECK(is_served_after(server->open(), checks_frame(2), 200ms));
+    }
+    SECTION("the heartbeat of a lock does not wait") {
+        CHECK(is_served_after(client, checks_frame(1), 0s));
     }
     SECTION("small writes of its session wait and pass") {
         CHECK_FALSE(is_served_after(client, checks_frame(2), 1990ms));

@@ -6,6 +6,7 @@
 
 #include <conclave/znode_text.hpp>
 
+#include <algorithm>
 #include <utility>
 
 namespace conclave::zookeeper {
@@ -126,7 +127,11 @@ std::vector<audit_event> audit_of_request(opcode type, bytes_view body) {
 std::vector<audit_event>
 audit_of_outcome(std::vector<audit_event> asked, opcode type, const write_result& outcome) {
     const bool failed = outcome.error != errc::ok || !outcome.operations.empty();
-    if (type == opcode::multi && failed) {
+    const bool only_checks = !asked.empty() && std::ranges::all_of(asked, [](const auto& each) {
+        return each.operation.empty();
+    });
+    // The heartbeat of a lock's owner is such a multi, and it cannot change anything.
+    if (type == opcode::multi && failed && !only_checks) {
         audit_event whole = event_of("multiOperation", {});
         whole.succeeded = false;
         return {std::move(whole)};

@@ -79,6 +79,9 @@ bool budget_delays::is_denied(const connection& by, opcode type, bytes_view path
 replica::prefix_budgets::claim
 budget_delays::claim_of(connection& by, opcode type, bytes_view body) {
     replica::prefix_budgets::claim made{budgets_, by.session};
+    if (type == opcode::multi && is_single_check(body)) {
+        return made; // The heartbeat of a lock's owner is as free as a ping.
+    }
     if (type == opcode::multi || type == opcode::multi_read) {
         bool has_failed = false;
         for_each_operation(body, [&](opcode of_operation, bytes_view record) {

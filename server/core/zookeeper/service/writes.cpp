@@ -278,6 +278,19 @@ bool adds_data(opcode type, bytes_view body) {
     });
 }
 
+bool is_single_check(bytes_view body) {
+    jute::reader in{body};
+    multi_header first;
+    in(first);
+    if (first.done || static_cast<opcode>(first.type) != opcode::check) {
+        return false;
+    }
+    check_request check;
+    multi_header second;
+    in(check, second);
+    return in.ok() && second.done;
+}
+
 bool sets_metadata(const action& what) {
     const auto* const all = std::get_if<tree_changes>(&what);
     return all != nullptr && std::ranges::any_of(all->changes, [](const tree::change& each) {

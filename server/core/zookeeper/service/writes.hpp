@@ -40,6 +40,9 @@ struct write_rules {
 /// extensions.hpp, and read `tree::set_metadata`.
 inline constexpr std::uint16_t peer_version_of_extensions = 10;
 
+/// True if the body of a multi has one check and nothing else.
+[[nodiscard]] bool is_single_check(bytes_view body);
+
 /// True if the action needs `peer_version_of_extensions`.
 [[nodiscard]] bool sets_metadata(const action& what);
 
