@@ -1,4 +1,4 @@
-/// What kind of node a node is.
+/// The mode of a node: persistent, ephemeral, container or TTL.
 #pragma once
 
 #include <conclave/client/node.hpp>

@@ -1,4 +1,4 @@
-/// What is in the nodes of a subtree: read from servers in batches.
+/// The contents of the nodes of a subtree, read from servers in batches.
 #pragma once
 
 #include "client/shell/node_mode.hpp"

@@ -9,6 +9,7 @@
 #include "client/shell/subtree_removal.hpp"
 
 #include <conclave/path.hpp>
+#include <conclave/shell_word.hpp>
 
 #include <fmt/format.h>
 
@@ -60,32 +61,49 @@ outcome<> check_can_move(node_server& server, const std::string& from, const std
 outcome<> copy_then_remove(shell& in, const copy_order& order, copy_plan& plan) {
     const std::string& from = order.source_name;
     const std::string to = order.server.to_user(order.root);
-    const std::string unfinished =
-        fmt::format("{} is unchanged: delete {} and try again", from, to);
+    const std::string unfinished = fmt::format(
+        "{0} is unchanged. To finish, stop the writers of both paths, then run cp -r -f {0} {1} "
+        "and rm -r {0}",
+        shell_word(from),
+        shell_word(to)
+    );
     if (auto copied = write_copy(in, order, plan, unfinished); !copied) {
         return copied;
     }
-    const std::string advice = fmt::format(
-        "{1} has all znodes as they were copied. To finish the move, stop the writers, then run "
-        "cp -r -f {0} {1} and rm -r {0}",
-        from,
-        to
-    );
     progress removed{in, "removed", plan.node_count};
-    const auto kept = remove_source(order, order.server.to_server(from), [&](std::size_t count) {
-        removed.show(count);
-    });
-    if (!kept) {
-        return with_sequel(kept.error(), advice);
+    std::size_t changed_count = 0;
+    std::size_t deleted_count = 0;
+    const auto done = remove_source(
+        order,
+        order.server.to_server(from),
+        [&](std::size_t count) { removed.show(count); },
+        [&](const std::string& path, bool is_deleted) {
+            ++(is_deleted ? deleted_count : changed_count);
+            in.output().remark(
+                fmt::format("{} during the move: {}", is_deleted ? "deleted" : "changed", path)
+            );
+        }
+    );
+    // Applications may use the copy by now, so the advice must not overwrite all of it.
+    const std::string advice = fmt::format(
+        "{1} has all znodes as they were copied. Stop the writers of {0}, apply their changes to "
+        "{1} (diff {0} {1} compares the two), then delete the rest with rm -r -f {0}",
+        shell_word(from),
+        shell_word(to)
+    );
+    if (!done) {
+        return with_sequel(done.error(), advice);
     }
-    if (kept->changed_count != 0) {
+    if (changed_count + deleted_count != 0) {
         return failed_as(
             exit_code::conflict,
             fmt::format(
-                "other clients changed {} znodes during the move, first {}. These stay in {}. {}",
-                kept->changed_count,
-                kept->first_changed,
+                "other clients changed {} and deleted {} znodes during the move. Changed znodes "
+                "stay in {}, and the copies of deleted ones in {}. {}",
+                changed_count,
+                deleted_count,
                 from,
+                to,
                 advice
             )
         );
@@ -103,11 +121,11 @@ outcome<> copy(shell& in, const arguments& given) {
     node_server server{in};
     node_spool nodes;
     const auto existing = given.has("f") ? existing_nodes::overwrite : existing_nodes::refuse;
-    const copy_order order{server, nodes, from, server.to_server(to), existing};
+    const copy_order order{server, nodes, from, server.to_server(to), existing, given.has("plain")};
     auto done = check_places(from, to, given.has("f"));
     done = done && !given.has("r") ? check_is_alone(in.server(), from) : done;
     done = done ? server.learn_limits(order.root) : done;
-    done = done ? check_modes_are_known(server, given.has("persistent")) : done;
+    done = done ? check_modes_are_known(server, order.is_plain) : done;
     done = done ? read_source(in, order, from, false) : done;
     auto plan = done ? check_copy(in, order) : unexpected{done.error()};
     if (!plan) {

@@ -152,7 +152,11 @@ outcome<> edit(shell& in, const arguments& given) {
         return {};
     }
     if (const auto written = write_if_unchanged(in, path, node->stat, *std::move(data)); !written) {
-        return with_sequel(written.error(), fmt::format("Your text is saved in {}", *name));
+        failure why = written.error();
+        if (why.error == errc::bad_version) {
+            why.text = path + ": version mismatch: another client has changed or replaced the node";
+        }
+        return with_sequel(why, fmt::format("Your text is saved in {}", *name));
     }
     remove_file(*name);
     in.print(answer::done{fmt::format(

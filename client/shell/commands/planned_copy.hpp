@@ -1,4 +1,4 @@
-/// What `cp`, `mv` and `import` show their user while a copy is checked and written.
+/// The progress and the remarks that `cp`, `mv` and `import` show while they check and write.
 #pragma once
 
 #include "client/shell/copy/copy_plan.hpp"

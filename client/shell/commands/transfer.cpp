@@ -6,7 +6,7 @@
 #include "client/shell/script_reader.hpp"
 #include "client/shell/shell.hpp"
 #include "client/shell/subtree_file.hpp"
-#include "common/files/replacement.hpp"
+#include "common/files/user_file.hpp"
 
 #include <fmt/format.h>
 
@@ -19,7 +19,6 @@
 #include <iostream>
 #include <memory>
 #include <optional>
-#include <sys/stat.h>
 #include <unistd.h>
 #include <utility>
 #include <vector>
@@ -53,42 +52,14 @@ struct exported_nodes {
     }
 };
 
-unexpected<failure> not_written(const std::string& name, int why) {
-    return failed_because(fmt::format("{} cannot be written: {}", name, std::strerror(why)));
-}
-
-/// Takes the place of an earlier file once it is whole, so that a server that is gone or a disk
-/// that is full does not cost the earlier one.
-outcome<std::size_t>
-export_to_new_file(const exported_nodes& nodes, const std::filesystem::path& name) {
-    const auto create = [](const std::string& fresh) { // private: lists hold hashes of passwords
-        return ::open(fresh.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    };
-    files::replacement next{name, ".new", create};
-    if (next.failure()) {
-        return not_written(next.temporary_path(), next.failure().value());
-    }
-    std::ofstream file{next.temporary_path(), std::ios::binary};
-    auto count = nodes.write(file);
-    file.close();
-    if (count && (!file || !next.commit())) {
-        return not_written(name.string(), file ? next.failure().value() : errno);
-    }
-    return count;
-}
-
-outcome<std::size_t>
-export_to_file(const exported_nodes& nodes, const std::filesystem::path& name) {
-    std::error_code failed;
-    const std::filesystem::file_status there = std::filesystem::status(name, failed);
-    if (!std::filesystem::exists(there)) {
-        return export_to_new_file(nodes, name);
-    }
-    if (std::filesystem::is_regular_file(there)) { // a symbolic link stays
-        return export_to_new_file(nodes, std::filesystem::canonical(name, failed));
-    }
-    std::ofstream pipe{name, std::ios::binary};
-    return pipe ? nodes.write(pipe) : outcome<std::size_t>{not_written(name.string(), errno)};
+outcome<std::size_t> export_to_file(const exported_nodes& nodes, const std::string& name) {
+    outcome<std::size_t> count{0};
+    const std::error_code failed = files::write_user_file(name, [&](std::ostream& to) {
+        count = nodes.write(to);
+        return count.has_value();
+    });
+    return failed ? failed_because(fmt::format("{} cannot be written: {}", name, failed.message()))
+                  : count;
 }
 
 /// Copies what can be read only once. The session lives on while the input is slow.
@@ -150,7 +121,7 @@ outcome<> export_subtree(shell& in, const arguments& given) {
     node_server server{in};
     const exported_nodes nodes{in, server, given.word(0)};
     auto possible = server.learn_limits(server.to_server(nodes.root));
-    possible = possible ? check_modes_are_known(server, given.has("persistent")) : possible;
+    possible = possible ? check_modes_are_known(server, given.has("plain")) : possible;
     if (!possible) {
         return possible;
     }
@@ -181,8 +152,16 @@ outcome<> import_subtree(shell& in, const arguments& given) {
         server.to_server(root),
         given.has("r")   ? existing_nodes::replace
         : given.has("f") ? existing_nodes::overwrite
-                         : existing_nodes::refuse};
+                         : existing_nodes::refuse,
+        given.has("plain")};
     auto done = read_file(in, **file, order);
+    if (done && given.has("r") && nodes.count() == 0) {
+        return failed_because(fmt::format(
+            "{} has no znodes, so -r would delete all of {}. Nothing was changed",
+            order.source_name,
+            root
+        ));
+    }
     done = done ? server.learn_limits(order.root) : done;
     auto plan = done ? check_copy(in, order) : unexpected{done.error()};
     if (!plan) {

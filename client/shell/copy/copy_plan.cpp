@@ -53,14 +53,15 @@ private:
         std::string path;
         std::optional<std::size_t> index; ///< in the plan; nothing if the source lacks the node
         std::size_t number = 0;           ///< in the source
-        std::string anchor;               ///< itself or its nearest ancestor that exists
+        existing_node anchor;             ///< itself or its nearest ancestor that exists
         std::optional<client::acl> new_acl{};
         bool knows_counter = false;
         std::uint32_t wanted_counter = 0;
         std::uint32_t present_counter = 0;
-        std::uint32_t created_count = 0;
+        bool has_numbered_child = false;
+        std::vector<std::size_t> created{}; ///< the indexes of its new children
 
-        [[nodiscard]] bool exists() const { return anchor == path; }
+        [[nodiscard]] bool exists() const { return anchor.path == path; }
     };
 
     outcome<> decide_waiting() {
@@ -122,12 +123,14 @@ private:
 
     /// A source without counters must not hand out the numbers of its children again.
     void note_sequence_number(const std::string& path) {
-        if (open_.empty() || open_.back().knows_counter ||
-            open_.back().path != path::parent_of(path)) {
+        const auto number = sequence_number_of(path::name_of(path));
+        if (!number || open_.empty() || open_.back().path != path::parent_of(path)) {
             return;
         }
-        if (const auto number = sequence_number_of(path::name_of(path))) {
-            open_.back().wanted_counter = std::max(open_.back().wanted_counter, *number + 1);
+        open_node& parent = open_.back();
+        parent.has_numbered_child = true;
+        if (!parent.knows_counter) {
+            parent.wanted_counter = std::max(parent.wanted_counter, *number + 1);
         }
     }
 
@@ -136,10 +139,11 @@ private:
             return found;
         }
         open_node& parent = open_.back();
-        if (parent.created_count++ == 0) {
+        if (parent.created.empty()) {
             require_on(parent, permission::create, path);
         }
-        rights_.require_valid(node.contents, parent.anchor, path);
+        parent.created.push_back(plan_.nodes.size() - 1);
+        rights_.require_valid(node.contents, parent.anchor.path, path);
         quotas_.note_write(path, 1, std::ssize(node.contents.data));
         plan_.nodes.back().creates = true;
         ++plan_.node_count;
@@ -174,13 +178,14 @@ private:
             const bool knows_mode = wanted.next_sequence || wanted.mode != node_mode{};
             planned.sets_data = !is_root || may_differ;
             planned.sets_acl = has_other_acl;
-            planned.sets_mode = knows_mode && wanted.mode != old.mode && path != "/";
+            planned.sets_mode =
+                knows_mode && wanted.mode != old.mode && path != "/" && !omits_metadata();
         }
         plan_.node_count += is_root ? 0 : 1;
         if (auto allowed = check_overwrite(path, wanted, old); !allowed) {
             return allowed;
         }
-        open_node& opened = open(path, node, path);
+        open_node& opened = open(path, node, {path, planned.sets_acl});
         opened.present_counter = old.next_sequence.value_or(0);
         if (planned.sets_acl) {
             opened.new_acl = wanted.access;
@@ -205,7 +210,8 @@ private:
         }
         if (!server_.takes_extensions()) {
             return failed_because(fmt::format(
-                "{} must become a {} znode, but {} cannot change the mode of a znode",
+                "{} must become a {} znode, but {} cannot change the mode of a znode. To leave "
+                "modes and counters out, pass -plain",
                 server_.to_user(path),
                 name(wanted.mode.what),
                 server_.without_extensions()
@@ -228,7 +234,7 @@ private:
         }
     }
 
-    open_node& open(const std::string& path, const spooled_node& node, std::string anchor) {
+    open_node& open(const std::string& path, const spooled_node& node, existing_node anchor) {
         open_node opened{path, plan_.nodes.size() - 1, node.number, std::move(anchor)};
         opened.knows_counter = node.contents.next_sequence.has_value();
         opened.wanted_counter = node.contents.next_sequence.value_or(0);
@@ -261,7 +267,7 @@ private:
         if (found && is_ephemeral(*found)) {
             return server_.failed(errc::no_children_for_ephemerals, path);
         }
-        open_.push_back({parent, std::nullopt, 0, parent});
+        open_.push_back({parent, std::nullopt, 0, {parent}});
         return {};
     }
 
@@ -273,24 +279,40 @@ private:
             return {};
         }
         node_plan& planned = plan_.nodes[*node.index];
-        planned.creates_children = node.created_count != 0;
-        if (node.wanted_counter <= std::uint64_t{node.present_counter} + node.created_count) {
-            return {};
-        }
+        planned.creates_children = !node.created.empty();
+        const std::uint32_t wanted = node.wanted_counter;
+        const bool is_reached = wanted <= node.present_counter + node.created.size();
         if (!server_.takes_extensions()) {
-            return failed_because(fmt::format(
-                "the next sequential child of {} must get the number {}, but {} cannot set that "
-                "counter, and would hand out used numbers again",
-                server_.to_user(node.path),
-                node.wanted_counter,
-                server_.without_extensions()
-            ));
+            return is_reached || omits_metadata() ? outcome<>{} : refuse_counter(node);
         }
-        planned.next_sequence = node.wanted_counter - node.created_count;
-        if (node.exists()) {
-            rights_.require(node.path, permission::admin, node.path);
+        // With the final counter in place first, a concurrent or later client never gets the name
+        // of a child that is still to come, even if the copy is interrupted.
+        if (wanted > node.present_counter && (!is_reached || node.has_numbered_child)) {
+            planned.next_sequence = wanted;
+            if (node.exists()) {
+                rights_.require(node.path, permission::admin, node.path);
+            }
+        }
+        for (const std::size_t child : node.created) {
+            plan_.nodes[child].is_counted =
+                planned.next_sequence != 0 || (wanted != 0 && wanted == node.present_counter);
         }
         return {};
+    }
+
+    [[nodiscard]] outcome<> refuse_counter(const open_node& node) const {
+        return failed_because(fmt::format(
+            "the next sequential child of {} must get the number {}, but {} cannot set that "
+            "counter, and would hand out used numbers again. If no client creates sequential "
+            "children there, pass -plain",
+            server_.to_user(node.path),
+            node.wanted_counter,
+            server_.without_extensions()
+        ));
+    }
+
+    [[nodiscard]] bool omits_metadata() const {
+        return order_.is_plain && !server_.takes_extensions();
     }
 
     const copy_order& order_;

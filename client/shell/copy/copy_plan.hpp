@@ -1,4 +1,4 @@
-/// What a copy will do at its destination. `cp`, `mv` and `import` all make this plan first.
+/// The changes of a copy at its destination. `cp`, `mv` and `import` all make this plan first.
 #pragma once
 
 #include "client/shell/copy/node_server.hpp"
@@ -11,7 +11,7 @@
 
 namespace conclave::shell {
 
-/// What becomes of nodes that exist at the destination.
+/// The treatment of nodes that exist at the destination.
 enum class existing_nodes : std::uint8_t {
     refuse,    ///< nothing is written if one of the copied nodes exists
     overwrite, ///< they get the data, the ACL and the mode of the source
@@ -24,6 +24,7 @@ struct copy_order {
     std::string source_name; ///< for messages
     std::string root;        ///< of the destination, as the server knows it
     existing_nodes existing = existing_nodes::refuse;
+    bool is_plain = false; ///< modes and counters that the server cannot set are left out
 
     [[nodiscard]] std::string path_of(const spooled_node& node) const;
 };
@@ -31,12 +32,12 @@ struct copy_order {
 /// The writes for one node of the spool. Nothing is set for a node that is left out.
 struct node_plan {
     bool creates : 1 = false;
+    bool is_counted : 1 = false; ///< the counter of its parent includes it already
     bool sets_data : 1 = false;
     bool sets_acl : 1 = false;
     bool sets_mode : 1 = false;
     bool creates_children : 1 = false;
-    /// The counter before the children are created, each of which advances it; 0: it stays.
-    std::uint32_t next_sequence = 0;
+    std::uint32_t next_sequence = 0; ///< set before the children are created; 0: it stays
 };
 
 /// Ephemeral nodes are never touched: those of the source are not written, and those of the

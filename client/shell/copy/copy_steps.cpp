@@ -73,7 +73,9 @@ std::vector<write_step>
 steps_for(const std::string& path, const node_contents& node, const node_plan& planned) {
     std::vector<write_step> steps;
     if (planned.creates) {
-        steps.push_back(create_step(path, node));
+        steps.push_back(
+            planned.is_counted ? create_copy_step(path, node) : create_step(path, node)
+        );
     }
     if (planned.sets_data) {
         steps.push_back(set_data_step(path, node));

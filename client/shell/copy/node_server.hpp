@@ -74,7 +74,7 @@ private:
     std::optional<get_limits_response> limits_;
 };
 
-/// True for the znodes that every tree has, and that nobody can delete.
+/// True for the znodes that every tree has, and that no client can delete.
 [[nodiscard]] bool is_reserved(std::string_view path);
 
 } // namespace conclave::shell

@@ -82,17 +82,20 @@ void permission_check::require_valid(
 void permission_check::require_under(
     const client::acl& entries,
     std::int32_t needed,
-    const std::string& anchor,
+    const existing_node& anchor,
     const std::string& about
 ) {
-    if (is_new(entries, needed)) {
-        const std::string parent = probe_below(anchor);
-        probes_.push_back(
-            {{creation_with(entries, parent), step_that_needs(needed, parent)},
-             errc::no_auth,
-             about}
-        );
+    if (!is_new(entries, needed)) {
+        return;
     }
+    const bool uses_anchor = anchor.gets_acl && at_.takes_extensions();
+    const std::string parent = uses_anchor ? anchor.path : probe_below(anchor.path);
+    probes_.push_back(
+        {{uses_anchor ? set_acl_step(parent, entries) : creation_with(entries, parent),
+          step_that_needs(needed, parent)},
+         errc::no_auth,
+         about}
+    );
 }
 
 void permission_check::require_leaf(const std::string& path) {
@@ -161,7 +164,8 @@ outcome<> permission_check::send_probes() {
     for (std::size_t index = 0; index < sent.size(); ++index) {
         const auto& [error, failed_step] = results[index];
         const std::string& about = sent[index].about;
-        if (!failed_step || exit_code_of(error) == exit_code::not_connected) {
+        const bool is_answered = failed_step && *failed_step >= judged[index];
+        if (!is_answered || exit_code_of(error) == exit_code::not_connected) {
             return at_.failed(error, about);
         }
         if (*failed_step != judged[index] || error != sent[index].refusal) {

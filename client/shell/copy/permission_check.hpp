@@ -11,9 +11,15 @@
 
 namespace conclave::shell {
 
-/// The server stays the only judge of ACLs: each question is a *probe*, a transaction that is sure
+/// A node of the destination at which the server can be asked about an ACL that no node has yet.
+struct existing_node {
+    std::string path;
+    bool gets_acl = false; ///< the command needs ADMIN there, and otherwise CREATE
+};
+
+/// Only the server evaluates ACLs: each question is a *probe*, a transaction that is sure
 /// to fail, and whose error shows how far it came. One probe answers for all nodes with the same
-/// ACL, and an ACL that grants the permission to everybody needs none.
+/// ACL, and an ACL that grants the permission to all clients needs none.
 ///
 /// Questions are sent in batches, so a refusal may be that of an earlier one. All paths are the
 /// server's. Owner: a command.
@@ -31,11 +37,10 @@ public:
     require_valid(const node_contents& node, const std::string& anchor, const std::string& about);
 
     /// The session needs CREATE or DELETE on a node that will have this ACL.
-    /// @param anchor  an existing node, on which the session has CREATE
     void require_under(
         const client::acl& entries,
         std::int32_t needed,
-        const std::string& anchor,
+        const existing_node& anchor,
         const std::string& about
     );
 
@@ -56,7 +61,7 @@ private:
     };
 
     struct probe {
-        std::vector<write_step> steps; ///< only the last one is judged
+        std::vector<write_step> steps; ///< the last one is the question
         errc refusal{};
         std::string about;
     };

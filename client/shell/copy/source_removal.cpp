@@ -6,6 +6,7 @@
 #include <conclave/path.hpp>
 
 #include <algorithm>
+#include <set>
 #include <span>
 #include <utility>
 #include <vector>
@@ -16,14 +17,22 @@ namespace {
 
 /// A node of the source as it was read.
 struct copied_node {
-    enum class state : std::uint8_t { unchanged, changed, deleted };
+    enum class state : std::uint8_t {
+        unchanged,
+        changed,
+        deleted,
+        pinned, ///< it stays, so that the server does not reap a parent that stays
+    };
 
     std::string path;
-    std::string copy_path;
     client::node_stat stat;
     std::uint32_t next_sequence{};
-    bool may_be_reaped = false; ///< a container or TTL node
+    node_mode::kind mode{};
     state is = state::unchanged;
+
+    [[nodiscard]] bool stays() const { return is == state::changed || is == state::pinned; }
+
+    [[nodiscard]] bool may_be_reaped() const { return mode != node_mode::kind::persistent; }
 
     /// The counter shows a new child, but not the deletion of one.
     void append_removal(std::vector<write_step>& to) const {
@@ -55,69 +64,102 @@ outcome<> for_each_copied(
         std::string path = node.path.empty() ? from : path::join(from, node.path);
         auto closed = close_before(path);
         const node_contents& read = node.contents;
-        open.push_back(
-            {std::move(path),
-             order.path_of(node),
-             read.stat,
-             read.next_sequence.value_or(0),
-             read.mode != node_mode{}}
+        open.push_back({std::move(path), read.stat, read.next_sequence.value_or(0), read.mode.what}
         );
         return closed;
     });
     return done ? close_before("/") : done;
 }
 
+/// Returns how many nodes to send, at most `count`. A container goes with its last child, or the
+/// server might reap it together with a late change.
+std::size_t batch_count(std::span<const copied_node> nodes, std::size_t count) {
+    for (std::size_t cut = count; cut != 0; --cut) {
+        if (!nodes[cut].may_be_reaped() ||
+            path::parent_of(nodes[cut - 1].path) != nodes[cut].path) {
+            return cut;
+        }
+    }
+    return count;
+}
+
+/// Keeps one child of each container or TTL node that stays.
+void pin_children(std::span<copied_node> nodes) {
+    std::set<std::string_view> childless;
+    for (auto node = nodes.rbegin(); node != nodes.rend(); ++node) {
+        using state = copied_node::state;
+        if (node->is != state::deleted && childless.erase(path::parent_of(node->path)) != 0 &&
+            node->is == state::unchanged) {
+            node->is = state::pinned;
+        }
+        if (node->stays() && node->may_be_reaped()) {
+            childless.insert(node->path);
+        }
+    }
+}
+
 /// Deletes nodes in batches. When a batch fails, it looks at what has changed, and sends the rest.
 class source_remover {
 public:
-    explicit source_remover(node_server& at) : at_(at) {}
+    source_remover(node_server& at, conflict_callback on_conflict)
+        : at_(at), on_conflict_(on_conflict) {}
 
     outcome<> add(copied_node node) {
         constexpr std::size_t count_max = 256;
-        constexpr std::size_t steps_overhead = 64; // bytes of both steps without their paths
-        const std::size_t size = 2 * node.path.size() + steps_overhead;
-        // A container goes with its last child, or the server might reap it with a late change.
-        const bool is_full = (batch_.size() >= count_max && !node.may_be_reaped) ||
-                             size_ + size > at_.batch_size_max();
-        auto done = is_full ? finish() : outcome<>{};
-        size_ += size;
-        batch_.push_back(std::move(node));
+        size_ += size_of(node);
+        waiting_.push_back(std::move(node));
+        outcome<> done;
+        while (done && waiting_.size() > 1 &&
+               (waiting_.size() > count_max || size_ > at_.batch_size_max())) {
+            done = send(batch_count(waiting_, waiting_.size() - 1));
+        }
         return done;
     }
 
     outcome<> finish() {
         outcome<> done;
-        std::span<copied_node> rest = batch_;
-        for (std::size_t count = rest.size(); done && !rest.empty();) {
-            const auto sent = rest.first(std::min(count, rest.size()));
-            done = remove(sent);
-            if (done) {
-                rest = rest.subspan(sent.size());
-            } else if (done.error().error == errc::marshalling_error && sent.size() > 1) {
-                count = sent.size() / 2; // they cost more than maxRowsPerWrite allows
-                done = {};
-            }
+        while (done && !waiting_.empty()) {
+            done = send(waiting_.size());
         }
-        batch_.clear();
-        size_ = 0;
         return done;
     }
-
-    [[nodiscard]] const kept_nodes& kept() const { return kept_; }
 
 private:
     using state = copied_node::state;
 
+    /// Bytes of the steps that delete the node.
+    static std::size_t size_of(const copied_node& node) {
+        constexpr std::size_t steps_overhead = 64;
+        return 2 * node.path.size() + steps_overhead;
+    }
+
+    /// Sends up to `count` of the waiting nodes.
+    outcome<> send(std::size_t count) {
+        auto done = remove({waiting_.data(), count});
+        // A server refuses a multi whose nodes and parents cost too much (maxRowsPerWrite).
+        while (!done && done.error().error == errc::marshalling_error && count > 1) {
+            count = batch_count(waiting_, count / 2);
+            done = remove({waiting_.data(), count});
+        }
+        for (const copied_node& each : std::span{waiting_}.first(count)) {
+            size_ -= size_of(each);
+            note_conflict(each);
+        }
+        waiting_.erase(waiting_.begin(), waiting_.begin() + static_cast<std::ptrdiff_t>(count));
+        return done;
+    }
+
     /// Each failed attempt takes at least one node out, so this ends.
     outcome<> remove(std::span<copied_node> nodes) {
         while (true) {
+            pin_children(nodes);
             std::vector<write_step> steps;
             std::vector<copied_node*> sent;
             std::string last_kept = last_kept_;
             for (copied_node& node : nodes) {
                 // The descendants of a node come right before it.
                 const bool is_needed = path::is_at_or_below(last_kept, node.path);
-                if (node.is == state::changed) {
+                if (node.stays()) {
                     last_kept = node.path;
                 } else if (node.is == state::unchanged && !is_needed) {
                     node.append_removal(steps);
@@ -127,7 +169,7 @@ private:
             const auto [error, failed_step] = steps.empty() ? commit_result{} : at_.commit(steps);
             if (!error) {
                 last_kept_ = std::move(last_kept);
-                return conclude(nodes);
+                return {};
             }
             copied_node& failed = *sent[failed_step.value_or(0) / 2];
             if (error != errc::no_node && error != errc::bad_version && error != errc::not_empty) {
@@ -160,37 +202,19 @@ private:
         return {};
     }
 
-    outcome<> conclude(std::span<const copied_node> nodes) {
-        std::vector<write_step> steps;
-        for (const copied_node& node : nodes) {
-            if (node.is == state::changed && kept_.changed_count++ == 0) {
-                kept_.first_changed = at_.to_user(node.path);
-            } else if (node.is == state::deleted) {
-                steps.push_back(delete_step(node.copy_path, 0));
-            }
+    /// The copy of a deleted node stays: another move may have deleted the original.
+    void note_conflict(const copied_node& node) {
+        const bool was_reaped = node.mode == node_mode::kind::container && node.next_sequence != 0;
+        if (node.is == state::changed || (node.is == state::deleted && !was_reaped)) {
+            on_conflict_(at_.to_user(node.path), node.is == state::deleted);
         }
-        std::vector<std::span<const write_step>> transactions;
-        transactions.reserve(steps.size());
-        for (const write_step& each : steps) {
-            transactions.emplace_back(&each, 1);
-        }
-        // A copy stays if it has children, or if a client has written to it already.
-        auto next = steps.begin();
-        for (const commit_result& each : at_.commit_all(transactions)) {
-            const std::string& path = (next++)->path;
-            const exit_code code = exit_code_of(each.error);
-            if (each.error && code != exit_code::conflict && code != exit_code::no_node) {
-                return at_.failed(each.error, path);
-            }
-        }
-        return {};
     }
 
     node_server& at_;
-    std::vector<copied_node> batch_;
+    conflict_callback on_conflict_;
+    std::vector<copied_node> waiting_;
     std::size_t size_ = 0;
     std::string last_kept_;
-    kept_nodes kept_;
 };
 
 } // namespace
@@ -235,16 +259,19 @@ try_atomic_move(const copy_order& order, const copy_plan& plan, const std::strin
     return !error;
 }
 
-outcome<kept_nodes>
-remove_source(const copy_order& order, const std::string& from, const progress_callback& progress) {
-    source_remover remover{order.server};
+outcome<> remove_source(
+    const copy_order& order,
+    const std::string& from,
+    const progress_callback& progress,
+    conflict_callback on_conflict
+) {
+    source_remover remover{order.server, on_conflict};
     std::size_t count = 0;
-    auto done = for_each_copied(order, from, [&](copied_node node) {
+    const auto done = for_each_copied(order, from, [&](copied_node node) {
         progress(count++);
         return remover.add(std::move(node));
     });
-    done = done ? remover.finish() : done;
-    return done ? outcome<kept_nodes>{remover.kept()} : unexpected{done.error()};
+    return done ? remover.finish() : done;
 }
 
 } // namespace conclave::shell

@@ -3,7 +3,8 @@
 
 #include "client/shell/copy/copy_plan.hpp"
 
-#include <cstddef>
+#include <conclave/function_ref.hpp>
+
 #include <string>
 
 namespace conclave::shell {
@@ -14,14 +15,15 @@ namespace conclave::shell {
 [[nodiscard]] outcome<bool>
 try_atomic_move(const copy_order& order, const copy_plan& plan, const std::string& from);
 
-struct kept_nodes {
-    std::size_t changed_count = 0; ///< they stay in the source, and so do their ancestors
-    std::string first_changed;     ///< as the user knows it
-};
+/// Called for a node of the source that another client has changed or deleted since it was read.
+using conflict_callback = function_ref<void(const std::string& user_path, bool is_deleted)>;
 
-/// Deletes the source of a finished copy. A node that another client has changed since it was read
-/// stays. If another client has deleted a node, its copy is deleted too.
-[[nodiscard]] outcome<kept_nodes>
-remove_source(const copy_order& order, const std::string& from, const progress_callback& progress);
+/// Deletes the source of a finished copy. A changed node stays, and so do its ancestors.
+[[nodiscard]] outcome<> remove_source(
+    const copy_order& order,
+    const std::string& from,
+    const progress_callback& progress,
+    conflict_callback on_conflict
+);
 
 } // namespace conclave::shell

@@ -9,13 +9,13 @@
 
 namespace conclave::shell {
 
-outcome<> check_modes_are_known(const node_server& from, bool are_persistent) {
-    if (from.shows_modes() || are_persistent) {
+outcome<> check_modes_are_known(const node_server& from, bool is_plain) {
+    if (from.shows_modes() || is_plain) {
         return {};
     }
     return failed_because(fmt::format(
         "{} does not tell which znodes are containers or have a TTL, so their copies would never "
-        "be deleted. Nothing was copied. To copy all znodes as persistent znodes, pass -persistent",
+        "be deleted. Nothing was copied. To copy without modes and sequence counters, pass -plain",
         from.without_extensions()
     ));
 }

@@ -11,7 +11,7 @@ namespace conclave::shell {
 
 /// Refuses a server that hides the modes of its znodes, unless the user has said that they are all
 /// persistent.
-[[nodiscard]] outcome<> check_modes_are_known(const node_server& from, bool are_persistent);
+[[nodiscard]] outcome<> check_modes_are_known(const node_server& from, bool is_plain);
 
 /// Passes each node to `take` with its relative path, in the order of a walk. Each node is read at
 /// one zxid, but the subtree is not: nodes that are deleted meanwhile are left out. It fails with

@@ -14,6 +14,17 @@ write_step step_of(opcode type, const Request& request) {
     return step;
 }
 
+create_ttl_request creation_of(const std::string& path, const node_contents& contents) {
+    static const client::acl open = client::open_acl();
+    const lifetime life = lifetime_of(contents.mode);
+    return {
+        path,
+        contents.data_view(),
+        records_of(contents.access.empty() ? open : contents.access),
+        static_cast<std::int32_t>(life.mode),
+        life.ttl_ms};
+}
+
 } // namespace
 
 std::size_t write_step::size() const {
@@ -22,20 +33,19 @@ std::size_t write_step::size() const {
 }
 
 write_step create_step(const std::string& path, const node_contents& contents) {
-    static const client::acl open = client::open_acl();
-    const lifetime life = lifetime_of(contents.mode);
-    const auto flags = static_cast<std::int32_t>(life.mode);
-    std::vector<acl_record> acl = records_of(contents.access.empty() ? open : contents.access);
-    if (life.mode == create_mode::persistent_ttl) {
-        return step_of(
-            opcode::create_ttl,
-            create_ttl_request{path, contents.data_view(), std::move(acl), flags, life.ttl_ms}
-        );
+    create_ttl_request request = creation_of(path, contents);
+    const auto mode = static_cast<create_mode>(request.flags);
+    if (mode == create_mode::persistent_ttl) {
+        return step_of(opcode::create_ttl, request);
     }
     return step_of(
-        life.mode == create_mode::container ? opcode::create_container : opcode::create,
-        create_request{path, contents.data_view(), std::move(acl), flags}
+        mode == create_mode::container ? opcode::create_container : opcode::create,
+        create_request{path, request.data, std::move(request.acl), request.flags}
     );
+}
+
+write_step create_copy_step(const std::string& path, const node_contents& contents) {
+    return step_of(opcode::create_copy, creation_of(path, contents));
 }
 
 write_step

@@ -39,6 +39,9 @@ set_acl_step(const std::string& path, const client::acl& entries, std::int32_t v
 [[nodiscard]] write_step check_step(const check_request& wanted);
 
 // These need the extensions.
+
+/// Unlike `create_step`, it does not advance the counter of the parent.
+[[nodiscard]] write_step create_copy_step(const std::string& path, const node_contents& contents);
 [[nodiscard]] write_step check_step(const check_node_request& wanted);
 [[nodiscard]] write_step metadata_step(
     const std::string& path,

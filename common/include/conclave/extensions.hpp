@@ -14,7 +14,7 @@ namespace conclave {
 /// at any other. An unknown opcode would cost the client its connection instead.
 inline constexpr bytes_view extensions_path = "conclave:extensions";
 
-/// What decides when a znode is deleted. Sequential modes only affect its name.
+/// The state that decides when a znode is deleted. Sequential modes only affect its name.
 struct lifetime {
     create_mode mode = create_mode::persistent; ///< or ephemeral, container, persistent_ttl
     std::int64_t ttl_ms{};                      ///< 0 in the other modes
@@ -50,7 +50,7 @@ struct get_node_response {
     }
 };
 
-/// What an enforced quota still admits.
+/// The room that is left under an enforced quota.
 struct quota_room {
     bytes prefix;
     std::int64_t count{};
@@ -61,7 +61,7 @@ struct quota_room {
     }
 };
 
-/// What the server would refuse in a subtree, apart from ACLs. The request is a `path_request`.
+/// The limits on writes in a subtree, apart from ACLs. The request is a `path_request`.
 struct get_limits_response {
     std::int64_t request_size_max{};
     bool is_upgraded{}; ///< all members have the extensions, so a multi may contain them

@@ -48,12 +48,13 @@ enum class opcode : std::int32_t {
     add_watch = 106,
     who_am_i = 107,
 
-    // Conclave's own (extensions.hpp). The last three are valid only in a multi.
+    // Conclave's own (extensions.hpp). The last four are valid only in a multi.
     get_node = -101,
     get_limits = -102,
     check_node = -103,
     set_metadata = -104,
     multi_set_acl = -105,
+    create_copy = -106,
 };
 
 /// Reserved xids (zookeeper-protocol 3.1).

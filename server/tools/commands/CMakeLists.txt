@@ -2,7 +2,7 @@ find_package(CLI11 REQUIRED)
 
 conclave_library(conclave-commands
     FOLDERS takeover
-    PRIVATE_USES conclave-configuration conclave-log conclave-maintenance conclave-version CLI11::CLI11 conclave-remote
+    PRIVATE_USES conclave-configuration conclave-files conclave-log conclave-maintenance conclave-version CLI11::CLI11 conclave-remote
         conclave-admin conclave-daemon conclave-etcd-directory conclave-from-etcd conclave-takeover conclave-preflight conclave-kerberos
         nlohmann_json::nlohmann_json)
 

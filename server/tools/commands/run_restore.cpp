@@ -1,3 +1,4 @@
+#include "common/files/user_file.hpp"
 #include "server/disk/log/posix_file_system.hpp"
 #include "server/tools/commands/all_commands.hpp"
 #include "server/tools/commands/backup_command.hpp"
@@ -14,10 +15,7 @@
 
 #include <fmt/format.h>
 
-#include <cerrno>
 #include <cstdlib>
-#include <cstring>
-#include <fstream>
 #include <iostream>
 
 namespace conclave {
@@ -65,24 +63,18 @@ int restore_data(const restore_order& order) {
 }
 
 int extract_subtree(const restore_order& order) {
-    errno = 0; // a stream does not say why it cannot open a file
-    std::ofstream file;
-    const bool is_file = order.file != "-";
-    if (is_file) {
-        file.open(order.file, std::ios::binary | std::ios::app);
-    }
-    if (!file) {
-        return failure(fmt::format("cannot write {}: {}", order.file, std::strerror(errno)));
-    }
-    // The file may hold an earlier extraction, which a mistyped argument must not destroy.
-    const auto open = [&]() -> std::ostream& {
-        if (is_file && std::filesystem::is_regular_file(order.file)) {
-            std::filesystem::resize_file(order.file, 0);
-        }
-        return is_file ? file : std::cout;
+    result<maintenance::extraction_report, std::string> report = unexpected{std::string{}};
+    const auto write = [&](std::ostream& to) {
+        const progress_display display;
+        report = maintenance::extract_subtree(order.backup, order.target, order.subtree, to);
+        return report.has_value();
     };
-    const auto report =
-        maintenance::extract_subtree(order.backup, order.target, order.subtree, open);
+    const bool is_file = order.file != "-";
+    if (!is_file) {
+        write(std::cout);
+    } else if (const std::error_code failed = files::write_user_file(order.file, write)) {
+        return failure(fmt::format("cannot write {}: {}", order.file, failed.message()));
+    }
     if (!report) {
         return failure(report.error());
     }
@@ -114,8 +106,8 @@ void add_target_options(CLI::App& to, restore_order& order) {
         "--epochs",
         "COUNT",
         order.target.epochs_passed_over,
-        "Advance the epoch by at least COUNT, and accept a clock that is behind the backup. "
-        "Default: the new epoch follows from the clock alone"
+        "If the clock is behind the backup, advance the epoch by COUNT instead of refusing. "
+        "Otherwise the new epoch follows from the clock"
     )
         ->check(CLI::PositiveNumber);
     add_option(

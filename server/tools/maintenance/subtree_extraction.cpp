@@ -91,14 +91,13 @@ private:
 };
 
 result<extraction_report, std::string>
-write_subtree(const backup_state& from, const bytes& root, function_ref<std::ostream&()> open) {
+write_subtree(const backup_state& from, const bytes& root, std::ostream& to) {
     const core::applied_state& state = from.state();
     if (!state.nodes().find(root)) {
         return unexpected{fmt::format(
             "the backup holds no node {} as of zxid 0x{:x}", root, state.last_applied().at.value
         )};
     }
-    std::ostream& to = open();
     subtree_file_writer file{to, root};
     const subtree_walk written{state.nodes(), root, file};
     file.finish();
@@ -120,7 +119,7 @@ result<extraction_report, std::string> extract_subtree(
     const std::filesystem::path& backup,
     const backup_target& target,
     const bytes& root,
-    function_ref<std::ostream&()> open
+    std::ostream& to
 ) {
     if (!path::is_valid(root)) {
         return unexpected{fmt::format("\"{}\" is no path of a node", root)};
@@ -138,7 +137,7 @@ result<extraction_report, std::string> extract_subtree(
             return unexpected{scratch.error()};
         }
         const auto state = backup_state::build(*opened, target, scratch->path() / "state");
-        return state ? write_subtree(**state, root, open)
+        return state ? write_subtree(**state, root, to)
                      : result<extraction_report, std::string>{unexpected{state.error()}};
     } catch (const rows::corrupt_state& problem) {
         return unexpected{std::string{problem.what()}};

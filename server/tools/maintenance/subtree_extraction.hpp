@@ -3,7 +3,6 @@
 
 #include "server/tools/maintenance/backup_state.hpp"
 
-#include <conclave/function_ref.hpp>
 #include <conclave/result.hpp>
 #include <conclave/types.hpp>
 
@@ -26,13 +25,12 @@ struct extraction_report {
 /// Writes the node at `root` and all nodes below it, in the format of `conclave export`
 /// (docs/formats/subtree.md). Containers and times to live are kept. With the root "/", /zookeeper
 /// is omitted. The state of the backup is built in a temporary directory.
-/// @param open  returns the output; it is called only once the backup is known to hold the node
-/// @return on failure an error message; an opened output is then incomplete
+/// @return on failure an error message; the output is then incomplete
 [[nodiscard]] result<extraction_report, std::string> extract_subtree(
     const std::filesystem::path& backup,
     const backup_target& target,
     const bytes& root,
-    function_ref<std::ostream&()> open
+    std::ostream& to
 );
 
 [[nodiscard]] std::string to_text(const extraction_report& report);

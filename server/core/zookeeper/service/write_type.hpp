@@ -32,6 +32,7 @@ enum class write_type : std::uint8_t {
     case opcode::create_container:
         return write_type::create_container;
     case opcode::create_ttl:
+    case opcode::create_copy: // the same record
         return write_type::create_ttl;
     case opcode::remove:
         return write_type::remove;

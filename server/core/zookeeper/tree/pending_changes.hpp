@@ -13,7 +13,7 @@ namespace conclave::tree {
 /// The czxid of a node that the transaction being tried creates.
 inline constexpr zxid undecided_czxid{-1};
 
-/// What validation must know of a node. Apart from the czxid, times and zxids in `head` are those
+/// The state of a node for validation. Apart from the czxid, times and zxids in `head` are those
 /// of the applied state.
 struct pending_node {
     bool exists = false;

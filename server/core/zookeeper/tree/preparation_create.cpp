@@ -1,10 +1,12 @@
-/// Preparing the four create requests.
+/// Preparing the create requests.
 #include "server/core/zookeeper/tree/preparation.hpp"
 #include "server/core/zookeeper/tree/reserved.hpp"
 
 #include <conclave/path.hpp>
 
 #include <fmt/format.h>
+
+#include <utility>
 
 namespace conclave::tree {
 
@@ -40,7 +42,7 @@ errc check_mode(opcode type, std::int32_t flags, std::int64_t ttl_ms, bool exten
     if (wants_ttl && !extended_types) {
         return errc::unimplemented;
     }
-    if (wants_ttl != (type == opcode::create_ttl)) {
+    if (wants_ttl != (type == opcode::create_ttl) && type != opcode::create_copy) {
         return errc::bad_arguments;
     }
     const bool is_valid_ttl = ttl_ms > 0 && ttl_ms <= ttl_max_ms;
@@ -49,7 +51,7 @@ errc check_mode(opcode type, std::int32_t flags, std::int64_t ttl_ms, bool exten
 
 std::int64_t
 owner_of(opcode type, create_mode mode, std::int64_t ttl_ms, bool is_multi, session_id session) {
-    if (type == opcode::create_ttl) {
+    if (is_ttl(mode)) {
         return ttl_owner(ttl_ms);
     }
     const bool is_container =
@@ -60,9 +62,12 @@ owner_of(opcode type, create_mode mode, std::int64_t ttl_ms, bool is_multi, sess
     return is_ephemeral(mode) ? session.value : 0;
 }
 
-/// The child counter after one more create; it wraps like Java's.
-std::int32_t incremented(std::int32_t counter) {
-    return static_cast<std::int32_t>(static_cast<std::uint32_t>(counter) + 1);
+/// The child counter after one more create; it wraps like Java's. A copied child has been counted
+/// in the original, but the counter must never be below the number of children.
+std::int32_t counter_after(const node_head& parent, opcode type, create_mode mode) {
+    const bool is_counted = type == opcode::create_copy && !is_sequential(mode) &&
+                            std::cmp_greater(parent.next_sequence(), parent.num_children);
+    return static_cast<std::int32_t>(parent.next_sequence() + (is_counted ? 0 : 1));
 }
 
 std::int64_t size_of(const std::optional<bytes_view>& data) {
@@ -115,7 +120,7 @@ result<create_node> preparation::create(
     what.data = request.data;
     what.acl = *std::move(acl);
     what.owner = owner_of(type, mode, ttl_ms, is_multi_, by.session);
-    what.parent_child_counter = incremented(parent.head.child_counter);
+    what.parent_child_counter = counter_after(parent.head, type, mode);
     put_created(what, std::move(parent));
     return what;
 }

@@ -338,7 +338,7 @@ void answer_log(backup_desk& desk, const routed_request& asked) {
                     409,
                     fmt::format(
                         "this server has not applied {} yet, only up to {}; retry later if it "
-                        "lags, or check that it belongs to the ensemble of the backup",
+                        "lags, or take a full backup (--full) if the later writes are lost",
                         hex(behind.value),
                         hex(applied.value)
                     )

@@ -353,7 +353,7 @@ function unchanged(node) {
 async function editNode(node, text) {
   const data = textField('Data', text);
   const save = () => ask(unchanged(node), {method: 'PUT', body: data.text()}).catch(problem => {
-    if (problem.status === 412) problem.message = 'Not saved: another client has changed or replaced this node. Copy your text, and open the editor again.';
+    if (problem.status === 412) problem.message += ' Copy your text, and open the editor again.';
     throw problem;
   });
   if (await formDialog('Edit ' + node.path, data.node, 'Save', save, 'Saved.', () => jsonWarning(text, data.text()))) show();

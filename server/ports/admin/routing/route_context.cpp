@@ -24,7 +24,9 @@ struct error_answer {
 constexpr error_answer error_answers[] = {
     {errc::no_node, 404, "no such node"},
     {errc::no_auth, 403, "permission denied by the ACL (try a name and password)"},
-    {errc::bad_version, 412, "the node was changed or replaced after it was read"},
+    {errc::bad_version,
+     412,
+     "version mismatch, the node has another one or was replaced: read it again"},
     {errc::node_exists, 409, "the node already exists"},
     {errc::not_empty, 409, "the node has children, delete them first"},
     {errc::no_children_for_ephemerals, 409, "an ephemeral node cannot have children"},

@@ -111,14 +111,6 @@ check_start() {
     exit 1
 }
 
-warn_of_purge() {
-    if [[ $data_directory/ == /var/lib/zookeeper/* ]] &&
-        [ "$(dpkg-query --show --showformat='${db:Status-Status}' zookeeper 2>/dev/null)" = config-files ]; then
-        echo "A purge of the removed package zookeeper would delete $data_directory, with the data of this server." \
-            "Move the data to another dataDir before that" >&2
-    fi
-}
-
 start() {
     local pid
     printf 'Starting zookeeper ... '
@@ -216,7 +208,6 @@ status() {
 case ${1:-} in
 start | start-foreground | restart)
     check_start
-    warn_of_purge
     ;;
 esac
 
