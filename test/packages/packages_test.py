@@ -222,9 +222,9 @@ class PackagesTest(unittest.TestCase):
         code, printed = sandbox.try_run(f"{script} start")
         self.assertEqual(code, 1, printed)
         self.assertIn("conclaved import /var/lib/zookeeper /etc/zookeeper/conf/zoo.cfg", printed)
-        printed = sandbox.run(f"touch /var/lib/zookeeper/initialize && {script} start")
-        self.assertRegex(printed, "purge of the removed package zookeeper would delete /var/lib/zookeeper.*\n.*STARTED")
+        self.assertIn("STARTED", sandbox.run(f"touch /var/lib/zookeeper/initialize && {script} start"))
         sandbox.run("conclave -s localhost:2191 --wait-for-connection stat /")
+        sandbox.run("dpkg --purge zookeeper && test -d /var/lib/zookeeper/conclave/log && getent passwd zookeeper")
 
     def test_the_scripts_control_the_service_that_has_replaced_zookeeper(self):
         sandbox = self.replace_zookeeper(
