@@ -21,7 +21,7 @@ from harness.testbed import LOOPBACK, await_that, free_port, main
 from harness.zookeeper.trees import tree_of
 
 EPHEMERAL, SEQUENTIAL = 1, 2
-START_OF_2025 = 1735689600
+START_OF_2024 = 1704067200
 
 
 def digest_lines(node):
@@ -166,18 +166,18 @@ class OfOneServer(BackupTest):
                 seen.append(self.session(other.start()).must("setData", path="/a")["zxid"])
                 other.kill()
         self.assertEqual(seen, sorted(set(seen)))
-        self.assertLessEqual(seen[-1] >> 32, time.time() - START_OF_2025)
+        self.assertLessEqual(seen[-1] >> 32, time.time() - START_OF_2024)
 
-    def test_the_option_epochs_adds_to_the_jump(self):
+    def test_the_option_epochs_takes_no_restore_ahead_of_the_clock(self):
         node = self.server()
         self.take(node)
         into = os.path.join(self.scratch, "into")
         self.assertEqual(conclaved("restore", self.backup, into, "--epochs", "0")[0], 2)
         self.assert_says(conclaved("restore", self.backup, into, "--epochs", 1 << 31)[1], "too few epochs")
         for count in (1000, 1 << 30):
-            before = int(time.time()) - START_OF_2025
+            before = int(time.time()) - START_OF_2024
             other, _ = self.restored("--epochs", count)
-            self.assertGreater(Ensemble.zxid(other.start()) >> 32, max(count, before))
+            self.assertIn(Ensemble.zxid(other.start()) >> 32, range(before + 1, int(time.time()) - START_OF_2024 + 1))
 
     def test_a_clock_that_is_behind_the_backup_is_refused(self):
         node = self.node(self.settings())
@@ -821,7 +821,7 @@ class OfASubtree(BackupTest):
         _, text = self.extract("/none", expect=1)
         self.assertIn("the backup holds no node /none", text)
 
-    def test_the_file_is_replaced_only_once_the_node_is_found(self):
+    def test_the_file_is_replaced_only_by_a_complete_one(self):
         node = self.server()
         self.session(node).must("create", path="/app")
         self.take(node)
@@ -829,6 +829,9 @@ class OfASubtree(BackupTest):
         content = file.read_bytes()
         self.extract("/mistyped", expect=1)
         self.assertEqual(file.read_bytes(), content)
+        with file.open("rb") as earlier:  # an interrupted command must not have touched it
+            self.extract("/")
+            self.assertEqual(earlier.read(), content)
         self.extract("/app")
         self.assertEqual(file.read_bytes(), content)
 

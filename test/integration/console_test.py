@@ -490,6 +490,21 @@ class Changes(WithConsole):
         await_that(lambda: self.client.call("exists", path="/app/made")["err"] != 0, "it is gone")
         self.await_node("/app")
 
+    def test_a_node_that_was_replaced_meanwhile_is_neither_overwritten_nor_deleted(self):
+        page = self.browser
+        self.sign_in()
+        self.client.must("create", path="/app/replaced", data=b"first")
+        page.run("location.hash = '#/tree/app/replaced'")
+        for action, confirmation, theirs in ("Edit", "primary", "second"), ("Delete", "danger", "third"):
+            page.click("button", action)
+            self.client.must("multi", ops=[("delete", {"path": "/app/replaced"}),
+                                           ("create", {"path": "/app/replaced", "data": theirs.encode()})])
+            page.click(f"dialog button.{confirmation}")
+            page.await_text("or was replaced", "body")
+            self.assertEqual(self.client.must("getData", path="/app/replaced")["data"], theirs.encode())
+            page.run("location.reload()")
+            page.await_text(theirs, "#data")
+
     def test_invalid_json_replaces_valid_json_only_after_a_warning(self):
         page = self.browser
         self.sign_in()

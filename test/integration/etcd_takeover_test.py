@@ -344,7 +344,8 @@ class OlderSnapshots(MoveCase):
         member = self.save(has_later_write=False)
         elsewhere, in_place = self.node(), self.node({"dataDir": member.directory})
         for node in (elsewhere, in_place):
-            subprocess.run([testbed.PROGRAM, "import", member.directory, node.settings["dataDir"]], check=True, capture_output=True)
+            subprocess.run([testbed.PROGRAM, "import", member.directory, node.settings["dataDir"]],
+                           check=True, capture_output=True)
         elsewhere.start().stop()
         self.start_etcd()
         member.put(b"later")

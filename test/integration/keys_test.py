@@ -340,7 +340,8 @@ class Backups(BackupTest):
         """Returns a function that gives the next message of the new watch."""
         client = Keys(node)
         self.addCleanup(client.close)
-        client.connection.request("POST", "/v3/watch", json.dumps({"create_request": {"key": "YQ==", "start_revision": revision}}))
+        client.connection.request("POST", "/v3/watch",
+                                  json.dumps({"create_request": {"key": "YQ==", "start_revision": revision}}))
         stream = client.connection.getresponse()
         self.assertTrue(json.loads(stream.readline())["result"]["created"])
         return lambda: json.loads(stream.readline())["result"]

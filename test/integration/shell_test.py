@@ -389,6 +389,15 @@ class Trees(ShellTest):
         with open(kept, encoding="utf-8") as file:
             self.assertEqual(file.read(), "mine\n")
 
+    def test_edit_does_not_write_over_a_replacement_with_the_same_version(self):
+        editor, shell = os.path.join(self.scratch, "editor"), f"{shells.program()} -s {self.server.connect_string}"
+        with open(editor, "w", encoding="utf-8") as script:
+            script.write(f'#!/bin/sh\n{shell} delete /t/b\n{shell} create /t/b theirs >/dev/null\necho mine > "$1"\n')
+        os.chmod(editor, 0o755)
+        self.assertIn("Your text is saved",
+                      self.must_fail(5, "edit", "/t/b", environment={"EDITOR": editor, "TMPDIR": self.scratch}))
+        self.assertEqual(self.must("get", "/t/b").output, "theirs\n")
+
 
 class ClosedNodes(ShellTest):
     """/t/closed may not be read, and what is below it is not listed."""

@@ -13,7 +13,7 @@ from harness.testbed import await_that
 
 TMUX = shutil.which("tmux")
 
-# The shell keeps ignoring what its caller ignores, and a test may run under nohup or in the background. A handler is not inherited.
+# A test may run under nohup or in the background, and a job inherits ignored signals. A handler is not inherited.
 for inherited in signal.SIGHUP, signal.SIGINT:
     if signal.getsignal(inherited) == signal.SIG_IGN:
         signal.signal(inherited, lambda *_: None)

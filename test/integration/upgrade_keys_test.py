@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """From a release with etcd's API to this program, and back: CONCLAVE_RELEASE=0.5.0 upgrade_keys_test.py CONCLAVED
 
-All of them store the same formats, for znodes and for keys. Only a request above 2 MiB ends the way back to 0.2.0.
+All of them store the same formats, for znodes and for keys, until an irreversible operation (docs/upgrade.md).
 """
 
 import base64
@@ -12,6 +12,7 @@ import subprocess
 
 from kazoo.client import KazooClient
 
+import shells
 from backups import BackupTest
 from harness import testbed
 from harness.ensembles import DEFAULT_ELECTIONS, Ensemble
@@ -27,13 +28,19 @@ from steady_writers import KeyWriters, ZnodeWriter
 # The command of docs/upgrade.md.
 TO_FIRST_LAYOUT = "mv member/conclave* . && rm -r member/snap/db && rmdir member/snap && touch member/snap"
 
-EPHEMERAL = 1
+EPHEMERAL, SEQUENTIAL = 1, 2
 RELEASE = os.environ.get("CONCLAVE_RELEASE", RELEASES[-1])
 
 
 def only_for(*versions):
     """For a test of a feature or a limit that the other releases do not have."""
     return lambda test: test if RELEASE in versions else None
+
+
+def make_queue(session):
+    """Its counter is 1, although it has no child."""
+    session.must("multi", ops=[("create", {"path": "/queue"}), ("create", {"path": "/queue/a"}),
+                               ("delete", {"path": "/queue/a"})])
 
 
 class Versions(testbed.TestCase):
@@ -106,6 +113,18 @@ class OneServer(Versions):
                     self.start_with(program, node)
                     self.assertEqual(self.content_of(node), expected)
                     self.session(node, resume=owner).must("exists", path="/mine")
+
+    @only_for("0.5.0")
+    def test_the_earlier_version_refuses_a_copied_counter_and_harms_nothing(self):
+        for way_to_end in ("stop", "kill"):
+            node = self.start_with(self.present, self.node())
+            make_queue(self.session(node))
+            self.assertEqual(shells.run(node, "mv", "/queue", "/copy").code, 0)
+            getattr(node, way_to_end)()
+            node.binary = self.earlier
+            self.assert_says(node.refuses_to_start(), "later version|cannot be decoded")
+            self.start_with(self.present, node)
+            self.assertEqual(self.session(node).must("create", path="/copy/", flags=SEQUENTIAL)["path"], "/copy/0000000001")
 
     @only_for("0.2.0")
     def test_a_history_above_the_quota_stops_no_write_after_the_upgrade(self):
@@ -224,6 +243,23 @@ class ThreeServers(Versions):
         last.binary = self.earlier
         last.launch()
         last.await_log("upgrade that server")
+
+    @only_for("0.5.0")
+    def test_a_copy_of_a_counter_waits_for_the_last_upgrade_and_ends_the_way_back(self):
+        *upgraded, last = self.ensemble.nodes
+        for node in upgraded:
+            self.replace(node, self.present)
+        make_queue(self.session(upgraded[0]))
+        for words in ("cp", "-r"), ("mv",):
+            self.assertIn("a member before Conclave 0.6.0", shells.run(upgraded[0], *words, "/queue", "/copy").errors)
+
+        self.replace(last, self.present)
+        await_that(lambda: shells.run(upgraded[0], "mv", "/queue", "/copy").code == 0, "all members have told their version")
+        self.assertEqual(self.session(last).must("create", path="/copy/", flags=SEQUENTIAL)["path"], "/copy/0000000001")
+
+        last.stop()
+        last.binary = self.earlier
+        self.assertIn("later version", last.refuses_to_start())
 
     def test_this_version_takes_the_state_from_the_earlier_one(self):
         self.assert_catches_up(self.present)

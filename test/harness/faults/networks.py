@@ -82,7 +82,7 @@ class Network:
         self.wake()
 
     def abandon(self, server):
-        """The others see their connections to this server reset, while the server itself only hears nothing more."""
+        """The others see their connections to this server reset, while the server itself receives nothing more."""
         with self.lock:
             self.isolate(server)
             self.refused.update(frozenset((server, other)) for other in range(len(self.ports)))

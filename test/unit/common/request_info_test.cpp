@@ -15,7 +15,7 @@ TEST_CASE("request info: every opcode finds its own row", "[common][requests]") 
             ++known;
         }
     }
-    CHECK(known == 31); // all of `enum class opcode` but `error` and `notification`
+    CHECK(known == 33); // all opcodes but `error`, `notification` and those only for a multi
 }
 
 TEST_CASE("request info: names are those of ZooKeeper", "[common][requests]") {

@@ -9,7 +9,7 @@ namespace conclave {
 
 TEST_CASE("takeover guard: only a history that began with the copy replaces it", "[daemon]") {
     const auto fifth_of = [](std::uint64_t number) {
-        return zxid{(number << 32U) + 5};
+        return zxid{epoch{static_cast<std::uint32_t>(number)}, 5};
     };
     const std::uint64_t epoch_count = GENERATE(std::uint64_t{2}, zab::history::epochs_kept);
     zab::base_state snapshot;

@@ -3,6 +3,7 @@
 #include "client/shell/subtree_walk.hpp"
 
 #include <catch2/catch.hpp>
+#include <fmt/format.h>
 
 using namespace conclave;
 using namespace conclave::shell;

@@ -20,7 +20,8 @@ std::vector<change> samples() {
         emptied,
         nulled,
         set_acl{"/a", "acl", 2},
-        checked{}};
+        checked{},
+        set_metadata{"/a", -5, 7, 2}};
 }
 
 } // namespace
@@ -69,5 +70,5 @@ TEST_CASE("change: the numbers of the kinds are those of old logs", "[tree][chan
         encode(to, what);
         kinds += encoded.front();
     }
-    CHECK(kinds == bytes{"\1\1\2\3\3\4\5"});
+    CHECK(kinds == bytes{"\1\1\2\3\3\4\5\6"});
 }
