@@ -161,8 +161,7 @@ TEST_CASE("subtree extraction: the keys that are left out are counted", "[restor
     server.history().order(method::put, kv::put_request{"a", "first"});
     server.back_up_whole();
     std::ostringstream file;
-    const auto report =
-        extract_subtree(server.backup_path(), {}, "/", [&]() -> std::ostream& { return file; });
+    const auto report = extract_subtree(server.backup_path(), {}, "/", file);
     REQUIRE(report);
     CHECK(report->key_count == 1);
     CHECK_THAT(to_text(*report), Contains("also holds 1 keys of etcd clients"));
