@@ -54,11 +54,15 @@ function(conclave_optimize_for_size name)
     endif()
 endfunction()
 
-# conclave_public_headers(NAME)
-# The headers that installed programs include: everything in the include/ of the current folder.
+# conclave_public_headers(NAME [header...])
+# The headers that installed programs include: those named, or else everything in the include/ of the current folder.
 function(conclave_public_headers name)
     set(include ${CMAKE_CURRENT_SOURCE_DIR}/include)
-    file(GLOB_RECURSE headers CONFIGURE_DEPENDS ${include}/*.hpp)
+    set(headers ${ARGN})
+    list(TRANSFORM headers PREPEND ${include}/conclave/)
+    if(NOT headers)
+        file(GLOB_RECURSE headers CONFIGURE_DEPENDS ${include}/*.hpp)
+    endif()
     target_sources(${name} PUBLIC FILE_SET HEADERS BASE_DIRS ${include} FILES ${headers})
 endfunction()
 

@@ -1,5 +1,5 @@
 conclave_library(conclave-common USES fmt::fmt PRIVATE_USES OpenSSL::Crypto XXHASH)
-conclave_public_headers(conclave-common)
+conclave_public_headers(conclave-common assert.hpp errc.hpp identity.hpp jute.hpp output.hpp protocol.hpp result.hpp types.hpp)
 
 add_subdirectory(certificates)
 add_subdirectory(kerberos)

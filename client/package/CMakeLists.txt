@@ -42,13 +42,6 @@ install(CODE "
     COMPONENT client)
 
 install(TARGETS ${targets} EXPORT ConclaveTargets ARCHIVE COMPONENT client FILE_SET HEADERS COMPONENT client)
-# Makefiles that were written for release 0.1.0 link its archives by name. Two have other names now, and two need the code
-# of archives that did not exist then.
-foreach(name IN ITEMS asio asio-ssl)
-    install(FILES $<TARGET_FILE:conclave-client-${name}> TYPE LIB RENAME libconclave-${name}.a COMPONENT client)
-endforeach()
-target_sources(conclave-tree PRIVATE $<TARGET_OBJECTS:conclave-rows>)
-target_sources(conclave-replica PRIVATE $<TARGET_OBJECTS:conclave-kv>)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/client/examples DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT client
     PATTERN ".*" EXCLUDE)
 

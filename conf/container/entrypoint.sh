@@ -40,77 +40,23 @@ warn_of() {
     [ -z "$names" ] || warn "${names}will have no effect: $1"
 }
 
-# Dropping such a setting would open a protected server, or serve other data.
-has_vital_settings() {
-    local extra=${ZOO_CFG_EXTRA:-}
-    [[ ${extra,,} =~ auth|sasl|ssl|secure|address|data(log)?dir ]]
-}
-
-# The record has digests, because a value may contain a password.
-fingerprint() {
-    echo "$1 $(printf %s "${!1}" | sha256sum)"
-}
-
-# Images up to 0.3.0 read no variables. Following a leftover one could close a port, or join servers with different data into
-# an ensemble. The data of those releases has no data.sums. The next start adds that file, so the leftovers are recorded.
-unset_leftover_variables() {
-    local name names leftovers='' record=$data/ignored-variables checkpoint=$data/conclave/checkpoint
-    names=$(given ZOO_MY_ID "${settings[@]}")
-    [[ -n $names && -d $data && ${ZOO_CFG_EXTRA:-} != *dataDir=* ]] || return 0
-    ! has_vital_settings || names=${names/ZOO_CFG_EXTRA /}
-    if [ -r "$record" ]; then
-        leftovers=$(<"$record")
-    else
-        # A repair may remove data.sums too, and a member must never start without its server lines.
-        if [[ -e $checkpoint/data.mdb && ! -e $checkpoint/data.sums && ! (-e $data/myid && -n ${ZOO_SERVERS:-}) ]]; then
-            leftovers=$(for name in $names; do fingerprint "$name"; done)
-        fi
-        if [ -f "$operand" ] && ! (umask 077 && printf %s "$leftovers" >"$record.new" && mv "$record.new" "$record"); then
-            [ -z "$leftovers" ] || warn "cannot write $record, so a later start may follow ${names% }; remove what is left over"
-        fi
-    fi
-    for name in $names; do
-        if [[ $leftovers == *"$(fingerprint "$name")"* ]]; then
-            warn_of "the earlier image of this server ignored it. Remove the variable, or delete $record to follow it" "$name"
-            unset "$name"
-        fi
-    done
-}
-
-check_server_lines() {
-    local line object=$object
-    [ ! -e "$data/myid" ] || object=refuse # without its lines, a member would serve alone
-    for line in ${ZOO_SERVERS:-}; do
-        if [[ ! $line =~ $key_and_value || $line == *=*=* ]]; then
-            $object "ZOO_SERVERS has ${line@Q}; write each server as server.1=HOST:2888:3888, with blanks between"
-            unset ZOO_SERVERS ZOO_MY_ID # a stored id would make the next start refuse
-            return
-        fi
-    done
-}
-
 lines_of_variables() {
-    local name line object=$object
+    local name line
     for name in $(given "${!key_of[@]}"); do
         echo "${key_of[$name]}=${!name}"
     done
     case ${ZOO_ADMINSERVER_ENABLED:-true} in
     [Tt]rue | TRUE) ;;
     [Ff]alse | FALSE) echo admin.serverAddress=127.0.0.1 ;; # the health check still needs the endpoint
-    *)
-        $object "ZOO_ADMINSERVER_ENABLED is '$ZOO_ADMINSERVER_ENABLED'; use true or false"
-        [[ ! ${ZOO_ADMINSERVER_ENABLED,,} =~ false|no|off ]] || echo admin.serverAddress=127.0.0.1
-        ;;
+    *) refuse "ZOO_ADMINSERVER_ENABLED is '$ZOO_ADMINSERVER_ENABLED'; use true or false" ;;
     esac
-    ! has_vital_settings || object=refuse
     for line in ${ZOO_SERVERS:-}; do
+        [[ $line =~ $key_and_value && $line != *=*=* ]] ||
+            refuse "ZOO_SERVERS has ${line@Q}; write each server as server.1=HOST:2888:3888, with blanks between"
         printf '%s\n' "$line"
     done
     for line in ${ZOO_CFG_EXTRA:-}; do
-        if [[ ! $line =~ $key_and_value ]]; then
-            $object "ZOO_CFG_EXTRA has ${line@Q}; write KEY=VALUE without quotes, with blanks between"
-            continue
-        fi
+        [[ $line =~ $key_and_value ]] || refuse "ZOO_CFG_EXTRA has ${line@Q}; write KEY=VALUE without quotes, with blanks between"
         [[ ! $line =~ ^admin\.(enableServer=false|serverPort=) || $line == *=2180 ]] ||
             warn "with $line, the image's health check on port 2180 fails; remove the setting, or replace the check"
         printf '%s\n' "$line"
@@ -142,8 +88,7 @@ merge() {
 store_id() {
     local stored
     if [[ ! $ZOO_MY_ID =~ ^[0-9]{1,3}$ ]] || ((10#$ZOO_MY_ID > 255)); then
-        $object "ZOO_MY_ID is ${ZOO_MY_ID@Q}; use a number from 0 to 255"
-        return
+        refuse "ZOO_MY_ID is ${ZOO_MY_ID@Q}; use a number from 0 to 255"
     fi
     if [ ! -d "$data" ]; then
         warn "ZOO_MY_ID cannot be stored, because the dataDir '$data' does not exist; mount a volume there"
@@ -155,36 +100,35 @@ store_id() {
         [[ ! -e $data/conclave && ! -e $data/version-2 ]] ||
             refuse "ZOO_MY_ID is $ZOO_MY_ID, but $data/myid says $stored; correct the variable, or mount the volume of this server"
     fi
-    echo "$ZOO_MY_ID" >"$data/myid" || $object "ZOO_MY_ID cannot be stored; let user $EUID write to $data"
+    echo "$ZOO_MY_ID" >"$data/myid" || refuse "ZOO_MY_ID cannot be stored; let user $EUID write to $data"
 }
 
-# Ignoring these would leave a new server without its login or TLS.
+# Ignoring these would leave a server without its login or TLS.
 check_foreign_settings() {
     local name names
     names=$(given "${directories[@]}")
-    [ -z "$names" ] || $object "this image does not take ${names% }; mount the data at $volume, and a configuration at $file"
+    [ -z "$names" ] || refuse "this image does not take ${names% }; mount the data at $volume, and a configuration at $file"
     for name in $(given "${of_bitnami[@]}"); do
         [[ ${!name,,} =~ ^(no|false)$ ]] ||
-            $object "this image does not take Bitnami's $name; use ZOO_MY_ID, and settings in ZOO_CFG_EXTRA"
+            refuse "this image does not take Bitnami's $name; use ZOO_MY_ID, and settings in ZOO_CFG_EXTRA"
     done
     [[ ! "${JVMFLAGS:-} ${SERVER_JVMFLAGS:-}" =~ -D((zookeeper\.|jute\.|java\.security\.auth)[^=\ ]*) ]] ||
-        $object "this image does not take ${BASH_REMATCH[1]} from the flags for Java; move it into ZOO_CFG_EXTRA, without -D"
+        refuse "this image does not take ${BASH_REMATCH[1]} from the flags for Java; move it into ZOO_CFG_EXTRA, without -D"
     [ ! -e /conf/zoo.cfg ] ||
-        $object "this image does not read /conf/zoo.cfg; mount the file at $file, with dataDir=$volume and clientPortAddress=*"
+        refuse "this image does not read /conf/zoo.cfg; mount the file at $file, with dataDir=$volume and clientPortAddress=*"
 }
 
-# An existing server only gets warnings, because earlier releases started with any volumes.
 check_volumes() {
-    local old object=refuse
-    [ ! -e "$volume/conclave" ] || object=warn
+    local old
     for old in /data /datalog "$volume"; do
-        [[ ! -e $old/version-2 || ${ZOO_CFG_EXTRA:-} == *takeover.from=* ]] ||
-            $object "$old/version-2 holds data of ZooKeeper, which this server does not read. Import it once, with the" \
+        [[ ! -e $old/version-2 || -e $volume/conclave || ${ZOO_CFG_EXTRA:-} == *takeover.from=* ]] ||
+            refuse "$old/version-2 holds data of ZooKeeper, which this server does not read. Import it once, with the" \
                 "arguments 'import /data /datalog $volume', or remove it from the container (docs/install.md)"
     done
     # Docker, Podman and containerd give a volume without a name 64 digits.
     if [[ -e /data || -e /datalog ]] && ! grep " $volume " /proc/self/mountinfo | grep -qvE '/volumes/[0-9a-f]{64}'; then
-        $object "the data would be lost with this container, because the image does not use /data; mount a volume at $volume"
+        refuse "the data would be lost with this container, because the image does not use /data; mount a volume at $volume," \
+            "after you have copied any present content of $volume into it"
     fi
 }
 
@@ -213,21 +157,11 @@ data_directory_of() {
 
 arguments=("$@")
 operand=$(first_operand "$@")
-data=$volume
-[[ ! -f $operand || ! -r $operand ]] || data=$(data_directory_of "$operand")
-unset_leftover_variables
-# Earlier releases started with any variables and files, so a server that has run before only gets warnings about them.
-# An import leaves no token. Neither does a server whose options -D name another token file or turn the endpoint off.
-object=refuse
-if [[ -e $data/admin-token || (-e $data/conclave && $* =~ admin\.(tokenFile|enableServer)=) ]]; then
-    object=warn
-fi
 if [[ " $* " == *" $file "* ]] && cmp -s "$file" "$original"; then
     if [ "$operand" = "$file" ]; then
         check_foreign_settings
         check_volumes
     fi
-    check_server_lines
     lines=$(lines_of_variables)
     if [ -n "$lines" ]; then
         # Options -D would show passwords in the list of processes, and only this directory is writable in every container.

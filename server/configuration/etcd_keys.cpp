@@ -63,9 +63,7 @@ key_topic etcd_keys(draft& into) {
     std::vector<key_row> keys{
         {port("etcd.clientPort", into.etcd_client_port, etcd.listeners).set_in_sample("2379"),
          "Port for the etcd v3 API. It serves gRPC, JSON over HTTP, /health, /version and "
-         "/metrics. If unset, the server does not open this port. In an ensemble, clients can "
-         "write keys once all servers run a release that has this API. After that, older releases "
-         "cannot read the data."},
+         "/metrics. If unset, the server does not open this port."},
         {address("etcd.clientPortAddress", into.etcd_client_port_address, first_listeners)
              .by_default("127.0.0.1"),
          "Address on which the server listens for etcd clients. It accepts the same values as "
@@ -120,8 +118,7 @@ key_topic etcd_keys(draft& into) {
          "If false, only the latest values in such a store count, as they did in release 0.2.0."},
         {number("etcd.maxRequestBytes", service.request_size_max, 1'024, kv::write_size_ceiling),
          "Maximum size in bytes of a request that changes keys, up to 33554432. Other clients wait "
-         "while the server writes a large request. After the first request above 2088960 bytes, "
-         "servers of release 0.2.0 can no longer join the ensemble."},
+         "while the server writes a large request."},
         {number("etcd.maxTxnOps", service.txn_operation_count_max, 1, kv::operation_count_ceiling),
          "Maximum number of comparisons in a transaction, and of operations in each of its "
          "branches, up to 100000. Other clients wait while the server checks a large transaction."},

@@ -11,10 +11,6 @@ server::server(const settings& configured, rows::table_reader& base)
           configured,
           state_rows(),
           port(),
-          {[this] { return etcd_.has_begun_keys(); },
-           [this] {
-               etcd_.propose_beginning_of_keys();
-           }},
           [this](bytes_view prefix, const auto& limits) { etcd_.set_budget(prefix, limits); }
       )
     , etcd_(configured.keys, state_rows(), port(), [this] {

@@ -45,9 +45,6 @@ std::size_t logged_size_max(const zab::log_record& record) {
 constexpr double calm_entry_rate_max = 200;
 constexpr double calm_byte_rate_max = 256 * kibibyte;
 
-/// An orderly stop leaves a checkpoint that earlier releases can read, if this is enough for that.
-constexpr std::chrono::seconds final_merge_time_max{10};
-
 [[noreturn]] void stop_process(std::string_view what) {
     log(log_level::error, "stopping immediately: {}", what);
     flush_log();
@@ -439,12 +436,6 @@ void storage::discard(std::shared_ptr<const rows::change_set> changes) {
     }
 }
 
-/// During a rolling upgrade, each server must be able to go back to the earlier release.
-void storage::allow_runs_for(const core::server& server) {
-    constexpr std::uint16_t peer_version_of_runs = 5;
-    upkeep_->allow_runs(!server.has_member_before(peer_version_of_runs));
-}
-
 bool storage::review_upkeep(const core::server& server) {
     if (is_background_idle() && !failed_work_.empty()) {
         in_background([this] { retry_failed_work(); });
@@ -463,7 +454,6 @@ bool storage::review_upkeep(const core::server& server) {
         calm_since_ = now;
     }
     upkeep_->set_calm(std::chrono::duration_cast<std::chrono::milliseconds>(now - calm_since_));
-    allow_runs_for(server);
     return !is_writing_checkpoint() && upkeep_->wants_commit();
 }
 
@@ -534,7 +524,7 @@ void storage::stop() {
     if (log_ != nullptr) {
         constexpr std::chrono::seconds last_sync_time_max{10};
         std::optional<stop_deadline> deadline;
-        if (is_stop_orderly_) {
+        if (std::exchange(is_stop_orderly_, false)) {
             deadline.emplace(last_sync_time_max);
         }
         log_->stop();
@@ -544,13 +534,6 @@ void storage::stop() {
     }
     store_->use(nullptr);
     fetcher_.reset();
-    if (std::exchange(is_stop_orderly_, false) &&
-        !store::merge_all_runs(*store_, final_merge_time_max)) {
-        log(log_level::info,
-            "the checkpoint keeps runs for lack of time or of disk space. Releases before 0.3.0 "
-            "cannot read them: to go back to one, start this server again, and leave it without "
-            "writes until it logs `runs merged`");
-    }
 }
 
 } // namespace conclave

@@ -228,11 +228,8 @@ private:
     void open_store(const std::filesystem::path& directory);
     void use_fetcher(std::function<void()> on_progress);
     [[nodiscard]] txnlog::recovery_report read_log(core::server& server);
-    [[nodiscard]] bool commit_replayed(
-        const rows::change_set& changes, const core::server& server, std::uint64_t segment
-    );
+    [[nodiscard]] bool commit_replayed(const rows::change_set& changes, std::uint64_t segment);
     void prepare_upkeep();
-    void allow_runs_for(const core::server& server);
     [[noreturn]] void refuse_missing_log() const;
     void keep_newer_promise(bytes_view payload);
     void tell_room(std::uint64_t room);

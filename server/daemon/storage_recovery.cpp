@@ -113,11 +113,8 @@ void storage::prepare_upkeep() {
 }
 
 /// `segment`: the one that is being read. @return false if the changes must stay in memory
-bool storage::commit_replayed(
-    const rows::change_set& changes, const core::server& server, std::uint64_t segment
-) {
+bool storage::commit_replayed(const rows::change_set& changes, std::uint64_t segment) {
     prepare_upkeep();
-    allow_runs_for(server);
     const auto give_up = [](std::string_view reason) {
         log(log_level::warning, "the replay of the log keeps its changes in memory: {}", reason);
         return false;
@@ -178,7 +175,7 @@ txnlog::recovery_report storage::read_log(core::server& server) {
         const auto save = [&] {
             if (can_save) {
                 server.save_long_replay([&](const rows::change_set& changes) {
-                    can_save = commit_replayed(changes, server, at.segment);
+                    can_save = commit_replayed(changes, at.segment);
                     return can_save;
                 });
             }

@@ -111,7 +111,6 @@ private:
         // time.
         values_.core.bootstrap_wait = std::chrono::seconds{2};
         keys_of_clients_.reconfig_enabled = true;
-        keys_of_clients_.has_no_earlier_members = true;
     }
 
     /// More heartbeats than asked for do no harm.

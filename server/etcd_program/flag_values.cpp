@@ -35,7 +35,7 @@ bool take_sign(std::string_view& from) {
     return is_negative;
 }
 
-/// Removes the prefix. Go refuses "08", but earlier releases took it as decimal.
+/// Removes the prefix.
 int take_base(std::string& from) {
     for (const auto& [prefix, base] : {std::pair{"0x", 16}, {"0o", 8}, {"0b", 2}}) {
         if (from.starts_with(prefix)) {
@@ -43,7 +43,7 @@ int take_base(std::string& from) {
             return base;
         }
     }
-    return from.starts_with('0') && from.find_first_of("89") == std::string::npos ? 8 : 10;
+    return from.starts_with('0') ? 8 : 10;
 }
 
 } // namespace

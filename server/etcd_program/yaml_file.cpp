@@ -186,8 +186,8 @@ private:
                 origin
             );
         }
-        if (count == 0 && listed_count != 0) { // earlier releases started with it
-            found_.warn(origin + " has only empty names, so it allows all; list the allowed ones");
+        if (count == 0 && listed_count != 0) {
+            refuse_start("{} has only empty names; list the allowed ones, or remove it", origin);
         }
     }
 
@@ -201,10 +201,6 @@ private:
             rule->effect == flag_effect::none || rule->effect == flag_effect::warned;
         if (is_ignored && value.type != YAML_SCALAR_NODE) {
             return;
-        }
-        if (rule->name == "feature-gates" && value.type == YAML_MAPPING_NODE) {
-            // Release 0.3.0 started with it.
-            return found_.warn(origin + " has no effect; write the gates as NAME=true,NAME=false");
         }
         std::string written = text_of(value, origin);
         if (name.find("-cert-allowed-") != std::string_view::npos &&

@@ -159,14 +159,6 @@ class InstallTest(unittest.TestCase):
         released = Path(__file__).with_name("released_files.txt").read_text().splitlines()[1:]
         self.assertEqual([name for name in released if not (self.prefix / name).is_file()], [])
 
-    def test_the_flags_and_archives_of_the_first_release_link(self):
-        program = SCRATCH / "first-release-consumer"
-        archives = ("testing", "replica", "session", "tree", "zab", "client-recipes", "client", "asio-ssl", "asio", "common")
-        run(COMPILER, CONSUMER / "tested.cpp", "-o", program, "-std=c++20", "-pthread", "-DBOOST_ASIO_SEPARATE_COMPILATION",
-            "-DBOOST_ASIO_NO_DEPRECATED", f"-I{self.prefix}/include", f"-L{self.prefix}/lib",
-            *(f"-lconclave-{name}" for name in archives), "-lfmt", "-lssl", "-lcrypto", "-lxxhash")
-        self.assertEqual(run(program), "held\nlost\n")
-
     def test_the_examples_are_installed(self):
         examples = self.prefix / "share" / "doc" / "conclave" / "examples"
         self.assertIn("find_package(Conclave", (examples / "CMakeLists.txt").read_text())

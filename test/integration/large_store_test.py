@@ -58,7 +58,7 @@ class Runs(testbed.TestCase):
             client.start("getData", path=path, watch=False)
         self.assertEqual([client.reply()["data"] for _ in paths], [self.expected[path] for path in paths])
 
-    def test_they_survive_a_crash_and_an_orderly_stop_merges_them(self):
+    def test_they_survive_a_crash_and_an_orderly_stop(self):
         self.assert_has_newest_data()
         self.server.kill()
         self.assertEqual(format_of(self.server), 4)
@@ -68,7 +68,6 @@ class Runs(testbed.TestCase):
         self.server.start()
         self.assert_has_newest_data()
         self.assertEqual(self.server.terminate(), 0)
-        self.assertEqual(format_of(self.server), 1)
         self.server.start()
         self.assert_has_newest_data()
 

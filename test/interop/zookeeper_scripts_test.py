@@ -267,17 +267,13 @@ class ServerScriptTest(ScriptsTest):
         self.assertEqual(code, 1)
         self.assertIn("set ZOO_LOG_DIR", error)
 
-    def test_dropped_flags_are_named_without_those_of_the_jvm(self):
+    def test_the_server_gets_the_flags_of_zookeeper_and_not_those_of_the_jvm(self):
         configuration = self.configure("ours")
-        script = (self.scripts / "zkServer.sh", "print-cmd", configuration)
-        harmless = "-Xmx1g -Dfile.encoding=UTF-8 -Dzookeeper.admin.enableServer=false -Dzookeeper.audit.enable=true"
-        _, command, error = run(*script, SERVER_JVMFLAGS=harmless)
+        _, command, error = run(self.scripts / "zkServer.sh", "print-cmd", configuration, JVMFLAGS="-Djute.maxbuffer=4096",
+                                SERVER_JVMFLAGS="-Xmx1g -Dfile.encoding=UTF-8 -Dzookeeper.log.dir=/logs "
+                                                "-Dzookeeper.root.logger=INFO,CONSOLE -Dzookeeper.audit.enable=true")
         self.assertEqual(error, f"Using config: {configuration}\n")
-        self.assertEqual(re.findall(r"-D[\w.=]+", command), ["-Dzookeeper.audit.enable=true"])
-        _, command, error = run(*script, SERVER_JVMFLAGS="-Dzookeeper.skipACL=yes -Djute.maxbuffer=1",
-                                JVMFLAGS="-Djute.maxbuffer=1 -Dzookeeper.ssl.keyStore.password=secret")
-        self.assertIn("do not reach the server: -Dzookeeper.skipACL -Djute.maxbuffer -Dzookeeper.ssl.keyStore.password. ", error)
-        self.assertNotIn("-D", command)
+        self.assertEqual(re.findall(r"-D[\w.=]+", command), ["-Dzookeeper.audit.enable=true", "-Djute.maxbuffer=4096"])
 
     def test_the_printed_command_starts_the_server(self):
         configuration = self.configure("ours")

@@ -11,5 +11,5 @@ if(CONCLAVE_PYTHON3 AND TARGET conclave AND TARGET conclaved AND NOT CMAKE_CXX_F
     # It runs alone, because it limits the wait of each write.
     add_test(NAME kubelet COMMAND ${CONCLAVE_PYTHON3} -B ${CMAKE_CURRENT_SOURCE_DIR}/kubelet_test.py ${CMAKE_BINARY_DIR})
     set_tests_properties(kubelet PROPERTIES
-        LABELS "system;full" FIXTURES_REQUIRED release-0.3.0 RUN_SERIAL ON TIMEOUT 5400 SKIP_RETURN_CODE 77)
+        LABELS "system;full" FIXTURES_REQUIRED release-0.5.0 RUN_SERIAL ON TIMEOUT 5400 SKIP_RETURN_CODE 77)
 endif()

@@ -22,7 +22,7 @@ from harness.servers import LOOPBACK, WAIT_S, Conclave, await_that
 from processes import enter_namespaces
 
 RELEASED_COMMIT = "f372b473"
-WITH_GLOBAL_CLASS = {"global": {"storageClass": "shared", "imageRegistry": "mirror.example.org"},
+WITH_GLOBAL_CLASS = {"global": {"storageClass": "shared"},
                      "observers": 1, "backup": {"enabled": True}}
 FOLDER = KUBECTL = None
 
@@ -99,14 +99,13 @@ class ApplyTest(unittest.TestCase):
         for change in ({}, {"replicas": 3, "image": {"tag": "next"}}):
             self.apply({**EVERYTHING, "tls": {}, "monitoring": {}, "fullnameOverride": "x" * 42, **change})
 
-    def test_helm_keeps_the_storage_class_and_the_image_of_the_released_chart(self):
+    def test_helm_keeps_the_storage_class_of_the_released_chart(self):
         for major in HELM_VERSIONS:
             self.setUp()
             self.upgrade(WITH_GLOBAL_CLASS, chart=self.released, major=major)
             self.upgrade({}, "--reuse-values", major=major)
             self.upgrade({**WITH_GLOBAL_CLASS, "commonLabels": {"a": "b"}}, major=major)
             self.assertEqual(self.storage_classes(), [])
-            self.assertNotIn("mirror", self.call(KUBECTL, "get", "statefulset", "--output=jsonpath={..image}").stdout)
 
     def test_a_new_release_takes_the_global_storage_class_and_keeps_it(self):
         self.upgrade(WITH_GLOBAL_CLASS)

@@ -31,15 +31,15 @@ CLUSTER = None
 
 
 def pack_released_image(present, folder):
-    """Returns the present image with the server of 0.3.0 and its libraries."""
-    program = CACHE / "releases/0.3.0/bin/conclaved"
+    """Returns the present image with the server of 0.5.0 and its libraries."""
+    program = CACHE / "releases/0.5.0/bin/conclaved"
     run("tar", "--extract", f"--file={present}", "layer.tar", cwd=folder)
     with tarfile.open(folder / "layer.tar", "a", dereference=True) as layer:
         layer.add(program, "usr/bin/conclaved")
         for library in re.findall(r"=> (?:/usr)?(/\S+)", run("ldd", program).stdout):
             layer.add(library, "usr" + library)
     run(sys.executable, ROOT / "conf/container/image.py", "layer.tar", ROOT / "conf/container/image.json", "released.tar",
-        "conclave:0.3.0", cwd=folder)
+        "conclave:0.5.0", cwd=folder)
     return folder / "released.tar"
 
 
@@ -253,13 +253,13 @@ class KubeletTest(unittest.TestCase):
             self.kubectl("apply", "--filename=-", input=manifest)
             self.kubectl("rollout", "status", "statefulset/conclave", f"--timeout={STEP_S}s")
 
-        released = run("git", "show", "55e74c4d:conf/kubernetes/conclave.yaml", cwd=ROOT).stdout
-        apply(released.replace("conclave:latest", "conclave:0.3.0"))
-        self.await_cluster(lambda: "unseen=0" in self.kubectl("logs", "conclave-0"), "all servers of 0.3.0 vote")
-        self.assertIn("conclaved 0.3.0", self.kubectl("logs", "conclave-0"))
+        released = run("git", "show", "0deb8aa5:conf/kubernetes/conclave.yaml", cwd=ROOT).stdout
+        apply(released.replace("conclave:latest", "conclave:0.5.0"))
+        self.await_cluster(lambda: "unseen=0" in self.kubectl("logs", "conclave-0"), "all servers of 0.5.0 vote")
+        self.assertIn("conclaved 0.5.0", self.kubectl("logs", "conclave-0"))
         self.start_writers()
         apply((ROOT / "conf/kubernetes/conclave.yaml").read_text())
-        self.check("the upgrade from 0.3.0", 3)
+        self.check("the upgrade from 0.5.0", 3)
         self.helm_major = 4
         self.upgrade(flags=("--wait", "--take-ownership", "--server-side=false", f"--values={CHART.parent}/manifest-values.yaml"))
         self.assert_refused("only after a restart", "hooks=true", "replicas=5")

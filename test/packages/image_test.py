@@ -7,7 +7,6 @@ Needs root and Debian's mirror; exits with 77, which ctest calls skipped, for an
 import filecmp
 import os
 import re
-import shutil
 import subprocess
 import sys
 import tempfile
@@ -134,17 +133,6 @@ class ImageTest(unittest.TestCase):
         self.must("run", "--pull=never", "--rm", "--user=0", volume, "--volume=backups:/mnt", "conclave",
                   "restore", "/mnt/backup", FILE)
         self.assertEqual(self.must("exec", self.start(volume), "conclave", "get", "/greeting"), "hello")
-
-    def test_a_volume_of_the_last_release_serves_with_settings_that_its_image_ignored(self):
-        shutil.unpack_archive(ROOT / "test/integration/earlier_data/0.3.0.tar.xz", self.shared / "earlier")
-        volume = "--volume=earlier:/var/lib/conclave"
-        self.must("run", "--pull=never", "--rm", "--user=0", "--entrypoint=sh", volume, "--volume=/mnt/earlier:/mnt", "conclave",
-                  "-ec", "cp -r /mnt/conclave .; date | sha256sum | head -c 64 >admin-token; chown -R 64181 .; chmod -R go= .")
-        for settings in (["--env=ZOO_MY_ID=2", "--env=JVMFLAGS=-Djute.maxbuffer=1", "--volume=/etc/hosts:/conf/zoo.cfg:ro"], []):
-            server = self.start(volume, *settings)
-            self.assertIn("node-39", self.must("exec", server, "conclave", "ls", "/"))
-            self.assertEqual("does not read /conf/zoo.cfg" in self.must("logs", server), bool(settings))
-            self.stop(server)
 
     def test_a_mounted_file_takes_only_the_id_from_the_variables(self):
         (self.shared / "own.cfg").write_bytes(b"dataDir = /var/lib/conclave\r\nclientPort=2181\r\nadmin.serverPort=2180\r\n")

@@ -117,9 +117,6 @@ void replica::apply(const zab::entry& committed) {
             member_changes_.await_activation(writes_.take_committed(committed.from.sequence));
         }
         member_changes_.on_applied(committed, known);
-        if (core_ != nullptr) {
-            follow_versions();
-        }
     } else if (is_own(committed)) {
         own_write own = writes_.take_committed(committed.from.sequence);
         forward_window_.on_applied(committed.from.sequence, now_.monotonic);

@@ -13,14 +13,13 @@ namespace conclave::replica {
 void replica::on_link_up(server_id peer, instant now, std::uint16_t version) {
     now_ = now;
     link_versions_[peer] = version;
-    survey_.on_link_up(peer, version);
+    survey_.on_link_up(peer);
     if (forwarded_to_ == peer) {
         forwarded_to_ = {};
     }
     second_ensemble_.forget(peer);
     history_.versions().note_link(peer, version);
-    follow_versions();
-    member_changes_.send_own_lines(peer, version);
+    member_changes_.send_own_lines(peer);
     core_->advance(now.monotonic, now.wall_ms);
     core_->link_up(peer);
     note_disk_of(peer, false); // until its first report
@@ -71,12 +70,8 @@ void replica::declare_members(std::optional<zab::membership> listed, instant now
     now_ = now;
     member_changes_.on_own_lines(std::move(listed));
     for (const auto& [peer, version] : link_versions_) {
-        member_changes_.send_own_lines(peer, version);
+        member_changes_.send_own_lines(peer);
     }
-}
-
-void replica::follow_versions() {
-    core_->allow_shortcuts(!has_member_before(peer_version_of_shortcuts));
 }
 
 bool replica::on_peer_frame(server_id from, bytes_view frame, instant now) {
@@ -138,23 +133,12 @@ void replica::on_message(server_id from, peer_message message) {
 }
 
 std::uint16_t replica::peer_version_needed() const {
-    std::uint16_t needed = std::max(peer_version_min, history_.versions().required());
-    for (const service* each : services_) {
-        needed = std::max(needed, each->peer_version_needed());
-    }
-    return needed;
+    return std::max(peer_version_min, history_.versions().required());
 }
 
 bool replica::has_other_voters() const {
     return std::ranges::any_of(members_in_force().members, [&](const zab::member& each) {
         return each.is_voter && each.id != self();
-    });
-}
-
-bool replica::has_member_before(std::uint16_t version) const {
-    const auto servers = recovery_ ? recovery_->members().servers() : members().servers();
-    return std::ranges::any_of(servers, [&](server_id each) {
-        return each != self() && history_.versions().of(each) < version;
     });
 }
 
@@ -284,7 +268,6 @@ void replica::begin_serving() {
         served_epoch_.value,
         last_applied().value,
         fields);
-    follow_versions();
     catch_up_.on_serving();
     member_changes_.on_serving();
     if (is_new_epoch) {

@@ -162,17 +162,6 @@ public:
         return !must_wait;
     }
 
-    /// The member has a link of that version, or of a later one.
-    [[nodiscard]] bool has_version(server_id member, std::uint16_t version) const {
-        return version_of(member).value_or(0) >= version;
-    }
-
-    /// The member runs an earlier version. Not so if it is not connected: writes and questions of
-    /// clients wait for it then, or for the next leader.
-    [[nodiscard]] bool lacks_version(server_id member, std::uint16_t version) const {
-        return version_of(member).value_or(version) < version;
-    }
-
     /// A member that is away counts with the version that it has shown last. If it returns with an
     /// earlier one than the state needs, the others refuse its link (`require_version`).
     [[nodiscard]] std::optional<server_id> find_member_before(std::uint16_t version) const {

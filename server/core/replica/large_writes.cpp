@@ -34,9 +34,7 @@ bool replica::announce_write(std::uint64_t size) {
     if (current_availability() == availability::serving) {
         expect_write(size);
         for (const auto& [peer, version] : link_versions_) {
-            if (version >= peer_version_of_repair) {
-                port_.send(peer, encode_message(large_write_message{size}));
-            }
+            port_.send(peer, encode_message(large_write_message{size}));
         }
     }
     return true;

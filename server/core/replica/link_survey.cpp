@@ -26,13 +26,6 @@ constexpr seconds under_way_time{4};
 
 } // namespace
 
-void link_survey::on_link_up(server_id peer, std::uint16_t version) {
-    links_.erase(peer);
-    if (version >= peer_version_of_surveys) {
-        links_.try_emplace(peer);
-    }
-}
-
 void link_survey::count_received(server_id from, std::size_t size) {
     if (const auto found = links_.find(from); found != links_.end()) {
         found->second.received_size += size;

@@ -23,7 +23,10 @@ public:
     /// `owner` must outlive this.
     explicit link_survey(host& owner) : host_(owner) {}
 
-    void on_link_up(server_id peer, std::uint16_t version);
+    void on_link_up(server_id peer) {
+        links_.erase(peer);
+        links_.try_emplace(peer);
+    }
 
     void on_link_down(server_id peer) { links_.erase(peer); }
 

@@ -47,8 +47,8 @@ void member_changes::on_server_lines(server_id from, zab::membership listed) {
 }
 
 /// A witness has no state, so no declared change may count on it.
-void member_changes::send_own_lines(server_id to, std::uint16_t version) {
-    if (version >= 2 && !(settings_.has_declared_members && settings_.is_witness())) {
+void member_changes::send_own_lines(server_id to) {
+    if (!(settings_.has_declared_members && settings_.is_witness())) {
         host_.send(to, encode_message(configured_members_message{configured_.own()}));
     }
 }

@@ -45,7 +45,7 @@ public:
     void preview_own_lines(std::optional<zab::membership> listed) { preview_ = std::move(listed); }
 
     /// `version`: of the protocol on the link.
-    void send_own_lines(server_id to, std::uint16_t version);
+    void send_own_lines(server_id to);
 
     void on_link_down(server_id peer) { configured_.forget(peer); }
 

@@ -15,9 +15,7 @@ void member_reports::report_disk(const disk_message& own, instant now) {
 void member_reports::report(const bytes& content, instant now) {
     host_.begin_input(now);
     for (const auto& [id, version] : link_versions_) {
-        if (version >= 3) {
-            host_.send(id, encode_message(report_message{content}));
-        }
+        host_.send(id, encode_message(report_message{content}));
     }
 }
 

@@ -157,8 +157,7 @@ bool are_addresses_allowed(const server_list& list, const reconfig_rules& rules)
     });
 }
 
-/// Servers of earlier releases cannot read a line with an identity, and no client can name a member
-/// without one in a cluster that has them.
+/// No etcd client can name a member without an identity in a cluster that has them.
 bool are_identities_uniform(const server_list& list, const zab::membership& current) {
     return std::ranges::all_of(list.servers, [&](const auto& each) {
         return each.second.etcd_identity.empty() != has_named_members(current);

@@ -57,12 +57,15 @@ void replica::report_link_rate(const link_rate_message& measured) {
     if (!core_->can_acknowledge()) {
         return;
     }
-    if (port_.has_version(leader, peer_version_of_surveys)) {
-        port_.send(leader, encode_message(measured));
-    }
+    const auto send_if_linked = [&](server_id to) {
+        if (link_versions_.contains(to)) {
+            port_.send(to, encode_message(measured));
+        }
+    };
+    send_if_linked(leader);
     // The link to the leader may be full or broken, so the source relays a copy.
-    if (measured.source != leader && port_.has_version(measured.source, peer_version_of_relays)) {
-        port_.send(measured.source, encode_message(measured));
+    if (measured.source != leader) {
+        send_if_linked(measured.source);
     }
 }
 
@@ -73,7 +76,7 @@ void replica::on_link_rate(server_id from, const link_rate_message& measured) {
         return;
     }
     if (const server_id leader = core_->leader(); leader != self()) {
-        if (measured.source == self() && port_.has_version(leader, peer_version_of_relays)) {
+        if (measured.source == self() && link_versions_.contains(leader)) {
             port_.send(leader, encode_message(relayed_rate_message{from, measured}));
         }
         return;

@@ -216,20 +216,10 @@ struct echo_message {
     friend bool operator==(const echo_message&, const echo_message&) = default;
 };
 
-/// Of the protocol between servers, which a handshake agrees on for each link. Version 2 has added
-/// `configured_members_message`; version 3 the writes of etcd clients, the messages about leases
-/// and `report_message`; version 4 the orders of `kv::rules_of_access`, and the caller of an order;
-/// version 5 large orders; version 6 commits that count the disk of their receiver; version 7
-/// `zab::repair_message` and `large_write_message`; version 8 the messages of `link_survey`, and
-/// lease checkpoints; version 9 `echo_message` and `relayed_rate_message`; version 10 the jump
-/// after a restore.
-inline constexpr std::uint16_t peer_version_min = 1;
+/// Of the protocol between servers, which a handshake agrees on for each link. Release 0.5.0 speaks
+/// version 9. Version 10 has added the jump after a restore, and the extensions of a multi.
+inline constexpr std::uint16_t peer_version_min = 9;
 inline constexpr std::uint16_t peer_version_max = 10;
-inline constexpr std::uint16_t peer_version_of_shortcuts = 6;
-inline constexpr std::uint16_t peer_version_of_repair = 7;
-inline constexpr std::uint16_t peer_version_of_surveys = 8;
-inline constexpr std::uint16_t peer_version_of_echoes = 9;
-inline constexpr std::uint16_t peer_version_of_relays = 9;
 inline constexpr std::uint16_t peer_version_of_restores = 10;
 
 using peer_message = std::variant<

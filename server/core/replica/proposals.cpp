@@ -71,11 +71,10 @@ void replica::send_unsent() {
 
 void replica::forward_unsent() {
     const server_id leader = core_->leader();
-    const auto link = link_versions_.find(leader);
-    const bool has_echoes = link != link_versions_.end() && link->second >= peer_version_of_echoes;
+    const bool is_linked = link_versions_.contains(leader);
     const auto request_echo_if_due = [&] {
         const auto request =
-            has_echoes ? forward_window_.take_echo_request(now_.monotonic) : std::nullopt;
+            is_linked ? forward_window_.take_echo_request(now_.monotonic) : std::nullopt;
         if (request) {
             pending_.peers.push_back({leader, encode_message(*request), true});
         }
@@ -83,7 +82,7 @@ void replica::forward_unsent() {
     forward_window_.shrink_if_unused(now_.monotonic);
     request_echo_if_due();
     const auto may_send = [&] {
-        return writes_.has_unsent() && (!has_echoes || forward_window_.has_room());
+        return writes_.has_unsent() && (!is_linked || forward_window_.has_room());
     };
     // A link with too much output is closed, and everything would be sent again.
     const flow_limits& flow = settings_.flow;

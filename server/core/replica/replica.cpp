@@ -218,9 +218,6 @@ void replica::on_tick(instant now) {
     follow_disks();
     repeat_announcement();
     survey_links_if_late();
-    if (is_witness() && port_.lacks_version(core_->leader(), peer_version_of_repair)) {
-        core_->seek_relief();
-    }
     pump();
     expiry_.on_input(limits_.is_overloaded(), now.monotonic);
     member_changes_.on_tick();
@@ -380,10 +377,7 @@ void replica::end_batch(outputs& into, instant now) {
         );
     }
     for (const zab::outgoing& each : wanted.messages) {
-        if (!std::holds_alternative<zab::repair_message>(each.what) ||
-            port_.has_version(each.to, peer_version_of_repair)) {
-            into.peers.push_back({each.to, encode_message(each.what)});
-        }
+        into.peers.push_back({each.to, encode_message(each.what)});
     }
     std::move(pending_.peers.begin(), pending_.peers.end(), std::back_inserter(into.peers));
     pending_.peers.clear();

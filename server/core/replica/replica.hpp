@@ -179,9 +179,6 @@ public:
     /// True if a member in force beside this server has a vote, and so a copy of the data.
     [[nodiscard]] bool has_other_voters() const;
 
-    /// True if a member is not known to speak that version of the protocol between servers.
-    [[nodiscard]] bool has_member_before(std::uint16_t version) const;
-
     [[nodiscard]] ensemble_status current_ensemble_status() const;
 
     [[nodiscard]] const std::deque<election_note>& elections() const { return elections_; }
@@ -305,7 +302,6 @@ private:
 
     // ensemble.cpp
     void on_message(server_id from, peer_message message);
-    void follow_versions();
     void follow_role();
     void review_availability();
     void note_election();

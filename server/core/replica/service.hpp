@@ -123,9 +123,6 @@ public:
 
     virtual void on_checkpoint(bool /*succeeded*/) {}
 
-    /// The lowest version of the protocol between servers that can carry its state.
-    [[nodiscard]] virtual std::uint16_t peer_version_needed() const { return peer_version_min; }
-
     /// Fields for a line of the log, each after a space.
     [[nodiscard]] virtual bytes describe() const { return {}; }
 

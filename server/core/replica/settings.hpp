@@ -104,7 +104,7 @@ struct settings {
     /// Makes the server a witness (`zab::core_settings`). Its tables have only the row `history`.
     /// It applies no write, serves no client, and keeps its whole log.
     std::string damage;
-    /// Its EpochStart names its version. Tests clear this to found an ensemble as earlier releases.
+    /// Its EpochStart names its version. Tests clear this to write a log as release 0.2.0 did.
     bool tells_version = true;
     checkpoint_settings checkpoint;
     flow_limits flow;

@@ -97,9 +97,6 @@ public:
     /// A part of a message has arrived. On a slow link, heartbeats and their answers wait after it.
     void note_traffic(server_id from);
 
-    /// True while all members know the rules that save a follower its second round trip (2.7, 4.1).
-    void allow_shortcuts(bool allows) { allows_shortcuts_ = allows; }
-
     /// The peer has answered, but there is no link with it.
     void link_refused(server_id peer, bool may_have_data);
 
@@ -137,10 +134,6 @@ public:
 
     /// An impaired server (full disk, or shutting down) leaves leading to others if they can.
     void set_impaired(bool impaired);
-
-    /// For a witness whose leader is too old for a repair in place. It goes into `quarantine` once
-    /// the other voters are a quorum that has all commits. To be called with each tick.
-    void seek_relief();
 
     /// A congested follower acknowledges hardly any entries, so its leader's window fills up.
     void set_congested(bool congested);
@@ -495,7 +488,6 @@ private:
     bytes epoch_start_body_;
     bool is_impaired_ = is_witness();
     bool is_congested_ = false;
-    bool allows_shortcuts_ = false;
     std::set<server_id> links_;
     std::map<server_id, storage_id> linked_storages_; ///< from their statuses
     std::map<server_id, founder_facts> founders_;

@@ -45,7 +45,7 @@ bool core::try_confirm(const waiting_barrier& which) {
     const auto has_confirmed = [&](server_id id) {
         const auto follower = leading_.followers.find(id);
         return follower != leading_.followers.end() &&
-               (follower->second.beat >= which.needs || (id == which.from && allows_shortcuts_));
+               (follower->second.beat >= which.needs || id == which.from);
     };
     const bool is_confirmed = role_ == role::leading && has_quorum_of(has_confirmed);
     if (!is_confirmed) {

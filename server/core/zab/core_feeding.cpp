@@ -109,7 +109,7 @@ zxid core::offer_commit(const progress& to) {
     const zxid durable = std::min(durability_.covered(), to.sent.at);
     const bool is_settled = committed_ >= zxid{epoch_, 0} && !members().is_joint &&
                             history_.membership_changes().back().at <= committed_;
-    if (durable <= committed_ || !allows_shortcuts_ || !is_settled ||
+    if (durable <= committed_ || !is_settled ||
         !has_quorum_of([&](server_id id) { return id == to.id; })) {
         return committed_;
     }

@@ -292,7 +292,6 @@ void core::acknowledge(bool may_repeat) {
 void core::poll_statuses() {
     if (now_ >= following_.next_poll) {
         following_.next_poll = now_ + 4 * settings_.times.heartbeat;
-        following_.committed_at_poll = committed_;
         for (const server_id peer : links_) {
             if (peer != leader_) {
                 send_status(peer, true);

@@ -36,26 +36,6 @@ void core::advance_repair() {
     }
 }
 
-/// An unfinished change of the members may need this vote, even if the new members do not.
-void core::seek_relief() {
-    if (role_ != role::following || members().is_joint ||
-        history_.membership_changes().back().at > committed_) {
-        return;
-    }
-    const membership& voters = members().stable;
-    const auto keeps_up = [&](const member& each) {
-        const status_message* const other = live_status(each.id);
-        return other != nullptr && counts(each, other->storage, voters) && !other->is_impaired &&
-               (other->in == role::leading || other->in == role::following) &&
-               other->epoch_led == epoch_ && other->last.at >= following_.committed_at_poll;
-    };
-    if (following_.committed_at_poll != zxid{} && voters.is_quorum(keeps_up)) {
-        return stop(settings_.damage);
-    }
-    send_status(leader_, true);
-    poll_statuses();
-}
-
 void core::on(server_id from, const repair_message& what) {
     progress* to = is_leading(role_) && what.in == epoch_ ? find(from, what.number) : nullptr;
     if (to != nullptr && !to->had_snapshot) {

@@ -92,7 +92,6 @@ struct following_state {
     time_point appended_at{};               ///< when the last whole append arrived
     std::optional<time_point> overtaken_at; ///< since then, a quorum has got ahead of this log
     time_point next_poll{};                 ///< for the statuses of the others
-    zxid committed_at_poll;
     bool is_established = false;            ///< the leader has committed its EpochStart
     time_point commit_moved{};              ///< or when no durable entry last awaited its commit
     std::optional<time_point> repair_moved; ///< nothing until a witness has asked for a snapshot

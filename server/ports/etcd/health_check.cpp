@@ -57,9 +57,6 @@ bytes reason_of(const health& found, const std::vector<bytes_view>& excluded) {
     if (found.reading == error::no_leader) {
         return "RAFT NO LEADER";
     }
-    if (!found.takes_writes) {
-        return "NOT CAPABLE: a member has not shown a version with the etcd API";
-    }
     return found.reading == error::none
                ? bytes{}
                : fmt::format("RANGE ERROR:{}", kv::status_of(found.reading).text);
@@ -191,7 +188,6 @@ void health_check::deliver(kv::call_output what, session_requests& into) {
         return; // the response has not waited for this read
     }
     if (what.to.stream == alarm_stream()) {
-        found_.takes_writes = what.end != error::not_capable;
         if (const auto answer = kv::decode<kv::probe_response>(what.message)) {
             std::ranges::transform(
                 answer->alarms, std::back_inserter(found_.alarms), &kv::alarm_member::alarm

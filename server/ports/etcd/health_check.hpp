@@ -11,7 +11,6 @@ struct health {
     std::vector<kv::alarm_type> alarms;
     kv::error reading = kv::error::none; ///< the outcome of a read of one key
     std::optional<bool> is_learner{};    ///< known only where the path asks for it
-    bool takes_writes = true;            ///< false while a member may run a version without keys
     /// See `kv::probe_response`. It is empty for liveness checks, because a restart would not help.
     bytes obstacle{};
 };

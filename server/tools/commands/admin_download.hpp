@@ -37,8 +37,8 @@ struct download_outcome {
     std::string problem;       ///< the error message of the server, unless the status is 200
     std::string cluster;       ///< hexadecimal id of the ensemble, if the server sent one
     std::string token_file;    ///< with status 401: where the token is, if the server has named it
-    bool lacks_leader = false; ///< the server has said so; releases before 0.4.0 do not
-    bool expects_confirmation = false; ///< see `confirm_backup`; releases before 0.5.0 do not
+    bool lacks_leader = false; ///< the server has said so
+    bool expects_confirmation = false; ///< see `confirm_backup`
     /// With `token_file`: the user whose process has answered, if it runs on this machine.
     std::optional<uid_t> answered_by;
 };

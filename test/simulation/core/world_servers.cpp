@@ -65,7 +65,6 @@ void world::start(server& of) {
     of.committed_seen = recovered->base.at.at;
     of.last_seen = end;
     of.core = std::make_unique<zab::core>(settings, *std::move(recovered));
-    of.core->allow_shortcuts(of.boot % 5 != 0); // as if a member of an earlier release were known
     trace(of, fmt::format("start boot={} last=0x{:x}", of.boot, of.last_seen.at.value));
     tell_links(of);
     input(of, [&](zab::core& core) { core.start(clock_of(of), now_ / milliseconds{1}, {}); });

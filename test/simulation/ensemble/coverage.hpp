@@ -88,7 +88,6 @@ struct coverage {
     std::uint64_t key_calls_abandoned{};
     std::uint64_t key_calls_held_back{};
     std::uint64_t key_calls_redirected{};
-    std::uint64_t first_writes_refused{};
     std::uint64_t writes_over_quota{};
     std::uint64_t key_events{};
     std::uint64_t cut_revisions{};
@@ -188,7 +187,6 @@ struct coverage {
         visit("calls that etcd clients gave up", of.key_calls_abandoned);
         visit("calls of etcd clients held back", of.key_calls_held_back);
         visit("calls of etcd clients redirected", of.key_calls_redirected);
-        visit("first writes refused for a missing member", of.first_writes_refused);
         visit("writes refused for the quota", of.writes_over_quota);
         visit("events of keys", of.key_events);
         visit("revisions of many events that were cut", of.cut_revisions);
@@ -202,7 +200,7 @@ struct coverage {
         visit("leases expired", of.leases_expired);
         visit("orders carried out in parts", of.long_orders);
         visit("orders interrupted by a crash", of.long_orders_interrupted);
-        visit("members upgraded to a version with keys", of.members_upgraded);
+        visit("members upgraded", of.members_upgraded);
     }
 };
 

@@ -200,7 +200,6 @@ void key_client::judge_error(const asked_call& asked, error failed) {
         );
     }
     ++(is_read(request) ? scene_.reached.key_reads_failed : scene_.reached.key_writes_failed);
-    scene_.reached.first_writes_refused += failed == error::not_capable ? 1 : 0;
     scene_.reached.writes_over_quota += failed == error::no_space ? 1 : 0;
 }
 
@@ -212,9 +211,6 @@ bool key_client::may_fail(const asked_call& asked, error failed) const {
     }
     if (request.objection != error::none) {
         return failed == request.objection;
-    }
-    if (failed == error::not_capable) { // until the first write
-        return orders.empty() || orders.front().at > asked.floor;
     }
     if (failed == error::no_space) {
         const std::int64_t charged = orders.empty() ? 0 : orders.back().charged_size;

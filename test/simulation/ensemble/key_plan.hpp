@@ -35,7 +35,7 @@ struct key_plan {
     nanoseconds progress_interval{};
     std::chrono::seconds lease_checkpoint_interval{}; ///< 0: as usual
 
-    /// Versions without keys for etcd clients are in use at first, and replaced one by one.
+    /// The previous release is in use at first, and is replaced one server at a time.
     bool is_upgrade = false;
     bool uses_all_ports = false; ///< see key_liveness.cpp
 };

@@ -17,9 +17,6 @@ namespace {
 /// So that these draws have nothing in common with those of the rest of the world.
 constexpr std::uint64_t other_source = 0x6b657973;
 
-/// The newest version of the protocol between servers that knows no keys.
-constexpr std::uint16_t version_without_keys = etcd::peer_version_of_keys - 1;
-
 } // namespace
 
 key_world::key_world(
@@ -75,7 +72,7 @@ void key_world::upgrade(server_id which) {
 }
 
 std::uint16_t key_world::link_version(server_id one, server_id other) const {
-    return old_.contains(one) || old_.contains(other) ? version_without_keys
+    return old_.contains(one) || old_.contains(other) ? replica::peer_version_min
                                                       : replica::peer_version_max;
 }
 

@@ -153,18 +153,14 @@ void world::restart_if_wanted(server& of) {
     if (!of.running->needs_restart()) {
         return;
     }
-    const bool is_relieved = keys_.is_upgrade() && of.running->quarantine() == damage_text;
-    if (!of.running->quarantine().empty() && !is_relieved) {
+    if (!of.running->quarantine().empty()) {
         violated("server {} leaves: {}", of.id.value, of.running->quarantine());
     }
     events_.after(
         disk_random_.between(nanoseconds{1}, milliseconds{50}),
-        [=, this, &of, boot = of.boot] {
+        [this, &of, boot = of.boot] {
             if (of.boot != boot) {
                 return;
-            }
-            if (is_relieved) {
-                return quarantine(of);
             }
             const bool is_repaired = of.running->is_repaired();
             stop(of, false);

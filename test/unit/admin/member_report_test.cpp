@@ -24,13 +24,6 @@ member_report leader_report() {
     return report;
 }
 
-/// Returns the report as release 0.4.0 encodes it.
-bytes without_health_fields(const member_report& report) {
-    bytes content;
-    jute::writer{content}(report, report.is_witness);
-    return content;
-}
-
 replica::heard_report heard(const member_report& report, replica::time_point at) {
     return {server_id{2}, encode(report), at};
 }
@@ -46,11 +39,11 @@ link_facts link_to(std::uint32_t id, bool is_up) {
 
 TEST_CASE("member report: it is read as it was written", "[admin][members]") {
     member_report report = leader_report();
+    report.is_witness = true;
     report.etcd_member = GENERATE("", "name");
     report.fitness = {replica::availability::disk_stalled, zab::pace::stalled, true};
     report.followers.back().acknowledge_ms = 700;
     report.followers.back().round_trip_ms = 3;
-    CHECK(encode(report).starts_with(without_health_fields(report)));
     CHECK(decode_member_report(encode(report)) == report);
 }
 
@@ -59,18 +52,8 @@ TEST_CASE("member report: fields of later versions are ignored", "[admin][member
     CHECK(decode_member_report(encode(report) + "more") == report);
 }
 
-TEST_CASE("member report: the mark of a witness may be missing", "[admin][members]") {
-    member_report report = leader_report();
-    report.is_witness = true;
-    bytes content = without_health_fields(report);
-    CHECK(decode_member_report(content) == report);
-    content.pop_back();
-    CHECK(decode_member_report(content) == leader_report());
-}
-
 TEST_CASE("member report: each shorter content is rejected", "[admin][members]") {
-    bytes content = without_health_fields(leader_report());
-    content.pop_back();
+    const bytes content = encode(leader_report());
     for (std::size_t size = 0; size < content.size(); ++size) {
         CHECK_FALSE(decode_member_report(bytes_view{content}.substr(0, size)));
     }

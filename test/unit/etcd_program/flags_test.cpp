@@ -57,7 +57,7 @@ TEST_CASE("etcd flags: durations have Go's syntax", "[flags]") {
 }
 
 TEST_CASE("etcd flags: numbers have Go's syntax", "[flags]") {
-    for (const char* each : {"18", "+1_8", "0x12", "0X_12", "022", "0o22", "0b10010", "018"}) {
+    for (const char* each : {"18", "+1_8", "0x12", "0X_12", "022", "0o22", "0b10010"}) {
         CHECK(parse_number(each) == 18);
     }
     CHECK(parse_number("-0x10") == -16);
@@ -103,10 +103,9 @@ TEST_CASE("etcd file: an allowed name with a comma does not allow its parts", "[
     );
 }
 
-TEST_CASE("etcd file: a list of empty allowed names gives a warning", "[flags]") {
-    CHECK_THAT(
-        flags_in_file("peer-transport-security: {allowed-cn: ['']}").warnings().at(0),
-        Contains("allows all")
+TEST_CASE("etcd file: a list of empty allowed names is refused", "[flags]") {
+    CHECK_THROWS_WITH(
+        flags_in_file("peer-transport-security: {allowed-cn: ['']}"), Contains("only empty names")
     );
     CHECK(flags_in_file("peer-transport-security: {allowed-cn: []}").warnings().empty());
 }
@@ -182,8 +181,9 @@ TEST_CASE("etcd file: numbers may have the forms that YAML and Helm give them", 
     CHECK_FALSE(flags.has("discovery-token"));
 }
 
-TEST_CASE("etcd file: feature gates as a mapping give a warning", "[flags]") {
-    CHECK_THAT(flags_in_file("feature-gates: {A: true}").warnings().at(0), Contains("no effect"));
+TEST_CASE("etcd file: values that etcd refuses are refused", "[flags]") {
+    CHECK_THROWS_WITH(flags_in_file("feature-gates: {A: true}"), Contains("expected a value"));
+    CHECK_FALSE(parse_number("018"));
 }
 
 TEST_CASE("etcd flags: the rows of a transaction can be raised", "[flags]") {

@@ -98,12 +98,12 @@ TEST_CASE(
 ) {
     net::peer_links links = links_of(1);
     net::peer_hello earlier = hello_of(2, 1);
-    earlier.version_max = 2;
+    earlier.version_max = 9;
     CHECK_FALSE(objection(links, earlier));
 
-    links.require_version(3);
+    links.require_version(10);
 
     CHECK(objection(links, earlier) == net::refusal_code::no_common_version);
     CHECK_FALSE(objection(links, hello_of(3, 1)));
-    CHECK(links.introduction_to(server_id{2}).version_min == 3);
+    CHECK(links.introduction_to(server_id{2}).version_min == 10);
 }

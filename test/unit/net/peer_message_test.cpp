@@ -50,7 +50,7 @@ TEST_CASE("peer message: the octets are those of the format page", "[net][peer]"
     net::peer_hello hello = hello_of(3, 2);
     hello.cluster = id_of(0xc0);
     hello.boot = 0x1122334455667788;
-    hello.version_max = 1;
+    hello.version_min = hello.version_max = 1;
     CHECK(
         on_the_wire(net::encode(hello)) == octets("00 00 00 49 4f c3 b3 7e 01 43 4f 4e 43 50 45 45"
                                                   "52 00 01 00 01 00 00 00 03 00 00 00 02 c0 c0 c0"
@@ -99,7 +99,7 @@ TEST_CASE("peer message: what means nothing is no message", "[net][peer]") {
 
 TEST_CASE("peer message: a newer server may say more", "[net][peer]") {
     net::peer_hello newer = full_hello();
-    newer.version_max = 7;
+    newer.version_max = net::peer_version_max + 1;
     const auto longer = net::decode_peer_message(net::encode(newer) + "something new");
     REQUIRE(longer);
     CHECK(std::get<net::peer_hello>(*longer) == newer);

@@ -265,32 +265,6 @@ TEST_CASE("calls: any server takes writes and shows them at once", "[replica][ca
 }
 
 TEST_CASE(
-    "calls: the first write of an earlier ensemble needs the version of each member",
-    "[replica][calls][ensemble]"
-) {
-    core::settings earlier;
-    earlier.tells_version = false;
-    replica_ensemble all{3, earlier};
-    all.start(1);
-    all.start(2);
-    const std::uint32_t leader = all.elect();
-    const kv::call_id early = all[leader].begin(method::put, put_of("a", "1"));
-    all.settle();
-    CHECK(all[leader].log_of(early).end == kv::error::not_capable);
-
-    all.start(3);
-    all.settle();
-    const kv::call_id write = all[leader].begin(method::put, put_of("a", "1"));
-    all.settle();
-    CHECK(all[leader].log_of(write).end == kv::error::none);
-
-    all.crash(leader == 3 ? 1 : 3);
-    const kv::call_id later = all[leader].begin(method::put, put_of("a", "2"));
-    all.settle();
-    CHECK(all[leader].log_of(later).end == kv::error::none);
-}
-
-TEST_CASE(
     "calls: without a leader only serializable reads are answered", "[replica][calls][ensemble]"
 ) {
     replica_ensemble all{3};

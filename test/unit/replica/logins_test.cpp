@@ -253,28 +253,4 @@ TEST_CASE("logins: names and roles are bounded", "[replica][auth]") {
     all.must(method::role_grant, kv::role_grant_request{{"last"}, large});
 }
 
-TEST_CASE("logins: the first user needs all members at a version with users", "[replica][auth]") {
-    etcd_ensemble all{3};
-    const server_id earlier{all.follower()};
-    all.member().server().on_link_up(earlier, all.member().now(), etcd::peer_version_of_keys);
-    CHECK(try_put(all) == error::none);
-    CHECK(all.call(method::role_add, kv::name_request{{"a"}}).end == error::not_capable);
-    CHECK(all.member().server().peer_version_needed() == etcd::peer_version_of_keys);
-
-    all.member().server().on_link_up(earlier, all.member().now(), etcd::peer_version_of_access);
-    all.add_user("a");
-    CHECK(all.member().server().peer_version_needed() == etcd::peer_version_of_access);
-    all.crash(earlier.value);
-    all.add_user("b");
-}
-
-TEST_CASE("logins: a leader of an earlier version gets no change of users", "[replica][auth]") {
-    etcd_ensemble all{3};
-    all.at = all.follower();
-    all.member().server().on_link_up(
-        server_id{all.leader()}, all.member().now(), etcd::peer_version_of_keys
-    );
-    CHECK(all.call(method::role_add, kv::name_request{{"a"}}).end == error::not_capable);
-}
-
 } // namespace conclave::replica

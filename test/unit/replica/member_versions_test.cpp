@@ -1,18 +1,25 @@
 /// Steps that earlier releases cannot follow, while a member is away.
 #include "test/unit/replica/etcd_ensemble.hpp"
 
+#include <conclave/extensions.hpp>
+
 namespace conclave::replica {
 
 namespace {
 
-/// The end of a put and of a new role at the leader, which must be the same.
-kv::error end_of_first_writes(test::replica_ensemble& all) {
+/// True if the leader tells the shell that all members have the extensions.
+bool is_upgraded(test::replica_ensemble& all) {
     test::replica_driver& leader = all[all.elect()];
-    const kv::call_id put = leader.begin(kv::method::put, kv::put_request{"a"});
-    const kv::call_id role = leader.begin(kv::method::role_add, kv::name_request{{"a"}});
+    const auto asker = leader.open();
     all.settle();
-    CHECK(leader.log_of(put).end == leader.log_of(role).end);
-    return leader.log_of(put).end.value();
+    leader.send(asker, test::request_frame(1, opcode::get_limits, bytes_view{"/"}));
+    all.settle();
+    const auto reply = leader.log_of(asker).take();
+    get_limits_response limits;
+    jute::reader in{reply.body};
+    in(limits);
+    REQUIRE(in.ok());
+    return limits.is_upgraded;
 }
 
 core::settings of_earlier_founder() {
@@ -43,19 +50,19 @@ TEST_CASE("member versions: a new ensemble needs no word of its third member", "
     if (GENERATE(false, true)) {
         restart_without_third(all);
     }
-    CHECK(end_of_first_writes(all) == kv::error::none);
+    CHECK(is_upgraded(all));
 }
 
 TEST_CASE("member versions: an upgraded ensemble may lose its leader", "[replica]") {
     test::etcd_ensemble all{3, of_earlier_founder()};
     all.crash(all.leader());
-    CHECK(end_of_first_writes(all) == kv::error::none);
+    CHECK(is_upgraded(all));
 }
 
 TEST_CASE("member versions: a checkpoint keeps the version of a member", "[replica]") {
     test::etcd_ensemble all{3, of_earlier_founder()};
     restart_without_third(all);
-    CHECK(end_of_first_writes(all) == kv::error::none);
+    CHECK(is_upgraded(all));
 }
 
 TEST_CASE("member versions: a member that has left as an earlier one is awaited", "[replica]") {
@@ -64,16 +71,7 @@ TEST_CASE("member versions: a member that has left as an earlier one is awaited"
         all[id].server().on_link_up(server_id{3}, all[id].now(), peer_version_min);
     }
     restart_without_third(all);
-    CHECK(end_of_first_writes(all) == kv::error::not_capable);
-}
-
-TEST_CASE("member versions: none is awaited where no earlier one can be", "[replica]") {
-    core::settings configured = of_earlier_founder();
-    configured.keys.has_no_earlier_members = true;
-    test::replica_ensemble all{3, configured};
-    all.start(1);
-    all.start(2);
-    CHECK(end_of_first_writes(all) == kv::error::none);
+    CHECK_FALSE(is_upgraded(all));
 }
 
 } // namespace conclave::replica

@@ -54,29 +54,4 @@ TEST_CASE_METHOD(uneven_ensemble, "raised limits: NOSPACE also stops a long Txn"
     CHECK(put_many(1000) == kv::error::no_space);
 }
 
-TEST_CASE_METHOD(
-    uneven_ensemble, "raised limits: an earlier member gets no large order", "[replica]"
-) {
-    const bool is_leader = GENERATE(false, true);
-    const server_id earlier{is_leader ? leader() : 6 - leader() - at};
-    test::replica_driver& linked = (*this)[is_leader ? at : leader()];
-    linked.server().on_link_up(earlier, linked.now(), etcd::peer_version_of_access);
-    CHECK(put_of_size(etcd::small_order_size_max - 7) == kv::error::none);
-    CHECK(put_of_size(etcd::small_order_size_max - 6) == kv::error::not_capable);
-    CHECK(linked.server().peer_version_needed() == etcd::peer_version_of_keys);
-}
-
-TEST_CASE_METHOD(
-    uneven_ensemble, "raised limits: a large order excludes earlier members for good", "[replica]"
-) {
-    REQUIRE(put_of_size(3'000'000) == kv::error::none);
-    if (GENERATE(false, true)) {
-        checkpoint(at);
-    }
-    crash(at);
-    start(at);
-    elect();
-    CHECK(member().server().peer_version_needed() == etcd::peer_version_of_large_orders);
-}
-
 } // namespace conclave::replica

@@ -72,16 +72,6 @@ TEST_CASE("etcd service: a put is answered when its entry is applied", "[etcd]")
     one.host.commit_all(one.served);
     CHECK(one.ends() == std::vector{kv::error::none});
     CHECK(one.served.keys().key_count() == 1);
-    CHECK(one.driven.peer_version_needed() == peer_version_of_keys);
-}
-
-TEST_CASE("etcd service: the first write needs all members to know the API", "[etcd]") {
-    one_server one;
-    one.host.versions[server_id{2}] = peer_version_of_keys - 1;
-    one.begin(kv::method::put, kv::put_request{"a"});
-    one.host.commit_all(one.served);
-    CHECK(one.ends() == std::vector{kv::error::not_capable});
-    CHECK_FALSE(one.served.has_begun_keys());
 }
 
 TEST_CASE("etcd service: the reads of a batch wait for one barrier", "[etcd]") {
@@ -101,16 +91,6 @@ TEST_CASE("etcd service: the write of a client that gave up is withdrawn", "[etc
     one.served.on_call_gone(first, one.host.now);
     one.host.commit_all(one.served);
     CHECK(one.served.keys().key_count() == 1);
-}
-
-TEST_CASE("etcd service: a leader of an earlier version gets no order", "[etcd]") {
-    one_server one;
-    one.begin(kv::method::put, kv::put_request{"a"});
-    one.host.role.leader = server_id{2};
-    one.host.versions[server_id{2}] = peer_version_of_keys - 1;
-    one.driven.before_resending(replica::new_contact::link);
-    CHECK(one.host.writes.empty());
-    CHECK(one.ends() == std::vector{kv::error::not_capable});
 }
 
 TEST_CASE("etcd service: the leader revokes a lease that has expired", "[etcd]") {

@@ -45,7 +45,7 @@ struct one_session {
     }
 
     test::fake_host host;
-    service served{{}, host.rows, host, {}};
+    service served{{}, host.rows, host};
     replica::service& driven = served;
     connection_id client = served.on_connect({"127.0.0.1", 1}, host.now);
     test::frame_log received;
@@ -69,7 +69,7 @@ TEST_CASE("zookeeper service: the same entries give the same digest", "[zookeepe
     leader.send(test::create_frame(1, "/a"));
     leader.commit();
     test::fake_host host;
-    service served{{}, host.rows, host, {}};
+    service served{{}, host.rows, host};
     replica::service& follower = served;
     CHECK(follower.digest() != leader.driven.digest());
     for (const zab::entry& each : leader.host.log) {

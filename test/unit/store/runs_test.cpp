@@ -144,6 +144,13 @@ row_changes large_rows(int count) {
     return many_rows(table::kv_event, count, 100'000);
 }
 
+void merge_all_runs(checkpoint_store& store) {
+    while (store.measure().has_runs) {
+        store.reader().refresh();
+        REQUIRE(store.merge(8192));
+    }
+}
+
 } // namespace
 
 TEST_CASE("run index: it equals a map after assignments, erasures and copies", "[store][runs]") {
@@ -252,7 +259,7 @@ TEST_CASE("runs: the format is 4 only while there are runs", "[store][runs]") {
     test.commit({{{table::kv_access, "h"}, "1"}});
     CHECK(test.format() == 4);
 
-    REQUIRE(merge_all_runs(*test.store, 1h));
+    merge_all_runs(*test.store);
 
     test.reopen();
     CHECK(test.format() == 3);
@@ -267,7 +274,7 @@ TEST_CASE("runs: a snapshot has the rows of its commit, and no runs", "[store][r
     const auto view = test.store->open_view();
     REQUIRE((stream && view));
     test.commit(test.scattered(100, 8));
-    REQUIRE(merge_all_runs(*test.store, 1h));
+    merge_all_runs(*test.store);
     REQUIRE(test.store->shrink(no_size_limit).value());
     test.commit(test.scattered(100, 8));
     test.store->close_replaced_files();
@@ -349,7 +356,7 @@ TEST_CASE("runs: a power loss at any step leaves the rows of one commit", "[stor
             REQUIRE(test.format() == 4);
             REQUIRE(test.store->merge(3));
         }
-        REQUIRE(merge_all_runs(*test.store, 1h));
+        merge_all_runs(*test.store);
         events = tap.events();
     }
     states.push_back(test.model);
@@ -539,10 +546,6 @@ TEST_CASE(
         REQUIRE(upkeep.commit(*test.freeze(test.scattered(count))));
         test.store->reader().refresh();
     };
-    commit(200);
-    CHECK(test.format() == 2);
-
-    upkeep.allow_runs(true);
     for (int round = 0; round < 20; ++round) {
         commit(200);
         CHECK_FALSE(test.store->measure().has_too_many_runs);
@@ -553,7 +556,7 @@ TEST_CASE(
     REQUIRE(test.format() == 4);
     CHECK_FALSE(upkeep.wants_commit());
 
-    GENERATE(false, true) ? upkeep.allow_runs(false) : upkeep.set_calm(60s);
+    upkeep.set_calm(60s);
     CHECK(upkeep.wants_commit());
     commit(0);
     CHECK(test.format() == 2);
@@ -576,7 +579,6 @@ TEST_CASE("upkeep: a large checkpoint after a calm time goes into a run", "[stor
     test.reopen();
     checkpoint_reserve reserve{*test.store, 0};
     checkpoint_upkeep upkeep{*test.store, reserve};
-    upkeep.allow_runs(true);
     upkeep.set_calm(60s);
 
     REQUIRE(upkeep.commit(*test.freeze(one_per_page)));

@@ -48,7 +48,6 @@ void ensemble::start(id server) {
     settings.may_found = !options_.joiners.contains(server);
     settings.has_all_data = !options_.incomplete.contains(server);
     of.core = std::make_unique<zab::core>(settings, *std::move(recovered));
-    of.core->allow_shortcuts(true);
     of.core->start(of.clock, of.clock / milliseconds{1}, {});
     settle(of);
     for (const auto& [other, peer] : servers_) {

@@ -25,7 +25,7 @@ obstacles() {
 
 describe() {
     if (($2 <= 0)); then
-        echo "does not answer on port 7000, or runs a release before 0.4.0"
+        echo "does not answer on port 7000"
     elif (($2 > REPLICAS)); then
         echo "has not received the new list; the kubelet takes up to 90 seconds"
     else

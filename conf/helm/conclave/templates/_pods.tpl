@@ -72,15 +72,9 @@ annotations: {{- toYaml . | nindent 2 }}
 {{- end }}
 {{- end }}
 
-{{- /* A repository that names its own registry keeps it, and so do servers that run without the global registry. */}}
+{{- /* A repository that names its own registry keeps it. */}}
 {{- define "conclave.image" -}}
-{{- $isKept := regexMatch "^(localhost|[^/]*[.:][^/]*)/" .Values.image.repository }}
-{{- if and (.Values.global).imageRegistry (not $isKept) }}
-{{- range dig "spec" "template" "spec" "containers" list (lookup "apps/v1" "StatefulSet" .Release.Namespace (include "conclave.name" .)) }}
-{{- $isKept = or $isKept (hasPrefix (print $.Values.image.repository ":") .image) }}
-{{- end }}
-{{- end }}
-{{- if not $isKept }}
+{{- if not (regexMatch "^(localhost|[^/]*[.:][^/]*)/" .Values.image.repository) }}
 {{- with (.Values.global).imageRegistry }}{{ toString . | trimSuffix "/" }}/{{ end }}
 {{- end }}
 {{- .Values.image.repository }}:{{ .Values.image.tag }}

@@ -67,8 +67,7 @@ bool key_calls::is_published() const {
            std::ranges::equal(known->client_urls, settings_.client_urls, is_same);
 }
 
-/// The first write of an etcd client shuts earlier releases out, so a server of an ensemble that
-/// may have such members does not make it.
+/// Publishing is a write to the key store, so it waits until a client has used that store.
 bool key_calls::may_publish() const {
     return keys_.is_active() || replica::has_named_members(server_.ensemble);
 }

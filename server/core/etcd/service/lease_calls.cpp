@@ -53,14 +53,8 @@ void lease_calls::ask_about_leases(time_point now) {
         lease_questions_message message = questions_.take_unsent(place.current);
         if (place.is_leading) {
             leases_.receive(server_.self, message, now);
-        } else if (!host_.lacks_version(place.leader, peer_version_of_keys)) {
+        } else {
             host_.send(place.leader, replica::encode_message(message));
-        } else { // its version knows no leases, so there are none
-            lease_answers_message none{message.in, {}, {}};
-            for (const lease_question& each : message.questions) {
-                none.answers.push_back({each.number, 0, 0});
-            }
-            on_lease_answers(none);
         }
     }
 }
@@ -168,7 +162,7 @@ void lease_calls::propose_due(const replica::expiry_delay& by, time_point now) {
     }
     propose_checkpoints(now);
     if (!keys_.is_active()) {
-        return; // earlier versions, which may still be members, do not know a compaction
+        return; // no order may precede `begin`
     }
     if (const auto revision = compaction_.take_due(keys_.compacted())) {
         kv::compaction_request wanted;
@@ -181,8 +175,7 @@ void lease_calls::propose_due(const replica::expiry_delay& by, time_point now) {
 /// reserve, so that renewals need no room. A lease that is being revoked may return under the same
 /// id.
 void lease_calls::propose_checkpoints(time_point now) {
-    const bool may_add = host_.members().voter_count() > 1 && !host_.room().refuses_growth() &&
-                         !owner_.find_member_before(peer_version_of_lease_checkpoints);
+    const bool may_add = host_.members().voter_count() > 1 && !host_.room().refuses_growth();
     const auto may_have_one = [&](kv::lease_id each) {
         return may_add && !owner_.is_being_revoked(each);
     };

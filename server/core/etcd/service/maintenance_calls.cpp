@@ -158,9 +158,6 @@ std::vector<kv::alarm_member> maintenance_calls::alarms() const {
 void maintenance_calls::answer_probe(kv::call_id to) {
     const bytes_view obstacle = obstacle_source_ ? obstacle_source_(host_.time_of_input()) : "";
     calls_.answer(to, kv::encode(kv::probe_response{enforced_alarms(), {obstacle}, has_damage_}));
-    if (owner_.awaits_upgrade()) {
-        output_.back().end = kv::error::not_capable;
-    }
 }
 
 std::vector<kv::alarm_member> maintenance_calls::enforced_alarms() const {
@@ -215,7 +212,6 @@ void maintenance_calls::begin_alarm_call(const kv::call& what) {
         });
         return calls_.answer(what.id, kv::encode(raised));
     }
-    // The first order about an alarm excludes earlier versions, so none is given in vain.
     const bool ends_quota_alarm = asked->alarm == alarm_type::no_space && owner_.quota_.has_alarm();
     const bool has_none_to_end = asked->action == alarm_action::deactivate &&
                                  host_.place().is_serving() && keys_.alarms().empty() &&

@@ -12,30 +12,6 @@
 
 namespace conclave::etcd {
 
-/// The first version of the protocol between servers with the keys of etcd clients.
-inline constexpr std::uint16_t peer_version_of_keys = 3;
-
-/// The first version with their users and roles.
-inline constexpr std::uint16_t peer_version_of_access = 4;
-
-/// The first version whose log and frames take every request up to `kv::write_size_ceiling`.
-inline constexpr std::uint16_t peer_version_of_large_orders = 5;
-
-/// The first version whose leader uses the lease checkpoints of its predecessor.
-inline constexpr std::uint16_t peer_version_of_lease_checkpoints = 8;
-
-/// Bytes of a request that certainly fit into a record of the log of earlier versions.
-inline constexpr std::size_t small_order_size_max = (std::size_t{2} << 20U) - 8'192;
-
-/// The first version of the protocol between servers that knows the write.
-[[nodiscard]] constexpr std::uint16_t peer_version_of(kv::method what, bytes_view request) {
-    if (request.size() > small_order_size_max) {
-        return peer_version_of_large_orders;
-    }
-    return kv::rules_of(what) >= kv::rules_of_access ? peer_version_of_access
-                                                     : peer_version_of_keys;
-}
-
 // ---- on the way to the leader ----
 
 /// `user`: an encoded `kv::caller`. The request has no body yet.
@@ -54,8 +30,8 @@ enum class verdict {
     alarm_disarmed, ///< the write has ended the alarm about the quota
     exceeds_quota,  ///< it raises that alarm
     meets_alarm,
-    not_capable,
-    too_costly, ///< earlier releases take it for `not_capable`
+    not_capable, ///< only in the logs of earlier releases
+    too_costly,
     reconfig_disabled,
     change_in_progress,
     stale_members,

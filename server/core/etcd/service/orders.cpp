@@ -65,11 +65,6 @@ service::submit_order(kv::call_id from, method what, bytes_view user, bytes_view
                                           : calls_.end(from, kv::error::no_space);
         return 0;
     }
-    if (host_.place().is_following &&
-        host_.lacks_version(host_.place().leader, peer_version_of(what, request))) {
-        calls_.end(from, kv::error::not_capable);
-        return 0;
-    }
     replica::own_write write;
     write.owner = this;
     write.client = client_number(from);
@@ -87,22 +82,6 @@ bool service::refuses_order(kv::method what, bytes_view request) const {
         keys_.compacted() == keys_.revision() && host_.write_count() == 0;
     const bool is_growth = is_full && !enables_compaction && needs_space(what, request);
     return is_growth || !host_.room().has_room_for(request.size());
-}
-
-/// Ends the writes that the version of the leader does not know. A new leader also gets none whose
-/// client has given up.
-void service::forget_orders(bool is_new_epoch) {
-    host_.forget_writes(*this, [&](const replica::own_write& each) {
-        if (is_new_epoch && each.client == 0) {
-            return true;
-        }
-        const std::uint16_t needed = peer_version_of(method_of(each.request), each.request.body);
-        const bool is_unknown = host_.lacks_version(host_.place().leader, needed);
-        if (is_unknown) {
-            calls_.end(call_of(each), kv::error::not_capable);
-        }
-        return is_unknown;
-    });
 }
 
 // ---- the leader ----
@@ -203,15 +182,9 @@ decision service::decide(const replica::write_request& asked) {
         );
         return verdict::too_costly;
     }
-    const bool is_large = body.size() > small_order_size_max;
-    if (is_large && !do_all_members_know(peer_version_of_large_orders, "large requests")) {
-        return verdict::not_capable;
-    }
-    const bool begins_access =
-        kv::rules_of(what) >= kv::rules_of_access && !keys_.access().has_begun();
-    if ((begins_access && !do_all_members_know(peer_version_of_access, "users and alarms")) ||
-        (!keys_.is_active() && !begin_keys())) {
-        return verdict::not_capable;
+    if (!keys_.is_active() && keys_begun_in_ != host_.place().current) {
+        keys_begun_in_ = host_.place().current;
+        propose_order(method::begin, kv::begin_request(host_.history().restore_epoch()));
     }
     if (escapes_alarm(what, body)) {
         return verdict::meets_alarm;
@@ -224,9 +197,6 @@ decision service::decide(const replica::write_request& asked) {
     case key_quota::admission::admitted:
         break;
     }
-    if (is_large) {
-        exclude_small_logs();
-    }
     if (what == method::lease_revoke) {
         calls_.lease_part().mark_closing(*proposed_revocations_.insert(lease_revoked_by(body)));
     }
@@ -238,16 +208,6 @@ bool service::escapes_alarm(method what, bytes_view request) const {
     const std::vector<kv::alarm_member>& raised = keys_.alarms();
     return std::ranges::count(raised, kv::alarm_type::no_space, &kv::alarm_member::alarm) != 0 &&
            !kv::examine(what, request).needs_space && needs_space(what, request);
-}
-
-/// A member of an earlier version would stop at a large order, also one that it catches up with.
-void service::exclude_small_logs() {
-    if (host_.history().versions().required() < peer_version_of_large_orders) {
-        log(settings_.has_no_earlier_members ? log_level::debug : log_level::info,
-            "etcd requests above {} bytes in use: release 0.2.0 cannot join any more",
-            small_order_size_max);
-        host_.require_version(peer_version_of_large_orders);
-    }
 }
 
 /// The members also hold the znodes, and rights on keys say nothing about those. So an etcd client
@@ -275,8 +235,7 @@ result<zab::membership, verdict> service::plan_members(const replica::write_requ
     if (is_promotion && !host_.is_caught_up(change.subject)) {
         return unexpected{verdict::learner_not_ready};
     }
-    // A single voter would lose its quorum to a second one that does not run yet. Other ensembles
-    // may have a leader of an earlier release later, which would never give the vote.
+    // A single voter would lose its quorum to a second one that does not run yet.
     const zab::membership& current = host_.members().stable;
     if (current.voter_count() == 1 || replica::has_named_members(current)) {
         postpone_votes(*wanted, current, is_promotion ? change.subject : host_.configured().self);
@@ -285,63 +244,6 @@ result<zab::membership, verdict> service::plan_members(const replica::write_requ
         return *std::move(next);
     }
     return unexpected{verdict::no_quorum};
-}
-
-std::optional<server_id> service::find_member_before(std::uint16_t version) const {
-    if (!settings_.has_no_earlier_members) {
-        return host_.find_member_before(version);
-    }
-    for (const server_id each : host_.members().servers()) {
-        if (host_.lacks_version(each, version)) {
-            return each;
-        }
-    }
-    return std::nullopt;
-}
-
-bool service::do_all_members_know(std::uint16_t version, bytes_view feature) {
-    const std::optional<server_id> earlier = find_member_before(version);
-    if (earlier) {
-        complaints_.line(
-            std::chrono::steady_clock::time_point{now_.monotonic},
-            log_level::info,
-            "write of an etcd client refused member={} reason=\"the member has not shown a version "
-            "with {}: upgrade and start it, or remove it\"",
-            earlier->value,
-            feature
-        );
-    }
-    return !earlier;
-}
-
-/// True while every write fails with `not_capable`, as far as this server knows.
-bool service::awaits_upgrade() const {
-    return host_.place().is_serving() && !has_begun_keys() &&
-           find_member_before(peer_version_of_keys);
-}
-
-/// The first write of an etcd client is a step that versions without this API cannot follow. So the
-/// leader takes it only if all members know the API.
-bool service::begin_keys() {
-    if (keys_begun_in_ == host_.place().current) {
-        return true;
-    }
-    if (!do_all_members_know(peer_version_of_keys, "the etcd API")) {
-        return false;
-    }
-    log(settings_.has_no_earlier_members ? log_level::debug : log_level::info,
-        "etcd API in use: earlier versions cannot join this ensemble any more");
-    propose_beginning_of_keys();
-    return true;
-}
-
-bool service::has_begun_keys() const {
-    return keys_.is_active() || keys_begun_in_ == host_.place().current;
-}
-
-void service::propose_beginning_of_keys() {
-    keys_begun_in_ = host_.place().current;
-    propose_order(method::begin, kv::begin_request(host_.history().restore_epoch()));
 }
 
 /// An order of the server itself. No call waits for it, so it needs no place among the own writes.
@@ -419,9 +321,6 @@ void service::apply_order(const zab::entry& committed, const kv::order& what, kv
         keys_.used().exempt();
     }
     quota_.on_order(what);
-    if (what.request.size() > small_order_size_max) {
-        exclude_small_logs();
-    }
     // At the start no client waits, but a long order must not keep the server from serving.
     const bool is_recovering = !has_started || (place.is_alone && !place.is_serving());
     constexpr std::size_t steps_in_recovery = 100'000;
@@ -434,12 +333,6 @@ void service::apply_order(const zab::entry& committed, const kv::order& what, kv
     }
     const bool wants_answer = from != kv::call_id{};
     unfinished_order order{committed.at, from, what.what, is_physical(what), committed.from.server};
-    if (has_started && what.rules >= kv::rules_of_access && !keys_.access().has_begun()) {
-        log(log_level::info,
-            "etcd users or alarms in use: versions without them cannot join any more");
-        host_.request_checkpoint(
-        ); // so that an earlier version refuses the data with a clear message
-    }
     const auto describe = [&] {
         return kv::summarize(what.what, what.request);
     };
@@ -560,10 +453,6 @@ std::size_t service::finish_order(const unfinished_order& which, kv::outcome res
     last_call_ = now_.monotonic;
     sweep_debt_ =
         keys_.has_to_sweep() ? sweep_debt_ + sweep_steps_per_change * which.step_count : 0;
-    if (which.what == method::begin) {
-        host_.request_checkpoint(
-        ); // so that an earlier version refuses the data with a clear message
-    }
     if (which.what == method::txn || which.what == method::delete_range) {
         calls_.turns().note_cost(which.from, which.step_count);
     }

@@ -95,13 +95,6 @@ void service::on_checkpoint(bool succeeded) {
     calls_.maintenance().on_checkpoint(succeeded);
 }
 
-std::uint16_t service::peer_version_needed() const {
-    if (keys_.access().has_begun()) {
-        return peer_version_of_access;
-    }
-    return keys_.is_active() ? peer_version_of_keys : replica::peer_version_min;
-}
-
 // ---- work in parts ----
 
 /// A checkpoint keeps each changed page on the heap, so sweeping then waits for the next one.
@@ -189,8 +182,9 @@ void service::before_resending(replica::new_contact why) {
         proposed_revocations_.clear();
         const cluster_id cluster = cluster_id_of(host_.history().password_key().value());
         calls_.begin_epoch(host_.place().current, cluster, now_.monotonic);
+        // A new leader gets no write whose client has given up.
+        host_.forget_writes(*this, [](const replica::own_write& each) { return each.client == 0; });
     }
-    forget_orders(is_new_epoch);
     calls_.lease_part().ask_again();
 }
 

@@ -99,14 +99,6 @@ public:
 
     void take_outputs(std::vector<kv::call_output>& into) { calls_.take_output(into); }
 
-    // ---- the first order, which release 0.1.0 cannot follow ----
-
-    /// True if it is applied, or proposed by this leader.
-    [[nodiscard]] bool has_begun_keys() const;
-
-    /// Precondition: this server leads, and is preparing a write.
-    void propose_beginning_of_keys();
-
     // ---- queries ----
 
     [[nodiscard]] const kv::state& keys() const { return keys_; }
@@ -165,7 +157,6 @@ private:
     void sweep();
     void on_checkpoint(bool succeeded) override;
     void expect(const std::deque<zab::shared_entry>& committed, std::size_t count) const override;
-    [[nodiscard]] std::uint16_t peer_version_needed() const override;
     [[nodiscard]] bool has_work() const override;
     void work() override;
     [[nodiscard]] bool on_message(server_id from, bytes_view frame) override;
@@ -185,7 +176,6 @@ private:
     /// @return its sequence number; 0 if it is refused
     std::uint64_t
     submit_order(kv::call_id from, kv::method what, bytes_view user, bytes_view request);
-    void forget_orders(bool is_new_epoch);
     [[nodiscard]] bool refuses_order(kv::method what, bytes_view request) const;
     [[nodiscard]] bool takes(const replica::forwarded_request& request) const override;
     [[nodiscard]] bool changes_members(const replica::forwarded_request& request) const override;
@@ -195,13 +185,8 @@ private:
     [[nodiscard]] bool count_rows(const replica::write_request& asked);
     [[nodiscard]] decision decide(const replica::write_request& asked);
     [[nodiscard]] bool escapes_alarm(kv::method what, bytes_view request) const;
-    void exclude_small_logs();
     [[nodiscard]] result<zab::membership, verdict> plan_members(const replica::write_request& asked
     );
-    [[nodiscard]] std::optional<server_id> find_member_before(std::uint16_t version) const;
-    [[nodiscard]] bool do_all_members_know(std::uint16_t version, bytes_view feature);
-    [[nodiscard]] bool awaits_upgrade() const;
-    [[nodiscard]] bool begin_keys();
     void propose_order(kv::method what, bytes_view request);
     [[nodiscard]] bool takes(const zab::entry& committed) const override;
     void apply(const zab::entry& committed, replica::own_write* own) override;

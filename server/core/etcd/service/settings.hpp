@@ -37,8 +37,6 @@ struct key_settings {
     std::chrono::seconds lease_checkpoint_interval{30};
     kv::watch_settings watches;
     bool reconfig_enabled = false; ///< etcd clients may change the members
-    /// No earlier release can be a member, so no write waits for the version of one that is away.
-    bool has_no_earlier_members = false;
     std::chrono::milliseconds token_time_to_live{300'000};
     bool lists_members_without_login = false;
     /// Any client may make these calls, as in the etcd that this member has replaced.

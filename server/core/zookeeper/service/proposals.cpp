@@ -10,14 +10,6 @@
 
 namespace conclave::zookeeper {
 
-namespace {
-
-/// The first version of the protocol between servers whose releases read the record of a session
-/// with ZooKeeper's password.
-constexpr std::uint16_t peer_version_of_way_back = 4;
-
-} // namespace
-
 bool proposer::prepare(const replica::write_request& asked) {
     if (now_.monotonic >= reap_due_ && host_.may_propose()) {
         reap_if_due(); // under a flood of long writes, a tick may never fall between two
@@ -56,7 +48,7 @@ std::optional<prepared_write> proposer::prepare_transaction(const replica::write
         if (!keeper_.try_begin_opening(asked)) {
             return prepared_write{failure{errc::session_expired, {}}, {}};
         }
-        return prepared_write{open_session{request.session, timeout_ms, may_keep_way_back()}, {}};
+        return prepared_write{open_session{request.session, timeout_ms, settings_.keeps_way_back}, {}};
     }
     const bool is_forced = asked.own != nullptr && notes_of(*asked.own).forced_as;
     if (const errc objection = preparing_ || is_forced ? errc::ok : keeper_.check_session(asked);
@@ -120,34 +112,6 @@ void proposer::propose(const replica::write_request& asked, prepared_write prepa
         notes_of(*asked.own).what = std::move(made);
         notes_of(*asked.own).operations = std::move(prepared.operations);
     }
-}
-
-/// Release 0.1.0 cannot read the record of a session with ZooKeeper's password. So the first one
-/// needs all members to be upgraded, and follows the `upgrade_mark`.
-bool proposer::may_keep_way_back() {
-    if (!settings_.keeps_way_back) {
-        return false;
-    }
-    const bool is_marked = upgrade_mark_.is_set();
-    // No earlier release takes part in a takeover, so its absent members need not be awaited.
-    const bool awaits_all = !is_marked && !server_.bootstraps_at_once;
-    for (const server_id each : host_.members().servers()) {
-        if (awaits_all ? !host_.has_version(each, peer_version_of_way_back)
-                       : host_.lacks_version(each, peer_version_of_way_back)) {
-            complain(
-                "session opened without a way back to ZooKeeper member={} "
-                "reason=\"takeover.wayBack needs all members to be connected and to run a version "
-                "that knows it\"",
-                each.value
-            );
-            return false;
-        }
-    }
-    if (!is_marked) {
-        log(log_level::info, "takeover.wayBack in use: release 0.1.0 cannot join any more");
-        upgrade_mark_.propose();
-    }
-    return true;
 }
 
 void proposer::forget_proposals() {

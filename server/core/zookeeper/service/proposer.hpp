@@ -11,25 +11,17 @@ namespace conclave::zookeeper {
 class request_statistics;
 class session_keeper;
 
-/// Release 0.1.0 refuses data and peers that have this mark. It is an entry of the other service.
-struct upgrade_mark {
-    std::function<bool()> is_set; ///< or proposed by this leader
-    std::function<void()> propose;
-};
-
 /// Owner: the service; core thread only.
 class proposer : private service_context {
 public:
     proposer(
         const service_context& shared,
-        upgrade_mark mark,
         request_statistics& statistics,
         session_keeper& keeper
     )
         : service_context(shared)
         , statistics_(statistics)
-        , keeper_(keeper)
-        , upgrade_mark_(std::move(mark)) {}
+        , keeper_(keeper) {}
 
     [[nodiscard]] bool prepare(const replica::write_request& asked);
     void cancel_preparation();
@@ -49,12 +41,10 @@ private:
     [[nodiscard]] std::optional<prepared_write>
     prepare_transaction(const replica::write_request& asked);
     void propose(const replica::write_request& asked, prepared_write prepared);
-    [[nodiscard]] bool may_keep_way_back();
     [[nodiscard]] result<zab::membership> check_reconfig(const replica::write_request& asked);
 
     request_statistics& statistics_;
     session_keeper& keeper_;
-    upgrade_mark upgrade_mark_;
     tree::preparation preparation_{nodes(), settings_.preparation};
     std::optional<long_preparation> preparing_;
     bool has_to_release_ = false; ///< `preparation_` holds nodes of applied entries

@@ -17,7 +17,6 @@ service::service(
     settings configured,
     rows::write_buffer& rows,
     replica::host& host,
-    upgrade_mark mark,
     key_budget_receiver key_budgets
 )
     : settings_(std::move(configured))
@@ -28,7 +27,7 @@ service::service(
     , keeper_(context(), requests_, delays_)
     , requests_(context(), events_, statistics_, logins_, keeper_, delays_)
     , delays_(context(), std::move(key_budgets), events_, statistics_, keeper_, requests_)
-    , proposer_(context(), std::move(mark), statistics_, keeper_) {}
+    , proposer_(context(), statistics_, keeper_) {}
 
 service_context service::context() {
     return {

@@ -32,7 +32,6 @@ public:
         settings configured,
         rows::write_buffer& rows,
         replica::host& host,
-        upgrade_mark mark,
         key_budget_receiver key_budgets = {}
     );
 

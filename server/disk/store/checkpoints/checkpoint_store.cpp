@@ -58,7 +58,6 @@ bool exceed_limits(
            exceeds(list.next_block - list.runs.front().first_block, run_set::block_span / 3);
 }
 
-/// Operators wait for this line before they go back to an earlier release.
 void log_end_of_runs() {
     log(log_level::info, "runs merged: all rows of the checkpoint are in their tables");
 }

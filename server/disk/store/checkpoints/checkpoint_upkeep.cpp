@@ -49,7 +49,7 @@ result<void, store_error> checkpoint_upkeep::commit(const rows::change_set& chan
     // Writes are also rare while they wait for a slow checkpoint, and then the next one is large.
     const bool is_large = changes.row_count() > pages_per_merge;
     const bool may_add_run =
-        may_add_runs_ && (is_large || !wants_no_runs()) && reserve_.room() >= room_for_runs;
+        (is_large || !wants_no_runs()) && reserve_.room() >= room_for_runs;
     if (auto written = reserve_.commit(changes, may_add_run); !written) {
         store_.end_shrinking(); // the copy may have the space that is missing
         next_merge_ = next_shrinking_ = clock::now() + calm_for_shrinking;
@@ -118,7 +118,7 @@ void checkpoint_upkeep::lock_code_if_large() {
 }
 
 bool checkpoint_upkeep::wants_no_runs() const {
-    return !may_add_runs_ || calm_.load() >= calm_for_merging;
+    return calm_.load() >= calm_for_merging;
 }
 
 bool checkpoint_upkeep::wants_commit() const {
@@ -222,24 +222,6 @@ void checkpoint_upkeep::publish() {
     is_shrinking_ = store_.copied_size().has_value();
     has_runs_ = measured_.has_runs && clock::now() >= next_merge_;
     has_waste_ = is_shrinking_ || is_wasteful(measured_, true) || has_much_heap;
-}
-
-bool merge_all_runs(checkpoint_store& store, std::chrono::milliseconds patience) {
-    const auto deadline = std::chrono::steady_clock::now() + patience;
-    while (store.measure().has_runs) {
-        // Its view would keep the pages that merging frees.
-        if (!catching_damage(store.directory(), [&] { store.reader().refresh(); })) {
-            return false;
-        }
-        constexpr std::uint64_t free_size_min = 256 * mebibyte; // the reserve is for deletions
-        const bool has_room =
-            free_size_of(store.directory()).value_or(free_size_min) >= free_size_min;
-        if (!has_room || std::chrono::steady_clock::now() >= deadline ||
-            !store.merge(pages_per_merge)) {
-            return false;
-        }
-    }
-    return true;
 }
 
 } // namespace conclave::store

@@ -30,9 +30,6 @@ public:
     /// To be called about twice a second.
     void on_idle();
 
-    /// Earlier releases cannot read a checkpoint with runs.
-    void allow_runs(bool are_allowed) { may_add_runs_ = are_allowed; }
-
     /// Writes have been rare for that long; zero while they are not.
     void set_calm(std::chrono::milliseconds since) { calm_ = since; }
 
@@ -66,15 +63,10 @@ private:
     std::uint64_t rows_before_copy_ = 0;            ///< that count when the latest copy began
     std::optional<std::uint64_t> rows_before_file_; ///< the same, of the latest finished copy
 
-    std::atomic<bool> may_add_runs_ = false;
     std::atomic<std::chrono::milliseconds> calm_{};
     std::atomic<bool> is_shrinking_ = false;
     std::atomic<bool> has_runs_ = false;
     std::atomic<bool> has_waste_ = false; ///< of space or of memory
 };
-
-/// Merges all runs, unless the disk is nearly full or that takes longer than `patience`. No other
-/// thread may commit or use the reader. @return false if runs are left
-[[nodiscard]] bool merge_all_runs(checkpoint_store& store, std::chrono::milliseconds patience);
 
 } // namespace conclave::store

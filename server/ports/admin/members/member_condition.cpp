@@ -127,7 +127,7 @@ conditions_of(const ensemble_facts& facts, const member_directory& others) {
             of.version = contact->last.version;
             of.started_wall_ms = contact->last.started_wall_ms;
         } else if (contact->was_linked) {
-            // An earlier version, which does not report.
+            // Its first report has not arrived.
             of.silent_ms =
                 contact->is_linked ? 0 : ms_between(contact->changed, facts.now.monotonic);
         }

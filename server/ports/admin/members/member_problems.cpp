@@ -186,9 +186,8 @@ void add_broken_link(
             );
         }
     } else if (of.state == member_state::joining && !of.is_self && leader != facts.known.self) {
-        // A report without any member comes from an earlier release.
         const member_report& last = contact->last;
-        if (last.role == zab::role::looking && !last.heard.empty() &&
+        if (last.role == zab::role::looking &&
             last.fitness.available == replica::availability::catching_up &&
             std::ranges::count(last.heard, leader) == 0) {
             add_problem(

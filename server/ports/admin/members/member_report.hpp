@@ -74,13 +74,15 @@ struct member_report {
     bytes version;
     std::vector<follower_report> followers; ///< of a leader
     std::vector<client_report> clients;     ///< some of them; all of them in turn
-    bool is_witness{}; ///< follows `fields`; releases before 0.4.0 do not send it
+    bool is_witness{};
     bytes etcd_member; ///< see `etcd::service::introduction`
     fitness_report fitness;
     std::vector<server_id> heard; ///< the members whose reports reach the sender
 
     static void fields(auto& archive, auto& record) {
         auto role = static_cast<std::uint8_t>(record.role);
+        auto available = static_cast<std::uint8_t>(record.fitness.available);
+        auto disk_pace = static_cast<std::uint8_t>(record.fitness.disk_pace);
         archive(
             role,
             record.leader,
@@ -93,10 +95,21 @@ struct member_report {
             record.console,
             record.version,
             record.followers,
-            record.clients
+            record.clients,
+            record.is_witness,
+            record.etcd_member,
+            available,
+            disk_pace,
+            record.fitness.is_input_stalled
         );
+        for (auto& each : record.followers) {
+            archive(each.acknowledge_ms, each.round_trip_ms);
+        }
+        archive(record.fitness.overdue_checkpoint_ms, record.fitness.paused_ms, record.heard);
         if constexpr (!std::is_const_v<std::remove_reference_t<decltype(record)>>) {
             record.role = static_cast<zab::role>(role);
+            record.fitness.available = static_cast<replica::availability>(available);
+            record.fitness.disk_pace = static_cast<zab::pace>(disk_pace);
         }
     }
 

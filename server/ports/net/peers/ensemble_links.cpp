@@ -120,7 +120,7 @@ void ensemble_links::send(const link& on, replica::peer_output what) {
         const peer_frame frame{std::make_shared<const bytes>(std::move(content))};
         network_.send(what.to, on.generation, frame, what.may_wait);
     };
-    if (!what.may_wait || !on.takes_pieces || what.frame.size() > frame_size_max_) {
+    if (!what.may_wait || what.frame.size() > frame_size_max_) {
         return send_frame(std::move(what.frame));
     }
     for (bytes& each : cut_into_pieces(std::move(what.frame))) {
@@ -142,10 +142,11 @@ bool ensemble_links::receive(server_id from, bytes_view frame) {
 }
 
 void ensemble_links::on_link_up(server_id peer, link_generation generation) {
+    static_assert(peer_version_min == replica::peer_version_min);
     static_assert(peer_version_max == replica::peer_version_max);
     const std::uint16_t version = network_.version_with(peer);
     links_.insert_or_assign(
-        peer, link{generation, version >= peer_version_of_pieces, piece_joiner{frame_size_max_}}
+        peer, link{generation, piece_joiner{frame_size_max_}}
     );
     if (network_.has_data(peer)) {
         meet_data();

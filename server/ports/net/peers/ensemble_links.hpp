@@ -55,7 +55,6 @@ public:
 private:
     struct link {
         link_generation generation;
-        bool takes_pieces;
         piece_joiner incoming;
     };
 

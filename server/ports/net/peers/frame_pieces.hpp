@@ -10,8 +10,6 @@
 
 namespace conclave::net {
 
-inline constexpr std::uint16_t peer_version_of_pieces = 6;
-
 /// Returns a short message as it is.
 [[nodiscard]] std::vector<bytes> cut_into_pieces(bytes message);
 

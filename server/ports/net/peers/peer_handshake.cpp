@@ -12,6 +12,16 @@ namespace conclave::net {
 namespace {
 
 peer_refusal no_common_version(server_id own, const peer_hello& from) {
+    if (from.version_max < peer_version_min) {
+        return {
+            refusal_code::no_common_version,
+            fmt::format(
+                "server {} runs a release before 0.5.0, and cannot be in one ensemble with server "
+                "{}: roll all servers through release 0.5.0 first, or upgrade them all at once",
+                from.server.value,
+                own.value
+            )};
+    }
     return {
         refusal_code::no_common_version,
         fmt::format(
@@ -270,9 +280,6 @@ replica::link_refusal peer_handshake::describe_refusal() const {
     told.has_data = told.may_have_data && (is_meant || are_named);
     told.is_other_ensemble = told.is_other_ensemble && is_meant;
     told.standing = peer_->standing;
-    if (!told.standing && peer_->began != replica::beginning{}) { // all that release 0.4.0 tells
-        told.standing = replica::cluster_standing{peer_->began};
-    }
     return told;
 }
 

@@ -12,18 +12,6 @@
 
 namespace conclave::net {
 
-namespace {
-
-/// The first thing that an ensemble can require and that this version lacks.
-std::string_view feature_after(std::uint16_t version) {
-    if (version < 3) {
-        return "the etcd API";
-    }
-    return version == 3 ? "etcd's users and alarms" : "large requests of etcd clients";
-}
-
-} // namespace
-
 peer_links::peer_links(
     server_id own, const unique_id& storage, std::uint64_t boot, const peer_limits& limits
 )
@@ -81,10 +69,9 @@ std::optional<peer_refusal> peer_links::objection_to(const peer_hello& from) con
         return peer_refusal{
             refusal_code::no_common_version,
             fmt::format(
-                "server {} runs a version without {}, which this ensemble uses: upgrade "
-                "that server",
-                from.server.value,
-                feature_after(from.version_max)
+                "server {} runs release 0.5.0, which cannot follow a restore or a copy that this "
+                "ensemble has made: upgrade that server",
+                from.server.value
             )};
     }
     for (const auto& [id, link] : links_) {

@@ -65,7 +65,7 @@ std::optional<peer_message> decode_hello(jute::reader in) {
     if (!in.ok() || hello.version_min > hello.version_max) {
         return std::nullopt;
     }
-    if (!has_common_version(hello)) {
+    if (hello.version_min > peer_version_max) {
         return hello;
     }
     unique_id cluster{};

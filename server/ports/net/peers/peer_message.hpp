@@ -11,7 +11,7 @@
 namespace conclave::net {
 
 /// The versions of the protocol between servers that this program speaks.
-inline constexpr std::uint16_t peer_version_min = 1;
+inline constexpr std::uint16_t peer_version_min = 9;
 inline constexpr std::uint16_t peer_version_max = 10;
 
 /// The largest payload of a message of the handshake, in octets.
@@ -64,7 +64,7 @@ enum class refusal_code : std::uint16_t {
 struct peer_refusal {
     refusal_code code{};
     std::string sentence;         ///< for the operator
-    bool is_sender_empty = false; ///< it belongs to no cluster; earlier releases do not say so
+    bool is_sender_empty = false; ///< it belongs to no cluster
     std::optional<replica::cluster_standing> standing{}; ///< only with `other_cluster`
 
     friend bool operator==(const peer_refusal&, const peer_refusal&) = default;

@@ -9,8 +9,7 @@ namespace conclave::takeover {
 
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(old_server_status, id, host, role, state)
 
-// A follower of an earlier release lacks some fields.
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(
     status,
     state,
     summary,

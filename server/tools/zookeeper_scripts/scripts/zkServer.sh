@@ -36,34 +36,17 @@ is_service() {
     [ "$ZOOCFG" = "$service_configuration" ] && [ -d /run/systemd/system ]
 }
 
-# The server gets the flags about SASL, because ZooKeeper's guides put them here and not into zoo.cfg, and the one for the audit
-# log. Other settings are only named: earlier releases dropped them, and applying one now could open a port or skip the ACLs.
 server_flags=()
-dropped_flags=()
-
-# Notes a flag without its value, which may be a password, unless the configuration file has its setting.
-drop() {
-    local name=${1%%=*} key
-    key=${name#-D}
-    if [ -z "$(setting "\(zookeeper\.\)\{0,1\}${key#zookeeper.}" 2>/dev/null)" ] && [[ " ${dropped_flags[*]} " != *" $name "* ]]; then
-        dropped_flags+=("$name")
-    fi
-}
-
 for flag in ${SERVER_JVMFLAGS:-} ${JVMFLAGS:-}; do
     case $flag in
-    -Djava.security.auth.login.config=* | -Djava.security.krb5.conf=* | -Dzookeeper.sasl.serverconfig=* | \
-        -Dzookeeper.authProvider.* | -Dzookeeper.kerberos.* | -Dzookeeper.security.auth_to_local=* | \
-        -Dzookeeper.superUser* | -Dzookeeper.SASLAuthenticationProvider.* | -Dzookeeper.allowSaslFailedClients=* | \
-        -Dzookeeper.sessionRequireClientSASLAuth=* | -Dzookeeper.enforce.auth.* | -Dzookeeper.audit.enable=true)
+    -Dzookeeper.log.* | -Dzookeeper.*.logger=* | -Dzookeeper.*.threshold=* | -Dzookeeper.jmx.*) ;;
+    -Djava.security.auth.login.config=* | -Djava.security.krb5.conf=* | -Dzookeeper.* | -Djute.* | -Dznode.* | -Dreadonlymode.*)
         server_flags+=("$flag")
-        ! is_service || drop "$flag"
         ;;
-    -Dzookeeper.* | -Djute.* | -Dznode.* | -Dreadonlymode.*) drop "$flag" ;;
     esac
 done
-if [ ${#dropped_flags[@]} -gt 0 ]; then
-    echo "These flags in SERVER_JVMFLAGS or JVMFLAGS do not reach the server: ${dropped_flags[*]}." \
+if is_service && [ ${#server_flags[@]} -gt 0 ]; then
+    echo "These flags in SERVER_JVMFLAGS or JVMFLAGS do not reach the service: ${server_flags[*]%%=*}." \
         "Write the settings that you need into $ZOOCFG, without the prefixes \"-D\" and \"zookeeper.\"" >&2
 fi
 
