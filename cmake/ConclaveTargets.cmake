@@ -92,12 +92,12 @@ function(conclave_unit_test module)
     set_tests_properties(unit-${module} PROPERTIES LABELS unit TIMEOUT 300)
 endfunction()
 
-# conclave_background_test(NAME LABEL command...)
-# A test that compiles for minutes on all processors. These tests start first, run one after the other, and take only the
-# time that the other tests leave idle. The label `full` marks all tests that need such a build.
-function(conclave_background_test name label)
-    add_test(NAME ${name} COMMAND nice -n 19 ${ARGN})
-    set_tests_properties(${name} PROPERTIES LABELS "${label};full" COST 1000 RESOURCE_LOCK idle-time TIMEOUT 7200)
+# conclave_compiling_test(NAME LABEL command...)
+# A test that compiles for minutes on all processors. These tests run first and alone, so that no other test competes with a
+# compiler. The label `full` marks all tests that need such a build.
+function(conclave_compiling_test name label)
+    add_test(NAME ${name} COMMAND ${ARGN})
+    set_tests_properties(${name} PROPERTIES LABELS "${label};full" COST 1000 RUN_SERIAL ON TIMEOUT 7200)
 endfunction()
 
 # conclave_computing_tests(NAME...)

@@ -1,8 +1,7 @@
 #!/usr/bin/env bash
 # Builds the programs of the earlier releases from the history of this repository, for the tests of upgrades.
 #
-#   scripts/build-releases.sh              all releases that CHANGELOG.md names with their commit
-#   scripts/build-releases.sh VERSION...   only these
+#   scripts/build-releases.sh VERSION...   releases that CHANGELOG.md names with their commit
 #
 # The programs of each are built once, and stay in ~/.cache/conclave/releases/VERSION/bin.
 set -euo pipefail
@@ -35,12 +34,10 @@ build() {
     rm -rf "$folder/source"
 }
 
+: "${1:?name a release, one of: ${!commits[*]}}"
 mkdir -p "$cache"
 exec 9>"$cache/lock" # another checkout may be building them
 flock 9
-if [ $# -eq 0 ]; then
-    set -- "${!commits[@]}"
-fi
 for version in "$@"; do
     if [ -z "${commits[$version]:-}" ]; then
         echo "$0: unknown release '$version', expected one of: ${!commits[*]}" >&2

@@ -4,7 +4,8 @@
     scripts/lint.py [OPTION...] [PATH...]     all files of the checkout, or the given files and folders
 
     --fast            without clang-tidy: some seconds
-    --changed         only the files that scripts/test.sh --ci takes for changed; each is also compiled alone
+    --changed         only the files that differ from the commit in scripts/linting/clean-commit.txt
+    --alone           also compile each C++ file alone, with warnings as errors
     --whole           all lines, not only those that are new since the record
     --build DIR       a configured build directory, for clang-tidy; default: the newest in build/
     --seconds N       start no further run of clang-tidy after that time; the next run continues there
@@ -28,12 +29,12 @@ from pathlib import Path
 from typing import List, Optional, Sequence
 
 from linting import simple_checks
+from linting.changes import changed_files
 from linting.clang_tidy import Tidy
 from linting.compilation import LoneCompiler
 from linting.findings import WHOLE_FILE, CannotCheck, Finding
 from linting.known_lines import SourceFile, read_record
 from linting.prose_text import SUFFIXES
-from testing.changes import find_change
 
 SIMPLE_CHECKS = (simple_checks.check_format, simple_checks.check_python, simple_checks.check_types,
                  simple_checks.check_shell, simple_checks.check_names, simple_checks.check_prose)
@@ -44,6 +45,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("paths", nargs="*", type=Path)
     parser.add_argument("--fast", action="store_true")
     parser.add_argument("--changed", action="store_true")
+    parser.add_argument("--alone", action="store_true")
     parser.add_argument("--whole", action="store_true")
     parser.add_argument("--build", type=Path)
     parser.add_argument("--seconds", type=float, default=math.inf)
@@ -108,14 +110,14 @@ def lint(arguments: argparse.Namespace) -> int:
     if not (root / ".git").exists():
         raise CannotCheck(f"{root} is no git checkout, so its files cannot be listed")
     paths = list_files(root, arguments.paths)
-    if arguments.changed and (change := find_change(root)):
-        paths = sorted(set(paths).intersection(change.files))
+    if arguments.changed and (names := changed_files(root)) is not None:
+        paths = sorted(names.intersection(paths))
     files = read_files(root, paths, arguments.whole)
     changed = [file for file in files if file.new_lines]
     build = None if arguments.fast else arguments.build or find_build(root)
     problems = [str(each) for each in check_all(root, changed, build, arguments.seconds)]
     problems += map(str, simple_checks.check_test_imports(files))  # in all lines: the record knows many such imports
-    if arguments.changed and build:  # also the files that have only lost lines, such as an include
+    if arguments.alone and build:  # also the files that have only lost lines, such as an include
         problems += map(str, compile_alone(root, paths, build))
     if not arguments.paths:
         problems += [*simple_checks.check_commits(root), *simple_checks.check_mutants(root)]

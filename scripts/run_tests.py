@@ -2,18 +2,17 @@
 """Installs, builds and runs a tier of the tests. test/tiers.toml gives each test its tier.
 
     scripts/test.sh                the quick tier, with the build of scripts/start.sh
-    scripts/test.sh --ci           also all tests of the server, ASan, lint, the areas that changed, and one heavy suite
+    scripts/test.sh --ci           also lint, the other tests of the server and the clients, stored data and a rolling upgrade
     scripts/test.sh --release      everything, fully optimized and with debug symbols; also: --all
 
     --only NAME[,NAME]    only these suites or tiers, such as a part of --release
-    --base COMMIT         the changes are those after this commit; default: a day and 60 commits back, or the last release
     --list                print what would run, and stop
     --preset NAME         use the build of dev, asan or tsan; a sanitizer runs all unit, simulation and integration tests
 
 Other arguments go to ctest: -R '^tsan-net$' runs one test of any tier, and -j2 runs two tests at a time.
 
-A run ends with the time of each phase, the slowest tests, all skips, and the tests that it left out. With CI=true, a skip
-fails the run unless test/allowed_skips.txt gives its reason.
+A run ends with the time of each phase, the slowest tests, and all skips. With CI=true, a warning of the compiler fails the
+run, and so does a skip unless test/allowed_skips.txt gives its reason.
 """
 
 import argparse
@@ -31,10 +30,11 @@ from typing import List, Sequence, Set, Tuple
 
 import test_report
 from linting.clang_tidy import read_commands
-from testing import changes, tiers
-from testing.tiers import Commands, LeftOut, Mistake, Suite
+from testing import tiers
+from testing.tiers import Commands, Mistake, Suite
 
 ROOT = Path(__file__).resolve().parent.parent
+IS_CI = os.environ.get("CI") == "true"
 SANITIZERS = ("asan", "tsan")
 SELECTING_OPTION = re.compile(r"-R|-L$|--tests-regex|--label-regex|--rerun-failed")
 
@@ -45,7 +45,6 @@ def parse_arguments() -> Tuple[argparse.Namespace, List[str]]:
     tier.add_argument("--ci", action="store_true")
     tier.add_argument("--release", "--all", action="store_true")
     parser.add_argument("--only", type=lambda text: text.split(","), action="extend")
-    parser.add_argument("--base")
     parser.add_argument("--list", action="store_true")
     parser.add_argument("--preset", choices=("test", "dev", *SANITIZERS), default="test")
     parser.add_argument("-h", "--help", action="store_true")
@@ -75,7 +74,8 @@ class Run:
         """A full release stays one, as in scripts/start.sh."""
         cache = self.build / "CMakeCache.txt"
         is_release |= cache.exists() and "\nCONCLAVE_QUICK_BUILD:BOOL=OFF" in cache.read_text(encoding="utf-8")
-        self.cmake("--preset", "release" if is_release and self.preset == "test" else self.preset, stdout=subprocess.DEVNULL)
+        self.cmake("--preset", "release" if is_release and self.preset == "test" else self.preset,
+                   *(["-DCONCLAVE_WARNINGS_AS_ERRORS=ON"] if IS_CI else []), stdout=subprocess.DEVNULL)
 
     def known_tests(self, options: Sequence[str] = ()) -> Commands:
         listed = subprocess.run(["ctest", "--preset", self.preset, "--show-only=json-v1", *options], cwd=ROOT, check=True,
@@ -83,23 +83,12 @@ class Run:
         return {test["name"]: "\0".join(test.get("command", ())) for test in json.loads(listed)["tests"]}
 
 
-def choose_suites(arguments: argparse.Namespace, suites: Sequence[Suite], commands: Commands) -> LeftOut:
+def choose_suites(arguments: argparse.Namespace, for_ctest: Sequence[str], suites: Sequence[Suite]) -> List[Suite]:
     if arguments.only:
-        return tiers.leave_out_all_but(suites, arguments.only)
-    if arguments.release:
-        return {}
-    if not arguments.ci:
-        return tiers.leave_out_for_quick(suites)
-    change = changes.find_change(ROOT)
-    owners = change and tiers.owners_of_files(ROOT, suites, commands, change.files)
-    if change is None:
-        base = arguments.base or "of this change"
-        print(f"The base {base} is unknown, so all areas run, and lint reads all files.")
-    else:
-        print(f"Files changed since {change.base}: {len(change.files)}.")
-    if unknown := [path for path, each in (owners or {}).items() if not each]:
-        print(f"All areas run, because no suite of {tiers.TABLE} has {unknown[0]}.")
-    return tiers.leave_out_for_ci(suites, owners, int(changes.git(ROOT, "rev-parse", "HEAD") or "0", 16))
+        return tiers.named(suites, arguments.only)
+    if arguments.release or any(SELECTING_OPTION.match(word) for word in for_ctest):
+        return tiers.up_to(suites, "release")
+    return tiers.up_to(suites, "ci" if arguments.ci else "quick")
 
 
 def prepare(run: Run, is_release: bool, suites: Sequence[Suite], selected: Set[str]) -> None:
@@ -112,12 +101,12 @@ def prepare(run: Run, is_release: bool, suites: Sequence[Suite], selected: Set[s
     run.cmake("--build", "--preset", run.preset, "--target", *sorted(programs))
 
 
-def describe(suites: Sequence[Suite], tests: Set[str], reasons: LeftOut, otherwise: str) -> List[str]:
+def describe(suites: Sequence[Suite], tests: Set[str]) -> List[str]:
     """One paragraph for each suite that has some of the tests."""
     lines = []
     for suite in suites:
         if names := [test for test in suite.tests if test in tests]:
-            text = f"{suite.name} ({reasons.get(suite.name, otherwise)}): {' '.join(names)}"
+            text = f"{suite.name} (tier {suite.tier}): {' '.join(names)}"
             lines += textwrap.wrap(text, 118, subsequent_indent="    ", break_on_hyphens=False)
     return lines
 
@@ -132,17 +121,12 @@ def test(arguments: argparse.Namespace, for_ctest: List[str]) -> int:
     elif gaps := list(tiers.gaps_of_table(ROOT, suites, commands, read_commands(ROOT, run.build))):
         raise Mistake("\n".join(gaps))
 
-    left_out: LeftOut = {}
-    if arguments.only or not any(SELECTING_OPTION.match(word) for word in for_ctest):
-        left_out = choose_suites(arguments, suites, commands)
-    selected = {test for suite in suites if suite.name not in left_out for test in suite.tests}
+    selected = {test for suite in choose_suites(arguments, for_ctest, suites) for test in suite.tests}
     selected &= run.known_tests(for_ctest).keys()
     if not selected:
         raise Mistake(f"the arguments select no test; {tiers.TABLE} lists the tests")
-    omitted = describe(suites, commands.keys() - selected, left_out, "not selected by the arguments")
     if arguments.list:
-        test_report.show("Would run", describe(suites, selected, {each.name: f"tier {each.tier}" for each in suites}, ""))
-        test_report.show("Left out", omitted)
+        test_report.show("Would run", describe(suites, selected))
         return 0
 
     prepare(run, arguments.release, suites, selected)
@@ -153,10 +137,11 @@ def test(arguments: argparse.Namespace, for_ctest: List[str]) -> int:
                                "--tests-regex", f"^({'|'.join(sorted(selected))})$"], check=False)
     if not results.exists():  # ctest -N writes none
         return code
-    test_report.show("Left out", omitted)
+    test_report.show("Suites that did not run", textwrap.wrap(
+        " ".join(suite.name for suite in suites if not selected.intersection(suite.tests)), 118, break_on_hyphens=False))
     usage = resource.getrusage(resource.RUSAGE_CHILDREN)
     print(f"\nProcessor time: {(usage.ru_utime + usage.ru_stime) / 60:.0f} minutes")
-    allowed = ROOT / "test/allowed_skips.txt" if os.environ.get("CI") == "true" else None
+    allowed = ROOT / "test/allowed_skips.txt" if IS_CI else None
     return max(code, test_report.report(results, list(run.phases.items()), allowed))
 
 
@@ -166,8 +151,6 @@ def main() -> int:
     if arguments.help:
         print(__doc__, end="")
         return 0
-    if arguments.base:
-        os.environ[changes.BASE_VARIABLE] = arguments.base
     try:
         tiers.check_ctest_arguments(for_ctest)
         return test(arguments, for_ctest)

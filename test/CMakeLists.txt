@@ -9,7 +9,7 @@ set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-Og -D_GLIBCXX_ASSERTIONS")
 # The files of a program spend their time on the same headers.
 set(CMAKE_UNITY_BUILD_BATCH_SIZE 0)
 
-# Runs a command with seeds that no other commit has had.
+# Runs a command with random seeds.
 set(fresh ${CMAKE_CURRENT_SOURCE_DIR}/fresh.sh)
 
 # conclave_fresh_test(NAME TIMEOUT_S SCRIPT argument...)

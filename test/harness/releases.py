@@ -17,5 +17,5 @@ def since(first):
 def program_of(version, name="conclaved"):
     path = os.path.join(FOLDER, version, "bin", name)
     if not os.access(path, os.X_OK):
-        raise AssertionError(f"{path} is missing: run scripts/build-releases.sh")
+        raise AssertionError(f"{path} is missing: run scripts/build-releases.sh {version}")
     return path

@@ -251,4 +251,6 @@ def main():
     if len(sys.argv) < 2:
         sys.exit(f"usage: {sys.argv[0]} CONCLAVED [unittest arguments]")
     PROGRAM = os.path.abspath(sys.argv.pop(1))
+    # A case that limits how long the server may take is named timed_*. It needs an idle machine, so it runs only on request.
+    unittest.defaultTestLoader.testMethodPrefix = os.environ.get("CONCLAVE_TEST_PREFIX", "test")
     unittest.main(verbosity=2)

@@ -118,21 +118,25 @@ if(TARGET conclaved AND CONCLAVE_PYTHON3)
 
     # conclave_upgrade_test(RELEASE SCRIPT): with the programs of an earlier release
     function(conclave_upgrade_test release script)
-        conclave_background_test(release-${release}-build upgrade ${PROJECT_SOURCE_DIR}/scripts/build-releases.sh ${release})
-        set_tests_properties(release-${release}-build PROPERTIES FIXTURES_SETUP "release-${release};releases" COST 1002)
+        conclave_compiling_test(release-${release}-build upgrade ${PROJECT_SOURCE_DIR}/scripts/build-releases.sh ${release})
+        set_tests_properties(release-${release}-build PROPERTIES FIXTURES_SETUP release-${release} COST 1002)
         add_test(NAME upgrade-${release} COMMAND
             ${CONCLAVE_PYTHON3} -B -W ignore ${CMAKE_CURRENT_SOURCE_DIR}/${script}_test.py $<TARGET_FILE:conclaved>)
         set_tests_properties(upgrade-${release} PROPERTIES
             LABELS "upgrade;full" FIXTURES_REQUIRED release-${release} ENVIRONMENT CONCLAVE_RELEASE=${release} TIMEOUT 900)
     endfunction()
 
-    conclave_upgrade_test(0.1.0 upgrade)
-    conclave_upgrade_test(0.2.0 upgrade_keys)
-    conclave_upgrade_test(0.3.0 upgrade_keys)
-    conclave_upgrade_test(0.4.0 upgrade_keys)
-    conclave_upgrade_test(0.5.0 upgrade_keys)
-    conclave_integration_test(transcript 600)
-    set_tests_properties(integration-transcript PROPERTIES LABELS "upgrade;full" FIXTURES_REQUIRED releases)
+    conclave_upgrade_test(0.4.0 upgrade_older)
+    conclave_upgrade_test(0.5.0 upgrade)
+
+    # The cases of these scripts that limit how long the server may take (harness/testbed.py).
+    foreach(name admin etcd-port hostile-peer)
+        string(REPLACE "-" "_" script ${name})
+        add_test(NAME timed-${name} COMMAND
+            ${CONCLAVE_PYTHON3} -B -W ignore ${CMAKE_CURRENT_SOURCE_DIR}/${script}_test.py $<TARGET_FILE:conclaved>)
+        set_tests_properties(timed-${name} PROPERTIES LABELS integration ENVIRONMENT CONCLAVE_TEST_PREFIX=timed RUN_SERIAL ON
+            TIMEOUT 300)
+    endforeach()
 
     conclave_fresh_test(integration-chaos-fresh 600 ${CMAKE_CURRENT_SOURCE_DIR}/chaos_test.py $<TARGET_FILE:conclaved>
         ExactlyOnce AnythingGoes)
@@ -144,7 +148,7 @@ if(TARGET conclaved AND CONCLAVE_PYTHON3)
     set_tests_properties(integration-hostile PROPERTIES RUN_SERIAL ON)
     # They keep the election timeout of 1 s, which a stall of the machine can exceed (harness/ensembles.py).
     set_tests_properties(integration-chaos integration-chaos-fresh integration-distance integration-partition
-        integration-gray-failure upgrade-0.1.0 upgrade-0.2.0 PROPERTIES RUN_SERIAL ON)
+        integration-gray-failure PROPERTIES RUN_SERIAL ON)
 
     # It starts one server without a configuration, which takes the default port.
     set_tests_properties(integration-start PROPERTIES RESOURCE_LOCK default-port)

@@ -609,7 +609,7 @@ class Health(WithEndpoint):
         self.session(other).must("create", path="/a")
         self.assertIn("running without the admin endpoint", other.log())
 
-    def test_it_stops_at_once_with_readers_connected(self):
+    def timed_it_stops_at_once_with_readers_connected(self):
         idle = socket.create_connection((LOOPBACK, self.port), testbed.WAIT_S)
         self.addCleanup(idle.close)
         self.get("/livez")
@@ -817,7 +817,7 @@ class Hostile(WithEndpoint):
         await_that(lambda: self.ask("/livez").status == 200, "the endpoint serves again")
         self.assertEqual(self.get("/commands/srvr")["node_count"], 45)
 
-    def test_slow_requests_are_cut_off(self):
+    def timed_slow_requests_are_cut_off(self):
         peer = self.open()
         begun = time.monotonic()
         try:

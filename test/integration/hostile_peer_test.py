@@ -138,7 +138,7 @@ class HostilePeers(testbed.TestCase):
         for connection in silent:
             self.assert_closed(connection)
 
-    def test_a_hello_that_trickles_is_given_up(self):
+    def timed_a_hello_that_trickles_is_given_up(self):
         slow = [self.dial() for _ in range(20)]
         text = hello(200, self.number)
         started = time.monotonic()

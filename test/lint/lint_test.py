@@ -290,7 +290,8 @@ class Files(Checkout):
 
 class Changes(Checkout):
     def lint_since(self, base):
-        return self.run_lint("--changed", env=dict(os.environ, CONCLAVE_BASE=base)).stdout.splitlines()[:-1]
+        self.write("scripts/linting/clean-commit.txt", f"{base}\n")
+        return self.run_lint("--changed", "--alone").stdout.splitlines()[:-1]
 
     def test_files_from_before_the_base_are_left_out_unless_the_base_is_unknown(self):
         self.write("earlier.cpp", BAD_NAME.replace("Doubled", "Earlier"))

@@ -5,7 +5,7 @@ find_program(CONCLAVE_PYTHON3 NAMES python3 PATHS /usr/bin NO_DEFAULT_PATH)
 # conclave_other_build(TEST PRESET FOLDER target...)
 # With the flags of this build, ccache has the objects that both have. Their relative paths must be the same too.
 function(conclave_other_build name preset folder)
-    conclave_background_test(${name} integration bash -ec [[
+    conclave_compiling_test(${name} integration bash -ec [[
         "$0" -B "${@:1:5}" >/dev/null
         "$0" --build "$1" --target conclaved conclaved-tools conclave etcd "${@:6}"]]
         ${CMAKE_COMMAND} ${folder} --preset=${preset} -DCMAKE_BUILD_TYPE=${CMAKE_BUILD_TYPE}
@@ -40,9 +40,9 @@ if(CONCLAVE_PYTHON3 AND TARGET conclave AND NOT CMAKE_CXX_FLAGS_DEBUG MATCHES "-
         $<TARGET_FILE:conclaved>)
     set_tests_properties(arm64-unit processors PROPERTIES LABELS "system;full" FIXTURES_REQUIRED "arm64;arm64-portable"
         TIMEOUT 7200)
-    conclave_background_test(release-command system ${CONCLAVE_PYTHON3} -B ${CMAKE_CURRENT_SOURCE_DIR}/release_test.py)
+    conclave_compiling_test(release-command system ${CONCLAVE_PYTHON3} -B ${CMAKE_CURRENT_SOURCE_DIR}/release_test.py)
 
-    conclave_background_test(debian-13 system ${CONCLAVE_PYTHON3} -B ${CMAKE_CURRENT_SOURCE_DIR}/debian_13_test.py
+    conclave_compiling_test(debian-13 system ${CONCLAVE_PYTHON3} -B ${CMAKE_CURRENT_SOURCE_DIR}/debian_13_test.py
         ${CMAKE_CURRENT_BINARY_DIR}/scratch/packages)
     add_test(NAME systemd COMMAND ${CONCLAVE_PYTHON3} -B ${CMAKE_CURRENT_SOURCE_DIR}/systemd_test.py
         ${CMAKE_CURRENT_BINARY_DIR}/scratch/packages)

@@ -16,7 +16,7 @@ set(options
 # conclave_sanitizer_tests(SANITIZER PRESET [further target...])
 function(conclave_sanitizer_tests sanitizer preset)
     string(JOIN " " targets ${units} ${ARGN})
-    conclave_background_test(${sanitizer}-build sanitizer sh -c
+    conclave_compiling_test(${sanitizer}-build sanitizer sh -c
         "cmake --preset ${preset} && cmake --build --preset ${preset} --target conclaved client-integration ${targets}")
     set_tests_properties(${sanitizer}-build PROPERTIES
         FIXTURES_SETUP ${sanitizer} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR} COST 1001)

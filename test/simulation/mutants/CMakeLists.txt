@@ -26,7 +26,9 @@ function(conclave_link_mutants program name)
         DEPENDS ${here}/apply_mutants.py ${here}/${name}.txt ${originals}
         COMMENT "Building faults into copies of the sources (${name}.txt)"
         VERBATIM)
-    add_library(conclave-mutants-${name} OBJECT ${result} ${folder}/mutants.hpp)
+    add_custom_target(mutants-${name} DEPENDS ${folder}/mutants.hpp)
+    add_library(conclave-mutants-${name} OBJECT ${result})
+    add_dependencies(conclave-mutants-${name} mutants-${name})
     set_target_properties(conclave-mutants-${name} PROPERTIES UNITY_BUILD_BATCH_SIZE 80)
     target_include_directories(conclave-mutants-${name} PUBLIC ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_BINARY_DIR})
     target_link_libraries(conclave-mutants-${name} PUBLIC conclave-common PRIVATE XXHASH)
