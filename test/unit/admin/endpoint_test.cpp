@@ -152,6 +152,13 @@ TEST_CASE("endpoint: the description of the API lists exactly the routes", "[adm
         }
     }
     CHECK(described == served);
+    const json leaves = api.flatten();
+    for (const auto& [place, value] : leaves.items()) {
+        if (place.ends_with("/$ref")) {
+            INFO(place);
+            CHECK(api.contains(json::json_pointer{value.get<std::string>().substr(1)}));
+        }
+    }
 }
 
 TEST_CASE("endpoint: every route and every role", "[admin][authorization]") {
@@ -378,7 +385,7 @@ TEST_CASE("endpoint: malformed requests are refused and nothing else happens", "
     refused_as("431", "GET /" + bytes(70'000, 'x'));
     CHECK_THAT(
         answer_to(server.port(), "GET / HTTP/1.1\r\nX: a\r\n " + bytes(5000, 'x') + "\r\n\r\n"),
-        Catch::Contains("a folded header field is too large")
+        Catch::Contains("header fields are too large")
     );
     CHECK(answer_to(server.port(), "").empty());
     CHECK(answer_to(server.port(), "GET / HTTP/1.1\r\nHost:").empty());
