@@ -41,6 +41,11 @@ elseif(NOT TARGET nlohmann_json::nlohmann_json)
     find_package(nlohmann_json QUIET) # client/CMakeLists.txt leaves out the recipes without it
 endif()
 
+if(CONCLAVE_SERVER OR CONCLAVE_SHELL)
+    set(Boost_USE_STATIC_LIBS ON) # the name of its shared library changes with each release
+    find_package(Boost 1.81 REQUIRED COMPONENTS url)
+endif()
+
 # -- the server -----------------------------------------------------------------------------------
 
 if(CONCLAVE_SERVER)
@@ -50,6 +55,7 @@ if(CONCLAVE_SERVER)
     conclave_find_library(NGHTTP2 nghttp2/nghttp2.h nghttp2)
     conclave_find_library(URING liburing.h uring)
     conclave_find_library(CRYPT crypt.h crypt)
+    conclave_find_library(PCRE2 pcre2.h pcre2-8)
     conclave_find_library(YAML yaml.h yaml)
     set(jemalloc_name jemalloc)
     if(CONCLAVE_PORTABLE)

@@ -27,10 +27,11 @@ class Room(NamedTuple):
 # conclave-NAME. "os" stands for files, sockets, processes; "threads" for threads and locks.
 CORE = "common zab rows replica tree session kv entries zookeeper-service etcd-service core"
 MODULES = {
-    "common": ("common", "", "fmt openssl xxhash"),
+    "common": ("common", "", "fmt boost openssl xxhash"),
     "common/certificates": ("certificates", "common", "fmt openssl os threads"),
     "common/kerberos": ("kerberos", "common", "fmt gssapi os"),
     "common/files": ("files", "common", "os"),
+    "common/network": ("network", "common", "fmt boost os"),
     "common/znode_json": ("znode-json", "common", "json"),
     "server/core/zab": ("zab", "common", "fmt xxhash"),
     "server/core/rows": ("rows", "common", "fmt xxhash"),
@@ -47,7 +48,7 @@ MODULES = {
     "server/system/resources": ("resources", "", "os threads"),
     "server/system/sockets": ("sockets", "common", "fmt os threads"),
     "server/system/prometheus": ("prometheus", "common replica", "fmt"),
-    "server/system/tls": ("tls", "common certificates", "fmt boost openssl os threads"),
+    "server/system/tls": ("tls", "common certificates", "fmt asio boost openssl os threads"),
     "server/disk/pacing": ("pacing", "common", "os threads"),
     "server/disk/pacing/interception": ("write-interception", "pacing", "os"),
     "server/disk/log": ("log", "common ownership pacing", "fmt os threads"),
@@ -56,29 +57,29 @@ MODULES = {
     "server/ports/net": (
         "net",
         "common rows replica session zookeeper-service etcd-service core certificates tls addresses resources",
-        "fmt boost liburing os threads"),
-    "server/ports/http": ("http", "common", ""),
+        "fmt asio boost liburing os threads"),
+    "server/ports/http": ("http", "common", "fmt boost"),
     "server/ports/etcd": ("etcd", "common replica kv net tls prometheus http resources",
-                          "fmt boost json nghttp2 crypt openssl zlib os threads"),
+                          "fmt asio boost json nghttp2 crypt openssl zlib os threads"),
     "server/ports/admin": (
         "admin",
-        "common replica session kv entries zookeeper-service core tls addresses prometheus znode-json http",
-        "fmt boost json os threads"),
+        "common replica session kv entries zookeeper-service core tls addresses prometheus znode-json http network",
+        "fmt asio boost json os threads"),
     "server/ports/sasl": ("sasl", "common kerberos replica zookeeper-service configuration ownership",
                           "fmt openssl os threads"),
-    "server/configuration": ("configuration", "common files etcd-service core tls net admin", "fmt os"),
-    "server/testing": ("testing", "common replica tree session kv core", "fmt boost threads"),
+    "server/configuration": ("configuration", "common files etcd-service core tls net admin", "fmt pcre2 os"),
+    "server/testing": ("testing", "common replica tree session kv core", "fmt asio boost threads"),
     "server/tools/maintenance": (
         "maintenance",
         "common files zab rows replica tree kv core pacing log store archive ownership znode-json sockets",
         "fmt json snappy zlib os"),
-    "server/tools/preflight": ("preflight", "common sockets maintenance", "fmt os threads"),
+    "server/tools/preflight": ("preflight", "common network sockets maintenance", "fmt os threads"),
     "server/tools/from_zookeeper/import": ("zookeeper-import", "common rows replica tree session log archive maintenance",
                                            "fmt zlib os"),
     "server/tools/from_zookeeper/takeover": (
         "takeover",
         "common rows replica tree session log archive ownership sockets tls takeover-guard maintenance "
-        "zookeeper-import prometheus preflight",
+        "zookeeper-import prometheus preflight network remote",
         "fmt json xxhash os threads"),
     "server/tools/remote": ("remote", "common sockets certificates tls maintenance", "fmt openssl os"),
     "server/tools/from_etcd": ("from-etcd",
@@ -88,8 +89,8 @@ MODULES = {
     "server/tools/commands": (
         "commands",
         "common files version configuration log sockets tls admin replica daemon etcd-directory takeover-guard maintenance "
-        "zookeeper-import takeover from-etcd remote preflight kerberos",
-        "fmt boost json cli11 os threads"),
+        "zookeeper-import takeover from-etcd remote preflight kerberos network",
+        "fmt asio boost json cli11 os threads"),
     "server/daemon/takeover_guard": ("takeover-guard", "common sockets", "fmt os threads"),
     "server/daemon/command_line": ("command-line", "common version configuration", "fmt os"),
     "server/daemon/startup": ("startup", "common replica", "fmt"),
@@ -97,7 +98,7 @@ MODULES = {
         "daemon",
         f"{CORE} files version configuration pacing log store archive ownership resources tls net etcd admin sasl startup "
         "takeover-guard",
-        "fmt boost os threads"),
+        "fmt asio boost os threads"),
     "server/etcd_program/directory": (
         "etcd-directory", "common etcd-service files configuration startup daemon", "fmt xxhash os"),
     "server/etcd_program": (
@@ -106,11 +107,11 @@ MODULES = {
         "from-etcd preflight",
         "fmt json openssl yaml os threads"),
     "server": ("version", "common configuration sasl startup daemon command-line takeover-guard write-interception", "fmt os"),
-    "client": ("client", "common certificates kerberos", "fmt boost openssl os threads"),
-    "client/recipes": ("recipes", "common client", "fmt boost json"),
-    "client/coordinator": ("coordinator", "common client recipes", "fmt boost os threads"),
-    "client/examples": ("examples", "common client recipes coordinator testing", "boost os"),
-    "client/shell": ("shell", "common files client recipes znode-json", "fmt boost json cli11 libedit os"),
+    "client": ("client", "common certificates kerberos", "fmt asio boost openssl os threads"),
+    "client/recipes": ("recipes", "common client", "fmt asio boost json"),
+    "client/coordinator": ("coordinator", "common client recipes", "fmt asio boost os threads"),
+    "client/examples": ("examples", "common client recipes coordinator testing", "asio boost os"),
+    "client/shell": ("shell", "common files network client recipes znode-json", "fmt asio boost json cli11 libedit os"),
 }
 
 # The folders inside a module of the server. Each may include only those before it; "." is the module's own folder.
@@ -141,7 +142,8 @@ IMPURE_CALL = re.compile(
 # Headers by the library that they stand for; the first match counts. What matches none is the standard library's or
 # the compiler's, and free for all. arpa/inet.h belongs to these: it turns addresses into text and back, by itself.
 LIBRARY_HEADERS = [
-    ("boost", r"boost/|asio"),
+    ("asio", r".*asio|boost/beast(?!/http/|/core/buffers_to_string)"),
+    ("boost", r"boost/"),
     ("fmt", r"fmt/"),
     ("openssl", r"openssl/"),
     ("xxhash", r"xxhash\.h$"),
@@ -153,6 +155,7 @@ LIBRARY_HEADERS = [
     ("crypt", r"crypt\.h$"),
     ("zlib", r"zlib\.h$"),
     ("snappy", r"snappy\.h$"),
+    ("pcre2", r"pcre2\.h$"),
     ("yaml", r"yaml\.h$"),
     ("json", r"nlohmann/"),
     ("cli11", r"CLI/"),
@@ -169,9 +172,9 @@ LIBRARY_TARGETS = {
     "fmt::fmt": "fmt", "fmt::fmt-header-only": "fmt",
     "OpenSSL::Crypto": "openssl", "OpenSSL::SSL": "openssl",
     "XXHASH": "xxhash", "LMDB": "lmdb", "NGHTTP2": "nghttp2", "ZLIB::ZLIB": "zlib", "SNAPPY": "snappy",
-    "CRYPT": "crypt", "URING": "liburing", "YAML": "yaml",
-    "Boost::headers": "boost", "Boost::boost": "boost", "conclave-asio": "boost",
-    "conclave-client-asio": "boost", "conclave-client-asio-ssl": "boost",
+    "CRYPT": "crypt", "URING": "liburing", "YAML": "yaml", "PCRE2": "pcre2", "Boost::url": "boost",
+    "Boost::headers": "boost", "Boost::boost": "boost", "conclave-asio": "asio",
+    "conclave-client-asio": "asio", "conclave-client-asio-ssl": "asio",
     "nlohmann_json::nlohmann_json": "json",
     "CLI11::CLI11": "cli11",
     "LIBEDIT": "libedit",

@@ -27,6 +27,7 @@ declare -A proof_of=(
     [g++]=c++ [cmake]=cmake [ninja-build]=ninja [ccache]=ccache
     [libcli11-dev]=CLI/CLI.hpp [libcrypt-dev]=crypt.h [libedit-dev]=histedit.h [libfmt-dev]=fmt/format.h
     [libjemalloc-dev]=jemalloc/jemalloc.h [liblmdb-dev]=lmdb.h [libnghttp2-dev]=nghttp2/nghttp2.h
+    [libpcre2-dev]=pcre2.h
     [libprotozero-dev]=protozero/pbf_reader.hpp [libsnappy-dev]=snappy.h [libssl-dev]=openssl/ssl.h [liburing-dev]=liburing.h
     [libxxhash-dev]=xxhash.h [libyaml-dev]=yaml.h [nlohmann-json3-dev]=nlohmann/json.hpp [zlib1g-dev]=zlib.h
 )
@@ -41,6 +42,7 @@ fi
 boost=$(dpkg-query --show --showformat='${Package} ${db:Status-Status}\n' 'libboost1.[89]?-dev' 2>/dev/null |
     awk '$2 == "installed" && $1 != "libboost1.80-dev" { print $1 }' | grep . || echo "$boost")
 proof_of[$boost]=boost/asio/any_completion_handler.hpp # since 1.81
+proof_of[${boost/libboost/libboost-url}]=boost/url.hpp
 
 build_packages=(
     "${!proof_of[@]}"
@@ -59,7 +61,6 @@ test_packages=(
     curl git iproute2 libzookeeper-mt-dev pkg-config prometheus python3-etcd3gw
     python3-h2 python3-kubernetes python3-tooz python3-websocket python3-yaml netcat-openbsd
     krb5-admin-server krb5-kdc krb5-user python3-gssapi python3-kerberos python3-pure-sasl
-    libcurl4-openssl-dev libspdlog-dev # for the earlier releases
     mold
     spin
     tmux

@@ -4,7 +4,7 @@ file(GLOB command_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/commands
     ${CMAKE_CURRENT_SOURCE_DIR}/copy/*.cpp ${CMAKE_CURRENT_SOURCE_DIR}/job/*.cpp ${CMAKE_CURRENT_SOURCE_DIR}/keys/*.cpp)
 
 conclave_library(conclave-shell
-    USES Conclave::client Conclave::recipes conclave-znode-json fmt::fmt
+    USES Conclave::client Conclave::recipes conclave-network conclave-znode-json fmt::fmt
     PRIVATE_USES conclave-files CLI11::CLI11 nlohmann_json::nlohmann_json LIBEDIT)
 target_sources(conclave-shell PRIVATE ${command_sources})
 # Small files with costly headers: together they compile in a fifth of the time, in every preset.

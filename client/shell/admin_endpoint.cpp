@@ -1,9 +1,9 @@
 #include "client/shell/admin_endpoint.hpp"
 
-#include "client/shell/local_token.hpp"
 #include "client/shell/stat_json.hpp"
 #include "client/shell/text_input.hpp"
 #include "client/shell/word_probe.hpp"
+#include "common/network/local_token.hpp"
 
 #include <conclave/text.hpp>
 
@@ -15,7 +15,6 @@ namespace conclave::shell {
 
 namespace {
 
-constexpr std::string_view encrypted_scheme = "https://";
 constexpr std::chrono::seconds identity_limit{2};
 constexpr std::chrono::seconds answer_limit{10};
 
@@ -94,10 +93,6 @@ search search_endpoints(shell& in) {
     return result;
 }
 
-std::string bearer_field(std::string_view token) {
-    return fmt::format("Authorization: Bearer {}\r\n", token);
-}
-
 outcome<std::string> proof_in(const std::string& token_file) {
     if (token_file.empty()) {
         return std::string{};
@@ -108,27 +103,28 @@ outcome<std::string> proof_in(const std::string& token_file) {
     }
     const std::string line = first_line(*text);
     const std::string_view token = text::trim(line);
-    if (token.empty()) {
+    constexpr std::size_t size_max = 16U << 10U; // more than the head of a request may have
+    if (token.empty() || token.size() > size_max) {
         return failed_because(fmt::format("{} has no token in its first line", token_file));
     }
-    return bearer_field(token);
+    return fmt::format("Bearer {}", token);
 }
 
-outcome<json> body_of(const http_response& response) {
-    json body = json::parse(response.body, nullptr, false);
+outcome<json> body_of(unsigned status, const std::string& text) {
+    json body = json::parse(text, nullptr, false);
     if (!body.is_object()) {
         return failed_because(
             "there is no admin endpoint of Conclave at this address, or it needs https:// before it"
         );
     }
-    if (response.status == "401") {
+    if (status == 401) {
         return failed_because(
             "authentication required: the admin endpoint needs the operator token. Name a file "
             "that contains it with --token-file; on the server, that is admin.tokenFile, or "
             "admin-token in dataDir"
         );
     }
-    if (response.status != "200" && response.status != "202") {
+    if (status != 200 && status != 202) {
         const bool is_text = member_of(body, "detail").is_string();
         return failed_because(is_text ? text_of(body, "detail") : "it was refused");
     }
@@ -148,34 +144,14 @@ std::string_view remedy_for(const whole_answer& said) {
 
 } // namespace
 
-bool is_loopback(std::string_view host) {
-    return host == "localhost" || host.starts_with("127.") || host == "::1";
-}
-
 outcome<http_address> parse_admin_endpoint(const std::string& text, std::uint16_t usual_port) {
-    http_address found;
-    std::string_view address = text;
-    for (const std::string_view scheme : {encrypted_scheme, std::string_view{"http://"}}) {
-        if (address.starts_with(scheme)) {
-            address.remove_prefix(scheme.size());
-            found.is_encrypted = scheme == encrypted_scheme;
-        }
-    }
-    address = address.substr(0, address.find('/'));
-    // An IPv6 address has brackets, so that its colons are not taken for that of the port.
-    const std::size_t colon = address.rfind(':');
-    const bool has_port = colon != std::string_view::npos && !address.ends_with(']');
-    const auto port = has_port ? text::to_number<std::uint16_t>(address.substr(colon + 1))
-                               : std::optional{usual_port};
-    const std::string_view host = has_port ? address.substr(0, colon) : address;
-    if (!port || *port == 0 || host.empty()) {
+    const std::optional<http_origin> found = parse_origin(text, usual_port);
+    if (!found) {
         return misused(
             fmt::format("\"{}\" is not the address of an admin endpoint: expected host:port", text)
         );
     }
-    const bool is_bracketed = host.starts_with('[') && host.ends_with(']');
-    found.at = {std::string{is_bracketed ? host.substr(1, host.size() - 2) : host}, *port};
-    return found;
+    return http_address{{found->at.host, found->at.port}, found->is_encrypted};
 }
 
 server_identity identity_in(std::string_view answer) {
@@ -223,24 +199,25 @@ outcome<json> ask_admin(
     }
     const client::settings& chosen = in.chosen().session;
     const client::settings security = at.is_encrypted ? security_for_https(chosen) : chosen;
-    const auto send = [&](const http_address& from, const std::string& fields) {
-        return send_http(
-                   in.loop(), from, security, {method, std::string{target}, fields}, reading::whole
-        )
-            .take_answer(
-                {clock::now() +
-                 std::min<std::chrono::milliseconds>(answer_limit, in.chosen().operation_limit)}
-            );
+    std::optional<exchange> call;
+    const auto send = [&](const http_address& to, const std::string& authorization) {
+        const http_call request{method, std::string{target}, {{"Authorization", authorization}}};
+        const auto limit =
+            std::min<std::chrono::milliseconds>(answer_limit, in.chosen().operation_limit);
+        return call.emplace(send_http(in.loop(), to, security, request, reading::whole))
+            .take_answer({clock::now() + limit});
     };
     whole_answer said = send(at, *proof);
-    const bool is_local =
-        at.at.host == "127.0.0.1" || (at.at.host == "localhost" && !at.is_encrypted);
-    if (is_local && proof->empty() && split_response(said.text).status == "401") {
-        if (const std::optional<std::string> token = local_token(said.text, at.at.port)) {
-            said = send({{"127.0.0.1", at.at.port}, at.is_encrypted}, bearer_field(*token));
+    if (!said.failed && proof->empty() && names_token_file(call->response())) {
+        const auto token = read_local_token(
+            call->response(), {{at.at.host, at.at.port}, at.is_encrypted}, call->descriptor()
+        );
+        if (!token) {
+            return failed_because("authentication required: " + token.error());
         }
+        said = send({{token->server.host, at.at.port}, at.is_encrypted}, token->authorization);
     }
-    if (said.failed) {
+    if (said.failed && said.failed != std::errc::bad_message) {
         return failed_as(
             said.failed == std::errc::interrupted ? exit_code::interrupted
                                                   : exit_code::not_connected,
@@ -252,7 +229,7 @@ outcome<json> ask_admin(
             )
         );
     }
-    return body_of(split_response(said.text));
+    return body_of(call->response().status(), said.text);
 }
 
 } // namespace conclave::shell

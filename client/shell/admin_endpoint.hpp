@@ -3,6 +3,7 @@
 
 #include "client/shell/http_client.hpp"
 #include "client/shell/shell.hpp"
+#include "common/network/socket_table.hpp"
 
 #include <nlohmann/json_fwd.hpp>
 
@@ -14,14 +15,12 @@ namespace conclave::shell {
 
 inline constexpr std::uint16_t usual_admin_port = 2180;
 
-[[nodiscard]] bool is_loopback(std::string_view host);
-
 /// Reads "[https://]host[:port]".
 [[nodiscard]] outcome<http_address>
 parse_admin_endpoint(const std::string& text, std::uint16_t usual_port = usual_admin_port);
 
-/// The answer of a server to the four-letter word `admn`. Other servers than Conclave's, and
-/// earlier ones, do not know this word: then there is no id.
+/// The answer of a server to the four-letter word `admn`. ZooKeeper does not know this word:
+/// then there is no id.
 struct server_identity {
     std::string id;    ///< of its `server.N` line; "0" without one
     std::string admin; ///< "[https://]host:port" or "none"

@@ -2,11 +2,10 @@
 
 #include "client/shell/text_input.hpp"
 
+#include <conclave/properties.hpp>
 #include <conclave/text.hpp>
 
 #include <fmt/format.h>
-
-#include <sstream>
 
 namespace conclave::shell {
 
@@ -100,40 +99,7 @@ void apply_sasl(const properties& from, login_options& to) {
     to.kerberos_file = value_of(from, "java.security.krb5.conf");
 }
 
-/// As in Java, a space also ends the key if no `=` or `:` follows it.
-std::size_t separator_in(std::string_view line) {
-    const std::size_t end = line.find_first_of("=: \t");
-    const std::size_t sign = line.find_first_of("=:");
-    const bool has_sign =
-        sign != std::string_view::npos && without_spaces(line.substr(end, sign - end)).empty();
-    return has_sign ? sign : end;
-}
-
 } // namespace
-
-properties parse_properties(std::string_view text) {
-    properties found;
-    std::istringstream lines{std::string{text}};
-    for (std::string line; std::getline(lines, line);) {
-        while (line.ends_with('\\')) {
-            line.pop_back();
-            std::string next;
-            if (!std::getline(lines, next)) {
-                break;
-            }
-            line += text::trim(next);
-        }
-        const std::string_view trimmed = without_spaces(line);
-        const std::size_t sign = separator_in(trimmed);
-        if (trimmed.empty() || trimmed.front() == '#' || trimmed.front() == '!' ||
-            sign == std::string_view::npos) {
-            continue;
-        }
-        found[std::string{without_spaces(trimmed.substr(0, sign))}] =
-            without_spaces(trimmed.substr(sign + 1));
-    }
-    return found;
-}
 
 outcome<> apply_client_configuration(const properties& from, invocation& to) {
     apply_sasl(from, to.login);
@@ -146,11 +112,21 @@ outcome<> apply_client_configuration(const properties& from, invocation& to) {
 }
 
 outcome<> read_client_configuration(const std::string& name, invocation& to) {
-    const auto text = read_text_file(name);
+    const auto text = read_settings_file(name);
     if (!text) {
         return misused(fmt::format("cannot use the client configuration: {}", text.error().text));
     }
-    return apply_client_configuration(parse_properties(*text), to);
+    const properties_file read = parse_properties(*text);
+    for (const property_problem& each : read.problems) {
+        if (each.is_error) {
+            return misused(fmt::format("{}:{}: {}", name, std::max(each.line, 1U), each.text));
+        }
+    }
+    properties found;
+    for (const property& each : read.entries) {
+        found[each.key] = each.value;
+    }
+    return apply_client_configuration(found, to);
 }
 
 } // namespace conclave::shell

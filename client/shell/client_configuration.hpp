@@ -11,10 +11,6 @@ namespace conclave::shell {
 
 using properties = std::map<std::string, std::string, std::less<>>;
 
-/// Lines of "key=value" or "key:value"; lines that begin with # or ! are comments, and a line that
-/// ends with \ goes on. Other escapes are not known: passwords and paths mean what they say.
-[[nodiscard]] properties parse_properties(std::string_view text);
-
 /// Lays what the file says over `chosen`: zookeeper.client.secure, zookeeper.ssl.* and SASL.
 /// Key and trust stores must be PEM files; the failure of others says
 /// how to convert them.

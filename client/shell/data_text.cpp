@@ -54,25 +54,11 @@ std::string hex_dump(bytes_view data) {
 }
 
 std::optional<bytes> parse_base64(std::string_view text) {
-    std::string letters;
-    std::copy_if(text.begin(), text.end(), std::back_inserter(letters), [](char letter) {
-        return std::string_view{" \t\r\n"}.find(letter) == std::string_view::npos;
+    std::string letters{text};
+    std::erase_if(letters, [](char each) {
+        return std::string_view{" \t\r\n"}.find(each) != std::string_view::npos;
     });
-    constexpr std::size_t group = 4;
-    if (letters.size() % group == 0) {
-        for (int padding = 0; padding < 2 && letters.ends_with('='); ++padding) {
-            letters.pop_back();
-        }
-    }
-    // Some encoders set bits after the last byte. Filled up with letters, these bits become bytes
-    // of their own, which are cut off.
-    const std::size_t missing = (group - letters.size() % group) % group;
-    letters.append(missing, 'A');
-    std::optional<bytes> data = missing == group - 1 ? std::nullopt : base64_decoded(letters);
-    if (data) {
-        data->resize(data->size() - missing);
-    }
-    return data;
+    return letters.starts_with('=') ? std::nullopt : base64_decoded(letters);
 }
 
 bool is_presentable(bytes_view data) {

@@ -4,109 +4,54 @@
 
 #include <conclave/text.hpp>
 
+#include <CLI/Config.hpp>
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <cstdlib>
 #include <filesystem>
+#include <sstream>
 
 namespace conclave::shell {
 
 namespace {
 
-/// The value without its quotes, or without the comment after it.
-std::string_view bare_value(std::string_view text) {
-    const char first = text.empty() ? '\0' : text.front();
-    if (first == '"' || first == '\'') {
-        const std::size_t end = text.find(first, 1);
-        if (end != std::string_view::npos) {
-            return text.substr(1, end - 1);
-        }
+/// CLI11 would also cut a password at its #.
+std::string_view without_comment(std::string_view line) {
+    if (line.starts_with('[')) {
+        return line.substr(0, std::min(line.find(']'), line.size() - 1) + 1);
     }
-    for (std::size_t at = text.find('#'); at != std::string_view::npos;
-         at = text.find('#', at + 1)) {
-        const std::string_view before = without_spaces(text.substr(0, at));
-        if (at == 0 || before.size() < at) {
-            return before;
-        }
-    }
-    return text;
-}
-
-std::string canonical_key(std::string_view written) {
-    std::string key = text::lower_case(written);
-    std::replace(key.begin(), key.end(), '_', '-');
-    return key == "servers" ? "server" : key;
-}
-
-class ensemble_parser {
-public:
-    ensemble_parser(const std::string& file_name, const std::string& home) : home_(home) {
-        file_.file_name = file_name;
-    }
-
-    outcome<ensemble_file> parse(std::string_view text) {
-        for (const std::string_view written : text::split(text, '\n')) {
-            const std::string_view line = without_spaces(written);
-            ++line_;
-            if (line.empty() || line.front() == '#' || line.front() == ';') {
-                continue;
-            }
-            if (auto taken = line.front() == '[' ? begin_ensemble(line) : take_setting(line);
-                !taken) {
-                return unexpected{taken.error()};
-            }
-        }
-        return std::move(file_);
-    }
-
-private:
-    [[nodiscard]] outcome<> wrong(std::string_view problem) const {
-        return misused(fmt::format("{}:{}: {}", file_.file_name, line_, problem));
-    }
-
-    outcome<> begin_ensemble(std::string_view line) {
-        const std::size_t end = line.find(']');
-        std::string_view name = without_spaces(line.substr(1, std::min(end, line.size()) - 1));
-        name.remove_prefix(name.starts_with('@') ? 1 : 0);
-        if (end == std::string_view::npos || name.empty()) {
-            return wrong("expected the name of an ensemble in brackets: [prod]");
-        }
-        if (file_.find(name) != nullptr) {
-            return wrong(fmt::format("there are two sections [{}]; join them", name));
-        }
-        file_.ensembles.push_back({std::string{name}, {}});
+    if (line.starts_with('#') || line.starts_with(';')) {
         return {};
     }
+    const std::string_view value = text::trim(line.substr(line.find('=') + 1));
+    const bool is_quoted = value.starts_with('"') || value.starts_with('\'');
+    const std::size_t quote_end = is_quoted ? line.find(value[0], line.find(value[0]) + 1) : 0;
+    return line.substr(0, std::min(line.find(" #", quote_end), line.find("\t#", quote_end)));
+}
 
-    outcome<> take_setting(std::string_view line) {
-        const std::size_t sign = line.find_first_of("=:");
-        if (sign == std::string_view::npos) {
-            return wrong("expected KEY = VALUE, such as servers = zk1:2181,zk2:2181");
+/// CLI11 takes any line for a flag, and would give lines without a section to [default].
+outcome<std::string> checked_lines(std::string_view text, const std::string& file_name) {
+    std::string kept;
+    std::size_t number = 0;
+    for (const std::string_view written : text::split(text, '\n')) {
+        ++number;
+        const std::string_view line = without_comment(written);
+        if (line.starts_with('[') && line.ends_with(']') && line.size() > 2) {
+            kept += fmt::format("[{}]\n", text::trim(line.substr(1, line.size() - 2)));
+        } else if (!kept.empty() && line.find('=') < line.find(':')) {
+            kept += fmt::format("{}\n", line);
+        } else if (!line.empty()) {
+            return misused(fmt::format(
+                "{}:{}: expected a section such as [prod], or after one a line such as servers = "
+                "zk1:2181",
+                file_name,
+                number
+            ));
         }
-        if (file_.ensembles.empty()) {
-            return wrong("this line belongs to no ensemble; put a line such as [prod] before it");
-        }
-        std::string key = canonical_key(without_spaces(line.substr(0, sign)));
-        std::string value{bare_value(without_spaces(line.substr(sign + 1)))};
-        if (value.starts_with("~/")) {
-            value = home_ + value.substr(1);
-        }
-        std::vector<ensemble_setting>& settings = file_.ensembles.back().settings;
-        const auto earlier = std::find_if(settings.begin(), settings.end(), [&](const auto& each) {
-            return each.key == key && key != "auth";
-        });
-        if (earlier != settings.end()) {
-            return wrong(fmt::format("{} is already set in line {}", key, earlier->line));
-        }
-        settings.push_back({std::move(key), std::move(value), line_});
-        return {};
     }
-
-    std::string home_;
-    ensemble_file file_;
-    std::size_t line_ = 0;
-};
+    return kept;
+}
 
 } // namespace
 
@@ -119,7 +64,35 @@ const named_ensemble* ensemble_file::find(std::string_view name) const {
 
 outcome<ensemble_file>
 parse_ensembles(std::string_view text, const std::string& file_name, const std::string& home) {
-    return ensemble_parser{file_name, home}.parse(text);
+    constexpr char never = '\n';
+    CLI::ConfigBase syntax;
+    syntax.comment(never)->arrayBounds(never, never)->arrayDelimiter(never)->parentSeparator(never);
+    const auto checked = checked_lines(text, file_name);
+    if (!checked) {
+        return unexpected{checked.error()};
+    }
+    std::istringstream lines{*checked};
+    ensemble_file file{file_name, {}};
+    for (const CLI::ConfigItem& item : syntax.from_config(lines)) {
+        const std::string name{item.parents.empty() ? default_ensemble : item.parents.front()};
+        auto section = std::ranges::find(file.ensembles, name, &named_ensemble::name);
+        if (section == file.ensembles.end()) {
+            section = file.ensembles.insert(section, {name, {}});
+        }
+        const std::string key = item.name == "servers" ? "server" : item.name;
+        for (const std::string& value : item.inputs) {
+            if (key != "auth" &&
+                std::ranges::count(section->settings, key, &ensemble_setting::key) != 0) {
+                return misused(fmt::format(
+                    "{}, section [{}]: {} is set twice; keep one", file_name, name, item.name
+                ));
+            }
+            section->settings.push_back(
+                {key, value.starts_with("~/") ? home + value.substr(1) : value}
+            );
+        }
+    }
+    return file;
 }
 
 std::string environment_variable(const char* name) {
@@ -143,7 +116,7 @@ outcome<ensemble_file> read_usual_ensembles() {
     if (name.empty() || !std::filesystem::exists(name, failed)) {
         return ensemble_file{name, {}};
     }
-    const auto text = read_text_file(name);
+    const auto text = read_settings_file(name);
     return text ? parse_ensembles(*text, name, environment_variable("HOME"))
                 : outcome<ensemble_file>{misused(text.error().text)};
 }

@@ -13,7 +13,6 @@ namespace conclave::shell {
 struct ensemble_setting {
     std::string key;
     std::string value;
-    std::size_t line = 0;
 };
 
 struct named_ensemble {
@@ -32,9 +31,8 @@ struct ensemble_file {
 /// The section that applies if the command line and the environment name no servers.
 inline constexpr std::string_view default_ensemble = "default";
 
-/// Reads sections "[name]" with lines "key = value" or "key: value". Lines that begin with # or ;
-/// are comments, and so is text after a space and a #. Values may have quotes. Keys are
-/// taken without regard to case; "servers" is "server". `home` replaces the ~ of a value "~/...".
+/// Reads sections "[name]" with lines "key = value". Text after a space and a # is a comment,
+/// except within quotes. "servers" is "server". `home` replaces the ~ of a value "~/...".
 [[nodiscard]] outcome<ensemble_file>
 parse_ensembles(std::string_view text, const std::string& file_name, const std::string& home);
 

@@ -7,6 +7,7 @@
 #include <boost/asio/ssl/error.hpp>
 
 #include <array>
+#include <optional>
 #include <utility>
 
 namespace conclave::shell {
@@ -36,10 +37,28 @@ struct exchange::state : std::enable_shared_from_this<state> {
         connection->async_read_some(
             boost::asio::buffer(piece),
             [self = shared_from_this()](boost::system::error_code failed, std::size_t size) {
-                self->input.append(self->piece.data(), size);
-                self->on_progress(failed);
+                self->on_input({self->piece.data(), size}, failed);
             }
         );
+    }
+
+    void on_input(bytes_view data, boost::system::error_code failed) {
+        if (failed == boost::asio::ssl::error::stream_truncated) {
+            failed = boost::asio::error::eof;
+        }
+        if (!http) {
+            input += data;
+        } else if (!failed || failed == boost::asio::error::eof) {
+            if (http->read(data, input)) {
+                failed = make_error_code(
+                    http->status() == 0 ? boost::system::errc::bad_message
+                                        : boost::system::errc::connection_reset
+                );
+            } else if (http->is_done()) {
+                failed = boost::asio::error::eof;
+            }
+        }
+        on_progress(failed);
     }
 
     void on_progress(boost::system::error_code failed) {
@@ -58,6 +77,7 @@ struct exchange::state : std::enable_shared_from_this<state> {
     std::shared_ptr<client::dialer> attempt;
     std::unique_ptr<client::stream> connection;
     std::string request;
+    std::optional<response_reader> http;
     std::array<char, std::size_t{64} << 10U> piece{};
     std::string input;
     std::size_t searched = 0; ///< bytes of the input that contain no line end
@@ -83,6 +103,25 @@ exchange::exchange(
         std::make_shared<client::address_book>(how == reading::by_line)
     );
     state_->attempt->start(std::bind_front(&state::on_connected, state_));
+}
+
+exchange::exchange(
+    event_loop& loop,
+    const client::server_address& server,
+    const client::settings& security,
+    const http_call& request,
+    reading how
+)
+    : exchange(loop, server, security, serialize(request, {server.host, server.port}), how) {
+    state_->http.emplace();
+}
+
+const response_reader& exchange::response() const {
+    return state_->http.value();
+}
+
+int exchange::descriptor() const {
+    return state_->connection->descriptor();
 }
 
 exchange::~exchange() {
@@ -111,9 +150,7 @@ whole_answer exchange::take_answer(const wait_limit& limit) {
     whole_answer said;
     said.failed = await(limit);
     if (!said.failed) {
-        const bool is_closed =
-            state_->connection && (state_->ended == boost::asio::error::eof ||
-                                   state_->ended == boost::asio::ssl::error::stream_truncated);
+        const bool is_closed = state_->connection && state_->ended == boost::asio::error::eof;
         said.failed = is_closed ? std::error_code{} : std::error_code{state_->ended};
         said.text = std::move(state_->input);
     }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "client/shell/event_loop.hpp"
+#include "common/network/http_client.hpp"
 
 #include <conclave/client/settings.hpp>
 #include <conclave/result.hpp>
@@ -59,6 +60,16 @@ public:
         reading how
     );
 
+    /// The same for HTTP. The answer is the body of the response, and `std::errc::bad_message` is
+    /// the error for a server that sends no such head.
+    exchange(
+        event_loop& loop,
+        const client::server_address& server,
+        const client::settings& security,
+        const http_call& request,
+        reading how
+    );
+
     exchange(exchange&&) = default;
     exchange& operator=(exchange&&) = delete;
     ~exchange();
@@ -72,6 +83,12 @@ public:
 
     /// The next line, without its end. It may be called again after a timeout.
     [[nodiscard]] result<std::string, std::error_code> next_line(const wait_limit& limit);
+
+    /// @pre it is for HTTP
+    [[nodiscard]] const response_reader& response() const;
+
+    /// @pre it has connected
+    [[nodiscard]] int descriptor() const;
 
 private:
     struct state;

@@ -103,10 +103,10 @@ apply_ensemble(option_parser& options, const ensemble_file& file, const named_en
                 keys.push_back(known.name.substr(2));
             }
             return mistake(fmt::format(
-                "{}:{}: unknown key {}{}",
+                "{}, section [{}]: unknown key {}{}",
                 file.file_name,
-                each.line,
-                each.key,
+                chosen.name,
+                text::printable(each.key),
                 text::suggestion(each.key, keys)
             ));
         }

@@ -1,6 +1,6 @@
 #include "client/shell/style.hpp"
 
-#include <algorithm>
+#include <fmt/format.h>
 
 namespace conclave::shell {
 
@@ -36,16 +36,13 @@ std::string style::paint(std::string_view text, emphasis how) const {
 }
 
 std::size_t width_of(std::string_view text) {
-    constexpr unsigned continuation_mask = 0xc0;
-    constexpr unsigned continuation = 0x80;
-    return static_cast<std::size_t>(std::count_if(text.begin(), text.end(), [](char octet) {
-        return (static_cast<unsigned char>(octet) & continuation_mask) != continuation;
-    }));
+    // fmt has no public function for the width, but it pads by it.
+    const std::size_t wider = 2 * text.size();
+    return wider - (fmt::formatted_size("{:<{}}", text, wider) - text.size());
 }
 
 std::string padded(std::string_view text, std::size_t width) {
-    const std::size_t taken = width_of(text);
-    return std::string{text} + std::string(width > taken ? width - taken : 0, ' ');
+    return fmt::format("{:<{}}", text, width);
 }
 
 } // namespace conclave::shell

@@ -1,6 +1,5 @@
 #include "client/shell/subtree_file.hpp"
 
-#include "client/shell/json_error.hpp"
 #include "client/shell/text_input.hpp"
 
 #include <conclave/path.hpp>
@@ -187,9 +186,20 @@ public:
     }
 
     bool parse_error(
-        std::size_t read_size, const std::string& token, const nlohmann::detail::exception& what
+        std::size_t /*read_size*/, const std::string& token, const nlohmann::detail::exception& what
     ) override {
-        failure_ = failed_because(explain({read_size, token, what.what()}, in_, name_));
+        std::string cause = what.what();
+        cause.erase(0, cause.find(']') + 2); // the name of the exception
+        if (const std::size_t at = cause.rfind("read: '" + token); at != std::string::npos) {
+            cause.replace(cause.find('\'', at) + 1, token.size(), text::printable(token));
+        }
+        if (token.find("<U+0000>") != std::string::npos) { // which nlohmann takes for the end
+            cause = "it contains NUL bytes; save it as UTF-8";
+        }
+        failure_ = failed_because(
+            in_.damage() ? fmt::format("{} {}", name_, to_string(*in_.damage()))
+                         : fmt::format("{} is not valid JSON: {}", name_, cause)
+        );
         return false;
     }
 
@@ -230,9 +240,6 @@ private:
 
     bool scalar(json value) {
         if (is_in_nodes()) {
-            if (!is_in_node()) {
-                node_offset_ = in_.offset();
-            }
             node_.add(std::move(value));
             return is_in_node() || take_node();
         }
@@ -246,9 +253,6 @@ private:
 
     bool begin(json empty) {
         if (is_in_nodes()) {
-            if (!is_in_node()) {
-                node_offset_ = in_.offset();
-            }
             node_.begin(std::move(empty));
         } else if (depth_ == 1 && member_ == "nodes" && empty.is_array()) {
             is_nodes_ = true;
@@ -274,12 +278,10 @@ private:
         auto node = parse_node(node_.value());
         failure_ = node ? take_(*std::move(node)) : check_origin(true);
         if (!node && failure_) {
-            const text_place at = in_.place(node_offset_ - 1);
             failure_ = failed_because(fmt::format(
-                "{}, line {}, column {}: node {} of the file: {}",
+                "{}, line {}: node {} of the file: {}",
                 name_,
-                at.line,
-                at.column,
+                in_.line(),
                 node_count_,
                 node.error().text
             ));
@@ -294,7 +296,6 @@ private:
     std::string member_; ///< of the document, that was named last
     bool is_nodes_ = false;
     value_builder node_;
-    std::uint64_t node_offset_ = 0; ///< after its first character
     std::size_t node_count_ = 0;
     bool has_nodes_ = false;
     json format_;

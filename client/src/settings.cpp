@@ -16,16 +16,6 @@ std::optional<std::uint16_t> parse_port(std::string_view text) {
     return port != 0 ? port : std::nullopt;
 }
 
-std::string_view trimmed(std::string_view text) {
-    while (!text.empty() && text.front() == ' ') {
-        text.remove_prefix(1);
-    }
-    while (!text.empty() && text.back() == ' ') {
-        text.remove_suffix(1);
-    }
-    return text;
-}
-
 /// Where the port's colon is: behind the bracket of an IPv6 address, or the only one there is.
 std::optional<server_address> parse_server(std::string_view text) {
     std::string_view host = text;
@@ -60,7 +50,7 @@ result<connect_string> parse_connect_string(std::string_view text) {
     connect_string parsed;
     const std::size_t slash = text.find('/');
     if (slash != std::string_view::npos) {
-        const std::string_view chroot = trimmed(text.substr(slash));
+        const std::string_view chroot = text::trim(text.substr(slash));
         if (!path::is_valid(chroot)) {
             return unexpected{errc::bad_arguments};
         }
@@ -71,7 +61,7 @@ result<connect_string> parse_connect_string(std::string_view text) {
     }
     while (true) {
         const std::size_t comma = text.find(',');
-        const auto server = parse_server(trimmed(text.substr(0, comma)));
+        const auto server = parse_server(text::trim(text.substr(0, comma)));
         if (!server) {
             return unexpected{errc::bad_arguments};
         }

@@ -34,6 +34,8 @@ public:
         socket_.close(ignored);
     }
 
+    int descriptor() override { return socket_.native_handle(); }
+
 private:
     tcp::socket socket_;
 };
@@ -85,6 +87,8 @@ public:
         error_code ignored; // the descriptor is released whatever the system says
         stream_.lowest_layer().close(ignored);
     }
+
+    int descriptor() override { return stream_.lowest_layer().native_handle(); }
 
 private:
     asio::ssl::stream<tcp::socket> stream_;

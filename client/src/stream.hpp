@@ -31,6 +31,7 @@ public:
     virtual void async_write(asio::const_buffer all, io_handler handler) = 0;
     /// Everything that is under way ends with operation_aborted.
     virtual void close() = 0;
+    [[nodiscard]] virtual int descriptor() = 0;
 };
 
 /// TLS if the settings have a context for it. `host` is the name that the certificate must carry.

@@ -27,11 +27,11 @@ using safes_pointer = std::unique_ptr<STACK_OF(PKCS7), freed_by<free_safes>>;
 using bags_pointer = std::unique_ptr<STACK_OF(PKCS12_SAFEBAG), freed_by<free_bags>>;
 using key_info_pointer = std::unique_ptr<PKCS8_PRIV_KEY_INFO, freed_by<PKCS8_PRIV_KEY_INFO_free>>;
 
-/// A private library context with OpenSSL's legacy provider. That provider is a shared library of
-/// the system, even if OpenSSL is linked statically, so it may be missing.
-class legacy_ciphers {
+/// A private library context that also has OpenSSL's legacy provider. That provider is a shared
+/// library of the system, even if OpenSSL is linked statically, so it may be missing.
+class all_ciphers {
 public:
-    legacy_ciphers() : context_(OSSL_LIB_CTX_new()) {
+    all_ciphers() : context_(OSSL_LIB_CTX_new()) {
         must(context_ != nullptr, "set up OpenSSL");
         for_digests_.reset(OSSL_PROVIDER_load(context_.get(), "default"));
         for_ciphers_.reset(OSSL_PROVIDER_load(context_.get(), "legacy"));
@@ -184,38 +184,26 @@ private:
         found_.keys.push_back(std::move(key));
     }
 
-    /// Calls `attempt` with each possible password, and turns to the legacy provider only if the
-    /// usual ones lack the cipher.
+    /// Calls `attempt` with each possible password.
     /// @return null if no password fits
     template <class Attempt>
     std::invoke_result_t<Attempt, const char*, int, OSSL_LIB_CTX*> decrypt(Attempt attempt) {
         for (const char* const each : passwords_) {
             const int size = each == nullptr ? 0 : -1;
-            auto plain = attempt(each, size, nullptr);
+            auto plain = attempt(each, size, ciphers_.context());
             if (take_error_text() == "unsupported" && plain == nullptr) {
-                plain = attempt(each, size, legacy_context());
-                if (take_error_text() == "unsupported" && plain == nullptr) {
-                    fail_for_cipher("a cipher that OpenSSL does not have;");
-                }
+                fail_for_cipher(
+                    ciphers_.are_available()
+                        ? "a cipher that OpenSSL does not have;"
+                        : "an outdated cipher, and OpenSSL's legacy provider (legacy.so) cannot be "
+                          "loaded; install it and name its directory in OPENSSL_MODULES, or"
+                );
             }
             if (plain != nullptr) {
                 return plain;
             }
         }
         return nullptr;
-    }
-
-    OSSL_LIB_CTX* legacy_context() {
-        if (!legacy_) {
-            legacy_.emplace();
-        }
-        if (!legacy_->are_available()) {
-            fail_for_cipher(
-                "an outdated cipher, and OpenSSL's legacy provider (legacy.so) cannot be loaded; "
-                "install it and name its directory in OPENSSL_MODULES, or"
-            );
-        }
-        return legacy_->context();
     }
 
     [[noreturn]] void fail_for_cipher(std::string_view problem) const {
@@ -234,7 +222,7 @@ private:
     const std::string& password_;
     bool reads_keys_;
     std::vector<const char*> passwords_; ///< those that may decrypt the file
-    std::optional<legacy_ciphers> legacy_;
+    all_ciphers ciphers_;
     bool has_locked_key_ = false;
     pkcs12_content found_;
 };

@@ -1,5 +1,7 @@
 #include "conclave/path.hpp"
 
+#include <boost/locale/utf.hpp>
+
 #include <algorithm>
 
 namespace conclave {
@@ -16,35 +18,12 @@ struct decoded {
 /// The character at the front of `text`, which must not be empty. Refuses overlong forms,
 /// surrogates and what lies beyond U+10FFFF.
 decoded decode_front(bytes_view text) {
-    const auto octet = [&](std::size_t index) -> char32_t {
-        return static_cast<unsigned char>(text[index]);
-    };
-    const auto continues = [&](std::size_t index) {
-        return index < text.size() && (octet(index) & 0xc0) == 0x80;
-    };
-    const char32_t first = octet(0);
-    if (first < 0x80) {
-        return {first, 1};
-    }
-    if (first >= 0xc2 && first < 0xe0 && continues(1)) {
-        return {((first & 0x1f) << 6) | (octet(1) & 0x3f), 2};
-    }
-    if ((first & 0xf0) == 0xe0 && continues(1) && continues(2)) {
-        const char32_t character =
-            ((first & 0x0f) << 12) | ((octet(1) & 0x3f) << 6) | (octet(2) & 0x3f);
-        const bool is_surrogate = character >= 0xd800 && character < 0xe000;
-        if (character >= 0x800 && !is_surrogate) {
-            return {character, 3};
-        }
-    }
-    if ((first & 0xf8) == 0xf0 && continues(1) && continues(2) && continues(3)) {
-        const char32_t character = ((first & 0x07) << 18) | ((octet(1) & 0x3f) << 12) |
-                                   ((octet(2) & 0x3f) << 6) | (octet(3) & 0x3f);
-        if (character >= 0x10000 && character <= 0x10ffff) {
-            return {character, 4};
-        }
-    }
-    return {};
+    namespace utf = boost::locale::utf;
+    const char* next = text.data();
+    const utf::code_point found = utf::utf_traits<char>::decode(next, text.data() + text.size());
+    return found == utf::illegal || found == utf::incomplete
+               ? decoded{}
+               : decoded{found, static_cast<std::size_t>(next - text.data())};
 }
 
 } // namespace

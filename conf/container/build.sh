@@ -21,7 +21,7 @@ root=$(cd "$here/../.." && pwd)
 packages=(
     base-files bash busybox ca-certificates gcc-12-base libc-bin libc6 libgcc-s1 libstdc++6 ncurses-base netcat-openbsd
     libbsd0 libcrypt1 libedit2 libjemalloc2 liblmdb0 libmd0 libnghttp2-14 libsnappy1v5 libssl3 libtinfo6 liburing2 libxxhash0
-    libyaml-0-2 zlib1g
+    libpcre2-8-0 libyaml-0-2 zlib1g
     libcom-err2 libgssapi-krb5-2 libk5crypto3 libkeyutils1 libkrb5-3 libkrb5support0
 )
 commands=(
@@ -79,8 +79,9 @@ add_conclave() {
 }
 
 remove_unused_files() {
-    rm -rf usr/share/{ca-certificates,gcc,gdb,info,lintian,locale,man} usr/lib/*/{audit,engines-3,gconv,libmvec.so.*} \
+    rm -rf usr/share/{ca-certificates,gcc,gdb,info,lintian,locale,man} usr/lib/*/{audit,engines-3,libmvec.so.*} \
         usr/sbin/* usr/bin/{iconv,localedef} usr/lib/systemd
+    find usr/lib/*/gconv -type f ! -name UTF-16.so ! -name UTF-32.so ! -name gconv-modules -delete # for files from Windows
     find usr/share/doc -type f ! -name copyright -delete
     find usr/share/doc \( -xtype l -o -type d -empty \) -delete
     hardlink --quiet --ignore-time usr/share/doc # The packages of one source have the same copyright file.

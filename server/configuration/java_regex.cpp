@@ -1,230 +1,77 @@
 #include "server/configuration/java_regex.hpp"
 
-#include <conclave/path.hpp>
-#include <conclave/text.hpp>
-
 #include <fmt/format.h>
 
-#include <bit>
+#define PCRE2_CODE_UNIT_WIDTH 8
+#include <array>
 #include <cctype>
-#include <limits>
+#include <pcre2.h>
 #include <stdexcept>
-#include <utility>
 
 namespace conclave::configuration {
 
 namespace {
 
-constexpr std::size_t pattern_size_max = 1024; // std::regex recurses over its pattern
-/// Bounds the groups and counts of a pattern, with each repetition written out. std::regex takes
-/// quadratic time for a row of empty ones.
-constexpr std::size_t weight_max = 4096;
-constexpr unsigned continuation_bits = 6;
-constexpr unsigned continuation_mask = 0x3f;
-constexpr unsigned continuation_mark = 0x80;
-/// A byte of invalid UTF-8 becomes this plus its value: a surrogate, which no valid text contains.
-constexpr unsigned stray_byte_base = 0xdc00;
-
-std::wstring to_characters(std::string_view text) {
-    std::wstring characters;
-    while (!text.empty()) {
-        const auto first = static_cast<unsigned char>(text.front());
-        const auto size = static_cast<std::size_t>(std::countl_one(first));
-        const bool is_sequence = size > 1 && utf8::is_valid(text.substr(0, size));
-        unsigned character = size == 0 ? first : stray_byte_base + first;
-        if (is_sequence) {
-            character = first & (0xffU >> size);
-            for (const char each : text.substr(1, size - 1)) {
-                character = (character << continuation_bits) |
-                            (static_cast<unsigned char>(each) & continuation_mask);
-            }
-        }
-        characters += static_cast<wchar_t>(character);
-        text.remove_prefix(is_sequence ? size : 1);
-    }
-    return characters;
-}
-
-std::string to_bytes(std::wstring_view characters) {
-    std::string text;
-    for (const wchar_t each : characters) {
-        const auto character = static_cast<unsigned>(each);
-        if (character < continuation_mark || (character & ~0xffU) == stray_byte_base) {
-            text += static_cast<char>(character);
-            continue;
-        }
-        const unsigned size = character < 0x800 ? 2 : character < 0x10000 ? 3 : 4;
-        unsigned shift = continuation_bits * (size - 1);
-        text += static_cast<char>((0xff00U >> size) | (character >> shift));
-        while (shift > 0) {
-            shift -= continuation_bits;
-            text +=
-                static_cast<char>(continuation_mark | ((character >> shift) & continuation_mask));
-        }
-    }
-    return text;
-}
-
-bool is_one_of(char wanted, std::string_view all) {
-    return all.find(wanted) != std::string_view::npos;
+PCRE2_SPTR units_of(std::string_view text) {
+    return reinterpret_cast<PCRE2_SPTR>(text.empty() ? "" : text.data());
 }
 
 [[noreturn]] void reject_syntax(std::string_view what) {
     throw std::runtime_error{fmt::format("{} is not supported", what)};
 }
 
-/// Returns the digits at the front of `text`. std::regex computes numbers without a check for
-/// overflow.
-std::string_view checked_digits(std::string_view text) {
-    const std::string_view digits = text.substr(0, text.find_first_not_of("0123456789"));
-    if (digits.size() > std::numeric_limits<int>::digits10) {
-        reject_syntax("a count or the number of a group with more than 9 digits");
+/// The size of the element that `rest` begins with. @throws if PCRE2 reads it unlike Java
+std::size_t checked_size(std::string_view rest, bool is_in_class) {
+    constexpr std::string_view same_escapes = "bBdDsSwW123456789";
+    constexpr std::string_view digits = "0123456789";
+    if (rest.starts_with("\\Q")) {
+        return std::min(rest.find("\\E"), rest.size() - 2) + 2;
     }
-    return digits;
+    if (rest.front() == '\\' && rest.size() > 1) {
+        const bool is_foreign = std::isalnum(static_cast<unsigned char>(rest[1])) != 0 &&
+                                same_escapes.find(rest[1]) == std::string_view::npos;
+        if (is_foreign || (rest.size() > 2 && rest.find_first_not_of(digits, 1) > 2)) {
+            reject_syntax(rest.substr(0, is_foreign ? 2 : 3));
+        }
+        return 2;
+    }
+    if (is_in_class) {
+        if (rest.starts_with("&&") || rest.front() == '[') {
+            reject_syntax("[ or && in a character class, as in [a[b]] or [[:alpha:]],");
+        }
+    } else if (rest.starts_with("[]") || rest.starts_with("[^]")) {
+        reject_syntax("] without a backslash at the beginning of a character class");
+    } else if (rest.starts_with("(?") && rest.find_first_of(":=!<>") != 2) {
+        reject_syntax("an inline flag");
+    } else if (rest.front() == '{' && rest.find_first_of(digits) != 1) {
+        reject_syntax("{ without a count or a backslash");
+    }
+    return 1;
 }
 
-/// Reads the larger number of `{n}`, `{n,}` or `{n,m}`.
-std::size_t highest_count(std::string_view quantifier) {
-    const std::string_view low = checked_digits(quantifier.substr(1));
-    const std::string_view rest = quantifier.substr(1 + low.size());
-    const std::string_view high = rest.starts_with(',') ? checked_digits(rest.substr(1)) : low;
-    return std::max(
-        text::to_number<std::size_t>(low).value_or(0),
-        text::to_number<std::size_t>(high).value_or(0)
-    );
-}
-
-/// Rewrites a pattern of Java for the grammar ECMAScript, one element after the other.
-class pattern_translation {
-public:
-    explicit pattern_translation(std::string_view java) : rest_(java) {}
-
-    std::string run() {
-        while (!rest_.empty()) {
-            const std::size_t closed_weight = std::exchange(closed_weight_, 0);
-            if (rest_.starts_with("\\Q")) {
-                take_quotation();
-            } else if (rest_.front() == '\\') {
-                take_escape();
-            } else if (is_in_class_) {
-                take_class_member();
-            } else if (is_one_of(rest_.front(), "*+?{")) {
-                take_quantifier(closed_weight);
-            } else {
-                take_other();
-            }
+/// PCRE2 takes [.a.] for POSIX syntax and [\w-.] for a range, unless the sign has a backslash.
+std::string for_pcre2(std::string_view rest) {
+    std::string pattern;
+    std::string_view before;
+    for (bool is_in_class = false; !rest.empty(); rest.remove_prefix(before.size())) {
+        const std::string_view next = rest.substr(0, checked_size(rest, is_in_class));
+        const bool follows_set = before.size() == 2 && before.find_first_of("dDsSwW") == 1;
+        if (is_in_class && (next.find_first_of(".:=") == 0 || (next == "-" && follows_set))) {
+            pattern += '\\';
         }
-        return translated_;
+        is_in_class = is_in_class ? next != "]" : next == "[";
+        pattern += before = next;
     }
-
-private:
-    void copy(std::size_t size) {
-        const std::string_view taken = rest_.substr(0, size);
-        translated_ += taken;
-        rest_.remove_prefix(taken.size());
-    }
-
-    void take_quotation() {
-        const std::size_t end = std::min(rest_.find("\\E"), rest_.size());
-        for (const char each : rest_.substr(2, end - 2)) {
-            translated_ += std::ispunct(static_cast<unsigned char>(each)) != 0 ? "\\" : "";
-            translated_ += each;
-        }
-        rest_.remove_prefix(std::min(end + 2, rest_.size()));
-    }
-
-    void take_escape() {
-        const char letter = rest_.size() > 1 ? rest_[1] : '\\';
-        const bool is_known = is_one_of(letter, is_in_class_ ? "dDsSwW" : "bBdDsSwW123456789");
-        if (std::isalnum(static_cast<unsigned char>(letter)) != 0 && !is_known) {
-            reject_syntax(rest_.substr(0, 2));
-        }
-        if (is_one_of(letter, "bB")) {
-            check_anchor();
-        }
-        if (is_one_of(letter, "123456789")) {
-            translated_ += "(?:"; // so that quoted digits after it do not continue the number
-            copy(1 + checked_digits(rest_.substr(1)).size());
-            translated_ += ')';
-            return;
-        }
-        copy(2);
-    }
-
-    void take_class_member() {
-        if (rest_.starts_with("&&")) {
-            reject_syntax("&& in a character class");
-        }
-        if (rest_.front() == '[') {
-            reject_syntax("[ in a character class, as in [a[b]] or [[:alpha:]],");
-        }
-        is_in_class_ = rest_.front() != ']';
-        copy(1);
-    }
-
-    /// `copied`: the weight of the group that it repeats; 0 for anything else.
-    void take_quantifier(std::size_t copied) {
-        if (rest_.front() == '{') {
-            weight_ += 1 + copied * std::max<std::size_t>(highest_count(rest_), 1) - copied;
-        }
-        if (weight_ > weight_max) {
-            reject_syntax(fmt::format("repeating groups more than {} times in all", weight_max));
-        }
-        copy(rest_.front() == '{' ? std::min(rest_.find('}'), rest_.size()) + 1 : 1);
-        copy(rest_.starts_with('?') ? 1 : 0);
-        if (!rest_.empty() && is_one_of(rest_.front(), "*+?{")) {
-            reject_syntax("a quantifier after a quantifier, as in .*+,");
-        }
-    }
-
-    void take_other() {
-        if (rest_.starts_with("[]") || rest_.starts_with("[^]")) {
-            reject_syntax("] without a backslash at the beginning of a character class");
-        }
-        if (rest_.front() == '^') {
-            check_anchor();
-        }
-        if (rest_.front() == '(') {
-            weights_before_.push_back(weight_++);
-        } else if (rest_.front() == ')' && !weights_before_.empty()) {
-            closed_weight_ = weight_ - weights_before_.back();
-            weights_before_.pop_back();
-        }
-        has_lookahead_ = has_lookahead_ || rest_.starts_with("(?=") || rest_.starts_with("(?!");
-        is_in_class_ = rest_.front() == '[';
-        copy(rest_.starts_with("(?") ? 2 : 1);
-    }
-
-    /// In a lookahead, std::regex takes the present place for the beginning of the text.
-    void check_anchor() const {
-        if (has_lookahead_) {
-            reject_syntax(R"(^, \b or \B in or after a lookahead)");
-        }
-    }
-
-    std::string_view rest_;
-    std::string translated_;
-    bool is_in_class_ = false;
-    bool has_lookahead_ = false;
-    std::size_t weight_ = 0;                  ///< see `weight_max`
-    std::vector<std::size_t> weights_before_; ///< each open group
-    std::size_t closed_weight_ = 0;           ///< of the last element, if that was a group
-};
-
-std::wregex compile_pattern(std::string_view java) {
-    if (java.size() > pattern_size_max) {
-        throw std::runtime_error{fmt::format("an expression exceeds {} bytes", pattern_size_max)};
-    }
-    return std::wregex{to_characters(pattern_translation{java}.run())};
+    return pattern;
 }
 
 /// Takes the number after a `$`: as many digits as still name a group.
-std::size_t take_group(std::wstring_view& rest, std::size_t group_count) {
+std::size_t take_group(std::string_view& rest, std::size_t group_count) {
     constexpr std::size_t base = 10;
     std::optional<std::size_t> group;
-    while (!rest.empty() && rest.front() >= L'0' && rest.front() <= L'9') {
+    while (!rest.empty() && rest.front() >= '0' && rest.front() <= '9') {
         const std::size_t longer =
-            group.value_or(0) * base + static_cast<std::size_t>(rest.front() - L'0');
+            group.value_or(0) * base + static_cast<std::size_t>(rest.front() - '0');
         if (longer > group_count) {
             break;
         }
@@ -240,21 +87,59 @@ std::size_t take_group(std::wstring_view& rest, std::size_t group_count) {
 
 } // namespace
 
-java_regex::java_regex(std::string_view pattern) : compiled_(compile_pattern(pattern)) {}
+java_regex::java_regex(std::string_view written) {
+    const std::string pattern = for_pcre2(written);
+    int error = 0;
+    std::size_t offset = 0;
+    constexpr std::uint32_t options = PCRE2_UTF | PCRE2_MATCH_INVALID_UTF;
+    compiled_.reset(
+        pcre2_compile(units_of(pattern), pattern.size(), options, &error, &offset, nullptr),
+        pcre2_code_free
+    );
+    if (compiled_ == nullptr) {
+        std::array<PCRE2_UCHAR, 256> message{};
+        pcre2_get_error_message(error, message.data(), message.size());
+        throw std::runtime_error{reinterpret_cast<const char*>(message.data())};
+    }
+}
 
 bool java_regex::matches(std::string_view text) const {
-    return std::regex_match(to_characters(text), compiled_);
+    const auto found = search(text, 0, PCRE2_ANCHORED | PCRE2_ENDANCHORED);
+    return !found.empty() && found.front().size() == text.size(); // invalid UTF-8 is an end too
+}
+
+std::vector<std::string_view>
+java_regex::search(std::string_view text, std::size_t offset, std::uint32_t options) const {
+    const std::unique_ptr<pcre2_match_data, void (*)(pcre2_match_data*)> match{
+        pcre2_match_data_create_from_pattern(compiled_.get(), nullptr), pcre2_match_data_free};
+    const int count = pcre2_match(
+        compiled_.get(), units_of(text), text.size(), offset, options, match.get(), nullptr
+    );
+    if (count < PCRE2_ERROR_NOMATCH) {
+        throw std::runtime_error{"a regular expression takes too many steps; simplify it"};
+    }
+    std::vector<std::string_view> groups;
+    for (std::size_t index = 0; count > 0 && index <= group_count(); ++index) {
+        const std::size_t* const span = pcre2_get_ovector_pointer(match.get()) + 2 * index;
+        groups.push_back(span[0] == PCRE2_UNSET ? "" : text.substr(span[0], span[1] - span[0]));
+    }
+    return groups;
+}
+
+std::size_t java_regex::group_count() const {
+    std::uint32_t count = 0;
+    pcre2_pattern_info(compiled_.get(), PCRE2_INFO_CAPTURECOUNT, &count);
+    return count;
 }
 
 java_substitution::java_substitution(std::string_view from, std::string_view to, bool replaces_all)
     : from_(from), replaces_all_(replaces_all) {
-    const std::wstring characters = to_characters(to);
-    for (std::wstring_view rest = characters; !rest.empty();) {
-        const wchar_t first = rest.front();
+    for (std::string_view rest = to; !rest.empty();) {
+        const char first = rest.front();
         rest.remove_prefix(1);
-        if (first == L'$') {
-            to_.push_back({.group = take_group(rest, from_.compiled().mark_count())});
-        } else if (first != L'\\') {
+        if (first == '$') {
+            to_.push_back({.group = take_group(rest, from_.group_count())});
+        } else if (first != '\\') {
             to_.push_back({first});
         } else if (rest.empty()) {
             throw std::runtime_error{"a replacement must not end with a backslash"};
@@ -265,29 +150,26 @@ java_substitution::java_substitution(std::string_view from, std::string_view to,
     }
 }
 
-/// After an empty match, Java searches from the next character; std::regex_replace would try the
-/// same place again.
+/// After an empty match, Java searches from the next character; pcre2_substitute would try the same
+/// place again.
 std::string java_substitution::apply(std::string_view text) const {
-    const std::wstring input = to_characters(text);
-    std::wstring output;
-    auto copied = input.begin();
-    auto flags = std::regex_constants::match_default;
-    std::wsmatch found;
-    for (auto next = copied;
-         std::regex_search(next, input.end(), found, from_.compiled(), flags);) {
-        output.append(copied, found[0].first);
-        for (const piece& each : to_) {
-            output += each.group ? found.str(*each.group) : std::wstring(1, each.character);
-        }
-        copied = found[0].second;
-        const bool is_empty = found.length() == 0;
-        if (!replaces_all_ || (is_empty && copied == input.end())) {
+    std::string output;
+    std::size_t copied = 0;
+    for (std::size_t next = 0; next <= text.size();) {
+        const std::vector<std::string_view> found = from_.search(text, next);
+        if (found.empty()) {
             break;
         }
-        next = is_empty ? copied + 1 : copied;
-        flags = std::regex_constants::match_prev_avail;
+        const auto begin = static_cast<std::size_t>(found.front().data() - text.data());
+        output += text.substr(copied, begin - copied);
+        for (const piece& each : to_) {
+            output += each.group ? found[*each.group] : std::string_view{&each.literal, 1};
+        }
+        copied = begin + found.front().size();
+        // A search that begins within a character continues at the next one.
+        next = !replaces_all_ ? text.size() + 1 : copied + (found.front().empty() ? 1 : 0);
     }
-    return to_bytes(output.append(copied, input.end()));
+    return output.append(text.substr(copied));
 }
 
 } // namespace conclave::configuration

@@ -1,30 +1,35 @@
 /// Regular expressions and replacements that were written for Java.
 #pragma once
 
+#include <memory>
 #include <optional>
-#include <regex>
 #include <string>
 #include <string_view>
 #include <vector>
 
+struct pcre2_real_code_8;
+
 namespace conclave::configuration {
 
 /// An expression that gives Java's results, on the characters of UTF-8 text. It rejects the syntax
-/// that std::regex would read in another way. Immutable.
-///
-/// std::regex recurses over its input, so the caller must bound that to a few KiB.
+/// that PCRE2 would read in another way. Immutable.
 class java_regex {
 public:
     /// @throws std::runtime_error  if it is invalid or not supported, with the reason
-    explicit java_regex(std::string_view pattern);
+    explicit java_regex(std::string_view written);
 
     /// Returns true if it matches all of `text`.
     [[nodiscard]] bool matches(std::string_view text) const;
 
-    [[nodiscard]] const std::wregex& compiled() const { return compiled_; }
+    /// Returns the first match at or after `offset`, followed by its groups; empty without a match.
+    /// @throws std::runtime_error  if PCRE2 gives up; so do all functions that search
+    [[nodiscard]] std::vector<std::string_view>
+    search(std::string_view text, std::size_t offset = 0, std::uint32_t options = 0) const;
+
+    [[nodiscard]] std::size_t group_count() const;
 
 private:
-    std::wregex compiled_;
+    std::shared_ptr<pcre2_real_code_8> compiled_;
 };
 
 /// Does what `replaceFirst` or `replaceAll` of Java's `Matcher` does. Immutable.
@@ -36,9 +41,9 @@ public:
     [[nodiscard]] std::string apply(std::string_view text) const;
 
 private:
-    /// One character of the replacement, or the number of a group.
+    /// One byte of the replacement, or the number of a group.
     struct piece {
-        wchar_t character = 0;
+        char literal = 0;
         std::optional<std::size_t> group{};
     };
 

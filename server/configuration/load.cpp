@@ -1,6 +1,5 @@
 #include "server/configuration/load.hpp"
 
-#include "server/configuration/binary_file.hpp"
 #include "server/configuration/data_directory.hpp"
 #include "server/configuration/entry_reader.hpp"
 #include "server/configuration/java_flags.hpp"
@@ -40,7 +39,8 @@ void note_unused_timeouts(const draft& from, report& out) {
     }
 }
 
-void read_entries(
+/// @return false if the file has nothing but an error
+bool read_entries(
     bytes_view text, const std::string& file, draft& into, report& out, load_options options
 ) {
     entry_reader reader(into, out, options.strict);
@@ -49,13 +49,20 @@ void read_entries(
         const std::string_view value = sign == std::string_view::npos ? "" : each.substr(sign + 1);
         reader.read_flag(each.substr(0, sign), value, {"options -D", ++number});
     }
-    for (const property& entry : read_properties(text, file, out)) {
+    const std::size_t count_before = out.entries().size();
+    const std::vector<property> entries = read_properties(text, file, out);
+    if (entries.empty() && out.entries().size() > count_before &&
+        out.entries().back().level == severity::error) {
+        return false;
+    }
+    for (const property& entry : entries) {
         reader.read(entry.key, entry.value, {file, entry.line});
     }
     reader.finish();
     if (options.strict) {
         note_unused_timeouts(into, out);
     }
+    return true;
 }
 
 void read_version(std::string_view text, const place& at, draft& into, report& out) {
@@ -65,15 +72,6 @@ void read_version(std::string_view text, const place& at, draft& into, report& o
         return;
     }
     into.values.members.version = *version;
-}
-
-result<bytes, std::string> read_text_file(const std::string& path) {
-    auto content = read_file(path, properties_size_bytes_max + 1);
-    if (std::string objection = content ? objection_to_binary_file(*content) : "";
-        !objection.empty()) {
-        return unexpected{"cannot be used: " + objection};
-    }
-    return content;
 }
 
 /// The file that `dynamicConfigFile` names: membership and its version, nothing else.
@@ -90,7 +88,7 @@ void read_dynamic_file(draft& into, report& out, load_options options) {
             "there"
         );
     }
-    const auto text = read_text_file(file);
+    const auto text = read_file(file, properties_size_bytes_max + 1);
     if (!text) {
         out.error(named_at, fmt::format("dynamicConfigFile={} {}", printable(file), text.error()));
         return;
@@ -148,21 +146,24 @@ bool loaded::usable() const {
 loaded parse(bytes_view text, const std::string& file, load_options options) {
     report out;
     draft into(file);
-    read_entries(text, file, into, out, options);
-    return finish(std::move(into), out);
+    return read_entries(text, file, into, out, options)
+               ? finish(std::move(into), out)
+               : loaded{std::move(into.values), out.entries()};
 }
 
 loaded load(const std::string& path, load_options options) {
     report out;
     draft into(path);
-    const auto text = read_text_file(path);
+    const auto text = read_file(path, properties_size_bytes_max + 1);
     if (!text) {
         // Nothing else is worth saying about a file that nobody has read.
         out.error({path, 0}, text.error());
         return {settings{}, out.entries()};
     }
     into.values.configuration_file = path;
-    read_entries(*text, path, into, out, options);
+    if (!read_entries(*text, path, into, out, options)) {
+        return {std::move(into.values), out.entries()};
+    }
     if (!options.reads_other_files) {
         into.has_all_files = into.values.dynamic_configuration_file.empty();
         return finish_as_any_server(into, out);

@@ -19,7 +19,7 @@ std::string content_or_problem(const std::string& path) {
         return failed.message();
     }
     auto read = configuration::read_file(
-        path, std::min<std::uintmax_t>(size, configuration::properties_size_bytes_max) + 1
+        path, std::min<std::uintmax_t>(size, properties_size_bytes_max) + 1
     );
     return read ? *std::move(read) : read.error();
 }

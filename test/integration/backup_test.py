@@ -562,6 +562,13 @@ class WithoutPreparation(BackupTest):
         secret = os.path.join(self.scratch, "id_rsa")
         with open(secret, "w", encoding="ascii") as file:
             file.write("a-secret-of-another-program\n")
+        self.assert_is_not_sent(secret)
+        if os.geteuid() == 0:  # a port of root may be a forwarder, such as docker-proxy
+            token = os.path.join(self.unprepared_server().data_directory, "admin-token")
+            os.chown(token, 65534, 65534)
+            self.assert_is_not_sent(token)
+
+    def assert_is_not_sent(self, secret):
         requests = []
 
         class Thief(http.server.BaseHTTPRequestHandler):

@@ -129,8 +129,9 @@ class OldDataTest(testbed.TestCase):
         with zipfile.ZipFile(zipped, "w") as archive:
             archive.write(self.snapshot, "snapshot")
         compressed = gzip.compress(self.snapshot.read_bytes())
-        files = [("snapshot.db.gz", compressed, "compressed with gzip"), ("packed.db", compressed, "compressed with gzip"),
-                 ("snapshot.zip", zipped.getvalue(), "zip archive"), ("noise", random.Random(1).randbytes(5000), "binary data"),
+        files = [("snapshot.db.gz", compressed, "unpack it if"), ("packed.db", compressed, "unpack it if"),
+                 ("snapshot.zip", zipped.getvalue(), "unpack it if"),
+                 ("noise", random.Random(1).randbytes(5000), "not a text file"),
                  ("export.json", b'{\n"nodes": [\n]\n}\n', "not the configuration file of a server")]
         target = Path(self.scratch, "target")
         for name, content, says in files:
@@ -139,10 +140,10 @@ class OldDataTest(testbed.TestCase):
             for command in commands:
                 with self.subTest(name=name, command=command[0]):
                     code, text = conclaved(*command)
-                    self.assertEqual(code, 2, text)
+                    self.assertEqual(code, 1 if (name, command[0]) == ("packed.db", "import") else 2, text)
                     self.assertIn(says, text.splitlines()[0])
                     self.assertLessEqual(len(text.splitlines()), 2, text)
-        self.assert_says(conclaved("doctor", self.snapshot)[1], r"^[^\n]*binary data[^\n]*\n$")
+        self.assert_says(conclaved("doctor", self.snapshot)[1], r"^[^\n]*not a text file[^\n]*\n$")
         self.assertNotIn("dataDir", conclaved("--check", self.snapshot)[1])
         self.assertFalse(target.exists())
 

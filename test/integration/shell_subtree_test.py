@@ -57,15 +57,15 @@ class Imports(ShellTest):
     def test_a_file_that_is_no_json_is_refused_with_its_place(self):
         good = document(node(""), *(node(f"n{number}") for number in range(2000)))
         for text, complaint in (
-            (good.replace("\n]}", ",\n]}"), 'line 2003, column 1: there is a comma before "]": delete the comma'),
-            (good.replace("]}", "// end\n]}"), "line 2003, column 1: there is a comment, which JSON does not have"),
-            (good + "```\n", "line 2004, column 1: there is a code fence around the JSON"),
-            (good[:-300], "the file ends too early and was cut off"),
-            ("", "the file is empty"),
+            (good.replace("\n]}", ",\n]}"), "line 2003, column 1: syntax error while parsing value - unexpected ']'"),
+            (good.replace("]}", "// end\n]}"), "line 2003, column 1: "),
+            (good + "```\n", "line 2004, column 1: "),
+            (good[:good.rindex("{")], "unexpected end of input"),
+            ("", "unexpected end of input"),
         ):
-            self.assertIn(f"{self.file}, ", self.refusal(1, "/app", self.write(text)))
+            self.assertIn(f"{self.file} is not valid JSON", self.refusal(1, "/app", self.write(text)))
             self.assertIn(complaint, self.refusal(1, "/app", self.file))
-        self.assertIn("the file is not UTF-8", self.refusal(1, "/app", self.write(document(node("ü").replace("\\u00fc", "ü")),
+        self.assertIn("ill-formed UTF-8", self.refusal(1, "/app", self.write(document(node("ü").replace("\\u00fc", "ü")),
                                                                                 "latin-1")))
 
     def test_a_node_without_its_parent_is_refused(self):

@@ -127,7 +127,7 @@ class Libraries(Tree):
                     self.assertIsNone(check_layers.check_include(self.root, here, "<", header))
 
     def test_asio_stays_at_the_edge(self):
-        allowed = {name for name, row in check_layers.ROOMS.items() if "boost" in row.libraries}
+        allowed = {name for name, row in check_layers.ROOMS.items() if "asio" in row.libraries}
         self.assertEqual(allowed, {"server/daemon", "server/ports/net", "server/ports/etcd", "server/ports/admin",
                                    "server/system/tls", "server/testing", "client", "client/recipes", "client/coordinator",
                                    "client/examples", "client/shell", "server/tools/commands"})  # for Beast's parser

@@ -2,10 +2,10 @@
 
 #include <conclave/path.hpp>
 
-#include <fmt/format.h>
+#include <boost/uuid/random_generator.hpp>
+#include <boost/uuid/uuid_io.hpp>
 
 #include <algorithm>
-#include <random>
 
 namespace conclave::recipes::detail {
 
@@ -45,22 +45,7 @@ client::session without_limit(const client::session& zk) {
 }
 
 std::string random_uuid() {
-    std::random_device source;
-    const auto draw = [&] {
-        return (std::uint64_t{source()} << 32U) | source();
-    };
-    constexpr std::uint64_t version_4 = 0x4000;
-    constexpr std::uint64_t variant_1 = 0x8000000000000000;
-    const std::uint64_t high = (draw() & ~std::uint64_t{0xf000}) | version_4;
-    const std::uint64_t low = (draw() & ~std::uint64_t{0xc000000000000000}) | variant_1;
-    return fmt::format(
-        "{:08x}-{:04x}-{:04x}-{:04x}-{:012x}",
-        high >> 32U,
-        (high >> 16U) & 0xffffU,
-        high & 0xffffU,
-        low >> 48U,
-        low & 0xffffffffffffU
-    );
+    return to_string(boost::uuids::random_generator{}());
 }
 
 namespace {

@@ -50,7 +50,7 @@ outcome<> rm(shell& in, const arguments& given) {
         count += listed->count();
     }
     if (given.has("r") && in.output().is_terminal()) { // scripts expect silence
-        in.output().remark(fmt::format("removed {} nodes", grouped(count)));
+        in.output().remark(fmt::format("removed {} nodes", fmt::group_digits(count)));
     }
     return {};
 }

@@ -22,7 +22,7 @@ std::string progress_text(
 ) {
     constexpr std::size_t whole = 100;
     if (count == 0 || total == 0) {
-        return fmt::format("{} {} nodes", done, grouped(count));
+        return fmt::format("{} {} nodes", done, fmt::group_digits(count));
     }
     const std::size_t known = std::max(count, total); // more may have come since they were counted
     const double left = static_cast<double>(known - count) / static_cast<double>(count);
@@ -30,21 +30,11 @@ std::string progress_text(
     return fmt::format(
         "{} {} of {} nodes, {} %, {:.0f} s left",
         done,
-        grouped(count),
-        grouped(known),
+        fmt::group_digits(count),
+        fmt::group_digits(known),
         count * whole / known,
         left_s
     );
-}
-
-std::string grouped(std::size_t number) {
-    constexpr std::size_t group_size = 3;
-    std::string digits = std::to_string(number);
-    for (std::size_t at = digits.size(); at > group_size;) {
-        at -= group_size;
-        digits.insert(at, 1, ',');
-    }
-    return digits;
 }
 
 std::size_t expected_count(shell& in, const std::string& root) {

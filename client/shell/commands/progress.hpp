@@ -35,9 +35,6 @@ private:
     std::string_view done, std::size_t count, std::size_t total, std::chrono::milliseconds since
 );
 
-/// "1,234,567"
-[[nodiscard]] std::string grouped(std::size_t number);
-
 /// The number of nodes of a subtree. Without a terminal to show progress on, it is 0, and the
 /// server is not asked.
 [[nodiscard]] std::size_t expected_count(shell& in, const std::string& root);

@@ -159,16 +159,17 @@ outcome<> gateway::log_in() {
     if (!answered && !mentions(answered.error().text, "authentication is not enabled")) {
         return unexpected{answered.error()};
     }
-    token_ = answered ? text::without_controls(text_of(answered->first, "token")) : "";
+    token_ = answered ? text_of(answered->first, "token") : "";
     return {};
 }
 
 outcome<gateway::stream> gateway::attempt(std::string_view path, const std::string& body) {
     const http_address& to = ports_.front();
-    const std::string proof =
-        token_ && !token_->empty() ? "Authorization: " + *token_ + "\r\n" : "";
-    const http_request request{
-        "POST", fmt::format("/v3/{}", path), "Grpc-Metadata-Hasleader: true\r\n" + proof, body};
+    const http_call request{
+        "POST",
+        fmt::format("/v3/{}", path),
+        {{"Grpc-Metadata-Hasleader", "true"}, {"Authorization", token_.value_or("")}},
+        body};
     exchange lines = send_http(in_.loop(), to, security_, request, reading::by_line);
     const std::error_code failed = lines.await_connection(limit_after(in_.chosen().open_limit));
     was_sent_ = !failed;
@@ -176,7 +177,7 @@ outcome<gateway::stream> gateway::attempt(std::string_view path, const std::stri
         return broken(to.is_encrypted ? "cannot connect with TLS to" : "cannot connect to", failed);
     }
     // The head adds nothing: an error is described in the body too.
-    auto first = response_in(first_body_line(lines, limit_after(attempt_limit_)));
+    auto first = response_in(lines.next_line(limit_after(attempt_limit_)));
     if (!first) {
         return unexpected{first.error()};
     }
@@ -185,7 +186,8 @@ outcome<gateway::stream> gateway::attempt(std::string_view path, const std::stri
 
 outcome<json> gateway::response_in(const result<std::string, std::error_code>& line) {
     if (!line) {
-        return broken("no answer from", line.error());
+        const bool is_foreign = line.error() == std::errc::bad_message;
+        return broken(is_foreign ? "no HTTP response from" : "no answer from", line.error());
     }
     json read = json::parse(*line, nullptr, false);
     if (read.is_discarded() && line->starts_with("{\"")) {

@@ -45,9 +45,7 @@ public:
 private:
     struct encoding {
         bytes_view mark;
-        std::string_view name;
-        std::size_t unit_size;
-        bool is_big_endian;
+        const char* name; ///< for iconv; null: no conversion
     };
 
     static const encoding encodings[];
@@ -55,6 +53,7 @@ private:
     /// Returns false while the next bytes could still complete a byte-order mark, or a longer one.
     bool recognize(bool is_whole);
     result<void, encoding_error> convert_units(bytes& to);
+    [[nodiscard]] encoding_error damage() const;
 
     const encoding* encoding_ = nullptr; ///< null until the encoding is known
     bytes waiting_;                      ///< bytes that were read, but not converted yet

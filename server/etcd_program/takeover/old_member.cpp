@@ -11,6 +11,7 @@
 #include "server/tools/preflight/process.hpp"
 
 #include <conclave/log_line.hpp>
+#include <conclave/shell_word.hpp>
 #include <conclave/text.hpp>
 
 #include <csignal>
@@ -33,14 +34,6 @@ std::string without_effect(pid_t process) {
     );
 }
 
-std::string shell_word(const std::filesystem::path& path) {
-    std::string word = "'";
-    for (const char each : std::filesystem::absolute(path).string()) {
-        word += each == '\'' ? std::string{"'\\''"} : std::string{each};
-    }
-    return word + '\'';
-}
-
 /// Returns a command that runs in `folder`, and first moves `entries` into a new hidden folder.
 /// Only the content of a folder moves, because the folder itself may be a mount point.
 std::string command_in(
@@ -50,7 +43,11 @@ std::string command_in(
     std::string_view then
 ) {
     return fmt::format(
-        "(cd {0} && mkdir {1} && mv {2} {1}{3})", shell_word(folder), aside, entries, then
+        "(cd {0} && mkdir {1} && mv {2} {1}{3})",
+        shell_word(absolute(folder).string()),
+        aside,
+        entries,
+        then
     );
 }
 
@@ -250,7 +247,8 @@ std::string old_member::commands_to_restore() const {
         const std::string source =
             fs::exists(each / etcd_guard::retired_name)
                 ? fmt::format("{}/{}", aside, etcd_guard::retired_name)
-                : shell_word(folder_ / etcd_guard::retired_name / each.filename());
+                : shell_word(absolute(folder_ / etcd_guard::retired_name / each.filename()).string()
+                  );
         commands.push_back(command_in(each, "./*", aside, fmt::format(" && mv {}/* .", source)));
     }
     const bool has_calls = fs::exists(folder_ / unauthenticated_calls_name);

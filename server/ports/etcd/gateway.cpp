@@ -22,7 +22,7 @@ class unary_exchange final : public gateway_exchange {
 public:
     unary_exchange(
         std::uint32_t stream,
-        const web_request& request,
+        const request_head& request,
         const web_settings& settings,
         const gateway_method& method
     )
@@ -101,7 +101,7 @@ bool is_gateway_path(bytes_view path) {
 }
 
 std::unique_ptr<web_exchange> begin_gateway_exchange(
-    std::uint32_t stream, const web_request& request, const web_settings& settings
+    std::uint32_t stream, const request_head& request, const web_settings& settings
 ) {
     const bytes_view path = request.path();
     const bytes_view path_in_version = path.substr(path.find('/', 1));

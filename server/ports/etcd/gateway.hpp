@@ -10,7 +10,7 @@ namespace conclave::etcd {
 
 /// Precondition: `is_gateway_path` of the request's path.
 [[nodiscard]] std::unique_ptr<web_exchange> begin_gateway_exchange(
-    std::uint32_t stream, const web_request& request, const web_settings& settings
+    std::uint32_t stream, const request_head& request, const web_settings& settings
 );
 
 } // namespace conclave::etcd

@@ -18,7 +18,7 @@ std::size_t json_size_max(const web_settings& settings) {
     return settings.message_size_max / 3 * 4 + (std::size_t{64} << 10U);
 }
 
-bytes_view token_of(const web_request& request) {
+bytes_view token_of(const request_head& request) {
     const bytes_view metadata = request.field("grpc-metadata-token");
     return token_in(metadata.empty() ? request.field("authorization") : metadata);
 }
@@ -27,7 +27,7 @@ bytes_view token_of(const web_request& request) {
 
 gateway_exchange::gateway_exchange(
     std::uint32_t stream,
-    const web_request& request,
+    const request_head& request,
     const web_settings& settings,
     const gateway_method& method
 )

@@ -23,7 +23,7 @@ public:
 protected:
     gateway_exchange(
         std::uint32_t stream,
-        const web_request& request,
+        const request_head& request,
         const web_settings& settings,
         const gateway_method& method
     );

@@ -13,7 +13,7 @@ class gateway_stream final : public gateway_exchange {
 public:
     gateway_stream(
         std::uint32_t stream,
-        const web_request& request,
+        const request_head& request,
         const web_settings& settings,
         const gateway_method& method
     )

@@ -102,7 +102,7 @@ std::optional<std::chrono::nanoseconds> parse_timeout(bytes_view text) {
     }
 }
 
-bytes percent_encoded(bytes_view text) {
+bytes grpc_message_of(bytes_view text) {
     bytes encoded;
     for (const char each : text) {
         if (each < ' ' || each > '~' || each == '%') {

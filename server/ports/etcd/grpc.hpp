@@ -45,7 +45,7 @@ struct grpc_status {
 [[nodiscard]] std::optional<std::chrono::nanoseconds> parse_timeout(bytes_view text);
 
 /// The value of `grpc-message`: characters outside of printable ASCII are escaped.
-[[nodiscard]] bytes percent_encoded(bytes_view text);
+[[nodiscard]] bytes grpc_message_of(bytes_view text);
 
 /// Before each message: a flag, which is 0 for one that is not compressed, and the length.
 inline constexpr std::size_t message_prefix_size = 5;

@@ -177,7 +177,7 @@ void h2_session::send(h2_stream& of) {
 /// Sends how the call ended: after the messages or, if there are none, instead of them.
 void h2_session::submit_end(h2_stream& of, bool is_alone) {
     const auto code = static_cast<std::size_t>(of.end->code);
-    const bytes text = percent_encoded(of.end->text);
+    const bytes text = grpc_message_of(of.end->text);
     const std::array fields{
         status_field,
         content_type_field,
@@ -202,7 +202,7 @@ void h2_session::send_web(h2_stream& of) {
         nghttp2_session_resume_data(native_.get(), id);
         return;
     }
-    const web_response* const response = of.exchange->response();
+    const response_head* const response = of.exchange->response();
     if (response == nullptr) {
         return;
     }

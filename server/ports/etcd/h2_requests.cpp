@@ -81,7 +81,7 @@ void h2_session::on_field(h2_stream& of, bytes_view name, bytes_view value) {
     if (name == ":path") {
         of.what = find_method(value);
         if (!of.what) {
-            of.head = std::make_unique<web_request>();
+            of.head = std::make_unique<request_head>();
             of.head->target = value;
             count_head(of, value.size());
         }
@@ -113,7 +113,7 @@ void h2_session::on_field(h2_stream& of, bytes_view name, bytes_view value) {
 
 void h2_session::keep_field(h2_stream& of, bytes_view name, bytes_view value) {
     of.head->fields.emplace_back(name, value);
-    count_head(of, web_request::field_size + name.size() + value.size());
+    count_head(of, request_head::field_size + name.size() + value.size());
 }
 
 /// With header compression, one byte of input can repeat a field of 4 KiB.
@@ -165,7 +165,7 @@ void h2_session::begin_request(h2_stream& of) {
         return;
     }
     if (of.head == nullptr) { // a CONNECT request has no path
-        of.head = std::make_unique<web_request>();
+        of.head = std::make_unique<request_head>();
     }
     if (!of.head->field("content-type").starts_with("application/grpc")) {
         return begin_web(of);

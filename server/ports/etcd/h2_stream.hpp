@@ -82,7 +82,7 @@ struct h2_stream {
 
     // For `role::web`, and for paths that are no call.
     bytes verb;
-    std::unique_ptr<web_request> head;
+    std::unique_ptr<request_head> head;
     std::unique_ptr<web_exchange> exchange;
 
     [[nodiscard]] bool is_paced() const {

@@ -62,7 +62,7 @@ bytes reason_of(const health& found, const std::vector<bytes_view>& excluded) {
                : fmt::format("RANGE ERROR:{}", kv::status_of(found.reading).text);
 }
 
-health_answer report_health(const health& found, const web_request& request) {
+health_answer report_health(const health& found, const request_head& request) {
     const bytes reason = reason_of(found, request.parameters("exclude"));
     return {
         reason.empty(), fmt::format(R"({{"health":"{}","reason":"{}"}})", reason.empty(), reason)};
@@ -106,7 +106,7 @@ bytes_view check_in(bytes_view path) {
     return slash == bytes_view::npos ? bytes_view{} : path.substr(slash + 1);
 }
 
-health_answer report_checks(const health& found, const web_request& request) {
+health_answer report_checks(const health& found, const request_head& request) {
     const bytes_view only = check_in(request.path());
     const bool is_live = request.path().starts_with(live_path);
     const std::vector<bytes_view> excluded = request.parameters("exclude");
@@ -130,7 +130,7 @@ health_answer report_checks(const health& found, const web_request& request) {
     return {true, (is_verbose ? lines : bytes{}) + "ok\n"};
 }
 
-health_answer report_non_learner(const health& found, const web_request& request) {
+health_answer report_non_learner(const health& found, const request_head& request) {
     if (found.is_learner.value_or(true)) {
         const bytes_view why = found.is_learner ? "not supported for learner" : "status unknown";
         return {false, fmt::format("[-]non_learner failed: {}\n", why)};
@@ -159,7 +159,7 @@ health_report find_health_report(bytes_view path) {
 
 health_check::health_check(
     std::uint32_t stream,
-    web_request request,
+    request_head request,
     const web_settings& settings,
     health_report report,
     session_requests& into

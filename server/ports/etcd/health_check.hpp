@@ -21,7 +21,7 @@ struct health_answer {
 };
 
 /// Makes the answer of one path.
-using health_report = health_answer (*)(const health& found, const web_request& request);
+using health_report = health_answer (*)(const health& found, const request_head& request);
 
 /// @return null if `path` asks for no health
 [[nodiscard]] health_report find_health_report(bytes_view path);
@@ -32,7 +32,7 @@ class health_check final : public web_exchange {
 public:
     health_check(
         std::uint32_t stream,
-        web_request request,
+        request_head request,
         const web_settings& settings,
         health_report report,
         session_requests& into
@@ -43,7 +43,7 @@ public:
 private:
     [[nodiscard]] std::uint32_t alarm_stream() const { return stream() - 1; }
 
-    web_request request_;
+    request_head request_;
     health_report report_;
     health found_;
     bool is_local_ = false; ///< the other members do not count

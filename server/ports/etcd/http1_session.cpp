@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <iterator>
+#include <cctype>
 #include <limits>
 #include <utility>
 
@@ -14,25 +14,21 @@ namespace conclave::etcd {
 
 namespace {
 
-/// Requests that a client has sent ahead may take so much.
-constexpr std::size_t input_size_max = std::size_t{64} << 10U;
-
-/// An input buffer that has grown beyond this is released once it is empty.
-constexpr std::size_t kept_input_capacity_max = std::size_t{2} << 10U;
-
 /// With so much unsent output, no further request is read.
 constexpr std::size_t output_size_max = std::size_t{1} << 20U;
 
 constexpr std::uint32_t last_stream = std::numeric_limits<std::uint32_t>::max();
 
-/// "Content-Type" for "content-type": both mean the same, but not to every script.
-void append_field_name(bytes& to, bytes_view name) {
-    char before = '-';
-    for (const char each : name) {
-        const bool is_lower = each >= 'a' && each <= 'z';
-        to += before == '-' && is_lower ? static_cast<char>(each - 'a' + 'A') : each;
-        before = each;
+/// "Content-Type" for the "content-type" of HTTP/2: both mean the same, but not to every script.
+response_head capitalized(response_head head) {
+    for (auto& field : head.fields) {
+        char before = '-';
+        for (char& each : field.first) {
+            each = before == '-' ? static_cast<char>(std::toupper(each)) : each;
+            before = each;
+        }
     }
+    return head;
 }
 
 } // namespace
@@ -42,7 +38,7 @@ void append_field_name(bytes& to, bytes_view name) {
 void http1_session::receive(bytes_view data, time_point now, session_requests& into) {
     now_ = now;
     if (!is_finished_) {
-        input_ += data;
+        http_.receive(data);
         lacks_input_ = false;
     }
     advance(into);
@@ -89,10 +85,8 @@ void http1_session::on_closed(session_requests& into) {
 void http1_session::stop() {
     is_stopping_ = true;
     successor_.reset(); // it has begun no call
-    keeps_alive_ = false;
-    const bool is_between_requests =
-        exchange_ == nullptr && (parser_ == nullptr || parser_->is_done());
-    is_finished_ = is_finished_ || is_between_requests;
+    http_.close_after_response();
+    is_finished_ = is_finished_ || (exchange_ == nullptr && !http_.is_within_request());
 }
 
 /// Does all that can be done without further input or answers.
@@ -105,74 +99,52 @@ void http1_session::advance(session_requests& into) {
 }
 
 bool http1_session::can_read_on() const {
-    const bool is_answering = exchange_ != nullptr && parser_->is_done();
+    const bool is_answering = exchange_ != nullptr && !http_.is_within_request();
     return !is_finished_ && !lacks_input_ && !is_answering && unsent_size() < output_size_max;
 }
 
 /// @return false if the parser can do nothing with the input that there is.
 bool http1_session::read_some(session_requests& into) {
-    if (parser_ == nullptr || parser_->is_done()) {
-        // Some clients send an empty line after a body (RFC 9112, 2.2).
-        input_.erase(0, input_.find_first_not_of("\r\n"));
-        parser_ = input_.empty() ? nullptr : std::make_unique<http1_parser>();
-        head_size_ = 0;
-        is_head_written_ = false;
-    }
-    if (input_.empty()) {
-        lacks_input_ = true;
+    const auto read = http_.parse();
+    if (!read) {
+        refuse(read.error(), into);
         return false;
     }
-    const bool had_head = parser_->has_head();
-    bytes_view rest = input_;
-    if (const auto refusal = parser_->parse(rest)) {
-        refuse(*refusal, into);
-        return false;
-    }
-    if (!had_head && parser_->has_head()) {
+    if (read->has_head) {
         stream_ += stream_ == 0 ? 1 : 2; // odd, as `begin_exchange` wants it
-        if (!is_stopping_ && settings_.has_gateway && asks_for_websocket(parser_->head())) {
-            switch_to_websocket(rest, into);
+        if (!is_stopping_ && settings_.has_gateway && asks_for_websocket(http_.head())) {
+            switch_to_websocket(into);
             return false;
         }
-        begin_exchange_of(parser_->head(), into);
+        begin_exchange_of(http_.head(), into);
     }
-    read_body(into);
-    const std::size_t size = input_.size() - rest.size();
-    head_size_ += had_head ? 0 : size;
-    input_.erase(0, size);
-    if (input_.empty() && input_.capacity() > kept_input_capacity_max) {
-        input_.shrink_to_fit();
-    }
-    lacks_input_ = size == 0;
-    // The parser takes the line of a chunk, or all trailers, only whole, and no more input is read.
-    if (lacks_input_ && input_.size() >= input_size_max) {
-        refuse({431, "431 Request Header Fields Too Large"}, into);
-    }
-    return size > 0;
+    read_body(read->body, into);
+    lacks_input_ = !read->has_advanced;
+    return read->has_advanced;
 }
 
-void http1_session::begin_exchange_of(const web_request& head, session_requests& into) {
-    keeps_alive_ = parser_->keeps_alive() && !is_stopping_ && stream_ != last_stream;
-    has_body_ = head.method != "HEAD";
+void http1_session::begin_exchange_of(const request_head& head, session_requests& into) {
+    if (is_stopping_ || stream_ == last_stream) {
+        http_.close_after_response();
+    }
     exchange_ = begin_exchange(stream_, head, link_, settings_, into);
-    if (parser_->expects_continue()) {
+    if (http_.expects_continue()) {
         if (exchange_->response() == nullptr) {
-            output_ += "HTTP/1.1 100 Continue\r\n\r\n";
+            output_ += http1_protocol::continue_response;
         } else {
-            keeps_alive_ = false; // the client may send the body or not
+            http_.close_after_response(); // the client may send the body or not
         }
     }
 }
 
-/// `rest`: the input after the request.
-void http1_session::switch_to_websocket(bytes_view rest, session_requests& into) {
-    if (const auto refusal = objection_to_websocket(*parser_, link_, settings_)) {
+void http1_session::switch_to_websocket(session_requests& into) {
+    if (const auto refusal = objection_to_websocket(http_, link_, settings_)) {
         return refuse(*refusal, into);
     }
-    const web_request request = request_in_websocket(parser_->head(), link_, settings_);
+    const request_head request = request_in_websocket(http_.head(), link_, settings_);
     output_ += websocket_acceptance(request);
     successor_ = std::make_unique<websocket_session>(
-        stream_, begin_exchange(stream_, request, link_, settings_, into), bytes{rest}
+        stream_, begin_exchange(stream_, request, link_, settings_, into), http_.take_input()
     );
     is_finished_ = true;
 }
@@ -181,35 +153,30 @@ std::unique_ptr<session> http1_session::take_successor() {
     return unsent_size() == 0 ? std::move(successor_) : nullptr;
 }
 
-void http1_session::read_body(session_requests& into) {
+void http1_session::read_body(bytes_view piece, session_requests& into) {
     if (exchange_ == nullptr) {
         return; // the response did not need it
     }
-    for (const bytes_view piece : parser_->body()) {
+    if (!piece.empty()) {
         exchange_->receive(piece, into);
     }
-    if (!parser_->is_done()) {
-        return;
+    if (!http_.is_within_request()) {
+        exchange_->end_request(into);
+        exchange_->deadline().on_request_end(now_);
     }
-    exchange_->end_request(into);
-    exchange_->deadline().on_request_end(now_);
 }
 
-void http1_session::refuse(const http1_refusal& why, session_requests& into) {
-    keeps_alive_ = false;
+void http1_session::refuse(const http_refusal& why, session_requests& into) {
+    http_.close_after_response();
     if (exchange_ != nullptr) {
         exchange_->abandon(into);
     }
-    if (!is_head_written_) {
-        fmt::format_to(
-            std::back_inserter(output_),
-            "HTTP/1.1 {} {}\r\nContent-Type: text/plain; charset=utf-8\r\nContent-Length: {}\r\n"
-            "Connection: close\r\n\r\n{}",
-            why.status,
-            reason_phrase(why.status),
-            why.text.size(),
-            why.text
-        );
+    if (!http_.is_head_written()) {
+        const bytes text =
+            fmt::format("{} {}: {}", why.status, reason_phrase(why.status), why.reason);
+        const name_values fields{{"Content-Type", "text/plain; charset=utf-8"}};
+        http_.write_head(output_, {why.status, fields, text.size()});
+        http_.write_body(output_, text);
     }
     end_exchange();
 }
@@ -238,12 +205,12 @@ void http1_session::take_sent(std::vector<std::pair<std::uint32_t, std::size_t>>
 
 /// Writes what there is of the current response, until `to` has about `size_max` bytes.
 void http1_session::write_response(bytes& to, std::size_t size_max) {
-    const web_response* const response = exchange_->response();
+    const response_head* const response = exchange_->response();
     if (response == nullptr) {
         return;
     }
-    if (!std::exchange(is_head_written_, true)) {
-        write_head(to, *response);
+    if (!http_.is_head_written()) {
+        http_.write_head(to, capitalized(*response));
     }
     do {
         write_body(to, size_max);
@@ -252,74 +219,42 @@ void http1_session::write_response(bytes& to, std::size_t size_max) {
         sent_.emplace_back(stream_, size);
     }
     if (exchange_->is_complete() && exchange_->body().empty()) {
-        to += is_chunked_ ? "0\r\n\r\n" : "";
+        to += http_.end_of_body();
         end_exchange();
     }
 }
 
-void http1_session::write_head(bytes& to, const web_response& response) {
-    const bool has_chunks = parser_->understands_chunks();
-    is_chunked_ = !response.length && has_chunks && has_body_;
-    keeps_alive_ = keeps_alive_ && (response.length || has_chunks);
-    const auto out = std::back_inserter(to);
-    fmt::format_to(out, "HTTP/1.1 {} {}\r\n", response.status, reason_phrase(response.status));
-    for (const auto& [name, value] : response.fields) {
-        append_field_name(to, name);
-        fmt::format_to(out, ": {}\r\n", value);
-    }
-    if (response.length) {
-        fmt::format_to(out, "Content-Length: {}\r\n", *response.length);
-    } else if (is_chunked_) {
-        to += "Transfer-Encoding: chunked\r\n";
-    }
-    if (!keeps_alive_) {
-        to += "Connection: close\r\n";
-    } else if (!has_chunks) {
-        to += "Connection: keep-alive\r\n"; // HTTP/1.0 closes unless both sides say this
-    }
-    to += "\r\n";
-}
-
 void http1_session::write_body(bytes& to, std::size_t size_max) {
     const std::size_t room = size_max - std::min(to.size(), size_max);
-    const bytes_view piece = has_body_ ? exchange_->body().substr(0, room) : bytes_view{};
-    if (piece.empty()) {
-        exchange_->on_body_sent(has_body_ ? 0 : exchange_->body().size());
-        return;
-    }
-    if (is_chunked_) {
-        fmt::format_to(std::back_inserter(to), "{:x}\r\n", piece.size());
-    }
-    to += piece;
-    to += is_chunked_ ? "\r\n" : "";
+    const bytes_view piece = exchange_->body().substr(0, http_.has_body() ? room : bytes::npos);
+    http_.write_body(to, piece);
     exchange_->on_body_sent(piece.size());
 }
 
 void http1_session::end_exchange() {
     exchange_.reset();
-    if (!keeps_alive_) {
+    if (!http_.keeps_alive()) {
         is_finished_ = true;
-        input_.clear();
+        static_cast<void>(http_.take_input());
     }
 }
 
 // ---- what the connection asks ----
 
 bool http1_session::wants_input() const {
-    const bool has_room = input_.size() < input_size_max && unsent_size() < output_size_max;
+    const bool has_room =
+        http_.input_size() < http1_protocol::input_size_max && unsent_size() < output_size_max;
     return has_room && successor_ == nullptr && (exchange_ == nullptr || exchange_->wants_body());
 }
 
 bool http1_session::awaits_rest_of_request() const {
     const bool is_served =
         exchange_ != nullptr && exchange_->has_calls() && !exchange_->awaits_rest_of_message();
-    return !is_finished_ && parser_ != nullptr && !parser_->is_done() && !is_served;
+    return !is_finished_ && http_.is_within_request() && !is_served;
 }
 
 std::size_t http1_session::input_size() const {
-    const std::size_t field_count = parser_ == nullptr ? 0 : parser_->head().fields.size();
-    return input_.capacity() + head_size_ + field_count * web_request::field_size +
-           (exchange_ == nullptr ? 0 : exchange_->held_size());
+    return http_.memory_size() + (exchange_ == nullptr ? 0 : exchange_->held_size());
 }
 
 std::size_t http1_session::answer_size() const {
@@ -331,7 +266,7 @@ bool http1_session::has_room_for_answers() const {
 }
 
 bool http1_session::can_resume() const {
-    return exchange_ == nullptr && !input_.empty() && can_read_on();
+    return exchange_ == nullptr && http_.input_size() != 0 && can_read_on();
 }
 
 bool http1_session::is_busy() const {

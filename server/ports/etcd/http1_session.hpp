@@ -1,11 +1,14 @@
-/// The server's side of HTTP/1.1.
+/// The exchanges of a connection that speaks HTTP/1.1.
 #pragma once
 
-#include "server/ports/etcd/http1_parser.hpp"
 #include "server/ports/etcd/session.hpp"
 #include "server/ports/etcd/web_exchange.hpp"
+#include "server/ports/http/http1_protocol.hpp"
 
 namespace conclave::etcd {
+
+/// The request line and header fields may take so much.
+inline constexpr std::size_t http1_head_size_max = std::size_t{64} << 10U;
 
 /// Answers the requests of a connection one after the other. A client may send the next ones ahead;
 /// they wait, and so does the client once they take too much.
@@ -44,13 +47,12 @@ public:
 private:
     void advance(session_requests& into);
     [[nodiscard]] bool read_some(session_requests& into);
-    void begin_exchange_of(const web_request& head, session_requests& into);
-    void switch_to_websocket(bytes_view rest, session_requests& into);
-    void read_body(session_requests& into);
-    void refuse(const http1_refusal& why, session_requests& into);
+    void begin_exchange_of(const request_head& head, session_requests& into);
+    void switch_to_websocket(session_requests& into);
+    void read_body(bytes_view piece, session_requests& into);
+    void refuse(const http_refusal& why, session_requests& into);
 
     void write_response(bytes& to, std::size_t size_max);
-    void write_head(bytes& to, const web_response& response);
     void write_body(bytes& to, std::size_t size_max);
     void end_exchange();
 
@@ -62,17 +64,11 @@ private:
     const client_link link_;
     time_point now_{};
 
-    bytes input_;                          ///< not parsed yet
-    bool lacks_input_ = true;              ///< the parser can do nothing with `input_` alone
-    std::unique_ptr<http1_parser> parser_; ///< null between two requests
-    std::size_t head_size_ = 0;            ///< bytes of input that `parser_` keeps
+    http1_protocol http_{http1_head_size_max};
+    bool lacks_input_ = true; ///< the parser can do nothing with the input that it has
 
     std::uint32_t stream_ = 0;               ///< of the current request, or of the last one
     std::unique_ptr<web_exchange> exchange_; ///< null once the response is complete
-    bool keeps_alive_ = true;
-    bool has_body_ = true; ///< a response to HEAD has none
-    bool is_chunked_ = false;
-    bool is_head_written_ = false;
 
     bytes output_;               ///< complete responses
     std::size_t taken_size_ = 0; ///< of `output_`

@@ -42,7 +42,7 @@ public:
 
 std::unique_ptr<web_exchange> begin_plain_exchange(
     std::uint32_t stream,
-    const web_request& request,
+    const request_head& request,
     const web_settings& settings,
     session_requests& into
 ) {

@@ -31,26 +31,6 @@ public:
 
 } // namespace
 
-bytes_view web_request::path() const {
-    return bytes_view{target}.substr(0, target.find('?'));
-}
-
-std::vector<bytes_view> web_request::parameters(bytes_view name) const {
-    std::vector<bytes_view> values;
-    bytes_view rest = bytes_view{target}.substr(path().size());
-    while (!rest.empty()) {
-        rest.remove_prefix(1); // the separator
-        const bytes_view pair = rest.substr(0, rest.find('&'));
-        if (pair == name) {
-            values.emplace_back();
-        } else if (pair.starts_with(name) && pair[name.size()] == '=') {
-            values.push_back(pair.substr(name.size() + 1));
-        }
-        rest.remove_prefix(pair.size());
-    }
-    return values;
-}
-
 // ---- calls ----
 
 void web_exchange::begin_call(started_call begun, session_requests& into) {
@@ -189,13 +169,15 @@ void web_exchange::on_body_sent(std::size_t size) {
 
 std::unique_ptr<web_exchange> begin_exchange(
     std::uint32_t stream,
-    const web_request& request,
+    const request_head& request,
     client_link link,
     const web_settings& settings,
     session_requests& into
 ) {
     if (is_from_forbidden_site(request, link, settings)) {
-        return std::make_unique<web_refusal>(stream, settings, 403, origin_refusal);
+        return std::make_unique<web_refusal>(
+            stream, settings, 403, "403 Forbidden: " + bytes{origin_refusal}
+        );
     }
     std::unique_ptr<web_exchange> begun;
     if (request.method == "OPTIONS") {

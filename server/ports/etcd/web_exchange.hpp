@@ -26,32 +26,6 @@ enum class client_link {
     with_certificate ///< the client has shown one
 };
 
-struct web_request {
-    bytes method;       ///< as it came: "POST"
-    bytes target;       ///< path and query as they came: "/health?serializable=true"
-    name_values fields; ///< names in lower case
-
-    /// About the memory that a field takes apart from its text.
-    static constexpr std::size_t field_size = 64;
-
-    /// The first field of that name (lower case); empty if there is none.
-    [[nodiscard]] bytes_view field(bytes_view name) const {
-        return first_value(fields, name).value_or(bytes_view{});
-    }
-
-    /// The target without its query.
-    [[nodiscard]] bytes_view path() const;
-
-    /// The values of a parameter of the query, as they came. Empty for "?name".
-    [[nodiscard]] std::vector<bytes_view> parameters(bytes_view name) const;
-};
-
-struct web_response {
-    unsigned status = 200;
-    name_values fields; ///< without those of the framing: content-length, transfer-encoding
-    std::optional<std::size_t> length; ///< of the body; nothing while its end is not known
-};
-
 /// The answers to /health, for the metrics. Any thread.
 struct health_counts {
     std::atomic<std::uint64_t> good{0};
@@ -131,7 +105,9 @@ public:
     void allow_origin(bytes_view origin);
 
     /// Null until the response begins. Valid as long as the exchange.
-    [[nodiscard]] const web_response* response() const { return response_ ? &*response_ : nullptr; }
+    [[nodiscard]] const response_head* response() const {
+        return response_ ? &*response_ : nullptr;
+    }
 
     /// The part of the response's body that can be sent now. A response to HEAD is sent without it.
     /// Valid until the next call that is not const.
@@ -215,7 +191,7 @@ private:
     std::uint32_t stream_;
     std::vector<std::uint32_t> open_calls_;
     exchange_deadline deadline_;
-    std::optional<web_response> response_;
+    std::optional<response_head> response_;
     bytes body_;
     std::size_t sent_size_ = 0;   ///< of `body_`
     std::list<later_part> later_; ///< the body after `body_`, which is not empty meanwhile
@@ -230,7 +206,7 @@ private:
 /// must outlive the exchange.
 [[nodiscard]] std::unique_ptr<web_exchange> begin_exchange(
     std::uint32_t stream,
-    const web_request& request,
+    const request_head& request,
     client_link link,
     const web_settings& settings,
     session_requests& into

@@ -13,7 +13,7 @@ bytes_view find_origin(const web_settings& in, bytes_view origin) {
     return found == in.cors_origins.end() ? bytes_view{} : bytes_view{*found};
 }
 
-bool is_from_other_site(const web_request& request, client_link link) {
+bool is_from_other_site(const request_head& request, client_link link) {
     const bytes_view origin = request.field("origin");
     const bytes_view host = request.field("host");
     if (origin.empty()) {
@@ -30,20 +30,20 @@ bool is_from_other_site(const web_request& request, client_link link) {
 } // namespace
 
 bytes_view
-allowed_origin(const web_request& request, client_link link, const web_settings& settings) {
+allowed_origin(const request_head& request, client_link link, const web_settings& settings) {
     const bytes_view any = link == client_link::with_certificate ? "" : find_origin(settings, "*");
     return any.empty() ? find_origin(settings, request.field("origin")) : any;
 }
 
 bool is_from_unnamed_site(
-    const web_request& request, client_link link, const web_settings& settings
+    const request_head& request, client_link link, const web_settings& settings
 ) {
     return is_from_other_site(request, link) &&
            find_origin(settings, request.field("origin")).empty();
 }
 
 bool is_from_forbidden_site(
-    const web_request& request, client_link link, const web_settings& settings
+    const request_head& request, client_link link, const web_settings& settings
 ) {
     return is_from_other_site(request, link) && allowed_origin(request, link, settings).empty();
 }

@@ -9,7 +9,7 @@
 namespace conclave::etcd {
 
 inline constexpr bytes_view origin_refusal =
-    "403 Forbidden: web pages of this origin may not call the server; name the origin in "
+    "web pages of this origin may not call the server; name the origin in "
     "etcd.cors, or in --cors of conclave-etcd";
 
 /// The value of `access-control-allow-origin` for the request; empty if its origin is not allowed.
@@ -17,14 +17,14 @@ inline constexpr bytes_view origin_refusal =
 ///
 /// A browser shows its user's certificate for the page of any site, so "*" does not count then.
 [[nodiscard]] bytes_view
-allowed_origin(const web_request& request, client_link link, const web_settings& settings);
+allowed_origin(const request_head& request, client_link link, const web_settings& settings);
 
 /// True if a page of another site makes the request, and `cors_origins` does not name that site.
 [[nodiscard]] bool
-is_from_unnamed_site(const web_request& request, client_link link, const web_settings& settings);
+is_from_unnamed_site(const request_head& request, client_link link, const web_settings& settings);
 
 /// True if a page of another site makes the request, and its origin is not allowed.
 [[nodiscard]] bool
-is_from_forbidden_site(const web_request& request, client_link link, const web_settings& settings);
+is_from_forbidden_site(const request_head& request, client_link link, const web_settings& settings);
 
 } // namespace conclave::etcd

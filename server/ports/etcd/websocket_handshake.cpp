@@ -23,7 +23,7 @@ bool lists_word(bytes_view field, bytes_view word) {
 }
 
 /// Nothing if the client offers other subprotocols than "Bearer" and a token.
-std::optional<bytes_view> token_in_subprotocols(const web_request& request) {
+std::optional<bytes_view> token_in_subprotocols(const request_head& request) {
     const std::vector<bytes_view> offered =
         text::split(request.field("sec-websocket-protocol"), ',');
     if (offered.empty() || offered.front() != "Bearer") {
@@ -32,7 +32,7 @@ std::optional<bytes_view> token_in_subprotocols(const web_request& request) {
     return offered.size() > 1 ? offered[1] : bytes_view{};
 }
 
-std::optional<bytes_view> token_in_cookie(const web_request& request) {
+std::optional<bytes_view> token_in_cookie(const request_head& request) {
     constexpr bytes_view start = "token=";
     for (const bytes_view each : text::split(request.field("cookie"), ';')) {
         if (each.starts_with(start)) {
@@ -44,32 +44,33 @@ std::optional<bytes_view> token_in_cookie(const web_request& request) {
 
 } // namespace
 
-bool asks_for_websocket(const web_request& request) {
+bool asks_for_websocket(const request_head& request) {
     return request.method == "GET" && is_gateway_path(request.path()) &&
            lists_word(request.field("upgrade"), "websocket") &&
            lists_word(request.field("connection"), "upgrade");
 }
 
-std::optional<http1_refusal>
-objection_to_websocket(const http1_parser& parsed, client_link link, const web_settings& settings) {
+std::optional<http_refusal> objection_to_websocket(
+    const http1_protocol& parsed, client_link link, const web_settings& settings
+) {
     constexpr std::size_t key_size = 16;
-    const web_request& request = parsed.head();
-    if (!parsed.understands_chunks() || !parsed.is_done() || !parsed.body().empty()) {
-        return http1_refusal{400, "400 Bad Request: a WebSocket needs HTTP/1.1 without a body"};
+    const request_head& request = parsed.head();
+    if (!parsed.is_version_1_1() || parsed.is_within_request()) {
+        return http_refusal{400, "a WebSocket needs HTTP/1.1 without a body"};
     }
     if (request.field("sec-websocket-version") != "13") {
-        return http1_refusal{400, "400 Bad Request: Sec-WebSocket-Version must be 13"};
+        return http_refusal{400, "Sec-WebSocket-Version must be 13"};
     }
     if (base64_decoded(request.field("sec-websocket-key")).value_or("").size() != key_size) {
-        return http1_refusal{400, "400 Bad Request: Sec-WebSocket-Key must be 16 bytes in base64"};
+        return http_refusal{400, "Sec-WebSocket-Key must be 16 bytes in base64"};
     }
     if (is_from_forbidden_site(request, link, settings)) {
-        return http1_refusal{403, origin_refusal};
+        return http_refusal{403, bytes{origin_refusal}};
     }
     return std::nullopt;
 }
 
-bytes websocket_acceptance(const web_request& request) {
+bytes websocket_acceptance(const request_head& request) {
     const bytes key =
         bytes{request.field("sec-websocket-key")} + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
     std::array<unsigned char, SHA_DIGEST_LENGTH> hash{};
@@ -82,8 +83,8 @@ bytes websocket_acceptance(const web_request& request) {
     );
 }
 
-web_request
-request_in_websocket(web_request request, client_link link, const web_settings& settings) {
+request_head
+request_in_websocket(request_head request, client_link link, const web_settings& settings) {
     request.method = "POST";
     const auto cookie =
         is_from_unnamed_site(request, link, settings) ? std::nullopt : token_in_cookie(request);

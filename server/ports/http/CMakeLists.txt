@@ -1,1 +1,1 @@
-conclave_library(conclave-http USES conclave-common)
+conclave_library(conclave-http USES conclave-common PRIVATE_USES Boost::headers)

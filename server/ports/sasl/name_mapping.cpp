@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include <stdexcept>
+
 namespace conclave::sasl {
 
 name_mapping::name_mapping(const configuration::sasl_options& options, std::string default_realm)
@@ -24,7 +26,14 @@ result<std::string, std::string> name_mapping::id_of(std::string_view name) cons
             configuration::principal::size_max
         )};
     }
-    std::optional<std::string> id = rules_.short_name(*parts, default_realm_);
+    std::optional<std::string> id;
+    try {
+        id = rules_.short_name(*parts, default_realm_);
+    } catch (const std::runtime_error& problem) { // a later rule would give another identity
+        return unexpected{fmt::format(
+            "cannot apply auth_to_local to {}: {}", text::printable(name), problem.what()
+        )};
+    }
     if (!id) {
         return std::string{name};
     }

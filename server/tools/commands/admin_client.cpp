@@ -1,15 +1,6 @@
 #include "server/tools/commands/admin_client.hpp"
 
-#include <conclave/operator_token.hpp>
-
 #include <fmt/format.h>
-
-#include <cerrno>
-#include <cstring>
-#include <filesystem>
-#include <fstream>
-#include <pwd.h>
-#include <sys/stat.h>
 
 namespace conclave {
 
@@ -18,20 +9,6 @@ namespace {
 constexpr unsigned status_unauthorized = 401;
 constexpr unsigned status_forbidden = 403;
 constexpr unsigned status_unavailable = 503;
-
-/// The name of the user that owns the file, or the directory in which it is hidden.
-std::string owner_of(std::filesystem::path file) {
-    struct stat found {};
-
-    while (::stat(file.c_str(), &found) != 0) {
-        if (!file.has_relative_path()) {
-            return "root";
-        }
-        file = file.parent_path();
-    }
-    const passwd* const user = ::getpwuid(found.st_uid);
-    return user == nullptr ? std::to_string(found.st_uid) : user->pw_name;
-}
 
 std::string refusal(const admin_address& by, const download_outcome& answer) {
     if (answer.status == status_unauthorized && by.authorization.empty()) {
@@ -52,43 +29,6 @@ std::string refusal(const admin_address& by, const download_outcome& answer) {
 
 } // namespace
 
-result<std::string, std::string> created_token(
-    const std::string& file, const admin_address& from, std::optional<uid_t> answered_by
-) {
-    const std::string needed = fmt::format(
-        "the server {} requires the token of operators, which is in {}", to_string(from), file
-    );
-    std::ifstream in{file};
-    if (!in) {
-        const int failure = errno;
-        return unexpected{
-            failure == EACCES
-                ? fmt::format(
-                      "{}: permission denied. Run this command as the user {}, or name a copy of "
-                      "the token with --token-file",
-                      needed,
-                      owner_of(file)
-                  )
-                : fmt::format(
-                      "{}: {}. If the server runs in a container, copy the token from there and "
-                      "name the copy with --token-file",
-                      needed,
-                      std::strerror(failure)
-                  )};
-    }
-
-    struct stat found {};
-
-    std::string line;
-    std::getline(in, line);
-    const bool is_trusted = ::stat(file.c_str(), &found) == 0 && answered_by &&
-                            (*answered_by == 0 || *answered_by == found.st_uid);
-    if (!is_created_token(line) || !is_trusted) {
-        return unexpected{fmt::format("{}: add --token-file {}", needed, file)};
-    }
-    return "Bearer " + line;
-}
-
 result<download_outcome, download_failure>
 admin_client::reach(const std::string& target, function_ref<bool(bytes_view)> sink) {
     while (true) {
@@ -106,13 +46,13 @@ result<download_outcome, std::string>
 admin_client::download(const std::string& target, function_ref<bool(bytes_view)> sink) {
     auto answer = reach(target, sink);
     admin_address& server = servers_.front();
-    if (answer && answer->status == status_unauthorized && !answer->token_file.empty() &&
-        server.authorization.empty()) {
-        const auto token = created_token(answer->token_file, server, answer->answered_by);
+    if (answer && answer->token) {
+        const auto& token = *answer->token;
         if (!token) {
             return unexpected{token.error()};
         }
-        server.authorization = *token;
+        server.authorization = token->authorization;
+        server.origin.at = token->server;
         answer = reach(target, sink);
     }
     expects_confirmation_ = answer && answer->expects_confirmation;

@@ -44,11 +44,4 @@ private:
     bool was_aborted_ = false;
 };
 
-/// The authorization with the token in `file`, which a server at `from` has named. Reads nothing
-/// but a token that a server has created, and only if the server runs as root or as the owner of
-/// the file: another user's program could listen at `from` to collect the token.
-/// @return an error message that says what to do
-[[nodiscard]] result<std::string, std::string>
-created_token(const std::string& file, const admin_address& from, std::optional<uid_t> answered_by);
-
 } // namespace conclave

@@ -1,28 +1,19 @@
 #include "server/tools/commands/admin_download.hpp"
 
-#include "server/ports/admin/http/http_message.hpp"
-#include "server/tools/commands/socket_owner.hpp"
 #include "server/version.hpp"
 
 #include <conclave/text.hpp>
 
-#include <boost/beast/http/buffer_body.hpp>
-#include <boost/beast/http/parser.hpp>
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include <algorithm>
-#include <limits>
 #include <string_view>
 
 namespace conclave {
 
 namespace {
 
-namespace http = boost::beast::http;
-
 constexpr unsigned http_ok = 200;
-constexpr unsigned http_unauthorized = 401;
 
 std::string detail_of(const bytes& body) {
     const auto problem = nlohmann::json::parse(body, nullptr, false);
@@ -35,123 +26,63 @@ std::string detail_of(const bytes& body) {
 class admin_exchange {
 public:
     admin_exchange(const admin_address& from, function_ref<bool(bytes_view)> sink)
-        : from_(from), sink_(sink) {
-        expect_response();
-    }
+        : from_(from), sink_(sink) {}
 
     result<download_outcome, download_failure>
     run(std::string_view method, const std::string& target) {
+        const http_call call{
+            method,
+            target,
+            {{"User-Agent", fmt::format("conclaved/{}", program_version)},
+             {"Accept", "*/*"},
+             {"Conclave-Confirmation", method == "GET" ? "follows" : ""},
+             {"Authorization", from_.authorization}}};
         try {
-            remote::stream server{
-                {from_.host, text::parse_port(from_.port).value()}, from_.patience};
-            if (from_.is_secure) {
+            remote::stream server{from_.origin.at, from_.patience};
+            if (from_.origin.is_encrypted) {
                 server.secure(*from_.keys, "http/1.1");
             }
             is_reached_ = true;
-            server.send(request_for(method, target));
-            if (const boost::system::error_code failed = read_response(server)) {
-                return unexpected{failure_of(failed)};
+            server.send(serialize(call, from_.origin.at));
+            bytes body;
+            while (!response_.is_done()) {
+                const bytes_view input = server.receive();
+                if (const std::error_code failed = response_.read(input, body)) {
+                    return unexpected{failure_of(failed, input.empty())};
+                }
+                if (!take_body(body)) {
+                    break;
+                }
             }
-            return outcome(server);
+            return outcome(server, body);
         } catch (const remote::stream_failure& failed) {
             return unexpected{failure_of(failed)};
         }
     }
 
 private:
-    void expect_response() {
-        constexpr std::uint32_t head_size_max = 100U << 10U; // a proxy may add long fields
-        parser_.emplace();
-        parser_->header_limit(head_size_max);
-        parser_->body_limit(std::numeric_limits<std::uint64_t>::max());
-    }
-
-    [[nodiscard]] std::string
-    request_for(std::string_view method, const std::string& target) const {
-        const std::string proof = text::without_controls(from_.authorization);
-        return fmt::format(
-            "{} {} HTTP/1.1\r\nHost: {}\r\nUser-Agent: conclaved/{}\r\nAccept: */*\r\n{}\r\n{}\r\n",
-            method,
-            target,
-            to_string(from_),
-            program_version,
-            method == "GET" ? "Conclave-Confirmation: follows" : "Content-Length: 0",
-            proof.empty() ? "" : fmt::format("Authorization: {}\r\n", proof)
-        );
-    }
-
-    /// Returns without an error also if the sink has stopped the transfer.
-    boost::system::error_code read_response(remote::stream& server) {
-        constexpr std::size_t piece_size = std::size_t{256} << 10U;
-        bytes piece(piece_size, '\0');
-        bytes input;
-        bytes_view unread;
-        for (boost::system::error_code failed = http::error::need_more; !parser_->is_done();) {
-            if (failed == http::error::need_more || unread.empty()) {
-                const bytes_view more = server.receive();
-                if (more.empty()) {
-                    return end_of_input();
-                }
-                input = bytes{unread}.append(more);
-                unread = input;
-                if (input.size() > 2 * piece_size) { // a line of the chunked coding without an end
-                    return http::error::bad_chunk;
-                }
-            }
-            http::buffer_body::value_type& body = parser_->get().body();
-            body = {piece.data(), piece.size(), true};
-            failed = {};
-            unread.remove_prefix(parser_->put(boost::asio::buffer(unread), failed));
-            if (failed && failed != http::error::need_more && failed != http::error::need_buffer) {
-                return failed;
-            }
-            if (!take_body(bytes_view{piece}.substr(0, piece.size() - body.size))) {
-                break;
-            }
-            if (parser_->is_done() && parser_->get().result_int() < http_ok) {
-                expect_response(); // that was an interim response of a proxy
-            }
-        }
-        return {};
-    }
-
-    boost::system::error_code end_of_input() {
-        boost::system::error_code failed = http::error::end_of_stream;
-        if (parser_->got_some()) {
-            failed = {};
-            parser_->put_eof(failed);
-        }
-        return failed;
-    }
-
-    bool take_body(bytes_view part) {
+    /// The body of a refusal stays. @return false to stop the transfer
+    bool take_body(bytes& body) {
         constexpr std::size_t problem_size_max = std::size_t{64} << 10U;
-        if (is_accepted()) {
-            return part.empty() || sink_(part);
+        if (!is_accepted()) {
+            return body.size() < problem_size_max;
         }
-        problem_ += part;
-        return problem_.size() < problem_size_max;
+        const bool continues = body.empty() || sink_(body);
+        body.clear();
+        return continues;
     }
 
-    [[nodiscard]] bool is_accepted() const {
-        return parser_->is_header_done() && parser_->get().result_int() == http_ok;
-    }
+    [[nodiscard]] bool is_accepted() const { return response_.status() == http_ok; }
 
-    [[nodiscard]] std::string field(const char* name) const {
-        return std::string{parser_->get()[name]};
-    }
-
-    [[nodiscard]] download_outcome outcome(const remote::stream& server) const {
+    [[nodiscard]] download_outcome outcome(const remote::stream& server, const bytes& body) const {
         download_outcome made;
-        made.status = parser_->get().result_int();
-        made.problem = detail_of(problem_);
-        made.cluster = field("Conclave-Cluster");
-        made.expects_confirmation = field("Conclave-Confirmation") == "expected";
-        made.lacks_leader = field("Conclave-Has-Leader") == "false";
-        if (made.status == http_unauthorized) {
-            const auto file = admin::percent_decoded(field("Conclave-Token-File"), false);
-            made.token_file = file ? *file : bytes{};
-            made.answered_by = socket_owner(server.socket().get());
+        made.status = response_.status();
+        made.problem = detail_of(body);
+        made.cluster = response_.field("Conclave-Cluster");
+        made.expects_confirmation = response_.field("Conclave-Confirmation") == "expected";
+        made.lacks_leader = response_.field("Conclave-Has-Leader") == "false";
+        if (from_.authorization.empty() && names_token_file(response_)) {
+            made.token = read_local_token(response_, from_.origin, server.socket().get());
         }
         return made;
     }
@@ -160,12 +91,12 @@ private:
         return {fmt::format("the admin endpoint {} {}: {}", to_string(from_), step, reason)};
     }
 
-    [[nodiscard]] download_failure failure_of(const boost::system::error_code& failed) const {
+    [[nodiscard]] download_failure failure_of(const std::error_code& failed, bool has_ended) const {
         std::string_view step = "gave no whole answer";
-        if (failed == http::error::end_of_stream) {
+        if (!response_.has_begun()) {
             step = "closed without an answer. Either its server has stopped, or it does not speak "
                    "HTTP, so this may be the port for clients or for HTTPS";
-        } else if (!parser_->is_header_done() && failed != http::error::partial_message) {
+        } else if (response_.status() == 0 && !has_ended) {
             step = "does not speak HTTP, so this may be the port for clients or for HTTPS";
         }
         download_failure made = failure(step, failed.message());
@@ -201,44 +132,25 @@ private:
 
     const admin_address& from_;
     function_ref<bool(bytes_view)> sink_;
-    std::optional<http::response_parser<http::buffer_body>> parser_;
-    bytes problem_;
+    response_reader response_;
     bool is_reached_ = false; ///< with TLS, after its handshake
 };
 
 } // namespace
 
 result<admin_address, std::string> parse_admin_address(const std::string& text) {
-    std::string rest = text;
-    admin_address found;
-    found.is_secure = rest.starts_with("https://");
-    if (const std::size_t scheme = rest.find("://");
-        found.is_secure || rest.starts_with("http://")) {
-        rest.erase(0, scheme + 3);
-    }
-    if (rest.ends_with('/')) {
-        rest.pop_back();
-    }
-    const std::size_t colon = rest.rfind(':');
-    if (colon != std::string::npos) {
-        found.host = rest.substr(0, colon);
-        found.port = rest.substr(colon + 1);
-    }
-    if (found.host.starts_with('[') && found.host.ends_with(']')) {
-        found.host = found.host.substr(1, found.host.size() - 2);
-    }
-    if (!text::parse_port(found.port) || !text::parse_host(found.host)) {
+    const std::optional<http_origin> origin = parse_origin(text);
+    if (!origin) {
         return unexpected{fmt::format(
             "invalid address \"{}\": expected HOST:PORT or https://HOST:PORT of an admin endpoint",
             text::printable(text)
         )};
     }
-    return found;
+    return admin_address{*origin, {}};
 }
 
 std::string to_string(const admin_address& address) {
-    const bool is_v6 = address.host.find(':') != std::string::npos;
-    return fmt::format("{}{}{}:{}", is_v6 ? "[" : "", address.host, is_v6 ? "]" : "", address.port);
+    return to_string(address.origin.at);
 }
 
 result<download_outcome, download_failure> download(

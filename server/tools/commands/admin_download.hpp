@@ -1,6 +1,7 @@
 /// Fetches something large from the admin endpoint of a server.
 #pragma once
 
+#include "common/network/local_token.hpp"
 #include "server/tools/remote/stream.hpp"
 
 #include <conclave/function_ref.hpp>
@@ -11,15 +12,12 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <sys/types.h>
 
 namespace conclave {
 
 struct admin_address {
-    std::string host;
-    std::string port;
+    http_origin origin;
     std::string authorization; ///< value of the Authorization header; empty: no header
-    bool is_secure = false;    ///< use TLS; the certificate must be for `host`
     std::shared_ptr<remote::tls_client> keys =
         std::make_shared<remote::tls_client>(remote::tls_files{});
     std::chrono::seconds patience{180}; ///< longest wait for a connection, or for the next bytes
@@ -36,11 +34,10 @@ struct download_outcome {
     unsigned status = 0;
     std::string problem;       ///< the error message of the server, unless the status is 200
     std::string cluster;       ///< hexadecimal id of the ensemble, if the server sent one
-    std::string token_file;    ///< with status 401: where the token is, if the server has named it
     bool lacks_leader = false; ///< the server has said so
     bool expects_confirmation = false; ///< see `confirm_backup`
-    /// With `token_file`: the user whose process has answered, if it runs on this machine.
-    std::optional<uid_t> answered_by;
+    /// If the server has named its token file: the token, or why it cannot be used.
+    std::optional<result<local_token, std::string>> token;
 };
 
 struct download_failure {

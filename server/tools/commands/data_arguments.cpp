@@ -21,7 +21,8 @@ load_named_configuration(const std::string& file, configuration::load_options op
     if (read.usable()) {
         return read;
     }
-    if (read.values.data_directory.empty()) { // each line of another kind of file would be an error
+    // Each line of another kind of text file would be an error.
+    if (read.values.data_directory.empty() && read.diagnostics.size() > 1) {
         fmt::print(
             stderr, "{} sets no dataDir, so it is not the configuration file of a server\n", file
         );

@@ -1,4 +1,3 @@
-#include "server/configuration/binary_file.hpp"
 #include "server/configuration/data_directory.hpp"
 #include "server/daemon/import_check.hpp"
 #include "server/daemon/old_data.hpp"
@@ -125,26 +124,11 @@ int import_from_etcd(migration::etcd_files from, const import_order& order) {
                             : note_etcd(from.database, true, order.into.data_directory);
 }
 
-/// Only ZooKeeper compresses its snapshots itself.
-std::string objection_to_packing(const std::string& source) {
-    constexpr std::size_t beginning_size = 512;
-    std::error_code ignored;
-    if (!std::filesystem::is_regular_file(source, ignored) ||
-        maintenance::is_zookeeper_snapshot(source)) {
-        return {};
-    }
-    const auto beginning = configuration::read_file(source, beginning_size);
-    return beginning ? configuration::objection_to_packed_file(*beginning) : "";
-}
-
 int import_source(const import_order& order) {
     if (migration::is_key_snapshot(order.source)) {
         return usage_error(
             fmt::format("{} is a snapshot of Conclave: use conclaved restore", order.source)
         );
-    }
-    if (const std::string packed = objection_to_packing(order.source); !packed.empty()) {
-        return usage_error(fmt::format("cannot import {}: {}", order.source, packed));
     }
     const auto of_etcd = migration::find_etcd_files(order.source);
     return of_etcd ? import_from_etcd(*of_etcd, order) : import_from_zookeeper(order);

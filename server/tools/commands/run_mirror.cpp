@@ -77,7 +77,7 @@ result<migration::source_settings, std::string> source_of(const mirror_order& or
                 text::printable(each)
             )};
         }
-        const bool is_secure = address->is_secure || has_tls_files;
+        const bool is_secure = address->origin.is_encrypted || has_tls_files;
         source.urls.push_back((is_secure ? "https://" : "http://") + to_string(*address));
     }
     if (order.credentials_file.empty()) {

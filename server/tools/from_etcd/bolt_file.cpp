@@ -65,8 +65,9 @@ bolt_file::bolt_file(bytes_view content) : content_(content) {
     if (!first && !second) {
         refuse<damage>(
             "{}",
-            has_signature(content) ? "it has no meta page with a correct checksum"
-                                   : "it does not begin like a database of etcd"
+            has_signature(content)
+                ? "it has no meta page with a correct checksum"
+                : "it does not begin like a database of etcd (unpack it if it is compressed)"
         );
     }
     has_torn_commit_ = !first || !second;

@@ -1,9 +1,7 @@
 /// The Unix socket by which `conclaved mirror --finish` reaches the mirror that runs.
 #pragma once
 
-#include "server/system/sockets/sockets.hpp"
-
-#include <conclave/result.hpp>
+#include "server/system/sockets/control_socket.hpp"
 
 #include <filesystem>
 #include <optional>
@@ -17,8 +15,7 @@ enum class finish_mode : char {
     rehearsal = 'r', ///< etcd stays writable
 };
 
-/// A report, or an error message.
-using finish_answer = result<std::string, std::string>;
+using finish_answer = fence::control_answer;
 
 /// The side of the mirror. It owns the folder `etcd-mirror` in the data directory, which only its
 /// user can enter, and removes it at the end.
@@ -43,7 +40,7 @@ public:
 private:
     std::filesystem::path folder_;
     fence::descriptor listener_;
-    fence::descriptor sender_;
+    std::optional<fence::control_request> request_;
 };
 
 /// Sends the request to the mirror that fills the data directory, and waits for its answer.

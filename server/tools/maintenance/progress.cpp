@@ -8,19 +8,11 @@ namespace conclave::maintenance {
 
 namespace {
 
-/// "200,201"
-std::string grouped(std::int64_t number) {
-    std::string digits = std::to_string(number);
-    for (std::size_t at = digits.size(); at > 3;) {
-        at -= 3;
-        digits.insert(at, ",");
-    }
-    return digits;
-}
-
 std::string amount(std::int64_t count, progress::unit counted) {
     constexpr std::int64_t mebibyte = 1 << 20;
-    return counted == progress::unit::bytes ? grouped(count / mebibyte) + " MiB" : grouped(count);
+    return counted == progress::unit::bytes
+               ? fmt::format("{} MiB", fmt::group_digits(count / mebibyte))
+               : fmt::format("{}", fmt::group_digits(count));
 }
 
 std::string_view noun(progress::unit counted) {

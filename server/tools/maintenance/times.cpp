@@ -2,7 +2,7 @@
 
 #include <conclave/text.hpp>
 
-#include <fmt/format.h>
+#include <fmt/chrono.h>
 
 #include <algorithm>
 #include <chrono>
@@ -12,19 +12,10 @@ namespace conclave::maintenance {
 
 std::string iso_time(std::int64_t time_ms) {
     using namespace std::chrono;
-    const sys_time<milliseconds> at{milliseconds{time_ms}};
-    const auto day = floor<days>(at);
-    const year_month_day date{day};
-    const hh_mm_ss time{at - day};
+    const milliseconds at{time_ms};
+    const auto whole = floor<seconds>(at);
     return fmt::format(
-        "{:04}-{:02}-{:02}T{:02}:{:02}:{:02}.{:03}Z",
-        static_cast<int>(date.year()),
-        static_cast<unsigned>(date.month()),
-        static_cast<unsigned>(date.day()),
-        time.hours().count(),
-        time.minutes().count(),
-        time.seconds().count(),
-        time.subseconds().count()
+        "{:%Y-%m-%dT%T}.{:03}Z", fmt::gmtime(std::time_t{whole.count()}), (at % 1s + 1s) % 1s / 1ms
     );
 }
 

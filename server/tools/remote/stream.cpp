@@ -96,15 +96,28 @@ SSL_CTX* tls_client::context() {
     return context_.get();
 }
 
-stream::stream(const endpoint& to, std::chrono::seconds patience)
-    : host_(to.host)
-    , patience_(patience)
-    , socket_(connect_to(to, patience))
-    , layers_(tls::make_socket_bio(socket_.get()))
-    , input_(portion_size, '\0') {}
+stream::stream(fence::descriptor connected, std::chrono::seconds patience)
+    : patience_(patience)
+    , socket_(std::move(connected))
+    , layers_(tls::make_socket_bio(socket_.get())) {}
 
-void stream::secure(tls_client& client, std::string_view protocol) {
-    BIO* const top = BIO_new_ssl(client.context(), 1);
+stream::stream(const endpoint& to, std::chrono::seconds patience)
+    : stream(connect_to(to, patience), patience) {
+    host_ = to.host;
+    background_work_ = [] {
+        maintenance::progress::current().stop_if_interrupted();
+    };
+}
+
+void stream::set_background_work(std::function<void()> work, std::chrono::milliseconds interval) {
+    background_work_ = std::move(work);
+    interval_ = interval;
+}
+
+X509* stream::shake_hands(
+    SSL_CTX* context, const std::string& server_name, std::string_view protocol
+) {
+    BIO* const top = BIO_new_ssl(context, 1);
     if (top == nullptr) {
         throw std::bad_alloc{};
     }
@@ -114,10 +127,11 @@ void stream::secure(tls_client& client, std::string_view protocol) {
     if (!tls::use_renewed_files(session)) {
         throw stream_failure{kind::unusable_file, tls::take_error_text()};
     }
-    if (!tls::is_address(host_)) {
-        SSL_set_tlsext_host_name(session, without_root_label(host_).c_str());
+    if (!server_name.empty() && !tls::is_address(server_name)) {
+        SSL_set_tlsext_host_name(session, without_root_label(server_name).c_str());
     }
-    const bytes offer = static_cast<char>(protocol.size()) + bytes{protocol};
+    const bytes offer =
+        protocol.empty() ? "" : static_cast<char>(protocol.size()) + bytes{protocol};
     SSL_set_alpn_protos(
         session,
         reinterpret_cast<const unsigned char*>(offer.data()),
@@ -138,7 +152,11 @@ void stream::secure(tls_client& client, std::string_view protocol) {
     if (*done == 0) {
         throw stream_failure{kind::no_tls, "it closed the connection during the TLS handshake"};
     }
-    if (!tls::matches_dialed_host(SSL_get0_peer_certificate(session), host_)) {
+    return SSL_get0_peer_certificate(session);
+}
+
+void stream::secure(tls_client& client, std::string_view protocol) {
+    if (!tls::matches_dialed_host(shake_hands(client.context(), host_, protocol), host_)) {
         reject_certificate(
             tls::is_address(host_) ? X509_V_ERR_IP_ADDRESS_MISMATCH : X509_V_ERR_HOSTNAME_MISMATCH
         );
@@ -160,15 +178,23 @@ void stream::send(bytes_view data) {
     }
 }
 
-bytes_view stream::receive() {
-    const std::optional<bytes_view> received = try_receive(patience_);
-    if (!received) {
+std::size_t stream::read(std::span<char> into) {
+    const std::optional<int> size = try_complete(patience_, [&] {
+        return BIO_read(layers_.get(), into.data(), static_cast<int>(into.size()));
+    });
+    if (!size) {
         fail_for_silence();
     }
-    return *received;
+    return static_cast<std::size_t>(*size);
+}
+
+bytes_view stream::receive() {
+    input_.resize(portion_size);
+    return bytes_view{input_}.substr(0, read(input_));
 }
 
 std::optional<bytes_view> stream::try_receive(std::chrono::milliseconds wait) {
+    input_.resize(portion_size);
     const std::optional<int> size = try_complete(wait, [this] {
         return BIO_read(layers_.get(), input_.data(), static_cast<int>(input_.size()));
     });
@@ -180,7 +206,9 @@ std::optional<int> stream::try_complete(std::chrono::milliseconds wait, function
     using namespace std::chrono;
     const auto deadline = steady_clock::now() + wait;
     while (true) {
-        maintenance::progress::current().stop_if_interrupted();
+        if (background_work_) {
+            background_work_();
+        }
         ERR_clear_error();
         errno = 0;
         const int returned = call();
@@ -200,9 +228,8 @@ std::optional<int> stream::try_complete(std::chrono::milliseconds wait, function
         if (left <= milliseconds::zero()) {
             return std::nullopt;
         }
-        // A signal may reach another thread, so the wait ends now and then.
         const short events = BIO_should_write(layers_.get()) != 0 ? POLLOUT : POLLIN;
-        static_cast<void>(socket_.await(events, std::min(left, milliseconds{100})));
+        static_cast<void>(socket_.await(events, std::min(left, interval_)));
     }
 }
 

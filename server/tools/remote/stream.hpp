@@ -8,7 +8,9 @@
 #include <conclave/types.hpp>
 
 #include <chrono>
+#include <functional>
 #include <optional>
+#include <span>
 #include <stdexcept>
 #include <string>
 
@@ -54,11 +56,27 @@ public:
     /// @param patience  the longest wait for the connection, and for any later progress
     stream(const endpoint& to, std::chrono::seconds patience);
 
+    /// Takes over a connection. A wait of this stream ignores signals.
+    stream(fence::descriptor connected, std::chrono::seconds patience);
+
+    void set_patience(std::chrono::seconds time) { patience_ = time; }
+
+    /// `work` runs before each use of the socket, and at least once in `interval` during a wait.
+    void set_background_work(std::function<void()> work, std::chrono::milliseconds interval);
+
+    /// Starts TLS, and returns the certificate of the server, which the caller must check.
+    /// @param server_name  empty: none is sent
+    [[nodiscard]] X509*
+    shake_hands(SSL_CTX* context, const std::string& server_name, std::string_view protocol);
+
     /// Starts TLS. The certificate of the server must be for the host that was dialed.
     /// @param protocol  the name for ALPN, such as "h2"
     void secure(tls_client& client, std::string_view protocol);
 
     void send(bytes_view data);
+
+    /// Returns the number of bytes that it has read; 0 at the end of the stream.
+    [[nodiscard]] std::size_t read(std::span<char> into);
 
     /// Returns the next bytes, which are valid until the next call; none at the end of the stream.
     [[nodiscard]] bytes_view receive();
@@ -79,6 +97,8 @@ private:
     fence::descriptor socket_;
     tls::bio_pointer layers_; ///< the socket, below TLS once that has started
     bytes input_;
+    std::function<void()> background_work_;
+    std::chrono::milliseconds interval_{100}; ///< a signal may reach another thread
 };
 
 } // namespace conclave::remote

@@ -50,7 +50,6 @@ public:
 
     void configure(core::settings& of) const;
 
-
     /// Of the protocol between two servers.
     [[nodiscard]] std::uint16_t link_version(server_id one, server_id other) const;
 

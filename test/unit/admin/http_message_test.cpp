@@ -1,5 +1,6 @@
 #include "server/ports/admin/http/http_message.hpp"
 #include "server/ports/admin/routing/pretty_json.hpp"
+#include "server/ports/http/http1_protocol.hpp"
 
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
@@ -41,13 +42,8 @@ TEST_CASE("http message: a plus in the path is a plus", "[admin][http]") {
     CHECK(parsed("/a+b").path == "/a+b");
 }
 
-TEST_CASE("http message: proxies give the whole URL", "[admin][http]") {
-    CHECK(parsed("http://127.0.0.1:2180/v1/status?x=1#y").path == "/v1/status");
-}
-
 TEST_CASE("http message: what is no path is refused with a sentence", "[admin][http]") {
     CHECK_THAT(refused("*"), Catch::Contains("not a path"));
-    CHECK_THAT(refused("http://host"), Catch::Contains("not a path"));
     CHECK_THAT(refused("/%4"), Catch::Contains("%"));
     CHECK_THAT(refused("/a?b=%zz"), Catch::Contains("%"));
     CHECK_THAT(refused("/a%00b"), Catch::Contains("NUL"));
@@ -86,20 +82,25 @@ TEST_CASE("http message: a problem is JSON that says what is wrong", "[admin][ht
 }
 
 TEST_CASE("http message: a head says how long the body is", "[admin][http]") {
-    const bytes whole = head_of({200, "text/plain", "", {{"X-Other", "y"}}}, 5, false, true, "now");
+    const auto written = [](const http_response& response, std::optional<std::size_t> length) {
+        http1_protocol http{1024};
+        http.receive("GET http://proxy/a?b HTTP/1.1\r\nHost: x\r\n\r\n");
+        REQUIRE(http.parse());
+        CHECK(http.head().target == "/a?b");
+        bytes head;
+        http.write_head(head, head_of(response, length, "now"));
+        return head;
+    };
+    const bytes whole = written({200, "text/plain", "", {{"X-Other", "y"}}}, 5);
     CHECK_THAT(whole, Catch::StartsWith("HTTP/1.1 200 OK\r\n") && Catch::EndsWith("\r\n\r\n"));
     CHECK_THAT(
-        whole,
-        Catch::Contains("\r\nContent-Length: 5\r\n") && Catch::Contains("\r\nX-Other: y\r\n") &&
-            Catch::Contains("\r\nConnection: keep-alive\r\n")
+        whole, Catch::Contains("\r\nContent-Length: 5\r\n") && Catch::Contains("\r\nX-Other: y\r\n")
     );
-    const bytes stream = head_of({}, std::nullopt, true, false, "now");
     CHECK_THAT(
-        stream,
-        Catch::Contains("\r\nTransfer-Encoding: chunked\r\n") &&
-            Catch::Contains("\r\nConnection: close\r\n") && !Catch::Contains("Content-Length")
+        written({}, std::nullopt),
+        Catch::Contains("\r\nTransfer-Encoding: chunked\r\n") && !Catch::Contains("Content-Length")
     );
-    CHECK_THAT(head_of({204, "", "", {}}, 0, false, true, "now"), !Catch::Contains("\r\nContent-"));
+    CHECK_THAT(written({204, "", "", {}}, 0), !Catch::Contains("\r\nContent-"));
 }
 
 TEST_CASE("pretty json: objects and arrays look as ZooKeeper prints them", "[admin]") {

@@ -44,8 +44,8 @@ TEST_CASE("gRPC: a timeout is a number and a unit", "[grpc]") {
 }
 
 TEST_CASE("gRPC: an error text is escaped outside of printable ASCII", "[grpc]") {
-    CHECK(percent_encoded("etcdserver: no leader") == "etcdserver: no leader");
-    CHECK(percent_encoded("100%\n\xc3\xa4") == "100%25%0A%C3%A4");
+    CHECK(grpc_message_of("etcdserver: no leader") == "etcdserver: no leader");
+    CHECK(grpc_message_of("100%\n\xc3\xa4") == "100%25%0A%C3%A4");
 }
 
 TEST_CASE("gRPC reader: a message is found however its bytes are cut", "[grpc]") {

@@ -169,10 +169,8 @@ TEST_CASE("kv state: a member publishes its addresses", "[kv][state]") {
     CHECK_FALSE(store->find_member(4));
     store.checkpoint();
     store.restart();
+    CHECK(store->find_member(3)->name.value == "two");
     CHECK(store->find_member(5)->client_urls == std::vector<text_view>{{"http://a:2379"}});
-    bytes names;
-    store->for_each_member([&](const member& each) { names += each.name.value; });
-    CHECK(names == "twoone");
 }
 
 TEST_CASE("kv state: everything is there after a restart", "[kv][state]") {

@@ -2,6 +2,7 @@
 
 #include "server/disk/archive/history_archive_writer.hpp"
 #include "server/disk/store/snapshots/snapshot_stream.hpp"
+#include "test/support/whole_snapshot.hpp"
 
 #include <catch2/catch.hpp>
 

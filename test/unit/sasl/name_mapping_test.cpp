@@ -78,6 +78,23 @@ TEST_CASE("names: counts that follow each other do not multiply", "[sasl]") {
     CHECK(mapped("ab.cd@R", R"(RULE:[1:$1]s/(\w){1,255}\.(\w){1,255}.{0,5000}/x/)") == "x");
 }
 
+TEST_CASE("names: lookarounds and possessive quantifiers are Java's", "[sasl]") {
+    CHECK(mapped("aa@R", "RULE:[1:$1]s/(?!^)a/b/") == "ab");
+    CHECK(mapped("aab@R", "RULE:[1:$1]s/(?<=a)a*+b/x/") == "ax");
+    CHECK(mapped("\u00e4\u00f6@R", "RULE:[1:$1]s/x*/-/g") == "-\u00e4-\u00f6-");
+}
+
+TEST_CASE("names: signs in a character class are Java's", "[sasl]") {
+    CHECK(mapped("a-b.c@R", R"(RULE:[1:$1]s/[\w-.]+/x/)") == "x");
+    CHECK(mapped("a.b@R", "RULE:[1:$1]s/[.a.]+/x/") == "xb");
+    CHECK(mapped("a0b@R", "RULE:[1:$1]s/[.-9]/x/") == "axb");
+}
+
+TEST_CASE("names: a search that is given up fails the login", "[sasl]") {
+    const std::string name = std::string(40, 'a') + "@R";
+    CHECK(mapped(name, "RULE:[1:$1]s/(a*)*[bc]|a*/x/ DEFAULT") == "rejected");
+}
+
 TEST_CASE("names: line breaks separate rules", "[sasl]") {
     CHECK(mapped("a@R", "RULE:[2:$2]\r\n DEFAULT\n") == "a");
 }
@@ -102,19 +119,16 @@ TEST_CASE("names: an invalid rule is named", "[sasl]") {
         "RULE:[1:$1]([a-c[m-p]])",
         "RULE:[1:$1]([[:alpha:]]+)",
         "RULE:[1:$1]([]a])",
-        "RULE:[1:$1](.*+)",
-        "RULE:[1:$1](a{2}+)",
         "RULE:[1:$1](a{4294967297})",
-        "RULE:[1:$1]s/(?:){40000}/b/",
-        "RULE:[1:$1]s/(?:(?:a{0}){100}){0,100}/b/",
         "RULE:[1:$1](a{1,18446744073709551618})",
         "RULE:[1:$1]s/(a)\\4294967297/b/",
         "RULE:[1:$1](\\0101)",
+        "RULE:[1:$1]s/a{,3}/b/",
         "RULE:[1:$10]",
         "RULE:[1:$1]s/a/$1/",
         "RULE:[1:$1]s/a/$&/",
         "RULE:[1:$1]s/a/b\\/",
-        "RULE:[1:$1]s/(?!^)a/b/",
+        "RULE:[1:$1]s/(?i)a/b/",
         "/L"
     );
     const auto read = configuration::name_rules::parse("DEFAULT " + rule);

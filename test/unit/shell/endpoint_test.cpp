@@ -9,7 +9,8 @@ using namespace conclave;
 using namespace conclave::shell;
 
 TEST_CASE("admin endpoint: an address is read and written alike", "[shell][admin]") {
-    for (const std::string text : {"zk1:2180", "https://zk1:2180", "[::1]:2180"}) {
+    for (const std::string text :
+         {"zk1:2180", "https://zk1:2180", "[::1]:2180", "[fe80::1%lo]:2180"}) {
         INFO(text);
         const auto parsed = parse_admin_endpoint(text);
         REQUIRE(parsed);
@@ -20,7 +21,8 @@ TEST_CASE("admin endpoint: an address is read and written alike", "[shell][admin
 }
 
 TEST_CASE("admin endpoint: another text is refused", "[shell][admin]") {
-    for (const std::string text : {"", ":2180", "zk1:", "zk1:port", "zk1:0", "zk1:70000"}) {
+    for (const std::string text :
+         {"", ":2180", "zk1:", "zk1:port", "zk1:0", "zk1:70000", "zk1:99999", "zk1:218O"}) {
         INFO(text);
         CHECK_FALSE(parse_admin_endpoint(text));
     }

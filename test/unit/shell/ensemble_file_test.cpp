@@ -7,16 +7,7 @@ using namespace conclave::shell;
 namespace {
 
 ensemble_file must_parse(std::string_view text) {
-    const auto parsed = parse_ensembles(text, "config", "/home/bob");
-    REQUIRE(parsed);
-    return *parsed;
-}
-
-std::string complaint(std::string_view text) {
-    const auto parsed = parse_ensembles(text, "config", "/home/bob");
-    REQUIRE_FALSE(parsed);
-    CHECK(parsed.error().code == exit_code::usage);
-    return parsed.error().text;
+    return parse_ensembles(text, "config", "/home/bob").value();
 }
 
 /// The value of the only setting of the only ensemble.
@@ -32,14 +23,14 @@ TEST_CASE("ensemble file: sections name ensembles", "[shell][ensembles]") {
                                           "servers = zk1:2181,zk2:2181\n"
                                           "production = true\n"
                                           "\n"
-                                          "[@test]\n"
-                                          "Token_File: ~/token\n");
+                                          "[test]\n"
+                                          "token-file = ~/token\n");
     REQUIRE(file.ensembles.size() == 2);
     const named_ensemble* const prod = file.find("prod");
     REQUIRE(prod != nullptr);
     CHECK(prod->settings.at(0).key == "server");
     CHECK(prod->settings.at(0).value == "zk1:2181,zk2:2181");
-    CHECK(prod->settings.at(1).line == 4);
+    CHECK(prod->settings.at(1).key == "production");
     REQUIRE(file.find("test") != nullptr);
     CHECK(file.find("test")->settings.at(0).key == "token-file");
     CHECK(file.find("test")->settings.at(0).value == "/home/bob/token");
@@ -54,12 +45,31 @@ TEST_CASE("ensemble file: quotes and comments after values are dropped", "[shell
     CHECK(value_in("auth = digest:bob:a=b") == "digest:bob:a=b");
 }
 
-TEST_CASE("ensemble file: mistakes are named with their line", "[shell][ensembles]") {
-    CHECK_THAT(complaint("[a]\nservers\n"), Catch::StartsWith("config:2: expected KEY = VALUE"));
-    CHECK_THAT(complaint("server = a\n"), Catch::StartsWith("config:1: this line belongs to no"));
-    CHECK_THAT(complaint("[a\n"), Catch::StartsWith("config:1: expected the name of an ensemble"));
-    CHECK(complaint("[a]\n[a]\n") == "config:2: there are two sections [a]; join them");
-    CHECK(
-        complaint("[a]\nservers = x\nserver = y\n") == "config:3: server is already set in line 2"
-    );
+TEST_CASE("ensemble file: a key may be repeated, and a name may have dots", "[shell][ensembles]") {
+    const ensemble_file file = must_parse("[eu.prod]\nauth = a:b\nauth = c:d, e\n");
+    REQUIRE(file.find("eu.prod") != nullptr);
+    CHECK(file.find("eu.prod")->settings.at(0).value == "a:b");
+    CHECK(file.find("eu.prod")->settings.at(1).value == "c:d, e");
+}
+
+TEST_CASE("ensemble file: a section may have spaces and a comment", "[shell][ensembles]") {
+    for (const std::string line : {"[prod]# live", "[ prod ] ; live", "[prod] # key=\"x\""}) {
+        CAPTURE(line);
+        CHECK(must_parse(line + "\nservers = p:1").find("prod") != nullptr);
+    }
+}
+
+TEST_CASE("ensemble file: no mistake selects other servers", "[shell][ensembles]") {
+    const auto [text, says] = GENERATE(table<std::string, std::string>(
+        {{"[default]\nservers = d:1\n#[prod]\nservers = p:1",
+          "section [default]: servers is set twice"},
+         {"[a]\nservers = d:1\n[b]\n[a]\nserver = p:1", "section [a]: server is set twice"},
+         {"# mine\nservers = p:1", "config:2: expected a section"},
+         {"[a]\nservers: p:1", "config:2: expected a section"},
+         {"[a]\nservers", "config:2: expected a section"},
+         {"[a]\n\n[b\nservers = p:1", "config:3: expected a section"}}
+    ));
+    const auto read = parse_ensembles(text, "config", "");
+    REQUIRE_FALSE(read);
+    CHECK_THAT(read.error().text, Catch::Contains(says));
 }

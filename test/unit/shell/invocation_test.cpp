@@ -91,7 +91,8 @@ TEST_CASE("invocation: an ensemble has a name", "[shell][invocation]") {
     };
     CHECK_THAT(complaint({"@prd", "ls"}), Catch::Contains("there is no section [prd] in config"));
     CHECK_THAT(
-        complaint({"@odd"}), Catch::Contains("config:8: unknown key sevrers; did you mean servers?")
+        complaint({"@odd"}),
+        Catch::Contains("config, section [odd]: unknown key sevrers; did you mean servers?")
     );
     CHECK_THAT(complaint({"@wrong"}), Catch::Contains("config, section [wrong]: --timeout: soon"));
 }
@@ -129,12 +130,6 @@ TEST_CASE("invocation: a wrong word is answered with the right ones", "[shell][i
             .error()
             .text.find("invalid value xml: expected json, text") != std::string::npos
     );
-}
-
-TEST_CASE("configuration: properties are read line by line", "[shell][configuration]") {
-    const properties read =
-        parse_properties("# comment\n! too\n a = b \nc:d\nlong=1\\\n  2\nnothing\n");
-    CHECK(read == properties{{"a", "b"}, {"c", "d"}, {"long", "12"}});
 }
 
 TEST_CASE("configuration: PEM stores become files", "[shell][configuration]") {

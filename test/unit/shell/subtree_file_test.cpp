@@ -118,12 +118,12 @@ TEST_CASE("subtree file: other documents are refused", "[shell][subtree-file]") 
 TEST_CASE("subtree file: a wrong node is named with its place", "[shell][subtree-file]") {
     CHECK(
         complaint(with_nodes("\n" + std::string{node_a} + ",\n []")) ==
-        "app.json, line 3, column 2: node 2 of the file: expected an object with the members path, "
+        "app.json, line 3: node 2 of the file: expected an object with the members path, "
         "mode, acl and data"
     );
     CHECK(
         complaint(with_nodes("\n\n{\"path\": \"a//b\",\n\"acl\": [], \"data\": null}")) ==
-        "app.json, line 3, column 1: node 1 of the file: the path is invalid"
+        "app.json, line 4: node 1 of the file: the path is invalid"
     );
 }
 
@@ -146,58 +146,30 @@ TEST_CASE("subtree file: a wrong mode is shown", "[shell][subtree-file]") {
     );
 }
 
-TEST_CASE("subtree file: an error of JSON is explained", "[shell][subtree-file]") {
+TEST_CASE("subtree file: an error of JSON is shown with its place", "[shell][subtree-file]") {
     const std::string node{node_a};
-    CHECK(complaint("") == "app.json, line 1, column 1: the file is empty");
-    CHECK(complaint(" \r\n\n") == "app.json, line 3, column 1: the file is empty");
-    CHECK(
-        complaint(with_nodes("\n" + node + ",\n")) ==
-        "app.json, line 3, column 1: there is a comma before \"]\": delete the comma"
+    const auto [text, says] = GENERATE_COPY(table<std::string, std::string>(
+        {{"", "line 1, column 1: syntax error while parsing value - unexpected end of input"},
+         {with_nodes("\n" + node + ",\n"),
+          "line 3, column 1: syntax error while parsing value - unexpected ']'"},
+         {with_nodes(node + "\n" + node),
+          "line 2, column 1: syntax error while parsing array - unexpected '{'"},
+         {"// ours\n" + with_nodes(node),
+          "line 1, column 1: syntax error while parsing value - invalid literal"},
+         {with_nodes("{\"path\": \"gr\xfc\xdf\""), "ill-formed UTF-8 byte; last read: '\"gr\\xfc'"},
+         {as_utf16(with_nodes(node)).substr(2), "it contains NUL bytes; save it as UTF-8"},
+         {with_nodes(node) + "{", "expected end of input"}}
+    ));
+    CHECK_THAT(
+        complaint(text), Catch::StartsWith("app.json is not valid JSON: ") && Catch::Contains(says)
     );
-    CHECK(
-        complaint(with_nodes(R"({"path": "a",})")) ==
-        "app.json, line 1, column 69: there is a comma before \"}\": delete the comma"
-    );
-    CHECK(
-        complaint(with_nodes(node + "\n" + node)) ==
-        "app.json, line 2, column 1: a comma is missing before {: insert it"
-    );
-    CHECK(
-        complaint(with_nodes("{\"path\": \"\xc3\xa4\" \"mode\"")) ==
-        "app.json, line 1, column 69: a comma is missing before \"mode\": insert it"
-    );
-    CHECK(
-        complaint("// ours\n" + with_nodes(node)) ==
-        "app.json, line 1, column 1: there is a comment, which JSON does not have: delete it"
-    );
-    CHECK(
-        complaint(with_nodes(node + "\n# the rest")) ==
-        "app.json, line 2, column 1: there is a comment, which JSON does not have: delete it"
-    );
-    const auto* const fence = "there is a code fence around the JSON: delete the lines with ```";
-    CHECK(complaint("```json\n" + with_nodes(node)).ends_with(fence));
-    CHECK(complaint(with_nodes(node) + "\n```\n").ends_with(fence));
-    CHECK(complaint(with_nodes("{'path"))
-              .ends_with("line 1, column 57: strings need straight double quotes (\")"));
-    CHECK(complaint(with_nodes("{\u201cpath\u201d"))
-              .ends_with("strings need straight double quotes (\")"));
-    CHECK(complaint(with_nodes("{\"path\": \"gr\xfc\xdf\""))
-              .ends_with("line 1, column 68: the file is not UTF-8: save it as UTF-8"));
-    CHECK(complaint(as_utf16(with_nodes(node)).substr(2))
-              .ends_with("the file is UTF-16 without a byte-order mark: save it as UTF-8"));
-    CHECK(complaint(with_nodes(node) + "{")
-              .ends_with("there is more text after the end of the JSON document: delete everything "
-                         "from \"{\" on"));
-    CHECK(complaint(with_nodes("{\"path\": None"))
-              .ends_with("unexpected \"None\": invalid literal; last read: '\"path\": N'"));
 }
 
-TEST_CASE("subtree file: a file that was cut off anywhere says so", "[shell][subtree-file]") {
+TEST_CASE("subtree file: a file that was cut off anywhere is refused", "[shell][subtree-file]") {
     const std::string text = with_nodes(node_a);
     for (std::size_t size = 1; size < text.size(); ++size) {
         INFO(text.substr(0, size));
-        CHECK(complaint(text.substr(0, size))
-                  .ends_with("the file ends too early and was cut off: create it again"));
+        CHECK(complaint(text.substr(0, size)).starts_with("app.json is not valid JSON: "));
     }
 }
 

@@ -61,13 +61,12 @@ TEST_CASE("data: base64 is the reverse of itself", "[shell][data]") {
         CHECK(parse_base64(base64(text)) == text);
     }
     CHECK(parse_base64("YWI") == "ab");
-    CHECK(parse_base64("YR==") == "a"); // bits after the last byte do not count
     CHECK(parse_base64(" YW\nI= ") == "ab");
     CHECK(parse_base64("/w==") == "\xff");
 }
 
 TEST_CASE("data: what is no base64 is refused", "[shell][data]") {
-    for (const std::string_view text : {"a", "=", "ab=c", "a-b_", "YWI==="}) {
+    for (const std::string_view text : {"a", "=", "ab=c", "a-b_", "YWI===", "YR=="}) {
         CAPTURE(text);
         CHECK_FALSE(parse_base64(text).has_value());
     }

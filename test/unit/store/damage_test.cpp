@@ -1,6 +1,7 @@
 // A disk that returns other bytes than were written.
 #include "server/disk/store/pages/page_layout.hpp"
 #include "server/disk/store/reading/idle_checkpoint.hpp"
+#include "test/support/whole_snapshot.hpp"
 #include "test/unit/store/damaged_store.hpp"
 #include "test/unit/store/disk_tap.hpp"
 

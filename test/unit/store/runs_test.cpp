@@ -2,6 +2,7 @@
 #include "server/disk/store/checkpoints/checkpoint_upkeep.hpp"
 #include "server/disk/store/runs/run_index.hpp"
 #include "server/disk/store/snapshots/snapshot_loader.hpp"
+#include "test/support/whole_snapshot.hpp"
 #include "test/unit/store/power_loss.hpp"
 #include "test/unit/store/store_fixture.hpp"
 

@@ -1,6 +1,7 @@
 #include "server/disk/store/snapshots/snapshot_loader.hpp"
 #include "server/disk/store/snapshots/snapshot_stream.hpp"
 #include "test/support/source_tree.hpp"
+#include "test/support/whole_snapshot.hpp"
 #include "test/unit/store/disk_tap.hpp"
 #include "test/unit/store/store_fixture.hpp"
 

@@ -12,7 +12,6 @@ namespace conclave::takeover::preflight_test {
 namespace {
 
 using Catch::Contains;
-using preflight::tcp_socket;
 
 tcp_socket listening(std::string host, std::uint16_t port) {
     return {{std::move(host), port}, {}, true};
@@ -112,7 +111,7 @@ TEST_CASE("preflight: a neighbor with the same port number is not compared") {
 
 TEST_CASE("preflight: the kernel's table of sockets gives addresses as clients write them") {
     static_assert(std::endian::native == std::endian::little);
-    const std::vector<tcp_socket> found = preflight::parse_socket_table(
+    const std::vector<tcp_socket> found = parse_socket_table(
         "  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  "
         "timeout inode\n"
         "   0: 0100007F:0885 00000000:0000 0A 00000000:00000000 00:00000000 00000000     0        "
@@ -129,7 +128,7 @@ TEST_CASE("preflight: the kernel's table of sockets gives addresses as clients w
          found[0].inode == 71)
     );
     CHECK((found[1].local == endpoint{"192.0.2.1", 2181} && !found[1].is_listening));
-    CHECK(found[1].remote_host == "2001:db8::1");
+    CHECK(found[1].remote.host == "2001:db8::1");
 }
 
 TEST_CASE("preflight: the command finds servers that could not connect to each other") {

@@ -48,7 +48,8 @@ std::optional<prepared_write> proposer::prepare_transaction(const replica::write
         if (!keeper_.try_begin_opening(asked)) {
             return prepared_write{failure{errc::session_expired, {}}, {}};
         }
-        return prepared_write{open_session{request.session, timeout_ms, settings_.keeps_way_back}, {}};
+        return prepared_write{
+            open_session{request.session, timeout_ms, settings_.keeps_way_back}, {}};
     }
     const bool is_forced = asked.own != nullptr && notes_of(*asked.own).forced_as;
     if (const errc objection = preparing_ || is_forced ? errc::ok : keeper_.check_session(asked);

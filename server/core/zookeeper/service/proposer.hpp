@@ -14,14 +14,8 @@ class session_keeper;
 /// Owner: the service; core thread only.
 class proposer : private service_context {
 public:
-    proposer(
-        const service_context& shared,
-        request_statistics& statistics,
-        session_keeper& keeper
-    )
-        : service_context(shared)
-        , statistics_(statistics)
-        , keeper_(keeper) {}
+    proposer(const service_context& shared, request_statistics& statistics, session_keeper& keeper)
+        : service_context(shared), statistics_(statistics), keeper_(keeper) {}
 
     [[nodiscard]] bool prepare(const replica::write_request& asked);
     void cancel_preparation();

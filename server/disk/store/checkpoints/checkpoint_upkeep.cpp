@@ -48,8 +48,7 @@ result<void, store_error> checkpoint_upkeep::commit(const rows::change_set& chan
     lock_code_if_large();
     // Writes are also rare while they wait for a slow checkpoint, and then the next one is large.
     const bool is_large = changes.row_count() > pages_per_merge;
-    const bool may_add_run =
-        (is_large || !wants_no_runs()) && reserve_.room() >= room_for_runs;
+    const bool may_add_run = (is_large || !wants_no_runs()) && reserve_.room() >= room_for_runs;
     if (auto written = reserve_.commit(changes, may_add_run); !written) {
         store_.end_shrinking(); // the copy may have the space that is missing
         next_merge_ = next_shrinking_ = clock::now() + calm_for_shrinking;

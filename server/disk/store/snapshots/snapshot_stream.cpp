@@ -144,23 +144,4 @@ const snapshot_totals& snapshot_stream::totals() const {
     return at_->totals();
 }
 
-result<snapshot_totals, store_error>
-write_snapshot(snapshot_stream& stream, function_ref<bool(bytes_view octets)> sink) {
-    bytes part;
-    while (true) {
-        part.clear();
-        auto more = stream.next(part);
-        if (!more) {
-            return unexpected{more.error()};
-        }
-        if (!*more) {
-            return stream.totals();
-        }
-        if (!sink(part)) {
-            return unexpected{
-                store_error{store_errc::stopped, "the receiver of a snapshot stopped"}};
-        }
-    }
-}
-
 } // namespace conclave::store

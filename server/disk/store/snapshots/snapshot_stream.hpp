@@ -5,7 +5,6 @@
 #include "server/disk/store/snapshots/snapshot_format.hpp"
 #include "server/disk/store/store_error.hpp"
 
-#include <conclave/function_ref.hpp>
 #include <conclave/result.hpp>
 #include <conclave/types.hpp>
 
@@ -52,10 +51,5 @@ private:
 
     std::unique_ptr<position> at_;
 };
-
-/// Gives the whole stream to `sink`, until it returns false.
-/// @return  what was given; `stopped` if the sink declined, or the error of `next`.
-[[nodiscard]] result<snapshot_totals, store_error>
-write_snapshot(snapshot_stream& stream, function_ref<bool(bytes_view octets)> sink);
 
 } // namespace conclave::store

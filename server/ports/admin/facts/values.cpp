@@ -1,8 +1,7 @@
 #include "server/ports/admin/facts/values.hpp"
 
-#include <fmt/format.h>
+#include <fmt/chrono.h>
 
-#include <array>
 #include <cmath>
 #include <ctime>
 
@@ -18,13 +17,7 @@ bytes decimal(double number) {
 }
 
 bytes date(std::int64_t wall_ms) {
-    const std::time_t seconds = wall_ms / 1000;
-    std::tm fields{};
-    ::gmtime_r(&seconds, &fields);
-    std::array<char, 64> text{};
-    const std::size_t size =
-        std::strftime(text.data(), text.size(), "%a %b %d %H:%M:%S UTC %Y", &fields);
-    return {text.data(), size};
+    return fmt::format("{:%a %b %d %T UTC %Y}", fmt::gmtime(std::time_t{wall_ms / 1000}));
 }
 
 bytes address(const zookeeper::peer_address& peer) {

@@ -1,4 +1,4 @@
-/// One connection to the HTTP server. Private to this folder: it drags Beast along.
+/// One connection to the HTTP server. Private to this folder.
 #pragma once
 
 #include "server/ports/admin/http/http_exchange.hpp"
@@ -10,17 +10,11 @@
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>
-#include <boost/beast/core/flat_buffer.hpp>
-#include <boost/beast/http/parser.hpp>
-#include <boost/beast/http/string_body.hpp>
 
-#include <array>
 #include <list>
 #include <optional>
 
 namespace conclave::admin {
-
-namespace beast = boost::beast;
 
 /// Through which of the listeners a connection came.
 struct door_facts {
@@ -37,6 +31,7 @@ class http_connection final : public http_exchange,
 public:
     using executor = http_stream::executor_type;
     using socket = http_stream::socket;
+    using error_code = http_stream::error_code;
 
     /// What connections of one server share.
     struct surroundings {
@@ -88,21 +83,17 @@ public:
     void abort_stream() override;
 
 private:
-    using parser = beast::http::request_parser<beast::http::string_body>;
-
     enum class phase { reading, serving, responding, streaming, draining, closed };
 
     void secure();
-    void refuse_plain();
-    void read_head();
-    void parse_head();
-    void on_head();
-    void read_body(std::size_t size_max);
-    void parse_body();
+    void refuse(unsigned status, bytes_view reason);
+    void read_request();
+    void parse();
+    [[nodiscard]] bool admit();
+    void continue_request();
     void receive();
     void serve();
-    void refuse_malformed(const beast::error_code& failed);
-    [[nodiscard]] std::optional<http_response> take_head();
+    [[nodiscard]] bool has_begun() const;
     void write(bytes content, bool keeps_alive);
     void count_response();
     void forget_response();
@@ -123,9 +114,9 @@ private:
     http_stream stream_;
     asio::steady_timer deadline_;
     door_facts door_;
-    beast::flat_buffer buffer_;
-    std::optional<parser> parser_;
-    std::size_t head_size_ = 0; ///< of what `parser_` has consumed
+    http1_protocol http_;
+    bytes incoming_; ///< the buffer of the read that is under way
+    std::size_t body_size_max_ = 0;
     phase phase_ = phase::reading;
     http_request request_;
     bytes output_; ///< being written, if it is no part of a stream
@@ -134,16 +125,13 @@ private:
     std::chrono::steady_clock::time_point limited_at_; ///< when the deadline was set
     bool was_served_ = false;
     bool is_writing_ = false;
-    bool is_chunked_ = false;
     bool is_counted_ = true;      ///< among the connections
     bool is_streaming_ = false;   ///< it counts as a stream
     bool is_ending_ = false;      ///< the stream is over once everything is written
     bool is_end_written_ = false; ///< the mark behind the last chunk, too
-    bool has_begun_ = false;      ///< something of the current request has arrived
     bool is_late_ = false;        ///< the request did not arrive in time
     std::function<void()> gone_;
     std::function<void()> drained_;
-    std::array<char, 512> forgotten_{};
     std::size_t drained_size_ = 0;
 };
 

@@ -2,8 +2,7 @@
 #pragma once
 
 #include "server/ports/admin/http/http_message.hpp"
-
-#include <fmt/format.h>
+#include "server/ports/http/http1_protocol.hpp"
 
 #include <functional>
 #include <memory>
@@ -13,11 +12,12 @@ namespace conclave::admin {
 /// A part of a stream, made once for all readers that get it.
 class stream_part {
 public:
-    explicit stream_part(bytes_view content)
-        : chunk_(fmt::format("{:x}\r\n{}\r\n", content.size(), content))
-        , content_(bytes_view{chunk_}.substr(
-              chunk_.size() - content.size() - line_end_size, content.size()
-          )) {}
+    explicit stream_part(bytes_view content) {
+        append_chunk(chunk_, content);
+        content_ = bytes_view{chunk_}.substr(
+            chunk_.size() - content.size() - line_end_size, content.size()
+        );
+    }
 
     stream_part(const stream_part&) = delete;
     stream_part& operator=(const stream_part&) = delete;

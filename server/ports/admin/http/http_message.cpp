@@ -1,22 +1,12 @@
 #include "server/ports/admin/http/http_message.hpp"
 
-#include <conclave/text.hpp>
-
-#include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
-#include <iterator>
 
 namespace conclave::admin {
 
 namespace {
-
-bool is_plain_in_path(char each) {
-    return (each >= 'a' && each <= 'z') || (each >= 'A' && each <= 'Z') ||
-           (each >= '0' && each <= '9') ||
-           bytes_view{"-._~/:@!$&'()*,;="}.find(each) != bytes_view::npos;
-}
 
 /// "." and ".." have no business in a path that a client has resolved.
 bool has_dot_components(bytes_view path) {
@@ -72,50 +62,13 @@ http_response problem(unsigned status, bytes_view detail) {
         {}};
 }
 
-result<bytes, bytes> percent_decoded(bytes_view text, bool plus_is_space) {
-    bytes decoded;
-    decoded.reserve(text.size());
-    for (std::size_t at = 0; at < text.size(); ++at) {
-        if (text[at] == '+' && plus_is_space) {
-            decoded += ' ';
-        } else if (text[at] != '%') {
-            decoded += text[at];
-        } else {
-            const auto value = text::to_number<std::uint8_t>(text.substr(at + 1, 2), 16);
-            if (!value || at + 2 >= text.size()) {
-                return unexpected{
-                    bytes{"invalid URL: % must be followed by two hexadecimal digits"}};
-            }
-            decoded += static_cast<char>(*value);
-            at += 2;
-        }
-    }
-    return decoded;
-}
-
-bytes percent_encoded(bytes_view path) {
-    bytes encoded;
-    for (const char each : path) {
-        if (is_plain_in_path(each)) {
-            encoded += each;
-        } else {
-            fmt::format_to(
-                std::back_inserter(encoded), "%{:02X}", static_cast<unsigned char>(each)
-            );
-        }
-    }
-    return encoded;
-}
-
 result<void, bytes> parse_target(bytes_view target, http_request& into) {
-    if (!target.starts_with('/')) { // the absolute form, which proxies use
-        const std::size_t scheme = target.find("://");
-        const std::size_t path =
-            scheme == bytes_view::npos ? bytes_view::npos : target.find('/', scheme + 3);
-        if (path == bytes_view::npos) {
-            return unexpected{bytes{"the request target is not a path; it must begin with /"}};
-        }
-        target.remove_prefix(path);
+    if (into.method == "OPTIONS" && target == every_path) {
+        into.path = every_path;
+        return {};
+    }
+    if (!target.starts_with('/')) {
+        return unexpected{bytes{"the request target is not a path; it must begin with /"}};
     }
     target = target.substr(0, target.find('#'));
     const std::size_t question = std::min(target.find('?'), target.size());
@@ -133,38 +86,19 @@ result<void, bytes> parse_target(bytes_view target, http_request& into) {
     return parse_query(target.substr(std::min(question + 1, target.size())), into.query);
 }
 
-bytes head_of(
-    const http_response& response,
-    std::optional<std::size_t> length,
-    bool is_chunked,
-    bool keeps_alive,
-    bytes_view date
-) {
-    bytes head = fmt::format(
-        "HTTP/1.1 {} {}\r\nServer: Conclave\r\nDate: {}\r\n",
-        response.status,
-        reason_phrase(response.status),
-        date
-    );
-    const auto out = std::back_inserter(head);
+response_head
+head_of(const http_response& response, std::optional<std::size_t> length, bytes date) {
+    name_values fields{{"Server", "Conclave"}, {"Date", std::move(date)}};
     if (!response.content_type.empty()) {
-        fmt::format_to(out, "Content-Type: {}\r\n", response.content_type);
+        fields.emplace_back("Content-Type", response.content_type);
     }
-    for (const auto& [name, value] : response.fields) {
-        fmt::format_to(out, "{}: {}\r\n", name, value);
-    }
-    if (length && response.status != 204) {
-        fmt::format_to(out, "Content-Length: {}\r\n", *length);
-    } else if (is_chunked) {
-        head += "Transfer-Encoding: chunked\r\n";
-    }
-    // Nothing here is to be kept by anybody, taken for another type, or shown in another's frame.
-    head += "Cache-Control: no-store\r\n"
-            "X-Content-Type-Options: nosniff\r\n"
-            "X-Frame-Options: DENY\r\n"
-            "Referrer-Policy: no-referrer\r\n";
-    fmt::format_to(out, "Connection: {}\r\n\r\n", keeps_alive ? "keep-alive" : "close");
-    return head;
+    fields.insert(fields.end(), response.fields.begin(), response.fields.end());
+    // A response must not be cached, taken for another type, or shown in another site's frame.
+    fields.emplace_back("Cache-Control", "no-store");
+    fields.emplace_back("X-Content-Type-Options", "nosniff");
+    fields.emplace_back("X-Frame-Options", "DENY");
+    fields.emplace_back("Referrer-Policy", "no-referrer");
+    return {response.status, std::move(fields), length};
 }
 
 } // namespace conclave::admin

@@ -2,6 +2,7 @@
 /// against. Knows no socket.
 #pragma once
 
+#include "common/network/url.hpp"
 #include "server/ports/http/message_parts.hpp"
 
 #include <conclave/result.hpp>
@@ -51,24 +52,11 @@ struct http_response {
 /// do about it.
 [[nodiscard]] http_response problem(unsigned status, bytes_view detail);
 
-/// Decodes "%41" and, if `plus_is_space`, "+". The error is a sentence.
-[[nodiscard]] result<bytes, bytes> percent_decoded(bytes_view text, bool plus_is_space);
-
-/// What may stand in a path of a URL as it is stays, anything else becomes "%XX"; "/" stays.
-[[nodiscard]] bytes percent_encoded(bytes_view path);
-
-/// Path and parameters of a request line's target ("/a%20b?c=d", also in its absolute form), put
-/// into `into`. The error is a sentence.
+/// Decodes the path and the parameters of the target ("/a%20b?c=d"). The error is a sentence.
 [[nodiscard]] result<void, bytes> parse_target(bytes_view target, http_request& into);
 
-/// The head of a response, up to the empty line. Without `length` the response is a stream:
-/// chunked, or, for HTTP/1.0 (`is_chunked` false), until the connection closes.
-[[nodiscard]] bytes head_of(
-    const http_response& response,
-    std::optional<std::size_t> length,
-    bool is_chunked,
-    bool keeps_alive,
-    bytes_view date
-);
+/// Adds the fields that every response has. Without `length` the response is a stream.
+[[nodiscard]] response_head
+head_of(const http_response& response, std::optional<std::size_t> length, bytes date);
 
 } // namespace conclave::admin

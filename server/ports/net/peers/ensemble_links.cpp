@@ -145,9 +145,7 @@ void ensemble_links::on_link_up(server_id peer, link_generation generation) {
     static_assert(peer_version_min == replica::peer_version_min);
     static_assert(peer_version_max == replica::peer_version_max);
     const std::uint16_t version = network_.version_with(peer);
-    links_.insert_or_assign(
-        peer, link{generation, piece_joiner{frame_size_max_}}
-    );
+    links_.insert_or_assign(peer, link{generation, piece_joiner{frame_size_max_}});
     if (network_.has_data(peer)) {
         meet_data();
     }

@@ -63,8 +63,8 @@ enum class refusal_code : std::uint16_t {
 /// The last message of a connection.
 struct peer_refusal {
     refusal_code code{};
-    std::string sentence;         ///< for the operator
-    bool is_sender_empty = false; ///< it belongs to no cluster
+    std::string sentence;                                ///< for the operator
+    bool is_sender_empty = false;                        ///< it belongs to no cluster
     std::optional<replica::cluster_standing> standing{}; ///< only with `other_cluster`
 
     friend bool operator==(const peer_refusal&, const peer_refusal&) = default;

@@ -1,8 +1,7 @@
 #include "server/ports/net/peers/two_ensembles.hpp"
 
-#include <fmt/format.h>
+#include <fmt/chrono.h>
 
-#include <array>
 #include <ctime>
 
 namespace conclave::net {
@@ -11,14 +10,14 @@ namespace {
 
 std::string beginning_text(const replica::beginning& of) {
     constexpr std::int64_t ms_per_second = 1000;
-    const std::time_t seconds = of.wall_ms / ms_per_second;
-    std::tm parts{};
-    std::array<char, sizeof "2000-01-01T00:00:00Z"> date{};
-    if (of.wall_ms == 0 || ::gmtime_r(&seconds, &parts) == nullptr ||
-        std::strftime(date.data(), date.size(), "%FT%TZ", &parts) == 0) {
+    if (of.wall_ms == 0) {
         return "no election yet, or before release 0.4.0";
     }
-    return fmt::format("{}, {}", date.data(), of.had_data ? "from earlier data" : "as a new store");
+    return fmt::format(
+        "{:%FT%TZ}, {}",
+        fmt::gmtime(std::time_t{of.wall_ms / ms_per_second}),
+        of.had_data ? "from earlier data" : "as a new store"
+    );
 }
 
 } // namespace

@@ -132,12 +132,12 @@ private:
             found_.incomplete.insert(check::settings);
             found_.notes.push_back(std::move(warning));
         }
-        for (const configuration::property& each : old.lines) {
+        for (const property& each : old.lines) {
             if (concerns_clients(each.key) && !is_name_of_flag(each.key)) {
                 review_setting(each, fmt::format("({}) has ", old.name()), " in its zoo.cfg");
             }
         }
-        for (const configuration::property& each : old.flags) {
+        for (const property& each : old.flags) {
             review_setting(each, fmt::format("({}) runs with the Java flag -D", old.name()), "");
         }
         if (preflight::would_end_with(old.id)) {
@@ -170,7 +170,7 @@ private:
                                      ? endpoint{configured_.metrics_host, configured_.metrics_port}
                                      : endpoint{configured_.admin_host, configured_.admin_port};
             if (!is_open || own.port != each.port ||
-                (preflight::is_loopback(own.host) && !preflight::is_loopback(each.host))) {
+                (is_loopback(own.host) && !is_loopback(each.host))) {
                 found_.notes.push_back(fmt::format(
                     "ZooKeeper's {} at {} {}; update the monitoring that uses it",
                     is_of_metrics ? "metrics endpoint" : "AdminServer",
@@ -277,8 +277,7 @@ private:
     }
 
     void review_old_file(const std::string& path) {
-        const auto content =
-            configuration::read_file(path, configuration::properties_size_bytes_max);
+        const auto content = configuration::read_file(path, properties_size_bytes_max);
         configuration::report ignored; // ZooKeeper runs with this file
         for (const auto& each :
              configuration::read_properties(content ? *content : "", path, ignored)) {
@@ -290,9 +289,7 @@ private:
 
     /// A setting is missing if it changes the new server when it is given as a default. The message
     /// omits the value, which may be a password.
-    void review_setting(
-        const configuration::property& old, std::string_view before, std::string_view after
-    ) {
+    void review_setting(const property& old, std::string_view before, std::string_view after) {
         const std::string key{configuration::canonical_key(old.key)};
         if (key.starts_with("admin.") || !reviewed_keys_.insert(key).second ||
             load_with(fmt::format("{}={}", key, old.value)) == unchanged_) {

@@ -112,7 +112,7 @@ private:
 
     /// Takes only what has an effect in ZooKeeper. A line with the prefix has none there.
     void take_settings() {
-        for (const configuration::property& each : old_.flags) {
+        for (const property& each : old_.flags) {
             settings_[std::string{configuration::canonical_key(each.key)}] = each.value;
         }
         for (const std::string& each : old_.ignored_flags) {
@@ -123,7 +123,7 @@ private:
         if (std::string warning = old_.warning_about_edits(); !warning.empty()) {
             made_.differences.push_back(std::move(warning));
         }
-        for (const configuration::property& each : old_.lines) {
+        for (const property& each : old_.lines) {
             if (is_name_of_flag(each.key)) {
                 differs(
                     "{} is left out, because ZooKeeper ignores that line of its file",
@@ -209,7 +209,7 @@ private:
         const std::optional<endpoint> before =
             listener_at(old_.setting("admin.serverPort", "8080"));
         const auto is_remote = [](const endpoint& each) {
-            return !fence::is_wildcard(each.host) && !preflight::is_loopback(each.host);
+            return !fence::is_wildcard(each.host) && !is_loopback(each.host);
         };
         const bool has_other_hosts =
             is_ensemble() &&
@@ -228,7 +228,7 @@ private:
                                            : std::ranges::any_of(listeners_, is_ip_v6) ? "::"
                                                                                        : "0.0.0.0";
         const std::string host = value_of("admin.serverAddress");
-        if (!preflight::is_loopback(host)) {
+        if (!is_loopback(host)) {
             settings_["admin.requireAuthorization"] = settings_["takeover.publicStatus"] = "true";
         }
         differs(

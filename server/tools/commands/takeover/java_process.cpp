@@ -91,8 +91,7 @@ void add_flags_of_variable(
 }
 
 bool add_lines(zookeeper_process& to, const std::string& file) {
-    const auto content =
-        configuration::read_file(to.reach(file), configuration::properties_size_bytes_max);
+    const auto content = configuration::read_file(to.reach(file), properties_size_bytes_max);
     configuration::report ignored; // ZooKeeper runs with this file.
     for (auto& each : configuration::read_properties(content ? *content : "", file, ignored)) {
         to.lines.push_back(std::move(each));
@@ -105,7 +104,7 @@ void read_files(zookeeper_process& into) {
     if (const std::string dynamic = into.setting("dynamicConfigFile"); !dynamic.empty()) {
         into.is_file_readable = add_lines(into, dynamic);
     }
-    for (const configuration::property& each : into.lines) {
+    for (const property& each : into.lines) {
         if (each.key.starts_with("server.") || each.key.starts_with("group.") ||
             each.key.starts_with("weight.")) {
             static_cast<void>(add_line(into.members, each.key, each.value)); // Loading reports it.
@@ -124,10 +123,10 @@ void read_files(zookeeper_process& into) {
 
 std::string zookeeper_process::setting(std::string_view key, std::string_view otherwise) const {
     std::string found{otherwise};
-    for (const configuration::property& each : flags) {
+    for (const property& each : flags) {
         found = each.key == fmt::format("zookeeper.{}", key) ? each.value : found;
     }
-    for (const configuration::property& each : lines) {
+    for (const property& each : lines) {
         found = each.key == key ? each.value : found;
     }
     return found;
@@ -173,14 +172,14 @@ std::vector<endpoint> zookeeper_process::listeners() const {
         }
     } else {
         const std::vector<std::uint16_t> ports = configured_ports();
-        for (const preflight::tcp_socket& each : preflight::sockets_in_network_of(id)) {
+        for (const tcp_socket& each : sockets_in_network_of(id)) {
             if (std::ranges::count(ports, each.local.port) != 0) {
                 own.insert(each.inode);
             }
         }
     }
     std::vector<endpoint> found;
-    for (const preflight::tcp_socket& each : preflight::sockets_in_network_of(::getpid())) {
+    for (const tcp_socket& each : sockets_in_network_of(::getpid())) {
         if (each.is_listening && own.contains(each.inode)) {
             found.push_back(each.local);
         }

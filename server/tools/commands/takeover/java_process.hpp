@@ -16,9 +16,9 @@ struct zookeeper_process {
     pid_t id = 0;
     std::string configuration_file; ///< as its command line names it
     bool is_file_readable = false;
-    std::vector<configuration::property> lines; ///< of that file, and then of the dynamic file
+    std::vector<property> lines; ///< of that file, and then of the dynamic file
     /// The options -D that concern ZooKeeper, also from Java's variables.
-    std::vector<configuration::property> flags;
+    std::vector<property> flags;
     std::vector<std::string> ignored_flags; ///< of settings that ZooKeeper reads only from its file
     server_list members;
     std::optional<server_id> my_id;

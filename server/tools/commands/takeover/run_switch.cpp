@@ -64,7 +64,7 @@ takeover::switched_server remote_server(const admin_address& address) {
         }
         return reply;
     };
-    return {name, address.host, ask, serves};
+    return {name, address.origin.at.host, ask, serves};
 }
 
 takeover::switched_server

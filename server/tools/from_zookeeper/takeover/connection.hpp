@@ -1,16 +1,14 @@
 /// Connects to a ZooKeeper server with blocking calls.
 #pragma once
 
-#include "server/system/sockets/sockets.hpp"
-#include "server/system/tls/session.hpp"
 #include "server/tools/from_zookeeper/takeover/settings.hpp"
 #include "server/tools/maintenance/archive_reader.hpp"
+#include "server/tools/remote/stream.hpp"
 
 #include <conclave/function_ref.hpp>
 
 #include <chrono>
 #include <functional>
-#include <optional>
 #include <stop_token>
 
 namespace conclave::takeover {
@@ -33,10 +31,10 @@ public:
     [[nodiscard]] maintenance::archive_reader& in() { return in_; }
 
     /// Sets how long the other side may be silent; at first five seconds.
-    void set_patience(std::chrono::seconds time) { patience_ = time; }
+    void set_patience(std::chrono::seconds time) { stream_.set_patience(time); }
 
     /// `work` runs before each read from the socket, and at least every 2 ms while a read waits.
-    void set_background_work(std::function<void()> work) { background_work_ = std::move(work); }
+    void set_background_work(std::function<void()> work);
 
     /// Discards input for up to `time`. @return true if the connection has ended
     [[nodiscard]] bool await_end(std::chrono::milliseconds time);
@@ -51,20 +49,17 @@ public:
 
 private:
     result<std::size_t, std::string> read(std::span<char> into) override;
-    tls::transfer read_some(std::span<char> into);
-    tls::transfer write_some(bytes_view from);
-    /// Repeats `attempt` until it is done. @return the size transferred; 0 after an error
-    std::size_t complete(function_ref<tls::transfer()> attempt);
 
-    fence::descriptor socket_;
+    /// Calls `step` unless the connection has failed, and keeps its failure.
+    void attempt(function_ref<void()> step);
+
+    remote::stream stream_;
     std::stop_callback<std::function<void()>> on_stop_;
-    std::optional<tls::session> tls_;
     maintenance::archive_reader in_{*this};
-    std::chrono::seconds patience_{5};
-    std::function<void()> background_work_;
     std::string problem_;
     bool is_closed_by_peer_ = false;
     bool can_send_ = true;
+    bool is_sending_ = false;
 };
 
 } // namespace conclave::takeover

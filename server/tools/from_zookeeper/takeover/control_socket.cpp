@@ -3,9 +3,6 @@
 #include "server/tools/from_zookeeper/takeover/finishing.hpp"
 #include "server/tools/from_zookeeper/takeover/refusal.hpp"
 
-#include <poll.h>
-#include <sys/socket.h>
-
 namespace conclave::takeover {
 
 namespace {
@@ -13,26 +10,6 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr bytes_view status_request = "status";
-
-result<fence::descriptor, std::error_code>
-open_control(const fence::takeover_folder& folder, int (*use)(int, const sockaddr*, socklen_t)) {
-    return fence::open_local(folder.path(), "control", SOCK_SEQPACKET, use);
-}
-
-/// An error is dropped: the other side has ended then, or notices that no message arrives.
-void send_message(const fence::descriptor& to, bytes_view message) {
-    ::send(to.get(), message.data(), message.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
-}
-
-/// Returns an empty message if none arrives.
-bytes receive_message(const fence::descriptor& from, std::chrono::milliseconds timeout) {
-    constexpr std::size_t size_max = std::size_t{128} << 10;
-    bytes message(size_max, '\0');
-    const ssize_t size =
-        from.await(POLLIN, timeout) ? ::recv(from.get(), message.data(), size_max, 0) : 0;
-    message.resize(size > 0 ? static_cast<std::size_t>(size) : 0);
-    return message;
-}
 
 bytes encode_order(const finish_order& order) {
     const auto whole = [](const std::string& path) { // the follower has another working directory
@@ -64,54 +41,33 @@ bool is_switched(const fence::takeover_folder& folder) {
 
 } // namespace
 
-void finish_request::answer(const result<std::string, std::string>& outcome) const {
-    bytes message;
-    jute::writer{message}(outcome.has_value(), outcome ? *outcome : outcome.error());
-    send_message(command, message);
-}
-
-bool finish_request::is_withdrawn() const {
-    return command.await(POLLRDHUP, 0ms);
-}
-
 std::jthread serve_commands(
     const fence::takeover_folder& folder,
     std::function<status()> current,
     std::function<void(finish_request)> on_finish
 ) {
-    std::filesystem::remove(folder.path() / "control");
-    auto opened = open_control(folder, ::bind);
+    auto opened = fence::listen_for_control(folder.path());
     if (!opened) {
-        refuse(
-            "cannot create a socket in {}: {}", folder.path().string(), opened.error().message()
-        );
+        refuse("{}", opened.error());
     }
-    ::listen(opened->get(), SOMAXCONN);
     return std::jthread{[listener = std::move(*opened),
                          current = std::move(current),
                          on_finish = std::move(on_finish)](const std::stop_token& stop) {
         while (!stop.stop_requested()) {
-            if (!listener.await(POLLIN, 100ms)) {
-                continue;
-            }
-            fence::descriptor command{::accept4(listener.get(), nullptr, nullptr, SOCK_CLOEXEC)};
-            const bytes message = receive_message(command, 5s);
-            if (message == status_request) {
-                send_message(command, to_json_text(current()));
-            } else if (auto order = decode_order(message)) {
-                on_finish({std::move(*order), std::move(command)});
+            auto request = fence::take_control_request(listener, 100ms);
+            if (request && request->message == status_request) {
+                request->answer(to_json_text(current()));
+            } else if (auto order = request ? decode_order(request->message) : std::nullopt) {
+                on_finish({*std::move(request), *std::move(order)});
             }
         }
     }};
 }
 
 result<status, std::string> read_status(const fence::takeover_folder& folder) {
-    const auto follower = open_control(folder, ::connect);
-    if (follower) {
-        send_message(*follower, status_request);
-        if (auto answer = parse_status(receive_message(*follower, 10s))) {
-            return std::move(*answer);
-        }
+    const auto follower = fence::send_control_request(folder.path(), status_request, 10s);
+    if (auto answer = follower && *follower ? parse_status(**follower) : std::nullopt) {
+        return *std::move(answer);
     }
     if (is_switched(folder)) {
         status finished = finished_status();
@@ -131,17 +87,10 @@ result<status, std::string> read_status(const fence::takeover_folder& folder) {
 }
 
 std::string finish(const follower_settings& settings, const finish_order& order) {
-    const auto follower = open_control(settings.folder, ::connect);
+    const auto follower =
+        fence::send_control_request(settings.folder.path(), encode_order(order), 1h);
     if (follower) {
-        send_message(*follower, encode_order(order));
-        const bytes message = receive_message(*follower, 1h);
-        bool has_finished = false;
-        bytes text;
-        jute::reader in{message};
-        in(has_finished, text);
-        if (in.ok()) {
-            return has_finished ? text : throw refusal{text};
-        }
+        return *follower ? **follower : throw refusal{follower->error()};
     }
     if (is_switched(settings.folder) && !order.old_data.empty()) {
         refuse(
@@ -154,7 +103,7 @@ std::string finish(const follower_settings& settings, const finish_order& order)
     if (is_switched(settings.folder)) {
         return "the takeover is finished already";
     }
-    if (follower) {
+    if (follower.error() == std::errc::no_message) {
         refuse("the follower did not finish; its output says why");
     }
     return finish_idle_copy(settings, order);

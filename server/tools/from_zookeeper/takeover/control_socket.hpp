@@ -1,8 +1,7 @@
-/// Connects the commands with the follower that runs on a data directory. A command sends one
-/// message to the Unix socket `takeover/control`, and receives one.
+/// Connects the commands with the follower that runs on a data directory.
 #pragma once
 
-#include "server/system/sockets/sockets.hpp"
+#include "server/system/sockets/control_socket.hpp"
 #include "server/tools/from_zookeeper/takeover/settings.hpp"
 #include "server/tools/from_zookeeper/takeover/status.hpp"
 
@@ -12,14 +11,8 @@
 namespace conclave::takeover {
 
 /// A command that waits for the result of its order.
-struct finish_request {
+struct finish_request : fence::control_request {
     finish_order order;
-    fence::descriptor command;
-
-    void answer(const result<std::string, std::string>& outcome) const;
-
-    /// True if the command has been interrupted.
-    [[nodiscard]] bool is_withdrawn() const;
 };
 
 /// Starts a thread that answers commands with the two functions. The caller must hold the lock of

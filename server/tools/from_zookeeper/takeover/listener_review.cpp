@@ -12,7 +12,6 @@ namespace conclave::takeover {
 namespace {
 
 using preflight::accepts;
-using preflight::is_loopback;
 
 bool are_loopback(const std::vector<endpoint>& addresses) {
     return std::ranges::all_of(addresses, is_loopback, &endpoint::host);
@@ -31,9 +30,7 @@ struct client_port {
 class listener_reviewer {
 public:
     listener_reviewer(
-        const server_list& old,
-        const new_server& own,
-        std::span<const preflight::tcp_socket> sockets
+        const server_list& old, const new_server& own, std::span<const tcp_socket> sockets
     )
         : old_(old), own_(own), sockets_(sockets) {}
 
@@ -113,7 +110,7 @@ private:
     /// shares no address with a chosen one belongs to such a neighbor.
     [[nodiscard]] std::string host_of_zookeeper(const client_port& port) const {
         std::string other;
-        for (const preflight::tcp_socket& each : sockets_) {
+        for (const tcp_socket& each : sockets_) {
             if (!each.is_listening || each.local.port != port.address.port) {
                 continue;
             }
@@ -129,7 +126,7 @@ private:
     [[nodiscard]] std::string
     address_of_lost_client(const client_port& port, const std::string& old_host) const {
         std::set<std::string> reached;
-        for (const preflight::tcp_socket& each : sockets_) {
+        for (const tcp_socket& each : sockets_) {
             if (!each.is_listening && each.local.port == port.address.port) {
                 reached.insert(each.local.host);
             }
@@ -144,18 +141,18 @@ private:
 
     const server_list& old_;
     const new_server& own_;
-    std::span<const preflight::tcp_socket> sockets_;
+    std::span<const tcp_socket> sockets_;
     findings found_;
 };
 
 } // namespace
 
-std::vector<preflight::tcp_socket> sockets_of_this_machine() {
-    return preflight::sockets_in_network_of(::getpid());
+std::vector<tcp_socket> sockets_of_this_machine() {
+    return sockets_in_network_of(::getpid());
 }
 
 findings review_listeners(
-    const server_list& old, const new_server& own, std::span<const preflight::tcp_socket> sockets
+    const server_list& old, const new_server& own, std::span<const tcp_socket> sockets
 ) {
     return listener_reviewer{old, own, sockets}.run();
 }

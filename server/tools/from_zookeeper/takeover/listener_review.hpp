@@ -9,12 +9,12 @@
 namespace conclave::takeover {
 
 /// Needs no privileges, so it also works in the sandbox of the systemd service.
-[[nodiscard]] std::vector<preflight::tcp_socket> sockets_of_this_machine();
+[[nodiscard]] std::vector<tcp_socket> sockets_of_this_machine();
 
 /// Checks each port by itself. If nothing in `sockets` listens on it, as on a new host, only the
 /// addresses of the old members show whether clients come from other machines.
 [[nodiscard]] findings review_listeners(
-    const server_list& old, const new_server& own, std::span<const preflight::tcp_socket> sockets
+    const server_list& old, const new_server& own, std::span<const tcp_socket> sockets
 );
 
 } // namespace conclave::takeover

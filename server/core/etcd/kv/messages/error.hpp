@@ -59,7 +59,7 @@ enum class error : std::uint8_t {
     timeout_after_leader_failure,
     timeout_after_connection_loss,
     deadline_exceeded, ///< a time limit that the client has set
-    not_capable, ///< an order came before `method::begin`
+    not_capable,       ///< an order came before `method::begin`
     corrupt,
     unimplemented,
     internal, ///< an exception has ended the call

@@ -125,14 +125,6 @@ std::optional<member> state::find_member(std::uint64_t id) const {
     return content_->members().find(id);
 }
 
-void state::for_each_member(function_ref<void(const member& each)> visit) const {
-    content_->members().for_each([&](bytes_view encoded) {
-        if (const auto each = decode<member>(encoded)) {
-            visit(*each);
-        }
-    });
-}
-
 // ---- users and roles ----
 
 const access_table& state::access() const {

@@ -136,7 +136,6 @@ public:
     [[nodiscard]] std::optional<member> find_member(std::uint64_t id) const;
 
     /// Visits all members that have published something, in ascending order of their ids.
-    void for_each_member(function_ref<void(const member& each)> visit) const;
 
     // ---- users and roles ----
 

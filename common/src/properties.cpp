@@ -1,16 +1,18 @@
-#include "server/configuration/properties.hpp"
+#include "conclave/properties.hpp"
 
-#include <conclave/text.hpp>
-#include <conclave/text_encoding.hpp>
-
+#include <boost/locale/utf.hpp>
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <iterator>
 #include <optional>
 #include <string_view>
 #include <utility>
 
-namespace conclave::configuration {
+#include "conclave/text.hpp"
+#include "conclave/text_encoding.hpp"
+
+namespace conclave {
 
 namespace {
 
@@ -76,27 +78,6 @@ std::optional<bytes> next_logical_line(line_cursor& cursor) {
     return line;
 }
 
-void append_utf8(std::string& out, std::uint32_t code) {
-    const auto put = [&out](std::uint32_t octet) {
-        out += static_cast<char>(octet);
-    };
-    if (code < 0x80) {
-        put(code);
-    } else if (code < 0x800) {
-        put(0xc0 | (code >> 6));
-        put(0x80 | (code & 0x3f));
-    } else if (code < 0x10000) {
-        put(0xe0 | (code >> 12));
-        put(0x80 | ((code >> 6) & 0x3f));
-        put(0x80 | (code & 0x3f));
-    } else {
-        put(0xf0 | (code >> 18));
-        put(0x80 | ((code >> 12) & 0x3f));
-        put(0x80 | ((code >> 6) & 0x3f));
-        put(0x80 | (code & 0x3f));
-    }
-}
-
 /// The four hexadecimal digits at the front of `text`, removed from it.
 std::optional<std::uint32_t> take_code_unit(bytes_view& text) {
     const bytes_view digits = text.substr(0, 4);
@@ -138,7 +119,7 @@ std::optional<std::string> unescape(bytes_view text) {
             if (!code) {
                 return std::nullopt;
             }
-            append_utf8(out, *code);
+            boost::locale::utf::utf_traits<char>::encode(*code, std::back_inserter(out));
             continue;
         }
         constexpr std::string_view letters = "tnrf";
@@ -177,102 +158,70 @@ bool has_control_character(const std::string& text) {
     });
 }
 
-bool is_unmarked_utf16(bytes_view text) {
-    const auto zeros = static_cast<std::size_t>(std::ranges::count(text, '\0'));
-    return zeros > text.size() / 3;
-}
-
-void read_entry(
-    bytes_view line,
-    const place& at,
-    std::uint32_t line_count,
-    std::vector<property>& into,
-    report& problems
-) {
+void read_entry(bytes_view line, std::uint32_t first, std::uint32_t count, properties_file& into) {
     const std::size_t size = key_size(line);
+    const auto complain = [&](std::string_view problem, bool is_error = true) {
+        into.problems.push_back(
+            {first, fmt::format("{}: {}", text::printable(line.substr(0, size)), problem), is_error}
+        );
+    };
     auto key = unescape(line.substr(0, size));
     auto value = unescape(raw_value(line.substr(size)));
     if (!key || !value) {
-        problems.error(
-            at,
-            fmt::format(
-                "{}: \\u must be followed by four hexadecimal digits (a character above U+FFFF "
-                "takes two such escapes); write \\\\ for a backslash",
-                printable(line.substr(0, size))
-            )
-        );
-        return;
+        return complain("\\u must be followed by four hexadecimal digits (a character above U+FFFF "
+                        "takes two such escapes); write \\\\ for a backslash");
     }
     *value = trimmed(*value);
-    if (has_control_character(*key)) {
-        // Such as the character that ended files under DOS. The original has no use for it either.
-        problems.warn(
-            at,
-            fmt::format(
-                "{}: this line is ignored, because its key contains control characters",
-                printable(line.substr(0, size))
-            )
-        );
-        return;
+    if (has_control_character(*key)) { // such as the character that ended files under DOS
+        return complain("this line is ignored, because its key contains control characters", false);
     }
     if (has_control_character(*value)) {
-        problems.error(
-            at,
-            fmt::format(
-                "{}: control characters are not allowed in a value; write \\\\ for a backslash",
-                printable(line.substr(0, size))
-            )
+        return complain("control characters are not allowed in a value; write \\\\ for a backslash"
         );
-        return;
     }
-    into.push_back({std::move(*key), std::move(*value), at.line, line_count});
+    into.entries.push_back({std::move(*key), std::move(*value), first, count});
+}
+
+properties_file refuse(std::string problem) {
+    return {{}, {{0, std::move(problem)}}};
 }
 
 } // namespace
 
-std::vector<property>
-read_properties(bytes_view content, const std::string& file, report& problems) {
-    std::vector<property> entries;
+properties_file parse_properties(bytes_view content) {
     if (content.size() > properties_size_bytes_max) {
-        problems.error(
-            {file, 0},
+        return refuse(
             fmt::format("the file is larger than {} bytes, the limit", properties_size_bytes_max)
         );
-        return entries;
     }
     const auto text = text::to_utf8(content);
     if (!text) {
-        problems.error({file, 0}, fmt::format("the file {}", to_string(text.error())));
-        return entries;
+        return refuse(fmt::format("the file {}", to_string(text.error())));
     }
-    if (is_unmarked_utf16(*text)) {
-        problems.error(
-            {file, 0},
-            "every second byte is zero, as in UTF-16, but the byte-order mark is missing; save the "
-            "file as UTF-8"
-        );
-        return entries;
+    // A crash may leave zeros at the end of a text.
+    if (text->find('\0') < text->find_last_not_of('\0') + 1) {
+        return refuse("the file is not a text file, because it contains NUL bytes; unpack it if it "
+                      "is compressed, or save the file as UTF-8");
     }
+    properties_file read;
     line_cursor cursor(*text);
     while (!cursor.at_end()) {
         const std::uint32_t first_line = cursor.line() + 1;
         const auto line = next_logical_line(cursor);
-        if (!line) {
-            continue;
-        }
-        if (entries.size() == properties_count_max) {
-            problems.error(
-                {file, first_line},
-                fmt::format(
-                    "the file has more than {} entries, which is the limit", properties_count_max
-                )
+        if (line && read.entries.size() == properties_count_max) {
+            read.problems.push_back(
+                {first_line,
+                 fmt::format(
+                     "the file has more than {} entries, which is the limit", properties_count_max
+                 )}
             );
-            return entries;
+            break;
         }
-        const std::uint32_t line_count = cursor.line() + 1 - first_line;
-        read_entry(*line, {file, first_line}, line_count, entries, problems);
+        if (line) {
+            read_entry(*line, first_line, cursor.line() + 1 - first_line, read);
+        }
     }
-    return entries;
+    return read;
 }
 
-} // namespace conclave::configuration
+} // namespace conclave
