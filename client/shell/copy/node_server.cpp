@@ -161,6 +161,8 @@ std::vector<commit_result>
 node_server::commit_all(const std::vector<std::span<const write_step>>& transactions) {
     std::vector<operation::raw> requests;
     std::vector<opcode> types;
+    requests.reserve(transactions.size());
+    types.reserve(transactions.size());
     for (const std::span<const write_step> steps : transactions) {
         types.push_back(requests.emplace_back(request_of(steps)).type);
     }
