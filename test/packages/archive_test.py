@@ -100,7 +100,7 @@ class ArchiveTest(unittest.TestCase):
         mirror = self.enterContext(subprocess.Popen(self.command("conclaved", "mirror", url, "/tmp/copy"),
                                                     stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
         self.addCleanup(mirror.kill)
-        await_that((self.root / "tmp/copy/etcd-mirror/socket").exists, "the mirror runs")
+        await_that((self.root / "tmp/copy/etcd-mirror/control").exists, "the mirror runs")
         self.must("conclaved", "mirror", "--finish", "--rehearsal", "/tmp/copy")
 
     def test_an_exception_is_caught(self):
