@@ -5,6 +5,7 @@
 #include "client/shell/program_options.hpp"
 
 #include <conclave/nearest_word.hpp>
+#include <conclave/text.hpp>
 
 #include <fmt/format.h>
 

@@ -3,6 +3,7 @@
 #include <boost/beast/http/status.hpp>
 
 #include <algorithm>
+#include <ostream> // Boost 1.81 uses it in that header without including it
 
 namespace conclave {
 
