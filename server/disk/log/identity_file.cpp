@@ -17,12 +17,12 @@ constexpr std::size_t preamble_checksum_at = 12;
 constexpr std::size_t cluster_at = 16;
 constexpr std::size_t storage_at = 32;
 constexpr std::size_t checksum_at = 48;
-constexpr std::size_t file_size = 52;
+constexpr std::size_t identity_size = 52;
 
 } // namespace
 
 bytes encode(const data_identity& identity) {
-    bytes octets(file_size, '\0');
+    bytes octets(identity_size, '\0');
     std::copy(identity_magic.begin(), identity_magic.end(), octets.begin());
     store_little_endian(octets.data() + version_at, data_format_version);
     store_little_endian(
@@ -48,8 +48,8 @@ std::optional<decoded_identity> decode_identity(bytes_view octets) {
     if (decoded.version > data_format_version) {
         return decoded;
     }
-    if (octets.size() != file_size || load_little_endian<std::uint32_t>(octets, checksum_at) !=
-                                          crc32c(octets.substr(0, checksum_at))) {
+    if (octets.size() != identity_size || load_little_endian<std::uint32_t>(octets, checksum_at) !=
+                                              crc32c(octets.substr(0, checksum_at))) {
         return std::nullopt;
     }
     decoded.identity.cluster = load_id(octets, cluster_at);

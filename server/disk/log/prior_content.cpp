@@ -45,11 +45,11 @@ std::uint64_t prior_content::file_size_for(std::uint64_t segment_size) {
 std::error_code prior_content::record(
     file& target, std::uint64_t segment_size, function_ref<void(std::uint64_t)> on_read
 ) {
-    constexpr std::uint64_t portion_size = std::uint64_t{256} << 10U;
+    constexpr std::uint64_t read_size = std::uint64_t{256} << 10U;
     bytes table(table_size_for(segment_size), '\0');
     bytes buffer;
-    for (std::uint64_t offset = 0; offset < segment_size; offset += portion_size) {
-        const auto size = static_cast<std::size_t>(std::min(portion_size, segment_size - offset));
+    for (std::uint64_t offset = 0; offset < segment_size; offset += read_size) {
+        const auto size = static_cast<std::size_t>(std::min(read_size, segment_size - offset));
         const io_result<bytes_view> portion = read_exactly(target, offset, size, buffer);
         if (!portion) {
             return portion.error();
