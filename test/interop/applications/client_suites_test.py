@@ -56,6 +56,9 @@ GO_CHANGES = (
     (r"(\d+)/(\d+)/(\d+)", r"(\d+)/([\d.]+)/(\d+)"),
     ("01/02/2006 15:04 MST", "2006-01-02 15:04 MST"),
 )
+# A test reads at one server what it has just written at another. ZooKeeper promises that only after a sync.
+GO_READ = 'if by, _, err := zk2.Get("/gozk-test"); err != nil {'
+GO_SYNC = 'if _, err := zk2.Sync("/"); err != nil { t.Fatal(err) }\n'
 GO_LEFT_OUT = {
     "TestAuth": "reads an ACL without the right to, which ZooKeeper refuses since 3.5",
     "TestEncodeShortBuffer": "fails without any server",
@@ -122,6 +125,7 @@ def run_go(program, scratch, only):
     shutil.rmtree(package, ignore_errors=True)
     shutil.copytree(os.path.join(GO_SOURCES, GO_PACKAGE), package)
     change(os.path.join(package, "zk", "flw.go"), GO_CHANGES)
+    change(os.path.join(package, "zk", "cluster_test.go"), [(GO_READ, GO_SYNC + GO_READ)])
     for path in glob.glob(os.path.join(package, "zk", "*_test.go")):
         change(path, [(f"func {name}", f"func leftOut{name}") for name in GO_LEFT_OUT])
     variables.update(GO111MODULE="off", GOPATH=os.path.join(variables["TMPDIR"], "go"), GOFLAGS="-vet=off")
