@@ -39,4 +39,9 @@ void must(bool succeeded, std::string_view what) {
     }
 }
 
+certificate_pointer share(X509* certificate) {
+    must(X509_up_ref(certificate) == 1, "use a certificate");
+    return certificate_pointer{certificate};
+}
+
 } // namespace conclave::tls

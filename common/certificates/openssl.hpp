@@ -30,6 +30,9 @@ using pkcs12_pointer = std::unique_ptr<PKCS12, freed_by<PKCS12_free>>;
 using context_pointer = std::unique_ptr<SSL_CTX, freed_by<SSL_CTX_free>>;
 using ssl_pointer = std::unique_ptr<SSL, freed_by<SSL_free>>;
 
+/// Returns another owner of the same certificate.
+[[nodiscard]] certificate_pointer share(X509* certificate);
+
 [[nodiscard]] bool is_address(const std::string& host);
 
 /// `host` is a name or an address. False without a certificate.

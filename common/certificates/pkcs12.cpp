@@ -227,11 +227,6 @@ private:
     pkcs12_content found_;
 };
 
-certificate_pointer share(X509* certificate) {
-    must(X509_up_ref(certificate) == 1, "use a certificate");
-    return certificate_pointer{certificate};
-}
-
 /// PKCS12 does not record which certificates form a chain, so Java follows the names of the
 /// issuers. Every certificate with such a name is taken, because a CA may be cross-signed.
 std::vector<certificate_pointer>

@@ -449,6 +449,8 @@ daemon::daemon(configuration::loaded read, startup::facts found)
     , configured_(read_.values)
     , found_(std::move(found))
     , has_other_voters_(names_other_voters(configured_)) {
+    read_.values.client_tls.revoked = &revocations_;
+    read_.values.quorum_tls.revoked = &revocations_;
     raise_descriptor_limit(configured_);
     open();
 }

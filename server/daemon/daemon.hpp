@@ -6,6 +6,7 @@
 #include "server/daemon/damaged_state.hpp"
 #include "server/daemon/replacement_wait.hpp"
 #include "server/daemon/startup/facts.hpp"
+#include "server/system/tls/revocations.hpp"
 
 #include <chrono>
 #include <functional>
@@ -67,6 +68,8 @@ private:
     [[nodiscard]] bool await_usable_data();
     void set_aside(const std::string& reason);
 
+    tls::revocations
+        revocations_; ///< every listener and dialer finds it in the TLS settings of `read_`
     configuration::loaded read_; ///< its server lines change only while there are no parts
     const configuration::settings& configured_; ///< of `read_`
     startup::facts found_;

@@ -8,7 +8,7 @@ namespace conclave {
 namespace {
 
 /// `prefix` begins the configuration keys of these options.
-tls::settings keys_of(const configuration::tls_options& configured, const std::string& prefix) {
+tls::settings stores_of(const configuration::tls_options& configured, const std::string& prefix) {
     tls::settings made = static_cast<const tls::settings&>(configured);
     if (!configured.is_from_flags) {
         made.key_store.key_prefix = prefix + "keyStore";
@@ -17,9 +17,34 @@ tls::settings keys_of(const configuration::tls_options& configured, const std::s
     return made;
 }
 
+/// In ZooKeeper, `ssl.crl` or `ssl.quorum.crl` turns revocation on for the whole JVM. So what
+/// one side revokes is revoked on the other too, but only a side with its own setting needs lists.
+tls::settings with_lists_of(tls::settings own, const tls::settings& other) {
+    if (own.checks_revocation || other.checks_revocation) {
+        own.revocation_stores.push_back(own.trust_store);
+    }
+    const std::string& file = other.trust_store.location;
+    if (other.checks_revocation && !file.empty() && file != own.trust_store.location) {
+        own.revocation_stores.push_back(other.trust_store);
+    }
+    return own;
+}
+
+tls::settings keys_for_clients(const configuration::settings& configured) {
+    return with_lists_of(
+        stores_of(configured.client_tls, "ssl."), stores_of(configured.quorum_tls, "ssl.quorum.")
+    );
+}
+
+tls::settings keys_for_servers(const configuration::settings& configured) {
+    return with_lists_of(
+        stores_of(configured.quorum_tls, "ssl.quorum."), stores_of(configured.client_tls, "ssl.")
+    );
+}
+
 net::client_tls_settings settings_for_clients(const configuration::settings& configured) {
     net::client_tls_settings made = configured.secure_clients;
-    made.keys = keys_of(configured.client_tls, "ssl.");
+    made.keys = keys_for_clients(configured);
     made.keys.listener = "zookeeper";
     made.verifies_host_name =
         configured.client_tls.verifies_host_name && configured.client_tls.verifies_client_host_name;
@@ -60,7 +85,7 @@ std::optional<tls::settings> peer_tls_settings(const configuration::settings& co
     if (!configured.quorum_uses_tls && !configured.quorum_ports_are_unified) {
         return std::nullopt;
     }
-    tls::settings made = keys_of(configured.quorum_tls, "ssl.quorum.");
+    tls::settings made = keys_for_servers(configured);
     made.listener = "peer";
     return made;
 }
@@ -75,7 +100,7 @@ std::optional<tls::settings> endpoint_tls_settings(const configuration::settings
         of_clients.listener = "console";
         return of_clients;
     }
-    tls::settings made = keys_of(configured.quorum_tls, "ssl.quorum.");
+    tls::settings made = keys_for_servers(configured);
     made.listener = "admin";
     made.authentication =
         configured.admin_needs_client_auth ? tls::client_auth::need : tls::client_auth::none;

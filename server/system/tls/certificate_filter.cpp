@@ -1,35 +1,48 @@
 #include "server/system/tls/certificate_filter.hpp"
 
-#include "common/certificates/store.hpp"
 #include "server/system/tls/go_rules.hpp"
+#include "server/system/tls/revocations.hpp"
+#include "server/system/tls/security_level.hpp"
 #include "server/system/tls/subject_name.hpp"
 
+#include <openssl/err.h>
+
 #include <algorithm>
+#include <exception>
 
 namespace conclave::tls {
 
-certificate_filter::certificate_filter(certificate_conditions conditions)
-    : conditions_(std::move(conditions)) {
-    if (!conditions_.revocation_file.empty()) {
-        revocations_ = load_revocations(conditions_.revocation_file);
-    }
-}
+certificate_filter::certificate_filter(
+    const settings& from, std::shared_ptr<const revocation_lists> lists
+)
+    : tries_go_rules_(from.has_go_rules && !from.checks_revocation)
+    , conditions_(from.conditions)
+    , lists_(std::move(lists))
+    , revoked_(from.revoked) {}
 
-int certificate_filter::verify(X509_STORE_CTX* check) const {
-    const STACK_OF(X509)* const sent = X509_STORE_CTX_get0_untrusted(check); // with the first one
-    for (int index = 0; index < sk_X509_num(sent); ++index) {
-        if (is_revoked(sk_X509_value(sent, index))) {
-            return X509_V_ERR_CERT_REVOKED;
+bool certificate_filter::accepts(X509_STORE_CTX* check, bool is_of_client, int security_level)
+    const {
+    ERR_set_mark();
+    int objection = X509_V_ERR_UNSPECIFIED;
+    try {
+        const int bits = security_bits_of(security_level);
+        if (X509_verify_cert(check) == 1 ||
+            (tries_go_rules_ && has_chain_for_go(check, is_of_client, bits))) {
+            objection = objection_to(peer_chain{check});
+            X509_STORE_CTX_set_error(check, objection);
         }
+    } catch (const std::exception&) { // it must not pass through OpenSSL
+        X509_STORE_CTX_set_error(check, X509_V_ERR_OUT_OF_MEM);
     }
-    return has_allowed_name(X509_STORE_CTX_get0_cert(check)) ? X509_V_OK : X509_V_ERR_CERT_REJECTED;
+    ERR_pop_to_mark(); // or the next wait for input would count as a failure
+    return objection == X509_V_OK;
 }
 
-bool certificate_filter::is_revoked(const X509* certificate) const {
-    const ASN1_INTEGER* const serial = X509_get0_serialNumber(certificate);
-    return std::ranges::any_of(revocations_, [serial](const revocation_pointer& each) {
-        return X509_CRL_get0_by_serial(each.get(), nullptr, serial) != 0;
-    });
+int certificate_filter::objection_to(const peer_chain& chain) const {
+    if (lists_->revokes(chain) || (revoked_ != nullptr && revoked_->contains(chain))) {
+        return X509_V_ERR_CERT_REVOKED;
+    }
+    return has_allowed_name(chain.verified.front().get()) ? X509_V_OK : X509_V_ERR_CERT_REJECTED;
 }
 
 bool certificate_filter::has_allowed_name(X509* certificate) const {

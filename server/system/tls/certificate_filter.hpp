@@ -1,30 +1,30 @@
-/// Refuses trusted certificates by their names and serial numbers.
+/// Decides whether a listener accepts the certificate of the other side.
 #pragma once
 
-#include "common/certificates/openssl.hpp"
+#include "server/system/tls/revocation_lists.hpp"
 #include "server/system/tls/settings.hpp"
 
-#include <vector>
+#include <memory>
 
 namespace conclave::tls {
 
-/// As in etcd, a revocation list is only a set of serial numbers: its issuer, signature and dates
-/// are not checked. Immutable; any thread.
+/// Adds Go's rules, revocations and the allowed names to OpenSSL's verification. Immutable; any
+/// thread.
 class certificate_filter {
 public:
-    /// Reads the revocation lists.
-    /// @throws std::runtime_error with a sentence for the operator
-    explicit certificate_filter(certificate_conditions conditions);
+    certificate_filter(const settings& from, std::shared_ptr<const revocation_lists> lists);
 
-    /// @return X509_V_OK, X509_V_ERR_CERT_REVOKED, or X509_V_ERR_CERT_REJECTED for another name
-    [[nodiscard]] int verify(X509_STORE_CTX* check) const;
+    /// The reason for a refusal is the error of `check`: X509_V_ERR_CERT_REJECTED for another name.
+    [[nodiscard]] bool accepts(X509_STORE_CTX* check, bool is_of_client, int security_level) const;
 
 private:
-    [[nodiscard]] bool is_revoked(const X509* certificate) const;
+    [[nodiscard]] int objection_to(const peer_chain& chain) const;
     [[nodiscard]] bool has_allowed_name(X509* certificate) const;
 
+    bool tries_go_rules_;
     certificate_conditions conditions_;
-    std::vector<revocation_pointer> revocations_;
+    std::shared_ptr<const revocation_lists> lists_;
+    const revocations* revoked_;
 };
 
 } // namespace conclave::tls

@@ -3,14 +3,12 @@
 #include "common/certificates/store.hpp"
 #include "server/system/tls/certificate_filter.hpp"
 #include "server/system/tls/cipher_suites.hpp"
-#include "server/system/tls/go_rules.hpp"
 #include "server/system/tls/security_level.hpp"
 #include "server/system/tls/trust_anchors.hpp"
 
 #include <conclave/log_line.hpp>
 
 #include <fmt/format.h>
-#include <openssl/err.h>
 
 #include <algorithm>
 #include <cstring>
@@ -83,30 +81,36 @@ void use_own_identity(SSL_CTX* to, const own_identity& own, const settings& from
     }
 }
 
-int verify_also_as_go(X509_STORE_CTX* check, void* filter) {
+int verify_with_filter(X509_STORE_CTX* check, void* filter) {
     const auto* const on = static_cast<const SSL*>(
         X509_STORE_CTX_get_ex_data(check, SSL_get_ex_data_X509_STORE_CTX_idx())
     );
-    const int bits = security_bits_of(SSL_get_security_level(on));
-    ERR_set_mark();
-    const bool is_valid =
-        X509_verify_cert(check) == 1 || has_chain_for_go(check, SSL_is_server(on) == 1, bits);
-    if (is_valid) {
-        X509_STORE_CTX_set_error(check, static_cast<certificate_filter*>(filter)->verify(check));
-    }
-    ERR_pop_to_mark(); // or the next wait for input would count as a failure
-    return is_valid && X509_STORE_CTX_get_error(check) == X509_V_OK ? 1 : 0;
+    return static_cast<int>(static_cast<const certificate_filter*>(filter)->accepts(
+        check, SSL_is_server(on) == 1, SSL_get_security_level(on)
+    ));
 }
 
 /// OpenSSL's context owns the filter, because sessions may outlive the `context`.
-void use_go_rules(SSL_CTX* to, const certificate_conditions& conditions) {
-    const auto free_filter = [](void*, void* filter, CRYPTO_EX_DATA*, int, long, void*) {
-        delete static_cast<certificate_filter*>(filter);
+const certificate_filter* use_filter(SSL_CTX* to, std::unique_ptr<certificate_filter> filter) {
+    const auto free_filter = [](void*, void* owned, CRYPTO_EX_DATA*, int, long, void*) {
+        delete static_cast<certificate_filter*>(owned);
     };
     static const int slot = SSL_CTX_get_ex_new_index(0, nullptr, nullptr, nullptr, free_filter);
-    auto filter = std::make_unique<certificate_filter>(conditions);
     must(SSL_CTX_set_ex_data(to, slot, filter.get()) == 1, "set up TLS");
-    SSL_CTX_set_cert_verify_callback(to, &verify_also_as_go, filter.release());
+    SSL_CTX_set_cert_verify_callback(to, &verify_with_filter, filter.get());
+    return filter.release();
+}
+
+own_identity identity_in(SSL_CTX* from) {
+    EVP_PKEY* const key = SSL_CTX_get0_privatekey(from);
+    must(EVP_PKEY_up_ref(key) == 1, "use a private key");
+    own_identity own{key_pointer{key}, share(SSL_CTX_get0_certificate(from)), {}};
+    STACK_OF(X509)* chain = nullptr;
+    SSL_CTX_get0_chain_certs(from, &chain);
+    for (int index = 0; index < sk_X509_num(chain); ++index) {
+        own.intermediates.push_back(share(sk_X509_value(chain, index)));
+    }
+    return own;
 }
 
 int verify_mode(client_auth wanted) {
@@ -145,8 +149,11 @@ int choose_protocol(
 
 } // namespace
 
-context::context(const settings& from)
-    : native_(SSL_CTX_new(TLS_method())), has_go_rules_(from.has_go_rules) {
+context::context(const settings& from, const context* identity_of)
+    : native_(SSL_CTX_new(TLS_method()))
+    , has_go_rules_(from.has_go_rules)
+    , listener_(from.listener)
+    , revoked_(from.revoked) {
     SSL_CTX* const made = native_.get();
     must(made != nullptr, "set up TLS");
     set_behaviour(made);
@@ -159,7 +166,9 @@ context::context(const settings& from)
             each
         ));
     }
-    const own_identity own = load_own_identity(from.key_store, role::server);
+    const own_identity own = identity_of != nullptr
+                                 ? identity_in(identity_of->native())
+                                 : load_own_identity(from.key_store, role::server);
     use_own_identity(made, own, from);
     trust whom;
     if (from.authentication != client_auth::none) {
@@ -173,10 +182,9 @@ context::context(const settings& from)
         }
         use_trust_anchors(made, whom, from);
         std::ranges::move(describe_expired_anchors(whom, from), std::back_inserter(warnings_));
-        if (has_go_rules_ && !from.checks_revocation) {
-            use_go_rules(made, from.conditions);
-        }
     }
+    lists_ = std::make_shared<const revocation_lists>(from);
+    filter_ = use_filter(made, std::make_unique<certificate_filter>(from, lists_));
     expiry_ = find_expiry(own, whom);
     SSL_CTX_set_verify(made, verify_mode(from.authentication), nullptr);
     if (from.application_protocols != nullptr) {
@@ -196,6 +204,9 @@ std::vector<std::string> files_of(const settings& from) {
     std::vector<std::string> all = files_of(from.key_store);
     const std::vector<std::string> of_trust = files_of(from.trust_store);
     all.insert(all.end(), of_trust.begin(), of_trust.end());
+    for (const store_settings& each : from.revocation_stores) {
+        std::ranges::move(files_of(each), std::back_inserter(all));
+    }
     all.push_back(from.conditions.revocation_file);
     return all;
 }

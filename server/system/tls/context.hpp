@@ -7,6 +7,9 @@
 
 namespace conclave::tls {
 
+class certificate_filter;
+class revocation_lists;
+
 /// Own key and certificate, whom to believe, protocols and ciphers; for both sides of connections.
 /// Immutable; any thread. Sessions made from it may outlive it.
 ///
@@ -14,13 +17,23 @@ namespace conclave::tls {
 /// is, so a certificate that is taken out of the trust store is out with the next connection.
 class context {
 public:
-    /// Reads the files.
+    /// Reads the files. With `identity_of`, that context's key and certificates replace the key
+    /// store.
     /// @throws std::runtime_error with a sentence for the operator
-    explicit context(const settings& from);
+    explicit context(const settings& from, const context* identity_of = nullptr);
 
     [[nodiscard]] SSL_CTX* native() const { return native_.get(); }
 
     [[nodiscard]] bool has_go_rules() const { return has_go_rules_; }
+
+    [[nodiscard]] const std::string& listener() const { return listener_; }
+
+    /// May be null.
+    [[nodiscard]] revocations* revoked() const { return revoked_; }
+
+    [[nodiscard]] const std::shared_ptr<const revocation_lists>& lists() const { return lists_; }
+
+    [[nodiscard]] const certificate_filter& filter() const { return *filter_; }
 
     [[nodiscard]] const certificate_expiry& expiry() const { return expiry_; }
 
@@ -30,6 +43,10 @@ public:
 private:
     context_pointer native_;
     bool has_go_rules_;
+    std::string listener_;
+    revocations* revoked_;
+    std::shared_ptr<const revocation_lists> lists_;
+    const certificate_filter* filter_ = nullptr; ///< owned by `native_`
     certificate_expiry expiry_;
     std::vector<std::string> warnings_;
 };

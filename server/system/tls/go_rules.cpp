@@ -31,6 +31,16 @@ public:
         return is_usable(first) && (is_trusted(first) || can_continue());
     }
 
+    /// Replaces the chain at which OpenSSL has given up, because revocation looks at it.
+    void record_chain() const {
+        certificates_pointer found{sk_X509_new_reserve(nullptr, static_cast<int>(chain_.size()))};
+        must(found != nullptr, "verify a certificate");
+        for (X509* const each : chain_) {
+            sk_X509_push(found.get(), share(each).release());
+        }
+        X509_STORE_CTX_set0_verified_chain(check_, found.release());
+    }
+
 private:
     [[nodiscard]] certificates_pointer trusted_with(const X509_NAME* subject) const {
         return certificates_pointer{X509_STORE_CTX_get1_certs(check_, subject)};
@@ -97,7 +107,8 @@ private:
     bool can_continue() {
         const certificates_pointer roots = trusted_with(X509_get_issuer_name(chain_.back()));
         for (int index = 0; index < sk_X509_num(roots.get()); ++index) {
-            if (is_next(sk_X509_value(roots.get(), index), true)) {
+            if (X509* const root = sk_X509_value(roots.get(), index); is_next(root, true)) {
+                chain_.push_back(root); // the trust store keeps it alive
                 return true;
             }
         }
@@ -124,7 +135,12 @@ private:
 } // namespace
 
 bool has_chain_for_go(X509_STORE_CTX* check, bool is_of_client, int security_bits) {
-    return chain_search{check, is_of_client, security_bits}.has_chain();
+    chain_search search{check, is_of_client, security_bits};
+    if (!search.has_chain()) {
+        return false;
+    }
+    search.record_chain();
+    return true;
 }
 
 bool has_name_for_go(X509* certificate, std::string_view host) {

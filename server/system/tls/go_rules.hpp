@@ -8,7 +8,8 @@
 namespace conclave::tls {
 
 /// Go tries each authority of a name by its signature, and ignores the key usage of the first
-/// certificate. It does not look at revocation lists.
+/// certificate. It does not look at revocation lists. The chain that it finds becomes that of
+/// `check`.
 /// @param security_bits  that all keys and signatures must have
 [[nodiscard]] bool has_chain_for_go(X509_STORE_CTX* check, bool is_of_client, int security_bits);
 

@@ -1,6 +1,7 @@
 #include "server/system/tls/session.hpp"
 
 #include "server/system/tls/go_rules.hpp"
+#include "server/system/tls/peer_chain.hpp"
 #include "server/system/tls/socket_bio.hpp"
 #include "server/system/tls/subject_name.hpp"
 
@@ -41,7 +42,11 @@ std::string verification_text(const SSL* of, bool has_go_rules) {
 } // namespace
 
 session::session(const context& shared, int descriptor, side own, const std::string& dialed_host)
-    : native_(SSL_new(shared.native())), has_go_rules_(shared.has_go_rules()) {
+    : native_(SSL_new(shared.native()))
+    , descriptor_(descriptor)
+    , has_go_rules_(shared.has_go_rules())
+    , listener_(shared.listener())
+    , revoked_(shared.revoked()) {
     bio_pointer socket = make_socket_bio(descriptor);
     if (native_ == nullptr || socket == nullptr) {
         throw std::runtime_error{"cannot set up a TLS session: " + take_error_text()};
@@ -81,6 +86,13 @@ progress session::outcome_of(int returned) {
     return progress::failed;
 }
 
+bool session::has_failed() {
+    if (failure_.empty() && entry_ && entry_->is_revoked()) {
+        failure_ = "its certificate was revoked";
+    }
+    return !failure_.empty();
+}
+
 progress session::shake_hands() {
     ERR_clear_error();
     errno = 0;
@@ -89,10 +101,14 @@ progress session::shake_hands() {
     // see all that OpenSSL holds after a change of keys.
     holds_input_ = is == progress::done;
     const X509* const certificate = SSL_get0_peer_certificate(native_.get());
-    if (is == progress::done && certificate != nullptr) {
-        peer_subject_ = subject_text(X509_get_subject_name(certificate));
+    if (is != progress::done || certificate == nullptr) {
+        return is;
     }
-    return is;
+    peer_subject_ = subject_text(X509_get_subject_name(certificate));
+    if (revoked_ != nullptr) {
+        entry_.emplace(*revoked_, listener_, descriptor_, peer_chain{native_.get()});
+    }
+    return has_failed() ? progress::failed : progress::done;
 }
 
 bytes session::peer_common_name() const {
@@ -105,7 +121,7 @@ bool session::awaits_rest_of_record() const {
 }
 
 transfer session::read_some(std::span<char> into) {
-    if (!failure_.empty()) {
+    if (has_failed()) {
         return {progress::failed, 0};
     }
     std::size_t size = 0;
@@ -130,7 +146,7 @@ transfer session::read_some(std::span<char> into) {
 }
 
 transfer session::write_some(bytes_view from) {
-    if (!failure_.empty()) {
+    if (has_failed()) {
         return {progress::failed, 0};
     }
     ERR_clear_error();
@@ -141,7 +157,7 @@ transfer session::write_some(bytes_view from) {
 }
 
 progress session::end_output() {
-    if (!failure_.empty()) {
+    if (has_failed()) {
         return progress::failed;
     }
     ERR_clear_error();

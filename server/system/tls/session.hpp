@@ -2,6 +2,7 @@
 #pragma once
 
 #include "server/system/tls/context.hpp"
+#include "server/system/tls/revocations.hpp"
 
 #include <conclave/types.hpp>
 
@@ -26,7 +27,8 @@ struct transfer {
 };
 
 /// Speaks TLS on a socket that does not block. One thread at a time. The socket belongs to somebody
-/// else and must be open whenever a method is called that may use it.
+/// else and must be open whenever a method is called that may use it, and until `release_socket`
+/// or the destructor: a revocation shuts it down from another thread.
 ///
 /// The other side can make it hold a few records' worth of memory, and nothing while it is idle. It
 /// cannot keep a call from returning: what a call takes from the socket is bounded.
@@ -56,6 +58,9 @@ public:
     /// Tells the other side that nothing more follows.
     [[nodiscard]] progress end_output();
 
+    /// Call it before the socket is closed, unless the session is destroyed first.
+    void release_socket() { entry_.reset(); }
+
     /// What went wrong, as a part of a sentence. Precondition: something has failed.
     [[nodiscard]] const std::string& failure() const { return failure_; }
 
@@ -74,9 +79,14 @@ public:
 
 private:
     progress outcome_of(int returned);
+    [[nodiscard]] bool has_failed();
 
     ssl_pointer native_;
+    int descriptor_;
     bool has_go_rules_;
+    std::string listener_;
+    revocations* revoked_;
+    std::optional<revocations::entry> entry_; ///< while the other side has a certificate
     std::optional<bytes> peer_subject_;
     std::string failure_;
     bool holds_input_ = false;

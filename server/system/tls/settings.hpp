@@ -8,6 +8,8 @@
 
 namespace conclave::tls {
 
+class revocations;
+
 /// What an acceptor asks of the other side. Whatever certificate is shown must be trusted.
 enum class client_auth {
     none, ///< no certificate
@@ -22,6 +24,13 @@ struct certificate_conditions {
     std::string revocation_file{}; ///< DER or PEM; no serial number of its chain is listed there
 };
 
+/// What the other servers verify in this server's certificate. Nothing, for a client port.
+struct peer_demands {
+    bool as_acceptor = false;
+    bool as_dialer = false;
+    std::vector<std::string> hosts{}; ///< it must name one of them, if there are any
+};
+
 struct settings {
     store_settings key_store;   ///< the own key, its certificate and those between it and the root
     store_settings trust_store; ///< trusted certificates; in PEM, revocation lists as well
@@ -30,6 +39,9 @@ struct settings {
     /// In the order of preference, as Java or OpenSSL names them; empty: those of OpenSSL.
     std::vector<std::string> cipher_suites;
     bool checks_revocation = false; ///< by the lists in the trust store, which must then be there
+    /// Trust stores, also of other listeners, whose lists hold for the CAs that have signed them.
+    std::vector<store_settings> revocation_stores{};
+    revocations* revoked = nullptr; ///< the server's; null in programs that serve nothing
     /// What an acceptor speaks inside of TLS, preferred first, in the form of ALPN: each name after
     /// its length, as in "\x02h2". A constant, because it is read during each handshake. Null: it
     /// does not say. A client that offers none of them is accepted all the same.
@@ -39,8 +51,9 @@ struct settings {
     bool ignores_anchor_dates = false;
 
     bool has_go_rules = false;           ///< it also accepts the chains and names that Go accepts
-    certificate_conditions conditions{}; ///< they count only with `has_go_rules`
+    certificate_conditions conditions{}; ///< from the flags of the program `etcd`
 
+    peer_demands demands{};
     std::string listener{}; ///< its name in the metrics and in warnings
 };
 

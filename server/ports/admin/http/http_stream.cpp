@@ -147,6 +147,9 @@ void http_stream::cancel() {
 }
 
 void http_stream::close() {
+    if (tls_) {
+        tls_->release_socket();
+    }
     error_code ignored; // the descriptor is gone in any case
     socket_.close(ignored);
     if (awaits_turn()) {

@@ -110,6 +110,9 @@ void stream_socket::end_output(error_code& failed) {
 }
 
 void stream_socket::close() {
+    if (tls_ != nullptr) {
+        tls_->release_socket();
+    }
     if (slot_) {
         poller_.remove(*std::exchange(slot_, std::nullopt));
     }

@@ -182,6 +182,7 @@ private:
         tcp_socket moved{shard_.context()};
         moved.assign(peer_.protocol(), descriptor, failed);
         if (failed) {
+            session_.reset(); // before its socket
             ::close(descriptor);
             return finish();
         }
@@ -239,6 +240,7 @@ private:
         }
         owner_.turns_->release(turn_);
         deadline_.cancel();
+        session_.reset();   // before its socket
         error_code ignored; // the descriptor is gone in any case
         socket_.close(ignored);
         lease_.release();

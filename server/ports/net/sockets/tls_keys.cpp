@@ -1,5 +1,7 @@
 #include "server/ports/net/sockets/tls_keys.hpp"
 
+#include "server/system/tls/revocations.hpp"
+
 #include <boost/asio/post.hpp>
 
 #include <mutex>
@@ -26,6 +28,12 @@ void publish_expiry(const tls::settings& of, const tls::context& loaded) {
     expiries().entries[&of] = loaded.expiry();
 }
 
+void publish_lists(const tls::context& loaded) {
+    if (loaded.revoked() != nullptr) {
+        loaded.revoked()->replace_lists(loaded.listener(), loaded.lists());
+    }
+}
+
 } // namespace
 
 std::map<std::string, tls::certificate_expiry> certificates_in_use() {
@@ -46,6 +54,7 @@ tls_keys::tls_keys(
     , reloader_(tls::files_of(settings_), std::move(whose))
     , current_(std::make_shared<const tls::context>(settings_)) {
     tls::log_warnings(*current_);
+    publish_lists(*current_);
     publish_expiry(settings_, *current_);
 }
 
@@ -75,6 +84,7 @@ void tls_keys::wait() {
 void tls_keys::load() {
     const auto read = std::make_shared<const tls::context>(settings_);
     tls::log_warnings(*read);
+    publish_lists(*read);
     asio::post(user_, [self = shared_from_this(), read] {
         self->current_ = read;
         publish_expiry(self->settings_, *read);

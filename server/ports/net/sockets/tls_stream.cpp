@@ -87,6 +87,9 @@ public:
     void close(bool abort) override {
         error_code ignored; // the descriptor is gone in any case
         if (!open_) {
+            if (session_ != nullptr) {
+                session_->release_socket();
+            }
             raw_.close(ignored);
             turns_->release(turn_);
         } else if (abort) {
