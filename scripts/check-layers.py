@@ -25,7 +25,7 @@ class Room(NamedTuple):
 
 # For each folder: the name of the module, the modules that it may use, and its libraries. The target of a module is
 # conclave-NAME. "os" stands for files, sockets, processes; "threads" for threads and locks.
-CORE = "common zab rows replica tree session kv entries zookeeper-service etcd-service core"
+CORE = "common access zab rows replica tree session kv entries zookeeper-service etcd-service core"
 MODULES = {
     "common": ("common", "", "fmt boost openssl xxhash"),
     "common/certificates": ("certificates", "common", "fmt openssl os threads"),
@@ -33,12 +33,13 @@ MODULES = {
     "common/files": ("files", "common", "os"),
     "common/network": ("network", "common", "fmt boost os"),
     "common/znode_json": ("znode-json", "common", "json"),
+    "server/core/access": ("access", "common", ""),
     "server/core/zab": ("zab", "common", "fmt xxhash"),
     "server/core/rows": ("rows", "common", "fmt xxhash"),
     "server/core/replica": ("replica", "common zab rows", "fmt"),
-    "server/core/zookeeper/tree": ("tree", "common rows", "fmt xxhash"),
+    "server/core/zookeeper/tree": ("tree", "common access rows", "fmt xxhash"),
     "server/core/zookeeper/sessions": ("session", "common rows replica", "fmt"),
-    "server/core/zookeeper/service": ("zookeeper-service", "common zab rows replica tree session entries", "fmt"),
+    "server/core/zookeeper/service": ("zookeeper-service", "common access zab rows replica tree session entries", "fmt"),
     "server/core/etcd/kv": ("kv", "common rows", "fmt protozero xxhash"),
     "server/core/etcd/service": ("etcd-service", "common zab rows replica kv entries", "fmt"),
     "server/core/entries": ("entries", "common tree kv", "fmt"),
@@ -56,14 +57,14 @@ MODULES = {
     "server/disk/archive": ("archive", "common rows tree kv", "openssl zlib"),
     "server/ports/net": (
         "net",
-        "common rows replica session zookeeper-service etcd-service core certificates tls addresses resources",
+        "common access rows replica session zookeeper-service etcd-service core certificates tls addresses resources",
         "fmt asio boost liburing os threads"),
     "server/ports/http": ("http", "common", "fmt boost"),
     "server/ports/etcd": ("etcd", "common replica kv net tls prometheus http resources",
                           "fmt asio boost json nghttp2 crypt openssl zlib os threads"),
     "server/ports/admin": (
         "admin",
-        "common replica session kv entries zookeeper-service core tls addresses prometheus znode-json http network",
+        "common access replica session kv entries zookeeper-service core tls addresses prometheus znode-json http network",
         "fmt asio boost json os threads"),
     "server/ports/sasl": ("sasl", "common kerberos replica zookeeper-service configuration ownership",
                           "fmt openssl os threads"),

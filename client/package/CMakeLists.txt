@@ -4,7 +4,8 @@
 include(CMakePackageConfigHelpers)
 
 set(targets conclave-common conclave-client-asio conclave-client-asio-ssl conclave-client conclave-client-recipes
-    conclave-coordinator conclave-testing conclave-replica conclave-session conclave-tree conclave-kv conclave-rows conclave-zab)
+    conclave-coordinator conclave-testing conclave-replica conclave-session conclave-tree conclave-kv conclave-rows conclave-zab
+    conclave-access)
 set_target_properties(conclave-common PROPERTIES EXPORT_NAME common)
 set_target_properties(conclave-client-asio PROPERTIES EXPORT_NAME asio)
 set_target_properties(conclave-client-asio-ssl PROPERTIES EXPORT_NAME asio-ssl)

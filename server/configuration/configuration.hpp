@@ -93,7 +93,7 @@ struct settings {
     net::network_settings network;
     net::client_tls_settings secure_clients;
     admin::http_limits admin_limits;
-    admin::access_policy admin_access;
+    access::policy admin_access;
     admin::snapshot_command_policy admin_snapshots;
 
     // Identity and place.

@@ -113,6 +113,12 @@ key_topic authentication_keys(draft& into) {
     auto& authentication = values.core.authentication;
     tree::access_settings& access = values.core.preparation.access;
     std::vector<key_row> keys{
+        {flag("requireAuthorization", access.needs_grants),
+         "Refuse everything that is not granted. A ZooKeeper client other than a super user "
+         "reaches "
+         "only the subtrees that conclave cert has granted to it. etcd authentication is enabled "
+         "with the user root, and cannot be disabled. The admin endpoint serves only operators. "
+         "Set it on all servers."},
         {yes_or_no("skipACL", access.skip_acl),
          "Ignore all ACLs (yes or no). Use this only to repair ACLs whose passwords are lost."},
         {java_flag("DigestAuthenticationProvider.enabled", access.digest_enabled),

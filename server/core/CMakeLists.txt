@@ -1,3 +1,4 @@
+add_subdirectory(access)
 add_subdirectory(zab)
 add_subdirectory(rows)
 add_subdirectory(replica)

@@ -6,6 +6,7 @@
 #include "server/core/zookeeper/service/login_port.hpp"
 #include "server/core/zookeeper/sessions/client_table.hpp"
 
+#include <optional>
 #include <vector>
 
 namespace conclave::core {
@@ -14,6 +15,8 @@ struct outputs : replica::outputs {
     std::vector<zookeeper::client_output> clients;
     std::vector<zookeeper::login_token> logins; ///< check each, then report `on_login`
     std::vector<kv::call_output> calls;         ///< messages to etcd clients
+    /// If set, the ports refuse the certificates with these fingerprints from now on.
+    std::optional<std::vector<bytes>> revocations;
 };
 
 } // namespace conclave::core

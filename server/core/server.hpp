@@ -28,6 +28,9 @@ public:
 
     [[nodiscard]] const etcd::service& etcd() const { return etcd_; }
 
+    /// Those of the configuration, and those that clients have switched on.
+    [[nodiscard]] access::policy protections() const;
+
     /// To be called after each batch of inputs.
     void take_outputs(outputs& into, conclave::replica::instant now);
 
@@ -41,6 +44,8 @@ public:
     void reset_statistics();
 
 private:
+    const access::policy configured_protections_;
+    const bool has_etcd_port_;
     zookeeper::service zookeeper_;
     etcd::service etcd_;
 };

@@ -141,6 +141,9 @@ public:
             loop_.set_audit(append);
             view_.calls().set_audit(append);
         }
+        loop_.set_revocation_receiver(
+            std::bind_front(&tls::revocations::replace, configured.client_tls.revoked)
+        );
         reporter_.emplace(
             loop_.context(), view_, settings_, ensemble_ ? &ensemble_->network() : nullptr
         );
@@ -358,8 +361,6 @@ private:
             return etcd_.is_open() ? etcd_addresses_text(configured.etcd) : std::string{};
         };
         made.key_quota = settings_.keys.quota;
-        made.etcd_needs_certificates =
-            configured.etcd.authentication == configuration::client_auth::need;
         made.summaries = [this] {
             return std::vector{
                 make_summary("fsynctime", storage_.sync_statistics()),

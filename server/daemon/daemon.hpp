@@ -22,7 +22,7 @@ struct member_view {
     const zab::membership& members; ///< as applied
     bool is_published = false;      ///< the replicated state has its name and client URLs
     bool has_leader = false;
-    bool is_dropped = false; ///< by --force-new-cluster on another member
+    bool is_dropped = false; ///< removed, or left behind by --force-new-cluster
     bool awaits_vote =
         false; ///< it is to vote, but the members do not count its data directory yet
     bool is_catching_up = false; ///< with a leader, so that it does not serve yet

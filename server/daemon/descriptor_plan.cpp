@@ -44,7 +44,8 @@ descriptor_plan plan_descriptors(const configuration::settings& configured) {
     if (configuration::is_ensemble(configured)) {
         // Its link, a dial, and the files that a snapshot and old log entries are read from.
         constexpr std::size_t count_per_member = 4;
-        reserved += made.peer_handshake_count_max + peers.stranger_count_max +
+        constexpr std::size_t count_for_newcomers = 16;
+        reserved += made.peer_handshake_count_max + count_for_newcomers +
                     count_per_member * configured.members.servers.size();
     }
 

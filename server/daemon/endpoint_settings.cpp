@@ -45,14 +45,6 @@ std::vector<std::string> warnings_of(const configuration::loaded& read) {
     return warnings;
 }
 
-/// A certificate counts as required if no port admits ZooKeeper clients without one.
-std::vector<bytes> client_schemes(const configuration::settings& configured) {
-    const bool needs_certificate =
-        configured.listeners.empty() && !configured.secure_listeners.empty() &&
-        configured.client_tls.authentication == configuration::client_auth::need;
-    return needs_certificate ? std::vector<bytes>{"x509"} : enforced_schemes(configured);
-}
-
 /// The lines of a file that sets nothing; defaults that follow from other keys follow from those in
 /// effect.
 std::vector<std::string> default_configuration(const configuration::settings& configured) {
@@ -98,8 +90,7 @@ admin::endpoint_settings make_endpoint_settings(const configuration::loaded& rea
     made.limits = configured.admin_limits;
     made.limits.connection_count_max = plan_descriptors(configured).admin_count_max;
     made.command_url = configured.admin_command_url;
-    made.access = configured.admin_access;
-    made.access.client_schemes = client_schemes(configured);
+    made.access = make_protections(configured);
     if (made.door && !configured.admin_token_file.empty()) {
         operator_token chosen = read_operator_token(configured.admin_token_file);
         made.credentials.token = std::move(chosen.text);

@@ -123,7 +123,7 @@ void etcd_port::deliver(std::vector<kv::call_output> answers) {
 std::shared_ptr<const bytes> etcd_port::make_metrics() {
     const replica::instant now = loop_.begin_input();
     return std::make_shared<const bytes>(
-        etcd_metrics_text(view_.measured_now(now), replica_, *endpoint_, now)
+        etcd_metrics_text(view_.measured_now({}, now), replica_, *endpoint_, now)
     );
 }
 

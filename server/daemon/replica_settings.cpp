@@ -63,6 +63,22 @@ std::vector<bytes> enforced_schemes(const configuration::settings& configured) {
     return configured.enforce_auth_enabled ? configured.enforce_auth_schemes : std::vector<bytes>{};
 }
 
+/// A certificate counts as required if no port admits ZooKeeper clients without one.
+access::policy make_protections(const configuration::settings& configured) {
+    using configuration::client_auth;
+    const bool needs_grants = configured.core.preparation.access.needs_grants;
+    const bool has_plain_port = !configured.listeners.empty();
+    access::policy made = configured.admin_access;
+    made.client_schemes =
+        !has_plain_port && configured.client_tls.authentication == client_auth::need
+            ? std::vector<bytes>{"x509"}
+            : enforced_schemes(configured);
+    made.are_nodes_closed =
+        needs_grants || (!has_plain_port && configured.secure_listeners.empty());
+    made.are_keys_closed = needs_grants || configured.etcd.authentication == client_auth::need;
+    return made;
+}
+
 bool names_other_voters(const configuration::settings& configured) {
     const auto is_other_voter = [&](const zab::member& each) {
         return each.is_voter && each.id != configured.server;
@@ -107,6 +123,10 @@ core::settings make_replica_settings(
         made.authentication.sasl_super_users.push_back(name);
     }
     made.authentication.enforced_schemes = enforced_schemes(configured);
+    made.protections = make_protections(configured);
+    made.has_etcd_port =
+        !configured.etcd.listeners.empty() || !configured.etcd.secure_listeners.empty();
+    made.keys.requires_login = made.preparation.access.needs_grants;
     made.keys.peer_scheme = configured.quorum_uses_tls ? "https" : "http";
     made.keys.quota = quota_of(made.keys.quota);
     made.keys.unsent_answers_max = std::size_t{4} << 20U;

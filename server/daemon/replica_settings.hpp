@@ -12,6 +12,9 @@ namespace conclave {
 /// A ZooKeeper client needs an identity of one of these schemes; empty if it needs none.
 [[nodiscard]] std::vector<bytes> enforced_schemes(const configuration::settings& configured);
 
+/// Derives what each port may show from the settings of all ports.
+[[nodiscard]] access::policy make_protections(const configuration::settings& configured);
+
 /// `damage` describes a damaged checkpoint, and is empty for a sound one.
 [[nodiscard]] core::settings make_replica_settings(
     const configuration::settings& configured,

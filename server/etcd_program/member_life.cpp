@@ -41,10 +41,10 @@ std::optional<std::chrono::milliseconds> member_life::observe(const member_view&
     }
     if (now.is_dropped) {
         log(log_level::warning,
-            "the member has been permanently removed from the cluster by another one that was "
-            "started with --force-new-cluster. If that one has the right data, add this member "
-            "again and start it on an empty directory. Otherwise stop that one, and start this "
-            "member again: its data are unchanged");
+            "the member has been permanently removed from the cluster, by etcdctl member remove or "
+            "by another one that was started with --force-new-cluster. To use it again, add it and "
+            "start it on an empty directory. If the forced member has the wrong data, stop that "
+            "one, and start this member again: its data are unchanged");
         return std::nullopt;
     }
     report_links(now);

@@ -85,7 +85,8 @@ public:
         : context_(context)
         , driver_(driver)
         , view_(driver.server(), {})
-        , links_(driver.server().self(), {1}, 1, {}) {
+        , links_(driver.server().self(), {1}, 1) {
+        links_.set_expected([](server_id) { return std::vector<std::string>{"peer"}; });
         links_.set_cluster(driver.server().cluster().value());
     }
 

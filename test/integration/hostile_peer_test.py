@@ -43,7 +43,7 @@ def frame(payload):
 
 
 def hello(sender, addressee, cluster=bytes(16), storage=b"s" * 16, boot=1):
-    return frame(b"\x01" + HELLO_MAGIC + struct.pack(">HHII", 1, 1, sender, addressee) + cluster + storage +
+    return frame(b"\x01" + HELLO_MAGIC + struct.pack(">HHII", 9, 10, sender, addressee) + cluster + storage +
                  struct.pack(">QQ", boot, 0))
 
 
@@ -122,14 +122,24 @@ class HostilePeers(testbed.TestCase):
             connection.shutdown(socket.SHUT_WR)
             self.assert_closed(connection)
 
-    def test_what_a_stranger_says_on_a_link_ends_it(self):
+    def test_a_server_that_nobody_added_gets_only_a_refusal(self):
+        answer = self.dial(hello(200, self.number) + OPEN).makefile("rb").read()
+        self.assertEqual(answer[8:11], b"\x04\x00\x07")
+        self.assertEqual(len(answer), 4 + struct.unpack_from(">I", answer)[0])
+
+    def test_nonsense_on_a_link_ends_it(self):
+        absent = self.ensemble.followers()[1]
+        claimed = self.ensemble.index(absent) + 1
+        absent.kill()
+        await_that(lambda: f"peer link down peer={claimed}" in self.leader.log(), "the leader has lost the link")
         octets = random.Random(testbed.seed())
         for _ in range(100):
             # The greater id opens the link; then anything.
-            connection = self.dial(hello(200, self.number) + OPEN)
+            connection = self.dial(hello(claimed, self.number) + (OPEN if claimed > self.number else READY))
             connection.sendall(frame(octets.randbytes(octets.randrange(1, 300))))
             connection.shutdown(socket.SHUT_WR)
             self.assert_closed(connection)
+        self.assertIn("not a valid message", self.leader.log())
 
     def test_a_stranger_that_is_silent_for_ever_is_bounded(self):
         silent = [self.dial() for _ in range(4 * HANDSHAKES_MAX)]

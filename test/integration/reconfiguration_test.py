@@ -62,10 +62,11 @@ class Fleet:
         return self
 
     def join(self, number, role="participant", known=(1, 2, 3)):
-        """Starts a server that knows the others and itself, and waits until it serves, without a vote."""
+        """Starts a server that knows the others and itself, and waits until they have all refused it."""
         node = self.add(number, {**{each: "participant" for each in known}, number: role})
         node.launch()
-        node.await_serving()
+        for each in known:
+            node.await_log(f"refused by server peer={each}")
         return node
 
     def client(self, *numbers):
@@ -393,7 +394,7 @@ class ChangeTest(FleetTest):
         admin = fleet.client(1, 2, 3)
         for number in (4, 5):
             fleet.join(number)
-            self.assertEqual(fleet.mode(number), "observer")
+            self.assertEqual(fleet.mode(number), "")
             text = self.reconfig(admin, joining=fleet.line(number))
             self.assertIn(number, ids_of(text))
             load.await_more()
@@ -425,6 +426,7 @@ class ChangeTest(FleetTest):
         fleet = self.servers
         fleet.join(4, "observer")
         self.reconfig(fleet.client(1), joining=fleet.line(4, "observer"))
+        fleet.nodes[4].await_serving()
         observer, elsewhere = fleet.client(4), fleet.client(1)
         observer.create("/from-observer", b"1")
         heard = threading.Event()
@@ -528,6 +530,26 @@ class ChangeTest(FleetTest):
         except NewConfigNoQuorumError:
             pass
         return False
+
+    def test_a_member_that_has_missed_a_change_follows_the_new_server(self):
+        fleet = self.servers
+        absent, _ = fleet.followers()
+        fleet.join(4)
+        fleet.nodes[absent].kill()
+        others = [each for each in (1, 2, 3) if each != absent]
+        self.reconfig(fleet.client(*others), joining=fleet.line(4))  # it needs the new server for a quorum
+        fleet.nodes[others[0]].kill()
+        fleet.nodes[absent].launch()
+        fleet.nodes[absent].await_serving()  # three of four votes
+        self.assertEqual(ids_of(config_of(fleet.client(absent))), {1, 2, 3, 4})
+
+    def test_a_client_without_the_right_to_add_a_server_gets_it_no_data(self):
+        fleet = self.servers
+        for number in (4, 5):
+            fleet.join(number)
+        members = ",".join(fleet.line(each) for each in (fleet.leader(), 4, 5))
+        self.assertNotEqual(self.session(fleet.nodes[1]).call("reconfig", members=members)["err"], 0)
+        self.assertNotRegex(fleet.nodes[fleet.leader()].log(), "peer link up peer=[45]")
 
     def test_a_joiner_does_not_count_before_it_is_a_member(self):
         fleet = self.servers

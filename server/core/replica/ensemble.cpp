@@ -20,6 +20,7 @@ void replica::on_link_up(server_id peer, instant now, std::uint16_t version) {
     second_ensemble_.forget(peer);
     history_.versions().note_link(peer, version);
     member_changes_.send_own_lines(peer);
+    member_changes_.send_logged_members(peer);
     core_->advance(now.monotonic, now.wall_ms);
     core_->link_up(peer);
     note_disk_of(peer, false); // until its first report
@@ -42,6 +43,9 @@ void replica::on_link_down(server_id peer, zab::link_loss why, instant now) {
 
 void replica::on_link_refused(server_id peer, link_refusal why, instant now) {
     now_ = now;
+    if (members().find(peer) == nullptr) {
+        member_changes_.outsiders().note_refusal(peer, now.monotonic);
+    }
     if (why.is_member) {
         core_->link_refused(peer, why.may_have_data);
     } else if (why.may_have_data) {
@@ -129,6 +133,8 @@ void replica::on_message(server_id from, peer_message message) {
         on_link_rate(relayed->receiver, relayed->measured);
     } else if (auto* configured = std::get_if<configured_members_message>(&message)) {
         member_changes_.on_server_lines(from, std::move(configured->listed));
+    } else if (auto* logged = std::get_if<logged_members_message>(&message)) {
+        member_changes_.outsiders().learn(std::move(logged->logged));
     }
 }
 

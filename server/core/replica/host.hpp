@@ -133,6 +133,10 @@ public:
     [[nodiscard]] virtual std::optional<zab::membership> with_quorum(zab::membership next
     ) const = 0;
 
+    /// Lets the new servers of a permitted reconfiguration catch up.
+    /// @return true while the reconfiguration should wait for them
+    [[nodiscard]] virtual bool invite(const zab::membership& wanted) = 0;
+
     /// Only within `service::prepare`. The outcome comes by `service::on_members_changed`.
     virtual void propose_members(const write_request& asked, zab::membership next) = 0;
 

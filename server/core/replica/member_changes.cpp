@@ -53,13 +53,44 @@ void member_changes::send_own_lines(server_id to) {
     }
 }
 
+void member_changes::send_logged_members(server_id to) {
+    if (host_.version_of(to) >= peer_version_of_logged_members &&
+        core_->members().version() != zxid{}) {
+        host_.send(to, encode_message(logged_members_message{both_sides_of(core_->members())}));
+    }
+}
+
+/// The lines of a named member are only its copy of an earlier membership.
+std::vector<bytes> member_changes::lines_of_outsider(server_id peer) const {
+    std::vector<bytes> lines =
+        newcomers_.lines_of(peer, core_->members().version(), host_.time_of_input().monotonic);
+    if (has_named_members(core_->members().stable)) {
+        return lines;
+    }
+    std::vector<server_id> authors = core_->members().servers();
+    authors.push_back(settings_.self);
+    for (const server_id each : authors) {
+        const zab::membership* const listed = configured_.list_of(each);
+        if (const zab::member* const found = listed != nullptr ? listed->find(peer) : nullptr) {
+            lines.push_back(found->address);
+        }
+    }
+    return lines;
+}
+
 void member_changes::on_serving() {
     next_warning_.reset();
     configured_.compare_again();
     warn_of_other_lines();
 }
 
-void member_changes::on_tick() {
+void member_changes::on_tick(const std::map<server_id, std::uint16_t>& linked) {
+    if (const zxid logged = core_->members().version();
+        std::exchange(told_version_, logged) != logged) {
+        for (const auto& [peer, version] : linked) {
+            send_logged_members(peer);
+        }
+    }
     if (!configured_.is_settled() && !host_.place().is_alone && host_.place().is_leading &&
         core_->can_change_membership()) {
         settings_.has_declared_members ? approach_declared_members() : adopt_configured_members();

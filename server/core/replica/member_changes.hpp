@@ -5,8 +5,10 @@
 #include "server/core/replica/configured_members.hpp"
 #include "server/core/replica/declared_status.hpp"
 #include "server/core/replica/host.hpp"
+#include "server/core/replica/newcomers.hpp"
 #include "server/core/zab/core.hpp"
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -44,15 +46,23 @@ public:
     /// See `replica::preview_members`.
     void preview_own_lines(std::optional<zab::membership> listed) { preview_ = std::move(listed); }
 
-    /// `version`: of the protocol on the link.
     void send_own_lines(server_id to);
+
+    /// A member that has missed a change must admit the servers that the change has added.
+    void send_logged_members(server_id to);
+
+    [[nodiscard]] newcomers& outsiders() { return newcomers_; }
+
+    /// See `replica::lines_of_outsider`.
+    [[nodiscard]] std::vector<bytes> lines_of_outsider(server_id peer) const;
 
     void on_link_down(server_id peer) { configured_.forget(peer); }
 
     /// This server has begun to lead or to follow.
     void on_serving();
 
-    void on_tick();
+    /// `linked`: the servers that have a link, with its protocol version.
+    void on_tick(const std::map<server_id, std::uint16_t>& linked);
 
     /// The text of the members in force, once after each change.
     [[nodiscard]] std::optional<bytes> take_announcement() {
@@ -97,6 +107,8 @@ private:
     const std::unique_ptr<zab::core>& core_;
     const std::vector<service*>& services_;
     configured_members configured_;
+    newcomers newcomers_;
+    zxid told_version_; ///< of the membership that all linked servers were sent
     std::optional<own_write> awaiting_activation_;
     std::optional<bytes> announcement_;
     std::optional<zab::membership> preview_;

@@ -189,6 +189,16 @@ server_list list_of(const zab::membership& members) {
     return list;
 }
 
+zab::membership both_sides_of(const zab::membership_state& members) {
+    zab::membership both;
+    both.version = members.version();
+    for (const server_id each : members.servers()) {
+        const zab::member* const next = members.is_joint ? members.pending.find(each) : nullptr;
+        both.members.push_back(next != nullptr ? *next : *members.find(each));
+    }
+    return both;
+}
+
 bytes config_text(const zab::membership& from) {
     bytes lines;
     for (const zab::member& each : from.members) {

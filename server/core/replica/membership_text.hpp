@@ -13,6 +13,9 @@ namespace conclave::replica {
 /// addresses: a server that runs alone.
 [[nodiscard]] bytes config_text(const zab::membership& from);
 
+/// Returns the servers of both sides of a change, with their newest lines and version.
+[[nodiscard]] zab::membership both_sides_of(const zab::membership_state& members);
+
 /// The members by id, known by no storage, each with its line as its address. Weights count only
 /// where there are groups, as in ZooKeeper.
 [[nodiscard]] zab::membership membership_of(const server_list& from);

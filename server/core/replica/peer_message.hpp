@@ -216,11 +216,25 @@ struct echo_message {
     friend bool operator==(const echo_message&, const echo_message&) = default;
 };
 
+/// To every server with a link of version 10, when the link comes up and after each change: the
+/// servers of the newest membership in the sender's log.
+struct logged_members_message {
+    static constexpr std::uint8_t type_number = 82;
+
+    zab::membership logged;
+
+    static void fields(auto& archive, auto& record) { archive(record.logged); }
+
+    friend bool operator==(const logged_members_message&, const logged_members_message&) = default;
+};
+
 /// Of the protocol between servers, which a handshake agrees on for each link. Release 0.5.0 speaks
-/// version 9. Version 10 has added the jump after a restore, and the extensions of a multi.
+/// version 9. Version 10 has added the jump after a restore, the extensions of a multi, and the
+/// `logged_members_message`.
 inline constexpr std::uint16_t peer_version_min = 9;
 inline constexpr std::uint16_t peer_version_max = 10;
 inline constexpr std::uint16_t peer_version_of_restores = 10;
+inline constexpr std::uint16_t peer_version_of_logged_members = 10;
 
 using peer_message = std::variant<
     zab::message,
@@ -235,7 +249,8 @@ using peer_message = std::variant<
     padding_message,
     link_rate_message,
     echo_message,
-    relayed_rate_message>;
+    relayed_rate_message,
+    logged_members_message>;
 
 /// A frame begins with the type of its message. Those below this one belong to the replication
 /// core.

@@ -13,9 +13,11 @@ namespace conclave::replica {
 /// Proposes the write at once if it overtakes nothing, or keeps it for the leader.
 std::uint64_t replica::submit(own_write&& write, bytes_view body) {
     is_announcing_ |= announce_write(body.size());
-    // The writes that waited for this epoch must be on their way first.
+    // The writes that waited for this epoch must be on their way first. Whether a change of the
+    // members can be decided depends on its body, which the request does not hold yet.
     const bool goes_at_once = is_leading() && served_epoch_ == core_->current_epoch() &&
                               !is_announcing_ && !writes_.has_unsent() &&
+                              !write.owner->changes_members(write.request) &&
                               can_take(*write.owner, write.request);
     own_write& added = writes_.add(std::move(write));
     added.submitted = now_.monotonic;

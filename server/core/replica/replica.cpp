@@ -220,7 +220,7 @@ void replica::on_tick(instant now) {
     survey_links_if_late();
     pump();
     expiry_.on_input(limits_.is_overloaded(), now.monotonic);
-    member_changes_.on_tick();
+    member_changes_.on_tick(link_versions_);
     const bool may_propose = may_propose_own();
     for (service* each : services_) {
         each->on_tick();

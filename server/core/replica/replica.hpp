@@ -147,6 +147,12 @@ public:
         member_changes_.preview_own_lines(std::move(listed));
     }
 
+    /// The `server.N` lines by which a server outside of the membership may link with this one:
+    /// those in the files of the members, and those of `newcomers`.
+    [[nodiscard]] std::vector<bytes> lines_of_outsider(server_id peer) const {
+        return member_changes_.lines_of_outsider(peer);
+    }
+
     // ---- queries ----
 
     [[nodiscard]] bool is_leading() const;

@@ -155,6 +155,10 @@ std::optional<zab::membership> service_port::with_quorum(zab::membership next) c
     return replica_.core_->could_decide(next) ? std::optional{std::move(next)} : std::nullopt;
 }
 
+bool service_port::invite(const zab::membership& wanted) {
+    return replica_.member_changes_.outsiders().invite(wanted, time_of_input().monotonic);
+}
+
 void service_port::propose_members(const write_request& asked, zab::membership next) {
     const zxid at = replica_.core_->propose_membership(asked.from, std::move(next));
     replica_.note_proposal(asked.body.size());

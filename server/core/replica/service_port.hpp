@@ -42,6 +42,7 @@ public:
     [[nodiscard]] bool is_caught_up(server_id follower) const override;
     [[nodiscard]] bool can_change_members() const override;
     [[nodiscard]] std::optional<zab::membership> with_quorum(zab::membership next) const override;
+    [[nodiscard]] bool invite(const zab::membership& wanted) override;
     void propose_members(const write_request& asked, zab::membership next) override;
     [[nodiscard]] bool begin_hand_over(server_id to) override;
     void send(server_id to, bytes frame) override;

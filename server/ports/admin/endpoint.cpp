@@ -38,8 +38,7 @@ endpoint::endpoint(endpoint_settings configured, std::function<void(core_gate::q
               server_.call_after(delay, std::move(what));
           },
           settings_.audit,
-          settings_.default_configuration,
-          settings_.access}
+          settings_.default_configuration}
     , clients_(
           core_,
           settings_.clients,

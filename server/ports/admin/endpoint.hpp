@@ -27,7 +27,7 @@ struct endpoint_settings {
     bool is_metrics_door_public = false;   ///< it also has the probes, and asks for no token
     http_limits limits;
     bytes command_url = "/commands";
-    access_policy access;
+    access::policy access;
     credential_settings credentials;
     std::vector<std::string> effective_configuration; ///< lines `key=value`, secrets masked
     std::vector<std::string> default_configuration;   ///< the same lines of an empty file

@@ -96,6 +96,9 @@ void core_loop::close_batch() {
     if (!outputs_.audit.empty() && audit_) {
         audit_(std::exchange(outputs_.audit, {}));
     }
+    if (outputs_.revocations && revocations_) {
+        revocations_(*std::move(outputs_.revocations));
+    }
     deliver_outputs();
     hand_to_logins();
     give_turns();

@@ -89,6 +89,11 @@ public:
         audit_ = std::move(to);
     }
 
+    /// Takes `core::outputs::revocations`, on the core thread; must not wait. Before `run`.
+    void set_revocation_receiver(std::function<void(std::vector<bytes>)> to) {
+        revocations_ = std::move(to);
+    }
+
     /// Takes what the replica answers to etcd clients: on the core thread, at the end of each
     /// batch, also of one without answers, since the replica may want more calls then. Before
     /// `run`.
@@ -223,6 +228,7 @@ private:
     zookeeper::login_port* logins_ = nullptr;
     std::function<void(const bytes&)> on_members_;
     std::function<void(std::vector<replica::audit_event>)> audit_;
+    std::function<void(std::vector<bytes>)> revocations_;
     std::function<void(std::vector<kv::call_output>)> calls_;
     replica::snapshot_port* snapshots_ = nullptr;
     client_network network_;

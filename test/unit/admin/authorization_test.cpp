@@ -14,7 +14,7 @@ namespace {
 using enum verdict;
 
 verdict
-decide(operation what, role by, access_policy policy, provenance from = provenance::direct) {
+decide(operation what, role by, access::policy policy, provenance from = provenance::direct) {
     return authorize(policy, {by, {}, from}, what);
 }
 

@@ -167,8 +167,8 @@ TEST_CASE("endpoint: every route and every role", "[admin][authorization]") {
         {role::anybody, ""},
         {role::user, "Authorization: Basic " + base64("bob:pass") + "\r\n"},
         {role::operator_, "Authorization: Bearer " + token + "\r\n"}};
-    for (const access_policy& policy :
-         {access_policy{}, access_policy{true, false}, access_policy{true, true}}) {
+    for (const access::policy& policy :
+         {access::policy{}, access::policy{true, false}, access::policy{true, true}}) {
         endpoint_settings configured = patient_settings();
         configured.access = policy;
         configured.credentials.token = token;

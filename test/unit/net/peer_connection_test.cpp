@@ -138,7 +138,11 @@ public:
 
     event_loop loop;
     stream_script script;
-    net::peer_links links{server_id{1}, id_of(1), 1, {}};
+    net::peer_links links = [] {
+        net::peer_links made{server_id{1}, id_of(1), 1};
+        made.set_known({{server_id{2}, {"two"}}});
+        return made;
+    }();
     recorded_owner owner;
     net::peer_connection_pointer connection = std::make_shared<net::peer_connection>(
         loop.context,
@@ -231,8 +235,7 @@ TEST_CASE("peer connection: a certificate for another host is refused", "[net][p
     CHECK(
         server.take(1000) == on_the_wire(net::encode(net::peer_refusal{
                                  net::refusal_code::wrong_certificate,
-                                 "the certificate of server 2 is not for " +
-                                     server.connection->remote().address().to_string(),
+                                 "the certificate of server 2 is not for two",
                                  true}))
     );
     REQUIRE(server.owner.failures.size() == 1);

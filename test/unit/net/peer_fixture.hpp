@@ -94,6 +94,7 @@ public:
     peer_server& start() {
         ++settings.boot;
         network = std::make_unique<net::peer_network>(loop_.context, settings, *this, make_stream);
+        network->set_expected([this](server_id) { return expected_hosts; });
         network->set_listeners(listeners);
         listeners.front().port = port();
         return *this;
@@ -193,6 +194,8 @@ public:
     }
 
     net::peer_network_settings settings; ///< before `start`
+    /// Of any server that it does not dial; empty: it admits none of those.
+    std::vector<std::string> expected_hosts{"127.0.0.1"};
     std::vector<net::listen_address> listeners{{"127.0.0.1", 0}};
     net::peer_stream_factory make_stream = net::make_plain_stream;
     std::unique_ptr<net::peer_network> network;

@@ -18,7 +18,7 @@ using side = net::peer_side;
 /// A server that has no connections: what its handshakes know.
 struct registry_of {
     explicit registry_of(std::uint32_t id)
-        : links(server_id{id}, id_of(static_cast<std::uint8_t>(id)), 100 * id + 1, {}) {}
+        : links(server_id{id}, id_of(static_cast<std::uint8_t>(id)), 100 * id + 1) {}
 
     net::peer_links links;
 };

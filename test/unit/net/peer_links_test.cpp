@@ -14,10 +14,8 @@ objection(const net::peer_links& links, const net::peer_hello& from) {
     return why ? std::optional{why->code} : std::nullopt;
 }
 
-net::peer_links links_of(std::uint32_t own, std::size_t stranger_count_max = 16) {
-    net::peer_limits limits;
-    limits.stranger_count_max = stranger_count_max;
-    return {server_id{own}, id_of(static_cast<std::uint8_t>(own)), 1, limits};
+net::peer_links links_of(std::uint32_t own) {
+    return {server_id{own}, id_of(static_cast<std::uint8_t>(own)), 1};
 }
 
 } // namespace
@@ -68,18 +66,24 @@ TEST_CASE("peer links: it tells which link was lost last", "[net][peer]") {
     CHECK(links.introduction_to(server_id{3}).lost_link == 0);
 }
 
-TEST_CASE("peer links: strangers are counted and the known are not", "[net][peer]") {
-    net::peer_links links = links_of(1, 2);
-    links.set_known({{server_id{2}, {"two"}}, {server_id{3}, {"three"}}});
-    links.add(nullptr, hello_of(2, 1), 1, {});
-    links.add(nullptr, hello_of(7, 1), 2, {});
-    CHECK_FALSE(objection(links, hello_of(8, 1)));
-    links.add(nullptr, hello_of(8, 1), 3, {});
-    CHECK(objection(links, hello_of(9, 1)) == net::refusal_code::too_many);
-    CHECK_FALSE(objection(links, hello_of(3, 1)));
-    CHECK_FALSE(objection(links, hello_of(8, 1)));
-    links.remove(server_id{7});
-    CHECK_FALSE(objection(links, hello_of(9, 1)));
+TEST_CASE("peer links: only a leader tells a named member that it was removed", "[net][peer]") {
+    net::peer_links links = links_of(1);
+    bool is_leading = false;
+    links.set_leading([&] { return is_leading; });
+    net::peer_hello with_data = hello_of(7, 1);
+    with_data.cluster = id_of(9);
+    net::peer_hello empty = with_data;
+    empty.cluster.reset();
+    const auto code_for = [&](const net::peer_hello& from) {
+        return links.refusal_of_unlisted(from).code;
+    };
+    is_leading = true;
+    CHECK(code_for(with_data) == net::refusal_code::unlisted);
+    links.set_roster({{5, 0}, {}, {}});
+    CHECK(code_for(with_data) == net::refusal_code::dropped);
+    CHECK(code_for(empty) == net::refusal_code::unlisted);
+    is_leading = false;
+    CHECK(code_for(with_data) == net::refusal_code::unlisted);
 }
 
 TEST_CASE("peer links: a copy of the data directory of a linked server is refused", "[net][peer]") {

@@ -65,7 +65,7 @@ TEST_CASE("peer message: the octets are those of the format page", "[net][peer]"
         octets("00 00 00 0d 63 9d 84 bb 03 00 00 00 00 00 ab cd ef")
     );
     CHECK(
-        on_the_wire(net::encode(net::peer_refusal{net::refusal_code::too_many, "full"})) ==
+        on_the_wire(net::encode(net::peer_refusal{net::refusal_code::unlisted, "full"})) ==
         octets("00 00 00 0f 71 b6 46 59 04 00 07 00 00 00 04 66 75 6c 6c")
     );
 }

@@ -259,17 +259,16 @@ TEST_CASE("peer network: a link that only one side still knows is replaced", "[n
     }
 }
 
-TEST_CASE("peer network: an unknown server may dial in and only so many", "[net][peer]") {
+TEST_CASE("peer network: only a server that is dialed or expected may dial in", "[net][peer]") {
     event_loop loop;
-    net::peer_limits limits = quick_limits();
-    limits.stranger_count_max = 1;
-    peer_server one{loop, 1, limits};
+    peer_server one{loop, 1};
     one.start();
     peer_server first{loop, 7};
     peer_server second{loop, 8};
     first.start().dial({&one});
     REQUIRE(loop.await([&] { return are_linked(one, first); }));
     CHECK(one.status_of(7)->endpoints.empty());
+    one.expected_hosts.clear();
     const log_capture captured;
     second.start().dial({&one});
     REQUIRE(loop.await([&] {
@@ -279,7 +278,7 @@ TEST_CASE("peer network: an unknown server may dial in and only so many", "[net]
     CHECK_FALSE(one.is_linked(second));
     CHECK(captured.count("server refused peer=8") == 1);
     CHECK(captured.count("refused by server peer=1") == 1);
-    CHECK_THAT(second.status_of(1)->last_error, Catch::Contains("server 8 is not a known server"));
+    CHECK_THAT(second.status_of(1)->last_error, Catch::Contains("server 8 gets no data"));
     one.dial({&second});
     REQUIRE(loop.await([&] { return are_linked(one, second); }));
     CHECK(are_linked(one, first));

@@ -90,5 +90,6 @@ TEST_CASE("peer message format: the documented types are those of the messages",
     CHECK(type_of(divergence_message{}) == 69);
     CHECK(type_of(disk_message{}) == 70);
     CHECK(type_of(configured_members_message{}) == 71);
+    CHECK(type_of(logged_members_message{}) == 82);
     CHECK(type_of(report_message{}) == 74);
 }

@@ -187,6 +187,8 @@ private:
 
     [[nodiscard]] bool can_change_members() const override { return false; }
 
+    [[nodiscard]] bool invite(const zab::membership& /*wanted*/) override { return false; }
+
     [[nodiscard]] std::optional<zab::membership>
     with_quorum(zab::membership /*next*/) const override {
         return std::nullopt;

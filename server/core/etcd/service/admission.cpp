@@ -29,7 +29,9 @@ bool depends_on_keys(method what) {
 void key_calls::admit(const kv::call& what, bool is_current, time_point now) {
     kv::call identified = what;
     identified.user = caller_of(what);
-    const kv::error refused = objection_to(identified);
+    const bool is_too_early = settings_.requires_login && !keys_.access().is_enabled() &&
+                              identified.user != kv::server_caller;
+    const kv::error refused = is_too_early ? kv::error::timeout : objection_to(identified);
     const bool is_doubtful =
         refused != kv::error::none || identified.user == kv::caller_with_invalid_token;
     const bool is_linearizable = kv::reads_access(what.what) || what.what == method::observe ||
@@ -41,7 +43,7 @@ void key_calls::admit(const kv::call& what, bool is_current, time_point now) {
         return held_.add(what);
     }
     // A stream of watches stays open, and refuses each watch by itself.
-    if (refused != kv::error::none && what.what != method::watch) {
+    if (refused != kv::error::none && (what.what != method::watch || is_too_early)) {
         return end(what.id, refused);
     }
     if (turns_.budgets().empty() || !try_delay(identified, now)) {

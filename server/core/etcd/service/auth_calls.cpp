@@ -1,8 +1,10 @@
 /// The service Auth: logins, and passwords on their way into the log.
 #include "server/core/etcd/kv/messages/auth_messages.hpp"
+#include "server/core/etcd/kv/messages/caller.hpp"
 #include "server/core/etcd/kv/state/access_reads.hpp"
 #include "server/core/etcd/kv/state/call_summary.hpp"
 #include "server/core/etcd/service/key_calls.hpp"
+#include "server/core/etcd/service/service.hpp"
 
 namespace conclave::etcd {
 
@@ -26,7 +28,25 @@ bool visit_password_request(const kv::call& what, Function use) {
 
 } // namespace
 
+/// Every member does this, because a step that has already been taken changes nothing.
+void key_calls::require_login() {
+    if (!settings_.requires_login || keys_.access().is_enabled()) {
+        return;
+    }
+    const auto order = [this](method what, bytes_view request) {
+        owner_.submit_order({}, what, kv::server_caller, request);
+    };
+    const kv::text_view root{kv::root_name};
+    order(method::user_add, kv::encode(kv::user_add_request{root, {}, kv::user_options{true}}));
+    order(method::role_add, kv::encode(kv::name_request{root}));
+    order(method::user_grant, kv::encode(kv::user_grant_request{root, root}));
+    order(method::auth_enable, {});
+}
+
 void key_calls::begin_auth_call(const kv::call& what) {
+    if (what.what == method::auth_disable && settings_.requires_login) {
+        return end(what.id, kv::error::invalid_auth_management);
+    }
     if (what.what == method::authenticate) {
         return begin_login(what);
     }

@@ -263,6 +263,9 @@ std::size_t key_calls::on_finished_order(finished_order what, time_point now) {
     if (!std::exchange(is_auth_enabled_, keys_.access().is_enabled()) && is_auth_enabled_) {
         end_unchecked_streams();
     }
+    if (what.what == method::auth_disable) { // a member without the setting has accepted it
+        require_login();
+    }
     if (what.what == method::begin) {
         watches_.end_skipped_watches();
         publish_client_urls();

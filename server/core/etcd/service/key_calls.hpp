@@ -125,6 +125,8 @@ public:
     /// Tells all members where clients reach this one, unless they know it.
     void publish_client_urls();
     [[nodiscard]] bool is_published() const;
+    /// Enables authentication, if `key_settings::requires_login` asks for that.
+    void require_login();
     [[nodiscard]] bytes introduction() const;
     void on_introduction(server_id from, bytes_view row);
 

@@ -191,6 +191,7 @@ void service::before_resending(replica::new_contact why) {
 void service::after_resending(replica::new_contact why) {
     if (why == replica::new_contact::epoch) {
         calls_.publish_client_urls(); // it is a write too, and writes keep their order
+        calls_.require_login();
     }
 }
 

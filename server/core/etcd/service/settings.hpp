@@ -38,6 +38,8 @@ struct key_settings {
     kv::watch_settings watches;
     bool reconfig_enabled = false; ///< etcd clients may change the members
     std::chrono::milliseconds token_time_to_live{300'000};
+    /// Authentication is enabled before the first call, and cannot be disabled.
+    bool requires_login = false;
     bool lists_members_without_login = false;
     /// Any client may make these calls, as in the etcd that this member has replaced.
     std::vector<kv::method> unchecked_calls{};

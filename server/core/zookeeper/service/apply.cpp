@@ -185,6 +185,7 @@ void service::on_event(event_type type, bytes_view path, bytes_view acl) {
         !limited.empty() && host_.place().has_started) {
         delays_.follow_quota(limited);
     }
+    have_revocations_changed_ |= path == access::revocations_path;
     if (server_.is_audited && type == event_type::deleted) {
         statistics_.audit_ephemeral(path);
     }

@@ -5,6 +5,7 @@
 #include "server/core/zookeeper/service/session_keeper.hpp"
 #include "server/core/zookeeper/service/statistics.hpp"
 #include "server/core/zookeeper/service/watch_events.hpp"
+#include "server/core/zookeeper/tree/reach.hpp"
 
 #include <utility>
 
@@ -79,6 +80,13 @@ bool budget_delays::is_denied(const connection& by, opcode type, bytes_view path
 replica::prefix_budgets::claim
 budget_delays::claim_of(connection& by, opcode type, bytes_view body) {
     replica::prefix_budgets::claim made{budgets_, by.session};
+    // A client that cannot reach a subtree must not use up its budget.
+    const auto add = [&](bytes_view path, bool is_writing, std::size_t size) {
+        if (tree::reach_of(nodes(), path, by.who, settings_.preparation.access) >=
+            access::reach::reading) {
+            made.add(path, is_writing, size);
+        }
+    };
     if (type == opcode::multi && is_single_check(body)) {
         return made; // The heartbeat of a lock's owner is as free as a ping.
     }
@@ -91,12 +99,12 @@ budget_delays::claim_of(connection& by, opcode type, bytes_view body) {
             std::optional<bytes_view> path;
             jute::reader{record}(path);
             const bool is_first = made.prefix().empty();
-            made.add(path.value_or(""), type == opcode::multi, record.size());
+            add(path.value_or(""), type == opcode::multi, record.size());
             has_failed = type == opcode::multi && is_first && !made.prefix().empty() &&
                          is_denied(by, of_operation, *path);
         });
     } else {
-        made.add(path_of_request(type, body), is_write(type), body.size());
+        add(path_of_request(type, body), is_write(type), body.size());
     }
     made.add_debt(by.account.unpaid_size);
     return made;

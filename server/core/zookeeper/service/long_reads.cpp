@@ -477,13 +477,18 @@ private:
 
     /// No budget refuses a watch that the client has already.
     void restore(reading& read, bytes_view path) const {
+        constexpr std::size_t child_list = 2;
+        const auto needed = list_ == child_list ? access::reach::reading : access::reach::existence;
+        if (!read.reaches(node_path(path), needed)) {
+            return;
+        }
         const watch_catch_up catch_up{read, request_->relative_zxid};
         switch (list_) {
         case 0:
             return catch_up.data(path);
         case 1:
             return catch_up.exist(path);
-        case 2:
+        case child_list:
             return catch_up.child(path);
         case 3:
             return read.context.watches.add(read.from.id, path, watch_kind::persistent);

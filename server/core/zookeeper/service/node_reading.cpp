@@ -1,5 +1,7 @@
 #include "server/core/zookeeper/service/node_reading.hpp"
 
+#include "server/core/zookeeper/tree/reach.hpp"
+
 #include <conclave/jute.hpp>
 #include <conclave/path.hpp>
 
@@ -19,6 +21,9 @@ node_copy copy_of(const tree::node_view& node, bool with_data) {
 
 result<tree::node_view>
 find_allowed(const tree::tree& nodes, const node_reader& by, bytes_view path, std::int32_t needed) {
+    if (tree::reach_of(nodes, path, by.who, by.access) < access::reach::reading) {
+        return unexpected{errc::no_auth};
+    }
     const std::optional<tree::node_view> node = nodes.find(path);
     if (!node) {
         return unexpected{errc::no_node};
@@ -37,6 +42,11 @@ result<node_copy> read_node(const tree::tree& nodes, const node_reader& by, byte
         return unexpected{node.error()};
     }
     return copy_of(*node, true);
+}
+
+errc check_reading(const tree::tree& nodes, const node_reader& by, bytes_view path) {
+    const result<tree::node_view> node = find_allowed(nodes, by, path, permission::read);
+    return node ? errc::ok : node.error();
 }
 
 result<acl_copy> read_acl(const tree::tree& nodes, const node_reader& by, bytes_view path) {

@@ -26,6 +26,9 @@ struct node_copy {
 [[nodiscard]] result<node_copy>
 read_node(const tree::tree& nodes, const node_reader& by, bytes_view path);
 
+/// Whether the reader may read the node and list its children. @return  ok, no_node, no_auth
+[[nodiscard]] errc check_reading(const tree::tree& nodes, const node_reader& by, bytes_view path);
+
 struct acl_entry {
     std::int32_t permissions = 0;
     bytes scheme;

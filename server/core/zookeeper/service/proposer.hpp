@@ -14,8 +14,16 @@ class session_keeper;
 /// Owner: the service; core thread only.
 class proposer : private service_context {
 public:
-    proposer(const service_context& shared, request_statistics& statistics, session_keeper& keeper)
-        : service_context(shared), statistics_(statistics), keeper_(keeper) {}
+    proposer(
+        const service_context& shared,
+        request_statistics& statistics,
+        session_keeper& keeper,
+        std::function<bool()> are_keys_closed
+    )
+        : service_context(shared)
+        , statistics_(statistics)
+        , keeper_(keeper)
+        , preparation_(nodes(), settings_.preparation, std::move(are_keys_closed)) {}
 
     [[nodiscard]] bool prepare(const replica::write_request& asked);
     void cancel_preparation();
@@ -25,6 +33,7 @@ public:
     void reap_if_due();
     [[nodiscard]] std::int64_t steady_wall_ms() const;
     [[nodiscard]] bool changes_members(const replica::forwarded_request& request) const;
+    [[nodiscard]] bool awaits_newcomers(const replica::forwarded_request& request) const;
     [[nodiscard]] bool lets_anyone_reconfigure() const;
 
     [[nodiscard]] bool has_to_release() const { return has_to_release_; }
@@ -39,7 +48,7 @@ private:
 
     request_statistics& statistics_;
     session_keeper& keeper_;
-    tree::preparation preparation_{nodes(), settings_.preparation};
+    tree::preparation preparation_;
     std::optional<long_preparation> preparing_;
     bool has_to_release_ = false; ///< `preparation_` holds nodes of applied entries
     time_point reap_due_{};

@@ -1,6 +1,7 @@
 #include "server/core/zookeeper/service/reads.hpp"
 
 #include "server/core/zookeeper/service/request_path.hpp"
+#include "server/core/zookeeper/tree/reach.hpp"
 #include "server/core/zookeeper/tree/reserved.hpp"
 
 #include <conclave/path.hpp>
@@ -15,6 +16,9 @@ using session::watch_selection;
 errc exists(reading& read, const read_request& request) {
     if (request.path.find('\0') != bytes_view::npos) {
         return errc::bad_arguments;
+    }
+    if (!read.reaches(node_path(request.path), access::reach::existence)) {
+        return errc::no_auth;
     }
     const auto node = read.find(node_path(request.path));
     if (node && !read.may(*node, permission::read)) {
@@ -75,6 +79,9 @@ errc add_watch(reading& read, const watch_request& request) {
         return errc::marshalling_error;
     }
     const bytes_view path = request.path.value_or(bytes_view{});
+    if (!read.reaches(node_path(path), access::reach::existence)) {
+        return errc::no_auth;
+    }
     const auto kind = request.kind == persistent ? watch_kind::persistent : watch_kind::recursive;
     if (!read.try_watch(path, kind)) {
         return errc::quota_exceeded;
@@ -111,12 +118,20 @@ std::optional<tree::node_view> reading::find(bytes_view path) {
     return node;
 }
 
+bool reading::reaches(bytes_view path, access::reach needed) {
+    node_steps += tree::steps_of_reach(from.who, context.access);
+    return tree::reach_of(context.nodes, path, from.who, context.access) >= needed;
+}
+
 bool reading::may(const tree::node_view& node, std::int32_t needed) {
     node_steps += tree::steps_of_acl(node.acl);
     return tree::is_allowed(node.acl, needed, from.who, context.access);
 }
 
 result<tree::node_view> reading::node_at(bytes_view path, std::int32_t needed) {
+    if (!reaches(path, access::reach::reading)) {
+        return unexpected{errc::no_auth};
+    }
     const std::optional<tree::node_view> node = find(path);
     if (!node) {
         return unexpected{errc::no_node};

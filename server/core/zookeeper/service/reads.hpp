@@ -2,6 +2,7 @@
 /// what a connection asks about its own watches.
 #pragma once
 
+#include "server/core/access/grants.hpp"
 #include "server/core/replica/prefix_budgets.hpp"
 #include "server/core/zookeeper/sessions/connection.hpp"
 #include "server/core/zookeeper/sessions/watch_table.hpp"
@@ -36,6 +37,8 @@ struct reading {
     std::size_t node_steps = 0; ///< for the checksums and ACLs of its nodes
 
     [[nodiscard]] std::optional<tree::node_view> find(bytes_view path);
+
+    [[nodiscard]] bool reaches(bytes_view path, access::reach needed);
 
     [[nodiscard]] bool may(const tree::node_view& node, std::int32_t needed);
 

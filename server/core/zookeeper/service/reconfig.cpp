@@ -9,8 +9,36 @@
 
 namespace conclave::zookeeper {
 
+namespace {
+
+auto members_after(const reconfig_request& lists, const replica::host& host) {
+    return replica::reconfigured(
+        host.members().stable,
+        {lists.joining, lists.leaving, lists.new_members, lists.current_config},
+        host.configured().reconfiguration
+    );
+}
+
+} // namespace
+
 bool proposer::changes_members(const replica::forwarded_request& request) const {
     return type_of(request) == opcode::reconfig && !host_.place().is_alone;
+}
+
+/// In ZooKeeper's procedure, a new server is running before it is added. It has no data until then.
+bool proposer::awaits_newcomers(const replica::forwarded_request& request) const {
+    if (!changes_members(request) || !server_.reconfig_enabled || !host_.can_change_members() ||
+        !preparation_.may_write(tree::config_path, {request.session, request.who})) {
+        return false;
+    }
+    reconfig_request lists;
+    jute::reader in{request.body};
+    in(lists);
+    if (!in.ok()) {
+        return false;
+    }
+    const auto wanted = members_after(lists, host_);
+    return wanted && !host_.with_quorum(*wanted) && host_.invite(*wanted);
 }
 
 bool proposer::lets_anyone_reconfigure() const {
@@ -35,11 +63,7 @@ result<zab::membership> proposer::check_reconfig(const replica::write_request& a
     if (!host_.can_change_members()) {
         return unexpected{errc::reconfig_in_progress};
     }
-    auto wanted = replica::reconfigured(
-        host_.members().stable,
-        {lists.joining, lists.leaving, lists.new_members, lists.current_config},
-        server_.reconfiguration
-    );
+    auto wanted = members_after(lists, host_);
     if (!wanted) {
         const bool is_stale = wanted.error() == replica::membership_error::bad_version;
         return unexpected{is_stale ? errc::bad_version : errc::bad_arguments};

@@ -17,7 +17,8 @@ service::service(
     settings configured,
     rows::write_buffer& rows,
     replica::host& host,
-    key_budget_receiver key_budgets
+    key_budget_receiver key_budgets,
+    std::function<bool()> are_keys_closed
 )
     : settings_(std::move(configured))
     , host_(host)
@@ -27,7 +28,7 @@ service::service(
     , keeper_(context(), requests_, delays_)
     , requests_(context(), events_, statistics_, logins_, keeper_, delays_)
     , delays_(context(), std::move(key_budgets), events_, statistics_, keeper_, requests_)
-    , proposer_(context(), statistics_, keeper_) {}
+    , proposer_(context(), statistics_, keeper_, std::move(are_keys_closed)) {}
 
 service_context service::context() {
     return {
@@ -102,6 +103,18 @@ void service::take_outputs(std::vector<client_output>& frames, std::vector<login
     reply_size_before_ = counters_.response_bytes;
     clients_.take_output(frames);
     logins = logins_.take_tokens();
+}
+
+std::optional<std::vector<bytes>> service::take_revocations() {
+    if (!std::exchange(have_revocations_changed_, false)) {
+        return std::nullopt;
+    }
+    std::vector<bytes> fingerprints;
+    nodes().for_each_child(access::revocations_path, [&](bytes_view name) {
+        fingerprints.emplace_back(name);
+        return true;
+    });
+    return fingerprints;
 }
 
 // ---- calls of the replica ----

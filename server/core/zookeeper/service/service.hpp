@@ -32,7 +32,8 @@ public:
         settings configured,
         rows::write_buffer& rows,
         replica::host& host,
-        key_budget_receiver key_budgets = {}
+        key_budget_receiver key_budgets = {},
+        std::function<bool()> are_keys_closed = {}
     );
 
     // ---- inputs from the network ----
@@ -81,6 +82,9 @@ public:
 
     /// Appends the frames for clients, and the tokens whose check `on_login` must report.
     void take_outputs(std::vector<client_output>& frames, std::vector<login_token>& logins);
+
+    /// The fingerprints of all revoked certificates: after the start, and after each change.
+    [[nodiscard]] std::optional<std::vector<bytes>> take_revocations();
 
     // ---- commands of operators ----
 
@@ -139,6 +143,10 @@ public:
 
     [[nodiscard]] const tree::tree& nodes() const { return state_.nodes(); }
 
+    [[nodiscard]] const tree::access_settings& acl_settings() const {
+        return settings_.preparation.access;
+    }
+
     [[nodiscard]] const session::session_table& sessions() const { return keeper_.sessions(); }
 
     [[nodiscard]] const session::watch_table& watches() const { return events_.watches(); }
@@ -185,6 +193,10 @@ private:
         return proposer_.changes_members(request);
     }
 
+    [[nodiscard]] bool can_decide(const replica::forwarded_request& request) const override {
+        return !proposer_.awaits_newcomers(request);
+    }
+
     [[nodiscard]] bool prepare(const replica::write_request& asked) override {
         return proposer_.prepare(asked);
     }
@@ -220,8 +232,9 @@ private:
     std::int64_t reply_size_before_ = 0; ///< `counters::response_bytes` before this batch
     rate_limited_log complaints_;
     sequence_watermark sequences_;
+    bool have_revocations_changed_ = true;
 
-    watch_events events_{host_, clients_, settings_.preparation.access, counters_};
+    watch_events events_{host_, clients_, state_.nodes(), settings_.preparation.access, counters_};
     request_statistics statistics_;
     logins logins_;
     session_keeper keeper_;

@@ -1,6 +1,7 @@
 #include "server/core/zookeeper/service/watch_events.hpp"
 
 #include "server/core/rows/steps.hpp"
+#include "server/core/zookeeper/tree/reach.hpp"
 
 #include <conclave/log_line.hpp>
 
@@ -20,6 +21,7 @@ std::size_t watch_events::trigger(zxid at, event_type type, bytes_view path, byt
             append_watch_event(added.frame, at, type, path);
             added.acl = acl.empty() ? bytes_view{} : *present_.acls.emplace(acl).first;
             added.type = type;
+            added.path_size = path.size();
             ++counters_.watched_changes[static_cast<std::size_t>(type)];
             present_.size += added.frame.size() + acl.size();
         }
@@ -34,7 +36,11 @@ std::size_t watch_events::trigger(zxid at, event_type type, bytes_view path, byt
 
 /// @return the steps
 std::size_t watch_events::write(connection& to, const entry_events::event& next, bytes& into) {
-    if (tree::is_allowed(next.acl, permission::read, to.who, access_)) {
+    const access::reach needed = next.type == event_type::children_changed
+                                     ? access::reach::reading
+                                     : access::reach::existence;
+    if (tree::reach_of(nodes_, next.path(), to.who, access_) >= needed &&
+        tree::is_allowed(next.acl, permission::read, to.who, access_)) {
         into += next.frame;
         counters_.watch_bytes += static_cast<std::int64_t>(next.frame.size());
         ++counters_.packets_sent;
@@ -42,7 +48,8 @@ std::size_t watch_events::write(connection& to, const entry_events::event& next,
         ++to.statistics.sent;
         clients_.mark_output(to);
     }
-    return tree::steps_of_acl(next.acl) + next.frame.size() / rows::sent_bytes_per_step;
+    return tree::steps_of_acl(next.acl) + tree::steps_of_reach(to.who, access_) +
+           next.frame.size() / rows::sent_bytes_per_step;
 }
 
 /// Writing a few events takes no longer than queueing them.

@@ -6,6 +6,7 @@
 #include "server/core/zookeeper/sessions/client_table.hpp"
 #include "server/core/zookeeper/sessions/watch_table.hpp"
 #include "server/core/zookeeper/tree/access_control.hpp"
+#include "server/core/zookeeper/tree/tree.hpp"
 
 namespace conclave::zookeeper {
 
@@ -20,12 +21,14 @@ public:
     watch_events(
         replica::host& host,
         client_table& clients,
+        const tree::tree& nodes,
         const tree::access_settings& access,
         counters& counted
     )
         : turns_(host.turns())
         , size_max_(host.configured().flow.watch_size_max)
         , clients_(clients)
+        , nodes_(nodes)
         , access_(access)
         , counters_(counted) {}
 
@@ -61,6 +64,7 @@ private:
     replica::turn_schedule& turns_;
     const std::size_t size_max_;
     client_table& clients_;
+    const tree::tree& nodes_;
     const tree::access_settings& access_;
     counters& counters_;
     session::watch_table watches_;

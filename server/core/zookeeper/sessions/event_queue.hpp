@@ -19,6 +19,12 @@ struct entry_events {
         bytes frame;
         bytes_view acl; ///< of its node; a view of `acls`
         event_type type{};
+        std::size_t path_size = 0;
+
+        /// The frame ends with it.
+        [[nodiscard]] bytes_view path() const {
+            return bytes_view{frame}.substr(frame.size() - path_size);
+        }
     };
 
     std::deque<event> all;

@@ -1,1 +1,1 @@
-conclave_library(conclave-tree USES conclave-common conclave-rows PRIVATE_USES XXHASH)
+conclave_library(conclave-tree USES conclave-common conclave-access conclave-rows PRIVATE_USES XXHASH)

@@ -1,5 +1,6 @@
 #include "server/core/zookeeper/tree/access_control.hpp"
 
+#include "server/core/access/decision.hpp"
 #include "server/core/zookeeper/tree/ip_range.hpp"
 
 #include <algorithm>
@@ -88,18 +89,12 @@ private:
     std::size_t scanned_count_ = 0;
 };
 
-bool is_super(const identities& who) {
-    return std::any_of(who.begin(), who.end(), [](const identity& one) {
-        return one.scheme == "super";
-    });
-}
-
 } // namespace
 
 bool is_allowed(
     bytes_view acl, std::int32_t needed, const identities& who, const access_settings& settings
 ) {
-    if (acl.empty() || settings.skip_acl || is_super(who)) {
+    if (acl.empty() || settings.skip_acl || access::is_super_user(who)) {
         return true;
     }
     bool is_empty = true;

@@ -19,6 +19,7 @@ struct access_settings {
     bool digest_enabled = true; ///< key DigestAuthenticationProvider.enabled
     bool x509_enabled = false;  ///< clients can show certificates
     bool sasl_enabled = false;  ///< new ACLs may use the scheme sasl
+    bool needs_grants = false;  ///< key requireAuthorization; see `access::reach_of`
 };
 
 /// The encoded list that grants everything to everybody; kept as the empty string.

@@ -3,6 +3,7 @@
 /// zookeeper-protocol 5.2).
 #pragma once
 
+#include "server/core/access/grants.hpp"
 #include "server/core/zookeeper/tree/access_control.hpp"
 #include "server/core/zookeeper/tree/change.hpp"
 #include "server/core/zookeeper/tree/pending_changes.hpp"
@@ -12,6 +13,7 @@
 #include <conclave/protocol.hpp>
 #include <conclave/result.hpp>
 
+#include <functional>
 #include <map>
 
 namespace conclave::tree {
@@ -35,8 +37,12 @@ struct requester {
 /// Owner: the service; core thread only. Bounded by what is in flight.
 class preparation {
 public:
-    /// `applied` must outlive it.
-    preparation(const tree& applied, preparation_settings settings);
+    /// `applied` must outlive it. `are_keys_closed`: see `access::policy`; null: they are open.
+    preparation(
+        const tree& applied,
+        preparation_settings settings,
+        std::function<bool()> are_keys_closed = {}
+    );
 
     /// In a multi the flags of create, create2 and createContainer say whether it is a container;
     /// elsewhere only the opcode does (zookeeper-protocol 4.2; 3.8.0 was seen to do so for all
@@ -93,6 +99,9 @@ private:
     [[nodiscard]] pending_node look(bytes_view path) const;
     [[nodiscard]] bool
     allows(const pending_node& node, std::int32_t needed, const requester& by) const;
+    [[nodiscard]] bool reaches(bytes_view path, access::reach needed, const requester& by) const;
+    [[nodiscard]] bool may_change(bytes_view path, const requester& by) const;
+    [[nodiscard]] bool may_limit(bytes_view limited, const requester& by) const;
     [[nodiscard]] bool would_exceed_quota(bytes_view path, const quota_usage& growth) const;
     void note_usage(bytes_view path, const quota_usage& growth);
 
@@ -101,6 +110,7 @@ private:
 
     const tree& applied_;
     preparation_settings settings_;
+    std::function<bool()> are_keys_closed_;
     bool is_multi_ = false;
     mutable std::size_t extra_steps_ = 0;
     /// Versions of the large applied nodes that this multi has checked, so that it reads each once.

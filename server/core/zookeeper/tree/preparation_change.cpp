@@ -47,6 +47,9 @@ result<delete_node> preparation::remove(const delete_request& request, const req
         is_reserved(request.path)) {
         return unexpected{errc::bad_arguments};
     }
+    if (!may_change(request.path, by)) {
+        return unexpected{errc::no_auth};
+    }
     const pending_node parent = look(path::parent_of(request.path));
     if (!parent.exists) {
         return unexpected{errc::no_node};
@@ -71,6 +74,9 @@ result<delete_node> preparation::remove(const delete_request& request, const req
 result<set_data> preparation::set(const set_data_request& request, const requester& by) {
     if (!path::is_valid(request.path) || is_long_quota_record(request.path, request.data)) {
         return unexpected{errc::bad_arguments};
+    }
+    if (!may_change(request.path, by)) {
+        return unexpected{errc::no_auth};
     }
     pending_node node = look(request.path);
     if (!node.exists) {
@@ -101,7 +107,7 @@ result<set_data> preparation::set(const set_data_request& request, const request
 
 bool preparation::may_write(bytes_view path, const requester& by) const {
     const pending_node node = look(path);
-    return node.exists && allows(node, permission::write, by);
+    return node.exists && may_change(path, by) && allows(node, permission::write, by);
 }
 
 result<set_acl> preparation::set_access(const set_acl_request& request, const requester& by) {
@@ -111,6 +117,9 @@ result<set_acl> preparation::set_access(const set_acl_request& request, const re
     result<bytes> acl = make_acl(request.acl, by.who, settings_.access);
     if (!acl) {
         return unexpected{acl.error()};
+    }
+    if (!may_change(request.path, by)) {
+        return unexpected{errc::no_auth};
     }
     pending_node node = look(request.path);
     if (!node.exists) {
@@ -137,6 +146,9 @@ result<set_acl> preparation::set_access(const set_acl_request& request, const re
 result<checked> preparation::check(const check_request& request, const requester& by) {
     if (!path::is_valid(request.path)) {
         return unexpected{errc::bad_arguments};
+    }
+    if (!reaches(request.path, access::reach::existence, by)) {
+        return unexpected{errc::no_auth};
     }
     // No transaction in flight changes a node that is not pending.
     const bool is_applied = pending_.find(request.path) == nullptr;
@@ -165,6 +177,9 @@ result<checked> preparation::check(const check_node_request& request, const requ
     if (!path::is_valid(request.path)) {
         return unexpected{errc::bad_arguments};
     }
+    if (!reaches(request.path, access::reach::existence, by)) {
+        return unexpected{errc::no_auth};
+    }
     const pending_node node = look(request.path);
     if (!node.exists) {
         return unexpected{errc::no_node};
@@ -185,6 +200,9 @@ result<change> preparation::set(const set_metadata_request& request, const reque
     if (!path::is_valid(request.path) ||
         (request.parts & ~(parts::has_sequence | parts::has_lifetime)) != 0) {
         return unexpected{errc::bad_arguments};
+    }
+    if (!may_change(request.path, by)) {
+        return unexpected{errc::no_auth};
     }
     pending_node node = look(request.path);
     if (!node.exists) {

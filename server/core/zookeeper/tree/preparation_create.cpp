@@ -91,6 +91,15 @@ result<create_node> preparation::create(
     if (!acl) {
         return unexpected{acl.error()};
     }
+    // A sequential znode gets another name than the one that was asked for.
+    if (is_sequential(mode) ? !may_change(bytes{request.path} + '0', by)
+                            : !may_change(request.path, by)) {
+        // Many clients create each ancestor of their path, and expect to hear that it exists.
+        const bool is_there = !is_sequential(mode) &&
+                              reaches(request.path, access::reach::existence, by) &&
+                              look(request.path).exists;
+        return unexpected{is_there ? errc::node_exists : errc::no_auth};
+    }
     pending_node parent = look(path::parent_of(request.path));
     if (!parent.exists) {
         return unexpected{errc::no_node};

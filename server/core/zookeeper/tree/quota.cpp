@@ -145,6 +145,14 @@ bytes_view prefix_of_quota_stats(bytes_view path) {
     return prefix_of(path, stats_name);
 }
 
+bytes_view subject_of_quota_node(bytes_view path) {
+    if (!path::is_at_or_below(path, quota_path)) {
+        return {};
+    }
+    const bool is_record = path.ends_with(limits_name) || path.ends_with(stats_name);
+    return (is_record ? path::parent_of(path) : path).substr(quota_path.size());
+}
+
 bool is_long_quota_record(bytes_view path, std::optional<bytes_view> data) {
     return data && data->size() > quota_record_size_max &&
            !(prefix_of_quota_limits(path).empty() && prefix_of_quota_stats(path).empty());

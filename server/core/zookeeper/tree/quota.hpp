@@ -87,6 +87,9 @@ struct quota_limits {
 [[nodiscard]] bytes_view prefix_of_quota_limits(bytes_view path);
 [[nodiscard]] bytes_view prefix_of_quota_stats(bytes_view path);
 
+/// "/a" for "/zookeeper/quota/a", and for its limits and statistics; empty for all other paths.
+[[nodiscard]] bytes_view subject_of_quota_node(bytes_view path);
+
 /// The budget of a prefix of keys is the quota of "/zookeeper/keys/NAME", where NAME is that prefix
 /// in percent-encoding. Returns the prefix of keys; nothing if the quota is of another path.
 [[nodiscard]] std::optional<bytes> key_prefix_of_quota(bytes_view prefix);

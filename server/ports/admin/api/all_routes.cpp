@@ -13,7 +13,7 @@ namespace conclave::admin {
 namespace {
 
 /// What the caller may do here: the console shows no button that would be refused.
-void add_access_route(route_table& to, const route_context& context, const access_policy& access) {
+void add_access_route(route_table& to, const route_context& context, const access::policy& access) {
     const auto tell = [&access](const routed_request& asked, bool are_keys_open) {
         constexpr std::array names{"anybody", "user", "operator"};
         nlohmann::ordered_json may;
@@ -36,7 +36,7 @@ void add_access_route(route_table& to, const route_context& context, const acces
         }
         context.core.ask_at_once(
             [by = asked.by](const server_view& view, replica::instant) {
-                return may_change_keys(view, by);
+                return may_change_keys(view.server().protections(), by);
             },
             [tell, asked](bool are_keys_open) { tell(asked, are_keys_open); }
         );
@@ -85,7 +85,7 @@ void answer_command(
     if (which == nullptr) {
         return respond(command_error(name, "Unknown command: " + bytes{name}));
     }
-    commands.give(*which, asked.asked(), respond);
+    commands.give(*which, asked.asked(), asked.by, respond);
 }
 
 void add_command_routes(route_table& to, command_answers& commands, const bytes& url) {

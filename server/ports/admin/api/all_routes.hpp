@@ -24,7 +24,7 @@ struct route_parts {
     const bytes& command_url; ///< where ZooKeeper's commands are
     const backup_port& backups;
     background_worker& worker;
-    const access_policy& access;
+    const access::policy& access;
     health_settings health{};
     snapshot_command_policy snapshot_commands{};
 };

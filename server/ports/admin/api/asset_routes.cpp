@@ -30,7 +30,7 @@ bytes_view page_for_etcd() {
 
 } // namespace
 
-void add_asset_routes(route_table& to, const access_policy& policy) {
+void add_asset_routes(route_table& to, const access::policy& policy) {
     using enum operation;
     const bytes_view page = policy.serves_only_etcd ? page_for_etcd() : asset_console_html;
     add(to, "/", see_console, "text/html; charset=utf-8", page);

@@ -85,7 +85,7 @@ public:
                 const auto root = view.server().zookeeper().nodes().find("/");
                 return permission_facts{
                     root && may_back_up(by, root->acl, access),
-                    may_see_keys(view, by),
+                    may_see_keys(view.server().protections(), by),
                     view.server().is_new(),
                     view.server().is_witness(),
                     view.server().last_applied(),

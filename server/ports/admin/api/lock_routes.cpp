@@ -21,12 +21,14 @@ constexpr std::size_t contender_count_max = 1000;
 
 /// Looks through the ephemeral nodes.
 struct lock_search {
-    lock_finder found;
-    std::optional<std::pair<session_id, bytes>> last;
+    caller by;
+    lock_finder found{};
+    std::optional<std::pair<session_id, bytes>> last{};
 
     bool step(server_view& view, replica::instant) {
         constexpr std::size_t slice = 512;
         const auto& all = view.server().zookeeper().nodes().ephemerals();
+        visible_names names{view.server(), by};
         std::size_t count = 0;
         auto owner = last ? all.lower_bound(last->first) : all.begin();
         for (; owner != all.end(); ++owner) {
@@ -38,7 +40,9 @@ struct lock_search {
                 if (count++ == slice) {
                     return false;
                 }
-                found.add(id, *path);
+                if (names.shows(*path)) {
+                    found.add(id, *path);
+                }
                 last = {id, *path};
             }
         }
@@ -74,21 +78,13 @@ lock_page page_of(const lock_finder& search, const bytes& after, std::size_t lim
     return page;
 }
 
-/// `by`: nothing if the caller may not see the data of nodes.
 lock_page with_holders(
-    lock_page page,
-    const std::optional<zookeeper::node_reader>& by,
-    server_view& view,
-    replica::instant now
+    lock_page page, const zookeeper::node_reader& by, server_view& view, replica::instant now
 ) {
     for (lock_page::row& each : page.rows) {
         each.place = view.place_of(each.found.session, now);
-        if (!by) {
-            continue;
-        }
         const bytes holder = (each.path == "/" ? bytes{} : each.path) + "/" + each.found.holder;
-        if (const auto node =
-                zookeeper::read_node(view.server().zookeeper().nodes(), *by, holder)) {
+        if (const auto node = zookeeper::read_node(view.server().zookeeper().nodes(), by, holder)) {
             each.identifier = identifier_in(node->data);
         }
     }
@@ -127,7 +123,7 @@ void get_locks(const route_context& context, const routed_request& asked) {
         return;
     }
     context.core.ask_in_slices(
-        lock_search{},
+        lock_search{asked.by},
         &lock_search::step,
         [&context, asked, limit = static_cast<std::size_t>(*limit)](const lock_search& search) {
             const bytes after{asked.asked().parameter("after").value_or("")};
@@ -135,10 +131,7 @@ void get_locks(const route_context& context, const routed_request& asked) {
             if (!asked.asked().has_flag("details")) {
                 return respond_json(asked, locks_json(page, false));
             }
-            std::optional<zookeeper::node_reader> by;
-            if (may_see_nodes(context.policy, asked.by)) {
-                by = {asked.by.who, context.access};
-            }
+            const zookeeper::node_reader by{asked.by.who, context.access};
             context.core.ask(
                 [page = std::move(page), by](server_view& view, replica::instant now) mutable {
                     return with_holders(std::move(page), by, view, now);

@@ -61,7 +61,7 @@ json configuration_json(const route_context& context) {
 ensemble_view ensemble_for(const caller& by, server_view& view, replica::instant now) {
     ensemble_view seen = view.ensemble_now(now);
     for (member_condition& each : seen.members) {
-        if (!each.name.empty() && !may_see_keys(view, by)) {
+        if (!each.name.empty() && !may_see_keys(view.server().protections(), by)) {
             each.name.clear();
         }
     }
@@ -73,13 +73,9 @@ ensemble_view ensemble_for(const caller& by, server_view& view, replica::instant
 void add_metrics_route(route_table& to, const route_context& context) {
     to.add({"GET", "/metrics", operation::read_metrics, [&context](const routed_request& asked) {
                 context.core.ask_at_once(
-                    [shows_paths = may_see_nodes(context.policy, asked.by),
-                     by = asked.by](server_view& view, replica::instant now) {
-                        measured_facts measured = view.measured_now(now);
-                        if (!shows_paths) {
-                            measured.talk.prefixes.clear();
-                        }
-                        measured.load = view.load_now(now, shows_paths, may_see_keys(view, by));
+                    [by = asked.by](server_view& view, replica::instant now) {
+                        measured_facts measured = view.measured_now(by, now);
+                        measured.load = view.load_now(by, now);
                         return measured;
                     },
                     [asked](const measured_facts& measured) {
@@ -97,7 +93,9 @@ void add_metrics_route(route_table& to, const route_context& context) {
 void add_server_routes(route_table& to, const route_context& context) {
     to.add({"GET", "/v1/status", operation::read_status, [&context](const routed_request& asked) {
                 context.core.ask_at_once(
-                    [](server_view& view, replica::instant now) { return view.measured_now(now); },
+                    [by = asked.by](server_view& view, replica::instant now) {
+                        return view.measured_now(by, now);
+                    },
                     [asked](const measured_facts& measured) {
                         respond_json(asked, status_json(measured));
                     }

@@ -63,6 +63,7 @@ void get_sessions(const route_context& context, const routed_request& asked) {
     }
     placed_sessions listed;
     listed.match = query->match;
+    listed.ephemerals.by = asked.by;
     context.core.ask_in_slices(
         std::move(listed),
         &placed_sessions::step,
@@ -75,6 +76,7 @@ void get_sessions(const route_context& context, const routed_request& asked) {
 // ---- one session ----
 
 struct session_detail {
+    caller by;
     session_id id;
     std::optional<session_facts> session;
     std::optional<connection_facts> connection;
@@ -92,7 +94,7 @@ struct session_detail {
 
 private:
     void begin(server_view& view, replica::instant now);
-    void add_watch(server_view& view, bytes_view path);
+    void add_watch(server_view& view, bytes_view path, visible_names& names);
 };
 
 void session_detail::begin(server_view& view, replica::instant now) {
@@ -112,18 +114,19 @@ void session_detail::begin(server_view& view, replica::instant now) {
     knows_deadline = view.server().is_leading();
     const std::set<bytes>& owned = view.server().zookeeper().nodes().ephemerals_of(id);
     ephemeral_count = owned.size();
+    visible_names names{view.server(), by};
     for (const bytes& path : owned) {
         if (ephemerals.size() == owned_count_max) {
             break;
         }
-        ephemerals.push_back(path);
+        ephemerals.push_back(names.part_of(path));
     }
     if (const zookeeper::connection* const known = view.server().zookeeper().connection_of(id)) {
         connection = view.facts_of(*known);
     }
 }
 
-void session_detail::add_watch(server_view& view, bytes_view path) {
+void session_detail::add_watch(server_view& view, bytes_view path, visible_names& names) {
     using selection = session::watch_selection;
     for (const auto& [kind, name] :
          {std::pair<selection, bytes_view>{selection::data, "data"},
@@ -131,7 +134,7 @@ void session_detail::add_watch(server_view& view, bytes_view path) {
           {selection::persistent, "persistent"},
           {selection::recursive, "persistent_recursive"}}) {
         if (view.server().zookeeper().watches().contains(connection->id, path, kind)) {
-            watches.emplace_back(path, name);
+            watches.emplace_back(names.part_of(path), name);
         }
     }
 }
@@ -144,9 +147,10 @@ bool session_detail::step(server_view& view, replica::instant now) {
     if (!connection) {
         return true;
     }
+    visible_names names{view.server(), by};
     const auto visit = [&](bytes_view path, session::watcher_id watcher) {
         if (watcher == connection->id && watches.size() < owned_count_max) {
-            add_watch(view, path);
+            add_watch(view, path, names);
         }
     };
     position = view.server().zookeeper().watches().visit_some(position, slice, visit);
@@ -159,6 +163,7 @@ void get_session(const route_context& context, const routed_request& asked) {
         return;
     }
     session_detail detail;
+    detail.by = asked.by;
     detail.id = *id;
     context.core.ask_in_slices(
         std::move(detail),

@@ -102,7 +102,9 @@ json ended_json(const session_ending& ended) {
 }
 
 /// Returns the newest first.
-std::vector<session_ending> ended_sessions(server_view& view, replica::instant now) {
+std::vector<session_ending>
+ended_sessions(const caller& by, server_view& view, replica::instant now) {
+    visible_names names{view.server(), by};
     std::vector<session_ending> all;
     for (const zookeeper::ended_session& each : view.server().zookeeper().observed().ended()) {
         const client_place* const reported = view.others().last_place_of(each.id);
@@ -111,6 +113,9 @@ std::vector<session_ending> ended_sessions(server_view& view, replica::instant n
         const bool is_report_newer =
             reported != nullptr && !was_here_at_end && now.monotonic - reported->heard < absence;
         all.push_back({each, is_report_newer ? std::optional{*reported} : std::nullopt});
+        for (bytes& path : all.back().ephemerals) {
+            path = names.part_of(path, access::tense::past);
+        }
     }
     std::ranges::reverse(all);
     return all;
@@ -119,7 +124,7 @@ std::vector<session_ending> ended_sessions(server_view& view, replica::instant n
 void why_sessions(const route_context& context, const routed_request& asked) {
     const bool are_all = asked.asked().has_flag("closed");
     context.core.ask(
-        [](server_view& view, replica::instant now) { return ended_sessions(view, now); },
+        std::bind_front(ended_sessions, asked.by),
         [asked, are_all](const std::vector<session_ending>& ended) {
             json told = json::array();
             for (const session_ending& each : ended) {
@@ -151,9 +156,9 @@ void why_session(const route_context& context, const routed_request& asked) {
         return;
     }
     context.core.ask(
-        [id = *id](server_view& view, replica::instant now) {
+        [id = *id, by = asked.by](server_view& view, replica::instant now) {
             session_fate fate{view.server().zookeeper().sessions().find(id) != nullptr, {}};
-            const auto ended = ended_sessions(view, now);
+            const auto ended = ended_sessions(by, view, now);
             const auto found = std::ranges::find(ended, id, &zookeeper::ended_session::id);
             if (found != ended.end()) {
                 fate.ended = *found;
@@ -209,26 +214,29 @@ struct slow_facts {
     ensemble_health health;
 };
 
+slow_facts slow_facts_for(const caller& by, server_view& view, replica::instant now) {
+    const zookeeper::observations& seen = view.server().zookeeper().observed();
+    visible_names names{view.server(), by};
+    slow_facts made{
+        {seen.slow().rbegin(), seen.slow().rend()},
+        seen.slow_threshold(),
+        seen.slow_count(),
+        call_report{view.calls(), names.shows_keys()},
+        view.load_now(by, now),
+        view.health_now(now)};
+    for (zookeeper::slow_request& each : made.requests) {
+        each.path = names.part_of(each.path, access::tense::past);
+    }
+    return made;
+}
+
 void why_slow(const route_context& context, const routed_request& asked) {
-    const bool shows_paths = may_see_nodes(context.policy, asked.by);
     context.core.ask_at_once(
-        [by = asked.by, shows_paths](server_view& view, replica::instant now) {
-            const zookeeper::observations& seen = view.server().zookeeper().observed();
-            return slow_facts{
-                {seen.slow().rbegin(), seen.slow().rend()},
-                seen.slow_threshold(),
-                seen.slow_count(),
-                call_report{view.calls(), may_see_keys(view, by)},
-                view.load_now(now, shows_paths, may_see_keys(view, by)),
-                view.health_now(now)};
-        },
-        [asked, shows_paths](const slow_facts& facts) {
+        std::bind_front(slow_facts_for, asked.by),
+        [asked](const slow_facts& facts) {
             json requests = json::array();
             for (const zookeeper::slow_request& each : facts.requests) {
                 requests.push_back(slow_json(each));
-                if (!shows_paths) {
-                    requests.back()["path"] = nullptr;
-                }
             }
             respond_json(
                 asked,
@@ -351,13 +359,12 @@ json busiest(std::vector<connection_facts> connections) {
 void get_top(const route_context& context, const routed_request& asked) {
     context.core.ask(
         [by = asked.by](server_view& view, replica::instant) {
-            return std::pair{view.talk_now(), call_report{view.calls(), may_see_keys(view, by)}};
+            return std::pair{
+                view.talk_now(by),
+                call_report{view.calls(), may_see_keys(view.server().protections(), by)}};
         },
         [&context, asked](const std::pair<talk_facts, call_report>& facts) {
             json top = talk_json(facts.first);
-            if (!may_see_nodes(context.policy, asked.by)) {
-                top["prefixes"] = json::array();
-            }
             top["etcd"] = facts.second.top_json();
             context.core.ask_in_slices(
                 connection_listing{},

@@ -16,6 +16,7 @@ struct command_request {
     core_gate& core;
     const std::vector<std::string>& effective_configuration; ///< lines `key=value`
     const http_request& http;
+    access::caller by;
     command_answers::answer then; ///< gets the whole answer, `command` and `error` included
 };
 

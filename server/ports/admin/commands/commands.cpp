@@ -117,6 +117,13 @@ void answer(const command_request& asked) {
     answer_from_core(asked, Ask, Tell);
 }
 
+void answer_monitor(const command_request& asked) {
+    const auto measure = [by = asked.by](server_view& view, replica::instant now) {
+        return view.measured_now(by, now);
+    };
+    answer_from_core(asked, measure, metrics_json);
+}
+
 void answer_initial_configuration(const command_request& asked) {
     answer_from_core(asked, ask_nothing, [&lines = asked.effective_configuration](nothing) {
         bytes text;
@@ -175,7 +182,7 @@ std::span<const command_entry> all_commands() {
         {"is_read_only", {"isro"}, answer<is_read_only, read_only_json>},
         {"last_snapshot", {"lsnp"}, answer<newest_checkpoint_of, checkpoint_json>},
         {"leader", {"lead"}, answer<ensemble_of, leader_json>},
-        {"monitor", {"mntr"}, answer<&view::measured_now, metrics_json>},
+        {"monitor", {"mntr"}, answer_monitor},
         {"observer_connection_stat_reset",
          {"orst"},
          answer<ask_nothing, no_members>,
@@ -240,8 +247,10 @@ json server_and_sizes_json(const server_and_sizes& facts) {
 command_answers::command_answers(core_gate& core, std::vector<std::string> effective_configuration)
     : core_(core), effective_configuration_(std::move(effective_configuration)) {}
 
-void command_answers::give(const command_entry& which, const http_request& asked, answer then) {
-    which.answer({which, core_, effective_configuration_, asked, std::move(then)});
+void command_answers::give(
+    const command_entry& which, const http_request& asked, const access::caller& by, answer then
+) {
+    which.answer({which, core_, effective_configuration_, asked, by, std::move(then)});
 }
 
 } // namespace conclave::admin

@@ -43,7 +43,9 @@ public:
     command_answers(core_gate& core, std::vector<std::string> effective_configuration);
 
     /// Calls `then` with the whole answer, `command` and `error` included.
-    void give(const command_entry& which, const http_request& asked, answer then);
+    void give(
+        const command_entry& which, const http_request& asked, const access::caller& by, answer then
+    );
 
 private:
     core_gate& core_;

@@ -153,7 +153,7 @@ bytes answer_to<"isro">(const word_request& asked) {
 
 template <>
 bytes answer_to<"mntr">(const word_request& asked) {
-    const measured_facts measured = asked.view.measured_now(asked.now);
+    const measured_facts measured = asked.view.measured_now({}, asked.now);
     const process_facts process = read_process_facts();
     return mntr_text(collect_metrics({measured, process}));
 }

@@ -101,15 +101,17 @@ void answer_with_connections(const command_request& asked, bool with_statistics)
         );
     };
     answer_from_core(
-        {asked.command, asked.core, asked.effective_configuration, asked.http, list},
+        {asked.command, asked.core, asked.effective_configuration, asked.http, asked.by, list},
         server_and_sizes_now,
         server_and_sizes_json
     );
 }
 
-void answer_with_watches(const command_request& asked, json (*tell)(const watch_listing&)) {
+void answer_with_watches(
+    const command_request& asked, watch_listing empty, json (*tell)(const watch_listing&)
+) {
     asked.core.ask_in_slices(
-        watch_listing{},
+        std::move(empty),
         &watch_listing::step,
         [then = asked.then, name = asked.command.name, tell](watch_listing& listed) {
             if (!listed.is_serving) {
@@ -138,9 +140,9 @@ void answer_dump(const command_request& asked) {
     asked.core.ask_in_slices(
         session_listing{},
         &session_listing::step,
-        [&core = asked.core,
-         then = asked.then,
-         name = asked.command.name](const session_listing& sessions) {
+        [&core = asked.core, then = asked.then, by = asked.by, name = asked.command.name](
+            const session_listing& sessions
+        ) {
             if (!sessions.is_serving) {
                 return then(command_error(name, not_serving));
             }
@@ -149,7 +151,7 @@ void answer_dump(const command_request& asked) {
                 expiring.add(each.deadline / std::chrono::milliseconds{1}, each.id.value);
             }
             core.ask_in_slices(
-                ephemeral_listing{},
+                ephemeral_listing{by},
                 &ephemeral_listing::step,
                 [then, name, expiry = expiring.told(digits_of)](const ephemeral_listing& listed) {
                     named_lists<std::int64_t, bytes_view> paths;
@@ -168,15 +170,15 @@ void answer_dump(const command_request& asked) {
 }
 
 void answer_watch_summary(const command_request& asked) {
-    answer_with_watches(asked, summary_of);
+    answer_with_watches(asked, watch_listing::for_counting(), summary_of);
 }
 
 void answer_watches(const command_request& asked) {
-    answer_with_watches(asked, paths_by_session);
+    answer_with_watches(asked, {asked.by}, paths_by_session);
 }
 
 void answer_watches_by_path(const command_request& asked) {
-    answer_with_watches(asked, sessions_by_path);
+    answer_with_watches(asked, {asked.by}, sessions_by_path);
 }
 
 } // namespace conclave::admin

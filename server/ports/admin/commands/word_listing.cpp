@@ -54,7 +54,9 @@ class watch_words final : public word_listing {
 public:
     using writer = bytes (*)(const std::vector<watched_path>&);
 
-    explicit watch_words(writer write) : write_(write) {}
+    explicit watch_words(writer write)
+        : write_(write)
+        , listed_(write == wchs_text ? watch_listing::for_counting() : watch_listing{}) {}
 
     bool step(server_view& view, replica::instant now) override { return listed_.step(view, now); }
 

@@ -7,7 +7,8 @@
 
 namespace conclave::admin {
 
-/// Like the listings of the admin endpoint it is gathered in slices, and is no snapshot.
+/// Like the listings of the admin endpoint it is gathered in slices, and is no snapshot. A word
+/// carries no credentials, so it shows the names that an anonymous caller may see.
 class word_listing {
 public:
     virtual ~word_listing() = default;

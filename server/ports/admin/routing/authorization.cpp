@@ -1,6 +1,5 @@
 #include "server/ports/admin/routing/authorization.hpp"
 
-#include "server/ports/admin/view/server_view.hpp"
 #include "server/ports/http/host_names.hpp"
 
 #include <conclave/identity.hpp>
@@ -18,29 +17,6 @@ namespace conclave::admin {
 namespace {
 
 using text::lower_case;
-
-bool is_write(operation what) {
-    return what == operation::write_node || what == operation::write_key;
-}
-
-bool is_reading(operation what) {
-    return what != operation::reset_statistics && !is_write(what) && what != operation::back_up &&
-           what != operation::operate;
-}
-
-bool is_public(operation what) {
-    return what == operation::probe || what == operation::see_console;
-}
-
-/// Anybody can make up a name and a password, as with digest ACLs: that opens the nodes whose ACLs
-/// name them, and nothing that is closed to strangers.
-role needed_for(operation what, const access_policy& policy) {
-    const bool is_closed = policy.authorization_required && !is_public(what);
-    if (what == operation::operate || what == operation::write_key || is_closed) {
-        return role::operator_;
-    }
-    return what == operation::write_node || what == operation::back_up ? role::user : role::anybody;
-}
 
 provenance provenance_of(const http_request& asked) {
     const bytes_view host = asked.field("host");
@@ -83,11 +59,6 @@ bool add_digest(caller& to, bytes_view credentials, const credential_settings& k
     return true;
 }
 
-bool are_keys_protected(const server_view& view) {
-    return view.settings().etcd_needs_certificates ||
-           view.server().etcd().keys().access().is_enabled();
-}
-
 } // namespace
 
 bytes_view name_of(operation what) {
@@ -111,33 +82,11 @@ bytes_view name_of(operation what) {
     case operation::write_key:
         return "write_key";
     case operation::operate:
+        return "operate";
+    case operation::unlisted:
         break;
     }
-    return "operate";
-}
-
-bool may_see_nodes(const access_policy& policy, const caller& by) {
-    const auto is_accepted = [&](const identity& each) {
-        return std::ranges::find(policy.client_schemes, each.scheme) != policy.client_schemes.end();
-    };
-    return policy.client_schemes.empty() || by.is == role::operator_ ||
-           std::ranges::any_of(by.who, is_accepted);
-}
-
-verdict authorize(const access_policy& policy, const caller& by, operation what) {
-    if (by.from == provenance::cross_origin ||
-        (by.from == provenance::cross_site_navigation && !is_reading(what))) {
-        return verdict::cross_origin;
-    }
-    if (is_write(what) && !policy.writes_enabled) {
-        return verdict::writes_disabled;
-    }
-    const bool is_about_nodes =
-        what == operation::read_node || what == operation::write_node || what == operation::back_up;
-    if (by.is < needed_for(what, policy) || (is_about_nodes && !may_see_nodes(policy, by))) {
-        return by.is == role::anybody ? verdict::not_authenticated : verdict::not_permitted;
-    }
-    return verdict::allowed;
+    return "unlisted";
 }
 
 std::optional<caller> identify(const http_request& asked, const credential_settings& known) {
@@ -198,18 +147,11 @@ http_response refusal_of_backup() {
     );
 }
 
-bool may_see_keys(const server_view& view, const caller& by) {
-    return !are_keys_protected(view) || by.is == role::operator_;
-}
-
-bool may_change_keys(const server_view& view, const caller& by) {
-    return !are_keys_protected(view) || by.has_token;
-}
-
 http_response refusal_of_keys() {
     return problem(
         403,
-        "permission denied: etcd clients must authenticate, so their keys require the token from "
+        "permission denied: anonymous etcd clients get no keys here, so they require the token "
+        "from "
         "admin.tokenFile (shell: --token-file FILE; console: Sign in)"
     );
 }
@@ -221,7 +163,7 @@ bytes_view token_file_for(const http_request& asked, const credential_settings& 
                                                              : bytes_view{};
 }
 
-http_response refusal_of(verdict why, bytes_view token_file, const access_policy& policy) {
+http_response refusal_of(verdict why, bytes_view token_file, const access::policy& policy) {
     if (why == verdict::cross_origin) {
         return problem(
             403,

@@ -35,7 +35,6 @@ struct route_context {
     std::function<void(std::chrono::milliseconds, std::function<void()>)> call_after;
     audit_port audit{};
     std::vector<std::string> default_configuration{}; ///< as the effective one, of an empty file
-    access_policy policy{};
 
     /// Returns a `route::serve` that calls `answer` with this context.
     [[nodiscard]] auto serving(void (*answer)(const route_context&, const routed_request&)) const {
@@ -96,7 +95,7 @@ void add_why_routes(route_table& to, const route_context& context);
 void add_lock_routes(route_table& to, const route_context& context);
 void add_key_routes(route_table& to, const route_context& context);
 void add_history_route(route_table& to, const route_context& context);
-void add_asset_routes(route_table& to, const access_policy& policy);
+void add_asset_routes(route_table& to, const access::policy& policy);
 
 class local_clients;
 class background_worker;

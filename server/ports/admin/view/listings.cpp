@@ -57,17 +57,19 @@ bool ephemeral_listing::step(server_view& view, replica::instant) {
         );
     }
     const std::size_t end = found.size() + listed_at_once;
+    visible_names names{view.server(), by};
     auto owner = found.empty() ? all.begin() : all.lower_bound(found.back().first);
     for (; owner != all.end(); ++owner) {
         const auto& paths = owner->second;
         const bool goes_on = !found.empty() && found.back().first == owner->first;
-        for (auto path = goes_on ? paths.upper_bound(found.back().second) : paths.begin();
+        for (auto path = goes_on ? paths.upper_bound(last_path) : paths.begin();
              path != paths.end();
              ++path) {
             if (found.size() == end) {
                 return false;
             }
-            found.emplace_back(owner->first, *path);
+            found.emplace_back(owner->first, names.part_of(*path));
+            last_path = *path;
         }
     }
     return true;
@@ -81,11 +83,14 @@ bool watch_listing::step(server_view& view, replica::instant) {
     if (position == 0) { // growing would move all rows at once
         found.reserve(view.server().zookeeper().watches().watch_count());
     }
+    visible_names names{view.server(), by};
     const auto visit = [&](bytes_view path, session::watcher_id watcher) {
         if (view.tells_of(path, watcher)) {
             const zookeeper::connection* const owner =
                 view.server().zookeeper().find_connection(watcher);
-            found.emplace_back(path, owner == nullptr ? session_id{} : owner->session);
+            found.emplace_back(
+                names.part_of(path), owner == nullptr ? session_id{} : owner->session
+            );
         }
     };
     position = view.server().zookeeper().watches().visit_some(position, listed_at_once, visit);

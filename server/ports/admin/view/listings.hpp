@@ -37,19 +37,25 @@ struct session_listing {
     bool step(server_view& view, replica::instant now);
 };
 
-/// Ephemeral nodes by session.
+/// Ephemeral nodes by session, each with the part of its path that the caller may see.
 struct ephemeral_listing {
-    std::vector<std::pair<session_id, bytes>> found;
+    access::caller by;
+    std::vector<std::pair<session_id, bytes>> found{};
+    bytes last_path{}; ///< the whole one
 
     bool step(server_view& view, replica::instant now);
 };
 
 /// Watches that ZooKeeper tells of (`server_view::tells_of`): path and session, in no order,
-/// perhaps some twice.
+/// perhaps some twice. A path is the part that the caller may see.
 struct watch_listing {
-    std::vector<std::pair<bytes, session_id>> found;
+    access::caller by;
+    std::vector<std::pair<bytes, session_id>> found{};
     std::size_t position = 0;
     bool is_serving = true;
+
+    /// For an answer that has only counts, which whole paths keep right.
+    [[nodiscard]] static watch_listing for_counting() { return {{access::role::operator_}}; }
 
     bool step(server_view& view, replica::instant now);
 };

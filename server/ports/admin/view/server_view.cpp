@@ -62,16 +62,16 @@ server_facts server_view::server_now(replica::instant now) const {
         replica_.statistics()};
 }
 
-measured_facts server_view::measured_now(replica::instant now) {
+measured_facts server_view::measured_now(const access::caller& by, replica::instant now) {
     measured_facts measured{
         server_now(now),
         replica_.current_ensemble_status(),
         network_now(),
-        quotas(),
+        quotas(by),
         settings_.summaries ? settings_.summaries() : std::vector<summary>{},
         sizes(),
         links(),
-        talk_now(),
+        talk_now(by),
         replica_.reports().disks(),
         settings_.log_queue_size ? settings_.log_queue_size() : 0,
         keys_now()};
@@ -124,7 +124,7 @@ bytes place_for_quota(const tree::tree& nodes, const bytes& path) {
 } // namespace
 
 /// Steps differ in their time, so the measured time is divided among them evenly.
-load_facts server_view::load_now(replica::instant now, bool shows_paths, bool shows_keys) const {
+load_facts server_view::load_now(const access::caller& by, replica::instant now) const {
     constexpr std::size_t client_count_max = 10;
     constexpr std::size_t budget_count_max = 1000;
     using seconds = std::chrono::duration<double>;
@@ -133,8 +133,14 @@ load_facts server_view::load_now(replica::instant now, bool shows_paths, bool sh
     const double busy_share = std::min(1.0, seconds{recent.busy}.count() / period);
     load_facts made{recent.period, busy_share, recent.longest_stretch, {}, {}};
     recent.shares.resize(std::min(recent.shares.size(), client_count_max));
+    visible_names names{replica_, by};
     for (replica::load_share& each : recent.shares) {
-        each.prefix = (each.is_etcd ? shows_keys : shows_paths) ? each.prefix : bytes{};
+        if (each.is_etcd) {
+            each.prefix = names.shows_keys() ? each.prefix : bytes{};
+        } else if (bytes part = names.part_of(each.prefix, access::tense::past);
+                   part != each.prefix) {
+            each.prefix = part == "/" ? bytes{} : std::move(part);
+        }
         made.clients.push_back(
             {each,
              busy_share * static_cast<double>(each.steps) / static_cast<double>(recent.steps),
@@ -149,16 +155,14 @@ load_facts server_view::load_now(replica::instant now, bool shows_paths, bool sh
             const auto& [prefix, each] = *next;
             const replica::time_point due =
                 std::max({each.reads.due(), each.writes.due(), each.sizes.due()});
-            made.budgets.push_back({is_etcd, prefix, each, due > now.monotonic});
+            if (is_etcd ? names.shows_keys() : names.shows(prefix)) {
+                made.budgets.push_back({is_etcd, prefix, each, due > now.monotonic});
+            }
             ++next;
         }
     };
-    if (shows_paths) {
-        add_budgets(false, replica_.zookeeper().budgets());
-    }
-    if (shows_keys) {
-        add_budgets(true, replica_.etcd().budgets());
-    }
+    add_budgets(false, replica_.zookeeper().budgets());
+    add_budgets(true, replica_.etcd().budgets());
     return made;
 }
 
@@ -166,9 +170,20 @@ std::vector<link_facts> server_view::links() const {
     return settings_.links ? settings_.links() : std::vector<link_facts>{};
 }
 
-talk_facts server_view::talk_now() const {
+talk_facts server_view::talk_now(const access::caller& by) const {
     const zookeeper::observations& seen = replica_.zookeeper().observed();
-    return {seen.operations(), seen.talkers().list(), seen.slow_count(), seen.subtrees().list()};
+    visible_names names{replica_, by};
+    const auto visible = [&](std::vector<replica::top_talkers::talker> all) {
+        std::erase_if(all, [&](const auto& each) {
+            return !names.shows(each.name, access::tense::past);
+        });
+        return all;
+    };
+    return {
+        seen.operations(),
+        visible(seen.talkers().list()),
+        seen.slow_count(),
+        visible(seen.subtrees().list())};
 }
 
 configuration_facts server_view::configuration_now() const {
@@ -191,7 +206,7 @@ network_facts server_view::network_now() const {
     return now;
 }
 
-std::vector<quota_facts> server_view::quotas() const {
+std::vector<quota_facts> server_view::quotas(const access::caller& by) const {
     constexpr std::size_t count_max = 1000;
     std::vector<quota_facts> found;
     const tree::tree& nodes = replica_.zookeeper().nodes();
@@ -203,10 +218,11 @@ std::vector<quota_facts> server_view::quotas() const {
         names.emplace_back(name);
         return names.size() < count_max;
     });
+    visible_names visible{replica_, by};
     for (const bytes& name : names) {
         const bytes path = "/" + name;
         const std::optional<tree::quota_status> quota = nodes.quota_of(path);
-        if (!quota || quota->prefix != path) {
+        if (!quota || quota->prefix != path || !visible.shows(path)) {
             continue;
         }
         const tree::quota_limits& limits = quota->limits;

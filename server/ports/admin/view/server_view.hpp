@@ -9,6 +9,7 @@
 #include "server/ports/admin/facts/scrub_facts.hpp"
 #include "server/ports/admin/facts/watch_text.hpp"
 #include "server/ports/admin/members/ensemble_watch.hpp"
+#include "server/ports/admin/view/visible_names.hpp"
 
 #include <chrono>
 #include <functional>
@@ -37,9 +38,10 @@ struct view_settings {
     /// Where etcd clients are served: "http://host:port,https://host:port", or "".
     std::function<std::string()> etcd_addresses;
     std::int64_t key_quota = 0; ///< bytes
-    bool etcd_needs_certificates = false;
 };
 
+/// Each answer with names of znodes or keys takes its caller, and has only the `visible_names`.
+///
 /// Owner: the main program; core thread only. The replica must outlive it.
 class server_view {
 public:
@@ -83,19 +85,18 @@ public:
     place_of(session_id session, replica::instant now) const;
 
     [[nodiscard]] server_facts server_now(replica::instant now) const;
-    [[nodiscard]] measured_facts measured_now(replica::instant now);
+    [[nodiscard]] measured_facts measured_now(const access::caller& by, replica::instant now);
     [[nodiscard]] configuration_facts configuration_now() const;
     [[nodiscard]] directory_sizes sizes() const;
     [[nodiscard]] network_facts network_now() const;
     [[nodiscard]] std::vector<link_facts> links() const;
-    [[nodiscard]] talk_facts talk_now() const;
+    [[nodiscard]] talk_facts talk_now(const access::caller& by) const;
     [[nodiscard]] key_facts keys_now() const;
-    [[nodiscard]] load_facts
-    load_now(replica::instant now, bool shows_paths, bool shows_keys) const;
+    [[nodiscard]] load_facts load_now(const access::caller& by, replica::instant now) const;
 
     /// Quotas of the nodes right below "/", which ZooKeeper calls namespaces; the first thousand. A
     /// hard limit counts before a soft one.
-    [[nodiscard]] std::vector<quota_facts> quotas() const;
+    [[nodiscard]] std::vector<quota_facts> quotas(const access::caller& by) const;
 
     [[nodiscard]] connection_facts facts_of(const zookeeper::connection& which) const;
 

@@ -24,14 +24,11 @@ constexpr int disk_poll_count_max = 500;
 
 /// Who may read a node may hear of it; what is gone is judged by what was above it.
 bool may_hear_of(const tree::tree& nodes, const zookeeper::node_reader& by, bytes_view path) {
-    for (;;) {
-        if (const auto node = nodes.find(path)) {
-            return tree::is_allowed(node->acl, permission::read, by.who, by.access);
+    for (;; path = path::parent_of(path)) {
+        const errc answer = zookeeper::check_reading(nodes, by, path);
+        if (answer != errc::no_node || path == "/") {
+            return answer == errc::ok;
         }
-        if (path == "/") {
-            return false;
-        }
-        path = path::parent_of(path);
     }
 }
 

@@ -1,5 +1,6 @@
 #include "server/ports/net/peers/ensemble_links.hpp"
 
+#include "server/ports/net/peers/add_once.hpp"
 #include "server/ports/net/peers/provisional_cluster.hpp"
 
 #include <algorithm>
@@ -32,6 +33,18 @@ bool serves_with_quorum(const core::server& server) {
     });
 }
 
+std::vector<std::string> hosts_in(server_id of, const std::vector<bytes>& lines) {
+    std::vector<std::string> hosts;
+    for (const bytes& line : lines) {
+        if (const auto server = parse_server(line)) {
+            for (const peer_endpoint& each : endpoints_of(of, *server)) {
+                add_once(hosts, each.host);
+            }
+        }
+    }
+    return hosts;
+}
+
 } // namespace
 
 ensemble_links::ensemble_links(
@@ -50,6 +63,10 @@ ensemble_links::ensemble_links(
 
 void ensemble_links::start() {
     network_.set_serving([this] { return serves_with_quorum(replica_); });
+    network_.set_leading([this] { return replica_.is_leading() && serves_with_quorum(replica_); });
+    network_.set_expected([this](server_id peer) {
+        return hosts_in(peer, replica_.lines_of_outsider(peer));
+    });
     adopt_cluster();
     use_addresses();
 }
@@ -72,13 +89,8 @@ void ensemble_links::declare(const std::vector<peer_endpoint>& declared) {
 
 void ensemble_links::use_addresses() {
     // During a change it lists the members of both sides, so a missing one is removed for good.
-    const zab::membership_state& members = replica_.members();
-    zab::membership both;
-    for (const server_id each : members.servers()) {
-        const zab::member* const next = members.is_joint ? members.pending.find(each) : nullptr;
-        both.members.push_back(next != nullptr ? *next : *members.find(each));
-    }
-    network_.set_roster(members.version(), replica::config_text(both));
+    const zab::membership both = replica::both_sides_of(replica_.members());
+    network_.set_roster(both.version, replica::config_text(both));
     network_.set_listeners(addresses_.listened());
     network_.set_peers(addresses_.dialed());
 }

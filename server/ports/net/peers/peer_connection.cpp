@@ -1,5 +1,6 @@
 #include "server/ports/net/peers/peer_connection.hpp"
 
+#include "server/core/access/decision.hpp"
 #include "server/core/replica/containment.hpp"
 
 #include <boost/asio/error.hpp>
@@ -181,7 +182,7 @@ peer_handshake::outcome peer_connection::shake_hands(bytes_view payload) {
     const bool is_introduction = !handshake_.peer();
     peer_handshake::outcome outcome = handshake_.on_message(payload, registry_, replies);
     if (is_introduction && outcome == peer_handshake::outcome::going_on) {
-        if (std::optional<peer_refusal> why = objection_to_certificate()) {
+        if (std::optional<peer_refusal> why = objection_to_identity()) {
             outcome = handshake_.refuse(std::move(*why), replies);
         }
     }
@@ -228,14 +229,15 @@ void peer_connection::on_handshake_message(bytes_view payload) {
     }
 }
 
-/// Of a stranger, no more is known than the address from which it comes.
-std::optional<peer_refusal> peer_connection::objection_to_certificate() const {
-    std::vector<std::string> hosts = registry_.hosts_of(peer());
-    if (hosts.empty()) {
-        hosts.push_back(remote_.address().to_string());
-    }
-    if (stream_->may_be_at(hosts)) {
+std::optional<peer_refusal> peer_connection::objection_to_identity() const {
+    const std::vector<std::string> hosts = registry_.hosts_of(peer());
+    switch (access::admit({!hosts.empty(), !hosts.empty() && stream_->may_be_at(hosts)})) {
+    case access::peer_verdict::admitted:
         return std::nullopt;
+    case access::peer_verdict::unlisted:
+        return registry_.refusal_of_unlisted(handshake_.peer().value());
+    case access::peer_verdict::other_host:
+        break;
     }
     return peer_refusal{
         refusal_code::wrong_certificate,

@@ -148,7 +148,7 @@ private:
     void take(bytes_view payload);
     [[nodiscard]] peer_handshake::outcome shake_hands(bytes_view payload);
     void on_handshake_message(bytes_view payload);
-    [[nodiscard]] std::optional<peer_refusal> objection_to_certificate() const;
+    [[nodiscard]] std::optional<peer_refusal> objection_to_identity() const;
     void become_open();
     void end_after_output(const peer_failure& why);
 

@@ -267,7 +267,8 @@ replica::link_refusal peer_handshake::describe_refusal() const {
     told.sentence = refusal_.sentence;
     if (!peer_) {
         told.may_have_data = !refusal_.is_sender_empty;
-        told.has_data = refusal_.standing.has_value();
+        told.has_data = refusal_.standing.has_value() ||
+                        (refusal_.code == refusal_code::unlisted && !refusal_.is_sender_empty);
         told.standing = refusal_.standing;
         return told;
     }

@@ -31,8 +31,10 @@ public:
     [[nodiscard]] virtual std::optional<peer_refusal> objection_to(const peer_hello& from
     ) const = 0;
 
-    /// The names and addresses under which that server is known; none of a stranger.
+    /// The names and addresses under which that server is known; none if nobody lists it.
     [[nodiscard]] virtual std::vector<std::string> hosts_of(server_id peer) const = 0;
+
+    [[nodiscard]] virtual peer_refusal refusal_of_unlisted(const peer_hello& from) const = 0;
 
     /// The answer to an inquiry.
     [[nodiscard]] virtual peer_roster roster() const = 0;

@@ -1,5 +1,6 @@
 #include "server/ports/net/peers/peer_links.hpp"
 
+#include "server/ports/net/peers/add_once.hpp"
 #include "server/ports/net/peers/provisional_cluster.hpp"
 #include "server/ports/net/sockets/resolve.hpp"
 
@@ -12,10 +13,8 @@
 
 namespace conclave::net {
 
-peer_links::peer_links(
-    server_id own, const unique_id& storage, std::uint64_t boot, const peer_limits& limits
-)
-    : own_(own), storage_(storage), boot_(boot), stranger_count_max_(limits.stranger_count_max) {}
+peer_links::peer_links(server_id own, const unique_id& storage, std::uint64_t boot)
+    : own_(own), storage_(storage), boot_(boot) {}
 
 peer_hello peer_links::introduction_to(server_id addressee) const {
     peer_hello own;
@@ -81,16 +80,7 @@ std::optional<peer_refusal> peer_links::objection_to(const peer_hello& from) con
     }
     const peer_link* const link = find(from.server);
     if (link == nullptr) {
-        if (known_.contains(from.server) || stranger_count() < stranger_count_max_) {
-            return std::nullopt;
-        }
-        return peer_refusal{
-            refusal_code::too_many,
-            fmt::format(
-                "server {} is not a known server, and {} unknown servers are already connected",
-                from.server.value,
-                stranger_count()
-            )};
+        return std::nullopt;
     }
     if (link->peer.storage != from.storage) {
         return peer_refusal{
@@ -115,8 +105,30 @@ bool peer_links::is_superseded(const peer_link& link, const peer_hello& by) cons
 }
 
 std::vector<std::string> peer_links::hosts_of(server_id peer) const {
-    const auto at = known_.find(peer);
-    return at == known_.end() ? std::vector<std::string>{} : at->second;
+    std::vector<std::string> hosts = expected_ ? expected_(peer) : std::vector<std::string>{};
+    if (const auto at = known_.find(peer); at != known_.end()) {
+        for (const std::string& each : at->second) {
+            add_once(hosts, each);
+        }
+    }
+    return hosts;
+}
+
+/// A named member is added before it gets data, so one that has data and no line was removed.
+peer_refusal peer_links::refusal_of_unlisted(const peer_hello& from) const {
+    const bool is_named = roster_.mark != cluster_mark{};
+    if (is_named && from.cluster && is_leading_ && is_leading_()) {
+        return {refusal_code::dropped, "the member has been removed from the cluster"};
+    }
+    return {
+        refusal_code::unlisted,
+        fmt::format(
+            "server {} gets no data, because server {} does not know it as a member: {}",
+            from.server.value,
+            own_.value,
+            is_named ? "add it with etcdctl member add"
+                     : "add it with reconfig, or to the server.N lines of the members"
+        )};
 }
 
 std::uint64_t peer_links::draw_link_number() {
@@ -149,14 +161,6 @@ void peer_links::remove(server_id peer) {
 const peer_link* peer_links::find(server_id peer) const {
     const auto at = links_.find(peer);
     return at == links_.end() ? nullptr : &at->second;
-}
-
-std::size_t peer_links::stranger_count() const {
-    return static_cast<std::size_t>(std::count_if(
-        links_.begin(),
-        links_.end(),
-        [this](const auto& each) { return !known_.contains(each.first); }
-    ));
 }
 
 } // namespace conclave::net

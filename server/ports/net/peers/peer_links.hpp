@@ -27,7 +27,7 @@ struct peer_link {
 /// this link is over at its end. One thread.
 class peer_links final : public peer_registry {
 public:
-    peer_links(server_id own, const unique_id& storage, std::uint64_t boot, const peer_limits&);
+    peer_links(server_id own, const unique_id& storage, std::uint64_t boot);
 
     /// @param origin  the epoch in which the data ended that the cluster began with, if any
     void set_cluster(const unique_id& cluster, std::optional<epoch> origin = std::nullopt) {
@@ -55,14 +55,23 @@ public:
     /// `source` is asked at each inquiry.
     void set_serving(std::function<bool()> source) { is_serving_ = std::move(source); }
 
-    /// The servers that are no strangers, and where they may be found.
+    /// The servers that this one dials, and where they may be found.
     void set_known(std::map<server_id, std::vector<std::string>> known) {
         known_ = std::move(known);
     }
 
+    using host_source = std::function<std::vector<std::string>(server_id peer)>;
+
+    /// `source` gives the hosts of further servers that may dial in. It is asked at each handshake.
+    void set_expected(host_source source) { expected_ = std::move(source); }
+
+    /// `source` tells whether this server leads a quorum, and so has the newest membership.
+    void set_leading(std::function<bool()> source) { is_leading_ = std::move(source); }
+
     [[nodiscard]] peer_hello introduction_to(server_id addressee) const override;
     [[nodiscard]] std::optional<peer_refusal> objection_to(const peer_hello& from) const override;
     [[nodiscard]] std::vector<std::string> hosts_of(server_id peer) const override;
+    [[nodiscard]] peer_refusal refusal_of_unlisted(const peer_hello& from) const override;
     [[nodiscard]] std::uint64_t draw_link_number() override;
 
     [[nodiscard]] peer_roster roster() const override;
@@ -85,18 +94,18 @@ public:
     [[nodiscard]] const std::map<server_id, peer_link>& all() const { return links_; }
 
 private:
-    [[nodiscard]] std::size_t stranger_count() const;
     [[nodiscard]] bool is_superseded(const peer_link& link, const peer_hello& by) const;
 
     server_id own_;
     unique_id storage_;
     std::uint64_t boot_;
-    std::size_t stranger_count_max_;
     std::optional<unique_id> cluster_;
     std::optional<epoch> origin_;
     standing_source standing_;
     peer_roster roster_;
     std::function<bool()> is_serving_;
+    std::function<bool()> is_leading_;
+    host_source expected_;
     std::uint16_t version_min_ = peer_version_min;
     std::map<server_id, std::vector<std::string>> known_; ///< and their hosts
     std::map<server_id, peer_link> links_;

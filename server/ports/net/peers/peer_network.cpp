@@ -39,7 +39,7 @@ peer_network::peer_network(
     , settings_(std::move(configured))
     , events_(events)
     , make_stream_(std::move(make_stream))
-    , links_(settings_.own, settings_.storage, settings_.boot, settings_.limits)
+    , links_(settings_.own, settings_.storage, settings_.boot)
     , complaints_(settings_.limits.complaint_interval)
     , listeners_(std::make_shared<peer_listeners>(
           context_,

@@ -20,11 +20,11 @@
 namespace conclave::net {
 
 /// Keeps one link with each peer: dials all that it knows and has no link with, and accepts
-/// whoever dials in, also servers that it does not know, because who may do what is decided above.
+/// those and the ones that it expects.
 /// Moves frames and does not look into them (docs/formats/peer-transport.md).
 ///
 /// Bad input costs the sender its connection, and is counted and logged. Queues, the number of
-/// links with unknown servers and of unfinished handshakes, and what a frame may hold are bounded.
+/// unfinished handshakes, and what a frame may hold are bounded.
 ///
 /// Lives on one thread, the one that runs `context`; has none of its own. `context` and `events`
 /// must outlive it. It must not be destroyed from within a call of `events`.
@@ -74,6 +74,10 @@ public:
     }
 
     void set_serving(std::function<bool()> source) { links_.set_serving(std::move(source)); }
+
+    void set_leading(std::function<bool()> source) { links_.set_leading(std::move(source)); }
+
+    void set_expected(peer_links::host_source source) { links_.set_expected(std::move(source)); }
 
     /// Queues a frame, whose pieces may be shared with other links; it leaves together with what
     /// else is sent before the executor comes round. False, and nothing is sent, if the link is

@@ -49,8 +49,6 @@ struct peer_limits {
     std::size_t queue_soft_size = std::size_t{1} << 20U;
     /// Unsent octets of a link with which it is dropped.
     std::size_t queue_size_max = std::size_t{64} << 20U;
-    /// Links with servers that `set_peers` does not name.
-    std::size_t stranger_count_max = 16;
     /// Accepted connections that are no link yet; beyond that one of the busiest address ends.
     std::size_t handshake_count_max = 64;
 

@@ -27,7 +27,7 @@ log_level level_of(const peer_connection& which, const peer_failure& why, log_le
     if (is_harmless(why)) {
         return log_level::debug;
     }
-    if (is_refusal(why) && why.code != refusal_code::too_many) {
+    if (is_refusal(why) && why.code != refusal_code::unlisted) {
         // Somebody has made a mistake, and it does not go away by itself.
         return log_level::error;
     }

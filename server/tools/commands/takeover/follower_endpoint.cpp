@@ -68,7 +68,7 @@ public:
         if (decided == admin::verdict::allowed) {
             return {};
         }
-        return {refusal_of(decided, token_file_for(head, settings_.credentials)), 0};
+        return {admin::refusal_of(decided, token_file_for(head, settings_.credentials)), 0};
     }
 
     void serve(const admin::exchange_pointer& asked) override {

@@ -1,0 +1,1 @@
+conclave_library(conclave-access USES conclave-common)

@@ -1,0 +1,34 @@
+#include "server/ports/admin/view/visible_names.hpp"
+
+#include "server/core/zookeeper/service/node_reading.hpp"
+
+namespace conclave::admin {
+
+visible_names::visible_names(const core::server& server, const access::caller& by)
+    : service_(server.zookeeper())
+    , by_(by)
+    , shows_nodes_(access::may_see_nodes(server.protections(), by))
+    , shows_keys_(access::may_see_keys(server.protections(), by)) {}
+
+bytes visible_names::part_of(bytes_view path, access::tense of) {
+    if (by_.is == access::role::operator_) {
+        return bytes{path};
+    }
+    return bytes{access::visible_part(path, of, [this](bytes_view parent) {
+        const auto known = listings_.find(parent);
+        return known != listings_.end() ? known->second
+                                        : listings_.emplace(parent, list(parent)).first->second;
+    })};
+}
+
+access::listing visible_names::list(bytes_view parent) const {
+    const errc answer =
+        shows_nodes_
+            ? zookeeper::check_reading(service_.nodes(), {by_.who, service_.acl_settings()}, parent)
+            : errc::no_auth;
+    return answer == errc::ok        ? access::listing::allowed
+           : answer == errc::no_node ? access::listing::no_node
+                                     : access::listing::refused;
+}
+
+} // namespace conclave::admin
