@@ -185,11 +185,13 @@ bool core::should_campaign() {
     if (history_.last().at == zxid{} && !may_begin_without_data()) {
         return false;
     }
-    const bool has_quorum = quorum_is_looking();
-    if (!has_quorum) {
+    // A split vote forgets the statuses, but must not begin the wait for silent voters again.
+    if (!members().is_quorum([this](const member& each) {
+            return each.id == settings_.self || is_linked(each.id);
+        })) {
         bootstrap_since_.reset();
     }
-    if (!has_quorum || !may_bootstrap()) {
+    if (!quorum_is_looking() || !may_bootstrap()) {
         looking_.quorum_seen.reset();
         return false;
     }

@@ -56,6 +56,21 @@ TEST_CASE("bootstrap: empty servers wait a while for the missing voter", "[zab][
     CHECK(servers.elect().empty());
 }
 
+TEST_CASE("bootstrap: a split vote does not begin the wait again", "[zab][bootstrap]") {
+    ensemble servers{voters(3)};
+    servers.start(2);
+    servers.start(3);
+    servers.run_for(milliseconds{9950});
+    servers.hold(2, 3);
+    servers.hold(3, 2);
+    REQUIRE(servers.run_until(
+        [&] { return servers.total(&zab::core_counters::campaigns) == 2; }, seconds{2}
+    ));
+    servers.release(2, 3);
+    servers.release(3, 2);
+    CHECK(servers.run_until([&] { return servers.leader() != 0; }, seconds{5}));
+}
+
 TEST_CASE(
     "bootstrap: nobody leads if the data lies on a minority and a voter is missing",
     "[zab][bootstrap]"
