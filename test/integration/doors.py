@@ -71,7 +71,7 @@ def ask_words(server):
 
 def ask_zookeeper(server, path, login):
     """Sends each operation with the path, alone and in both kinds of multi, each on a connection of its own."""
-    record = wire.ustring(path) + bytes(1)
+    record = wire.ustring(path) + wire.boolean(True)
     answers = {}
     for name, number in OPCODES:
         nested = wire.int4(int(number)) + b"\0" + wire.int4(-1) + record + wire.int4(-1) + b"\1" + wire.int4(-1)

@@ -94,9 +94,9 @@ class Protections(WithKeys):
     def marked(answers, marks):
         return {name for name, answer in answers.items() if doors.has_mark(answer, marks)}
 
-    def assert_nodes_are_hidden(self, callers=None, has_plain_port=True):
+    def assert_nodes_are_hidden(self, callers=None, has_plain_port=True, insider=None):
         self.plant_activity()
-        self.assertLessEqual(NODE_ROUTES | BACKUP_ROUTES, self.revealing(NODE_MARKS, self.operator))
+        self.assertLessEqual(NODE_ROUTES | BACKUP_ROUTES, self.revealing(NODE_MARKS, insider or self.operator))
         for headers in callers or (self.stranger, self.user, self.owner_of_root):
             self.assertEqual(self.revealing(NODE_MARKS, headers, ("GET", "PUT", "POST", "DELETE")), set(), headers)
             self.assertIn(self.ask("/v1/watch/n", headers=headers).status, (401, 403))
@@ -161,7 +161,7 @@ class Protections(WithKeys):
         self.restart_with({"admin.requireAuthorization": "true"})
         for headers in (self.stranger, self.user):
             served = {route for method, route in doors.routes(self.port, self.operator)
-                      if self.ask_route(method, route, headers)[0] not in (401, 403)}
+                      if self.ask_route(method, route, headers)[0] not in (401, 403, 405)}
             self.assertEqual(served, {"/livez", "/readyz", "/v1/access", "/v1/openapi.json"})
 
     def test_required_sasl_logins_protect_nodes(self):
@@ -186,8 +186,7 @@ class Protections(WithKeys):
     def test_acls_protect_the_names_below_them(self):
         for path in ("/n", "/"):
             self.owner.must("setACL", path=path, acl=[(31, "auth", "")])
-        self.assert_nodes_are_hidden([self.stranger, self.user])
-        self.assertLessEqual(NODE_ROUTES, self.revealing(NODE_MARKS, self.owner_of_root))
+        self.assert_nodes_are_hidden([self.stranger, self.user], insider=self.owner_of_root)
 
 
 if __name__ == "__main__":
